@@ -6,11 +6,13 @@ use anstream::println;
 use anyhow::{Context, Result};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::Instant;
-use flotilla_core::view::{Affected, SentQuery, Session};
+use flotilla_core::view::{Affected, Phrase, SentQuery, Session};
 use std::path::Path;
 
 /// Of one list.
 const MAX_COMMANDS: usize = 50;
+/// The errors of one incident are mostly alike.
+const MAX_ERRORS: usize = 3;
 
 pub fn open(path: &Path) -> Result<Session> {
     let bytes = file::bytes(path)?;
@@ -33,21 +35,23 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
     println!("{}\n{}", summary.title, summary.about);
     summary.lacks.iter().for_each(|text| println!("{text}"));
     for (at, incident) in summary.incidents.iter().enumerate() {
-        println!(
-            "\n{}. {}, at {}",
-            at + 1,
-            incident.title,
-            moment(&session, incident.time)
-        );
+        let times = match incident.times {
+            1 => ",".into(),
+            times => format!(" {times} times, worst"),
+        };
+        let time = moment(&session, incident.time);
+        println!("\n{}. {}{times} at {time}", at + 1, incident.title);
         for line in &incident.lines {
-            println!(
-                "   {}",
-                String::from_iter(line.iter().map(|it| it.text.as_str()))
-            );
+            println!("   {}", text(line));
         }
-        let mut query = SentQuery::default();
-        query.incident = Some((at, Affected::AppliedWithoutReply));
-        print_commands(&mut session, query);
+        for (how, most) in [
+            (Affected::AppliedWithoutReply, MAX_COMMANDS),
+            (Affected::Failed, MAX_ERRORS),
+        ] {
+            let mut query = SentQuery::default();
+            (query.incident, query.limit) = (Some((at, how)), most);
+            print_commands(&mut session, query);
+        }
     }
     if summary.more > 0 {
         println!("\nSmaller incidents that are left out: {}.", summary.more);
@@ -55,7 +59,7 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
     if let Some(text) = &args.find {
         println!("\nCommands with {text}:");
         let mut query = SentQuery::default();
-        query.text.clone_from(text);
+        (query.text, query.limit) = (text.clone(), MAX_COMMANDS);
         if print_commands(&mut session, query) == 0 {
             println!("   none");
         }
@@ -65,7 +69,7 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
 
 /// Returns how many there are.
 fn print_commands(session: &mut Session, mut query: SentQuery) -> usize {
-    (query.skip, query.limit) = (Some(0), MAX_COMMANDS);
+    query.skip = Some(0);
     let list = session.sent(&query);
     for row in &list.rows {
         let line = format!(
@@ -81,7 +85,18 @@ fn print_commands(session: &mut Session, mut query: SentQuery) -> usize {
     if list.total > list.rows.len() {
         println!("   and {} more", list.total - list.rows.len());
     }
+    if !list.whereabouts.is_empty() {
+        println!("   {}", text(&list.whereabouts));
+    }
     list.total
+}
+
+fn text(phrases: &[Phrase]) -> String {
+    let all = phrases.iter().map(|it| match it.is_code {
+        true => format!("`{}`", it.text),
+        false => it.text.clone(),
+    });
+    all.collect()
 }
 
 fn moment(session: &Session, time: u64) -> String {

@@ -106,7 +106,7 @@ test('a real cluster whose leader is killed under load opens as it was', async (
 
     await open(page);
     await choose(page, 'incident.flotilla', readFileSync(file));
-    await expect(summary(page)).toContainText(`n${killed} stopped`);
+    await expect(summary(page)).toContainText(`n${killed} was killed`);
     await command(page, 'Show Cluster');
     await expect(present(page)).toHaveText('The recording ends.');
     await expect(title(page)).toHaveText('Recording');
@@ -242,18 +242,22 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
 }) => {
   await open(page);
   await choose(page, 'example.flotilla', EXAMPLE);
-  await expect(summary(page).getByRole('listitem').first()).toContainText(/The leader n\d stopped/);
+  await expect(summary(page).getByRole('listitem').first()).toContainText(
+    /The leader n\d was killed/,
+  );
   await accessible(page);
   await page.emulateMedia({ reducedMotion: 'reduce' });
   await page.getByRole('button', { name: 'Show the steps' }).first().click();
   for (const [name, leaders] of [
     ['Just before', 1],
-    ['stopped', 0],
+    ['was killed', 0],
     ['asked for votes', 0],
     ['was elected', 1],
   ] as const) {
     await expect(panel(page).locator('[aria-current="step"]')).toContainText(name);
     await expect(leader(page)).toHaveCount(leaders);
+    if (leaders === 0)
+      await expect(page.locator('[data-node]', { hasText: 'killed' })).toBeVisible();
     await panel(page).getByRole('button', { name: 'Next' }).click();
   }
 
@@ -274,7 +278,8 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
     })
     .toBe(true);
 
-  await page.getByRole('button', { name: 'What if…' }).click();
+  await command(page, 'Show Summary');
+  await summary(page).getByRole('button', { name: 'What if…' }).click();
   const compared = page.getByRole('region', { name: 'Comparison of two settings' });
   await compared.getByLabel('Election timeout in B').fill('2s');
   await page.keyboard.press('Enter');

@@ -25,7 +25,39 @@ pub(crate) struct Journal {
     progress: SmallMap<NodeId, Vec<Progress>>,
     /// When an operator began a new cluster, whose indexes start again.
     recreated: Vec<Instant>,
+    ends: Vec<(Instant, NodeId, End)>,
     reader: Reader,
+}
+
+/// How a server's process has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum End {
+    Crashed,
+    Killed,
+    ShutDown,
+    Failed,
+}
+
+impl End {
+    pub fn of(event: &SimEventKind) -> Option<End> {
+        match event {
+            SimEventKind::Crashed { .. } => Some(End::Crashed),
+            SimEventKind::Killed { .. } => Some(End::Killed),
+            SimEventKind::Replica(Event::ShutDown) => Some(End::ShutDown),
+            SimEventKind::Stopped { .. } => Some(End::Failed),
+            _ => None,
+        }
+    }
+
+    /// The same in the drawing, on the timeline and in the summary.
+    pub fn word(self) -> &'static str {
+        match self {
+            End::Crashed => "crashed",
+            End::Killed => "killed",
+            End::ShutDown => "shut down",
+            End::Failed => "stopped",
+        }
+    }
 }
 
 /// An index, and when a server first applied its entry.
@@ -46,6 +78,9 @@ impl Journal {
         self.reader
             .read(world, step, |record| push(&mut self.records, record));
         for event in &step.events {
+            if let (Place::Node(node), Some(end)) = (event.place, End::of(&event.kind)) {
+                self.ends.push((step.time, node, end));
+            }
             let (index, command) = match &event.kind {
                 SimEventKind::Replica(Event::Applied { index, command, .. }) => {
                     (*index, Some(command))
@@ -78,6 +113,7 @@ impl Journal {
     pub fn forget_after(&mut self, step: u64, time: Instant) {
         self.records.retain(|it| it.step() <= step);
         self.recreated.retain(|at| *at <= time);
+        self.ends.retain(|it| it.0 <= time);
         for all in self.progress.values_mut() {
             all.retain(|it| it.time <= time);
         }
@@ -86,6 +122,15 @@ impl Journal {
         let newest = of_cluster.find_map(Record::index);
         self.reader
             .forget_after(step, newest.unwrap_or(Index::ZERO));
+    }
+
+    /// The servers that are down in this state, each with the word for how it last ended.
+    pub fn down(&self, world: &World) -> Vec<(u32, &'static str)> {
+        let past = &self.ends[..self.ends.partition_point(|it| it.0 <= world.now())];
+        let down = world.nodes().iter().filter(|it| it.replica().is_none());
+        down.filter_map(|node| past.iter().rfind(|it| it.1 == node.id()))
+            .map(|(_, node, end)| (node.0, end.word()))
+            .collect()
     }
 
     /// When a server first had an entry in its cache.

@@ -6,7 +6,7 @@ use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Cache, Entry, Operation};
 use flotilla_redis::{join_line, keys_of, split_line};
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Key {
     pub database: u8,
     pub bytes: Bytes,

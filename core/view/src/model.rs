@@ -86,8 +86,8 @@ pub use stage::{
 };
 pub use story::{StoryRun, StoryStepView, StoryView};
 pub use summary::{
-    Affected, EstimatePlan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList, SentQuery,
-    SentRow, SummaryBar, SummaryView, Waits,
+    Affected, EstimatePlan, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList,
+    SentQuery, SentRow, SummaryBar, SummaryView, Waits,
 };
 pub use time::{
     BranchComparison, BranchView, OwnAction, SearchResult, ServerDifference, ServerState, SideView,

@@ -146,7 +146,7 @@ fn a_paused_leader_and_a_killed_one_are_told_apart_with_the_fate_of_an_open_writ
     assert!(
         titles
             .lines()
-            .any(|it| it.ends_with(&format!("n{killed} stopped"))),
+            .any(|it| it.ends_with(&format!("n{killed} was killed"))),
         "{titles}"
     );
     assert!(

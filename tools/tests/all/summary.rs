@@ -1,4 +1,4 @@
-//! `summary` names the faults of simulated runs, and an estimate follows a recording's settings.
+//! `summary` prints incidents with their commands, and an estimate follows a recording's settings.
 
 use expect_test::expect;
 use flotilla_core::replica::internal::recording::{Record, Timed};
@@ -33,120 +33,31 @@ fn summary(file: &Path, options: &[&str]) -> String {
     String::from_utf8([output.stdout, output.stderr].concat()).expect("UTF-8")
 }
 
-/// n3 leads, and gets a write at 2 s. The runs of level 2 never change.
-fn simulated(actions: &[(&str, &str)]) -> String {
-    let send = r#""send", client = 1, node = 3, lines = ["INCR count"]"#;
-    let mut all = vec![("1500", send), ("2000", send)];
-    all.extend(actions);
-    all.sort_by_key(|it| it.0);
-    let rows = all
-        .iter()
-        .map(|(at, action)| format!("{{ at = \"{at}ms\", do = {action} }},\n"));
-    let text = format!(
-        "flotilla = 2\nname = \"a\"\nseed = 1\nnodes = 3\nend = \"9s\"\nactions = [\n{}]\n",
-        String::from_iter(rows)
-    );
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let file = folder.path().join("run.toml");
-    fs::write(&file, text).expect("writable");
-    summary(&file, &[])
-}
-
 #[test]
-fn each_fault_of_a_simulation_is_named_with_what_it_did_to_clients() {
-    let keys = r#""write", client = 1, keys = 120, prefix = "a-long-key""#;
-    let runs: [&[(&str, &str)]; 8] = [
-        &[],
-        &[("2012", r#""kill", node = 3"#)],
-        &[
-            ("1999", r#""isolate", node = 3"#),
-            ("2050", r#""kill", node = 3"#),
-        ],
-        &[
-            ("2001", r#""pause", node = 3"#),
-            ("3000", r#""resume", node = 3"#),
-        ],
-        &[("1999", r#""isolate", node = 3"#), ("3000", r#""heal""#)],
-        &[
-            ("1800", r#""kill", node = 2"#),
-            ("1900", r#""slow_disk", node = 1, factor = 80"#),
-        ],
-        &[
-            ("1800", r#""kill", node = 1"#),
-            ("2100", keys),
-            ("8000", r#""restart", node = 1"#),
-        ],
-        &[
-            ("1800", r#""configure_cache", capacity_bytes = 1024"#),
-            ("2100", keys),
-        ],
-    ];
+fn errors_are_printed_with_their_first_commands_and_a_value_with_its_place() {
+    let scenario = tempfile::NamedTempFile::new().expect("a temporary file");
+    let text = r#"
+        flotilla = 2
+        name = "a"
+        seed = 1
+        nodes = 3
+        end = "2s"
+        actions = [{ at = "1s", do = "send", client = 1, lines = ["RPUSH mail job:1", "INCR mail"] }]
+    "#;
+    fs::write(&scenario, text).expect("writable");
     expect![[r#"
-        All was quiet in these 9 seconds
-        2 commands from 1 connection. Half took at most 16 ms.
-        ----
-        1 incident in these 9 seconds
-        2 commands from 1 connection. Half took at most 12 ms.
+        1 command failed in these 2 seconds
+        2 commands from 1 connection. Half took at most 40 ms.
 
-        1. The leader n3 stopped, at 2.012 s
-           There was no leader for 257 ms, and then n2 was elected. n3 did not start again.
-           No command waited more than 60 ms for it. 1 connection ended with n3. 1 write was applied without a reply.
-           2.000 s  c1 #1  INCR count -> lost: 2  entry 4: applied, reply lost
-        ----
-        2 incidents in these 9 seconds
-        2 commands from 1 connection. Half took at most 39 ms.
+        1. INCR got the error WRONGTYPE, at 1.040 s
+           The first was `INCR mail` from `c1 #1`: `WRONGTYPE Operation against a key holding the wrong kind of value`
+           1 command failed with `WRONGTYPE`.
+           1.000 s  c1 #1  INCR mail -> WRONGTYPE Operation against a key holding the wrong kind of value  entry 3
 
-        1. The leader n3 stopped, at 2.050 s
-           There was no leader for 158 ms, and then n2 was elected. n3 did not start again.
-           No command waited more than 150 ms for it. 1 connection ended with n3. 1 write was never applied.
-
-        2. The leader n3 was cut off, at 1.999 s
-           Until the end, it had no contact with the others.
-           No command waited more than 150 ms for it.
-        ----
-        Clients waited once in these 9 seconds
-        2 commands from 1 connection. Half took at most 39 ms.
-
-        1. The leader n3 was paused, at 2.001 s
-           For 999 ms, it handled no message. There was no leader for 208 ms, and then n2 was elected.
-           1 command waited for 1 s.
-        ----
-        Clients waited once in these 9 seconds
-        2 commands from 1 connection. Half took at most 39 ms.
-
-        1. The leader n3 was cut off, at 1.999 s
-           For 1 s, it had no contact with the others. There was no leader for 209 ms, and then n2 was elected.
-           1 command waited for 1 s.
-        ----
-        Clients waited once in these 9 seconds
-        2 commands from 1 connection. Half took at most 39 ms.
-
-        1. The disk of n1 was slow, at 2.006 s
-           One sync took 312 ms. Without n2, every write needed n1.
-           1 command waited for 325 ms.
-
-        2. n2 stopped, at 1.800 s
-           n2 did not start again.
-           No command waited more than 150 ms for it.
-        ----
-        Clients waited once in these 9 seconds
-        122 commands from 1 connection. Half took at most 18 ms.
-
-        1. n1 stopped, at 1.800 s
-           n1 started again after 6.2 s.
-           1 command waited for 541 ms.
-
-        2. n1 had to catch up, at 8.000 s
-           It had to fetch 122 entries. That took 24 ms.
-           No command waited more than 88 ms for it.
-        ----
-        1 incident in these 9 seconds
-        122 commands from 1 connection. Half took at most 16 ms.
-
-        1. The cache was full, at 3.227 s
-           From then on, it evicted 54 keys.
-           No command waited more than 78 ms for it.
-    "#]].assert_eq(&runs.map(simulated).join("----\n"));
+        Commands with job:1:
+           1.000 s  c1 #1  RPUSH mail job:1 -> 1  entry 3
+           At the end, `job:1` is in the list `mail`.
+    "#]].assert_eq(&summary(scenario.path(), &["--find", "job:1"]));
 }
 
 #[test]
@@ -156,7 +67,7 @@ fn a_recording_of_an_earlier_release_has_a_summary_that_says_what_it_lacks() {
         36 commands. Half took at most 1.5 ms.
         This recording lacks connections and the calls of scripts, which servers record from level 3 on. It lists what servers asked of each other, so clients may have waited longer.
 
-        1. The leader n3 stopped, at 13:07:44.502 UTC
+        1. The leader n3 was killed, at 13:07:44.502 UTC
            There was no leader for 148 ms, and then n1 was elected. n3 started again after 1 s.
            1 command waited for 135 ms.
 
@@ -170,13 +81,13 @@ fn the_last_message_of_a_killed_leader_does_not_make_its_receiver_cut_off() {
     let file =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released/0.2.0/cluster.flotilla");
     expect![[r#"
-        Clients waited once in 442 ms
+        1 write lost its reply in 442 ms
         72 commands. Half took at most 2.7 ms.
         This recording lacks connections and the calls of scripts, which servers record from level 3 on. It lists what servers asked of each other, so clients may have waited longer.
 
-        1. The leader n3 stopped, at 19:33:05.349 UTC
+        1. The leader n3 was killed, at 19:33:05.349 UTC
            There was no leader for 331 ms, and then n1 was elected. n3 started again after 376 ms.
-           6 commands waited, the longest for 338 ms. 1 write was applied without a reply.
+           1 write was applied without a reply. 6 commands waited, the longest for 338 ms.
            19:33:05.340 UTC  all clients  BLPOP jobs 1 -> lost: "jobs", "j"  entry 1189: applied, reply lost
     "#]].assert_eq(&summary(&file, &[]));
 }
@@ -264,7 +175,7 @@ fn a_recording_that_ends_during_a_script_names_it() {
     let text = summary(saved.path(), &[]);
     assert!(
         text.contains("A script may still be running")
-            && text.contains("have EVAL \"if redis.call"),
+            && text.contains("have `EVAL \"if redis.call"),
         "{text}"
     );
 }

@@ -49,7 +49,7 @@ $effect(() => {
   </p>
   <ul aria-label="Servers">
     {#each shown.nodes as node (node.id)}
-      <li>{nodeText(node, shown.time)}</li>
+      <li>{nodeText(node, shown.time, shown.stage)}</li>
     {/each}
   </ul>
   <ul aria-label="Network">

@@ -129,7 +129,9 @@ const rows = $derived(
 
 <PanelHeader
   title="n{node.id}"
-  about={View && panel.section ? SECTION_NAMES[panel.section].name : roleWithTerm(node, shown.time)}
+  about={View && panel.section
+    ? SECTION_NAMES[panel.section].name
+    : roleWithTerm(node, shown.time, shown.stage)}
 />
 <!-- Each section begins at its top. -->
 {#key panel.section}

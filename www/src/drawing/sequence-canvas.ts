@@ -172,7 +172,7 @@ function drawRows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Pa
 }
 
 const ROLE_NAMES: Record<BandRole, string> = {
-  down: 'crashed',
+  down: 'down',
   failed: 'stopped',
   unrecorded: 'not recorded',
   follower: 'follower',

@@ -8,6 +8,7 @@ import type {
   Rule,
   SettingKind,
   SettingView,
+  StageView,
   Weight,
 } from '../core/core';
 import { timeOfDay } from './time-of-day';
@@ -157,10 +158,13 @@ const ROLES: Record<NodeView['role'], string> = {
 };
 
 /** `leader`, `down`, `vote on hold` and so on. */
-export function roleText(node: NodeView, time: number): string {
+export function roleText(node: NodeView, time: number, stage?: StageView): string {
   if (node.status === 'failed') return 'stopped';
   if (node.status === 'unrecorded') return 'not recorded';
-  if (node.status !== 'up') return time > 0 ? 'crashed' : 'not started';
+  if (node.status !== 'up')
+    return (
+      stage?.down.find(([id]) => id === node.id)?.[1] ?? (time > 0 ? 'crashed' : 'not started')
+    );
   if (node.shuttingDown) return 'shutting down';
   if (node.standing === 'voter' || node.role === 'leader') return ROLES[node.role];
   if (node.standing === 'voteOnHold') return 'vote on hold';
@@ -168,14 +172,14 @@ export function roleText(node: NodeView, time: number): string {
 }
 
 /** `leader of term 2` */
-export const roleWithTerm = (node: NodeView, time: number): string =>
+export const roleWithTerm = (node: NodeView, time: number, stage?: StageView): string =>
   node.status === 'up' && node.role === 'leader'
     ? `leader of term ${node.term}`
-    : roleText(node, time);
+    : roleText(node, time, stage);
 
 /** For screen readers: what the colors and shapes of a server show. */
-export function nodeText(node: NodeView, time: number): string {
-  const name = `n${node.id}, ${roleWithTerm(node, time)}`;
+export function nodeText(node: NodeView, time: number, stage?: StageView): string {
+  const name = `n${node.id}, ${roleWithTerm(node, time, stage)}`;
   if (node.status === 'failed') return `${name} by an error: ${node.failure ?? 'unknown'}`;
   if (node.status !== 'up') return name;
   const term = node.role === 'leader' ? '' : ` in term ${node.term}`;

@@ -1,5 +1,5 @@
 <script lang="ts">
-import type { DiskView, NodeView, StageServer } from '../core/core';
+import type { DiskView, NodeView, StageServer, StageView } from '../core/core';
 import { diskFault } from '../drawing/disk';
 import { badgeOf, CROWN, crownScale, type Point, termClass } from '../drawing/geometry';
 import { nodeText, roleText } from '../drawing/words';
@@ -15,6 +15,7 @@ interface Props {
   at: Point;
   radius: number;
   time: number;
+  stage: StageView | undefined;
   selected: boolean;
   /** One of the servers of a partition that is being chosen, or one that a story talks about. */
   marked: boolean;
@@ -33,6 +34,7 @@ let {
   at,
   radius,
   time,
+  stage,
   selected,
   marked,
   recovering,
@@ -53,7 +55,7 @@ const crown = $derived(crownScale(radius));
 const badge = $derived(badgeOf(radius));
 const thick = $derived(votes ? 9 : 6);
 /** A long word for its state has two lines in a small circle. */
-const role = $derived(recovering ? 'recovering' : roleText(node, time));
+const role = $derived(recovering ? 'recovering' : roleText(node, time, stage));
 const roleLines = $derived(
   role.length > 9 && radius < 50 && !votes ? role.replace(/ |(?<=-)/, '\n').split('\n') : [role],
 );
@@ -93,7 +95,7 @@ const faults = $derived.by(() => {
 });
 const label = $derived(
   [
-    nodeText(node, time),
+    nodeText(node, time, stage),
     ...faults.map(({ part, word }) => `${part} ${word}`),
     machine?.isThrottled ? 'throttled' : [],
     machine?.catchUp?.text ?? [],

@@ -529,6 +529,7 @@ function onkeydown(event: KeyboardEvent): void {
               ? stage.radius * 0.8
               : stage.radius}
             time={shown.time}
+            stage={shown.stage}
             selected={selected !== undefined && 'node' in selected && selected.node === node.id}
             marked={fault?.id === 'partition'
               ? tool.side.includes(node.id)

@@ -14,9 +14,10 @@ import {
 } from '../drawing/words';
 import { REPLACED } from '../session/replaced';
 import { ALL_COMMANDS } from './incidents.svelte';
+import Phrases from './Phrases.svelte';
 import Progress from './Progress.svelte';
 
-/** The commands that clients sent: around the moment shown, or the slowest. */
+/** The commands that clients sent: around the moment shown, or the slowest. Those that a search finds are in the order of the log. */
 const { session, incidents, keys } = getPage();
 
 const query = $derived(incidents.filter?.query ?? ALL_COMMANDS);
@@ -105,7 +106,10 @@ function change(changes: Partial<SentQuery>): void {
         : `No command or reply has "${query.text}".`}
     </p>
   {:else}
-    {@const { skipped, total } = list}
+    {@const { skipped, total, whereabouts } = list}
+    {#if whereabouts.length > 0}
+      <div class="whereabouts"><Phrases phrases={whereabouts} /></div>
+    {/if}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
     <div class="rows" role="region" aria-label="List of requests" tabindex="0" bind:this={rows}>
       <table>
@@ -228,6 +232,9 @@ input {
   padding: 16px;
   overflow-wrap: anywhere;
 }
+.whereabouts {
+  margin: 4px 24px 8px;
+}
 .rows {
   position: relative;
   margin: 0 16px;
@@ -336,6 +343,9 @@ td .link:not(:hover) {
   }
   input {
     flex: 1 1 100%;
+  }
+  .whereabouts {
+    margin: 4px 12px;
   }
   .rows {
     margin: 0 8px;

@@ -2,11 +2,11 @@
 import { getPage } from '../app/page.svelte';
 import { timeOfDay } from '../drawing/time-of-day';
 import { formatCount, formatTime } from '../drawing/words';
-import { press } from '../ui/press';
+import Phrases from './Phrases.svelte';
 import Progress from './Progress.svelte';
 import SlowestReplies from './SlowestReplies.svelte';
 
-const { session, incidents } = getPage();
+const { session, incidents, compare } = getPage();
 incidents.follow(incidents.readSummary);
 const summary = $derived(incidents.summary);
 
@@ -15,11 +15,6 @@ async function listAt(time: number): Promise<void> {
   incidents.list({});
 }
 </script>
-
-<!-- A button would split its sentence, for line breaks and for a translation. -->
-{#snippet link(text: string, onclick: () => void)}
-  <span class="link" role="button" tabindex="0" {onclick} onkeydown={press(onclick)}>{text}</span>
-{/snippet}
 
 {#if summary === undefined || incidents.isLoading}
   <Progress />
@@ -45,26 +40,34 @@ async function listAt(time: number): Promise<void> {
             <div class="text">
               <h3>
                 <span class="number">{at + 1}</span>
-                {incident.title}, at&nbsp;<span class="time"
+                {incident.title}{incident.times > 1 ? ` ${incident.times} times, worst` : ','}
+                at&nbsp;<span class="time"
                   >{timeOfDay(incident.time, 0) ?? formatTime(incident.time)}</span
                 >
               </h3>
               {#each incident.lines as line, row (row)}
-                <!-- biome-ignore format: white space would show -->
-                <p>{#each line as { text, commands }, place (place)}{#if commands}{@render link(text, () => incidents.listAffected(at, commands, text))}{:else}{text.replace(/(\d) (?=m?s\b|connection)/g, '$1\u00a0')}{/if}{/each}</p>
+                <Phrases
+                  phrases={line}
+                  onlist={(how, text) => incidents.listAffected(at, how, text)}
+                />
               {/each}
             </div>
-            <button
-              class={at === 0 ? 'solid' : 'quiet'}
-              onclick={() => incidents.showSteps(incident)}
-            >
-              Show the steps
-            </button>
+            <div class="row">
+              <button
+                class={at === 0 ? 'solid' : 'quiet'}
+                onclick={() => incidents.showSteps(incident)}
+              >
+                Show the steps
+              </button>
+              {#if session.shown.recording}
+                <button class="quiet" onclick={() => compare.openIncident(at)}>What if…</button>
+              {/if}
+            </div>
           </li>
         {:else}
           <li class="soft">
             No server stopped, stood still or was cut off, no disk stayed slow, and no command
-            waited long.
+            failed or waited long.
           </li>
         {/each}
       </ol>
@@ -120,7 +123,6 @@ li {
 .text {
   flex: 1 1 320px;
   min-width: 0;
-  font-size: 14px;
   overflow-wrap: anywhere;
 }
 h3 {
@@ -133,12 +135,6 @@ h3 {
 }
 .time {
   white-space: nowrap;
-}
-p .link {
-  text-decoration: underline;
-  text-decoration-color: currentColor;
-  text-underline-offset: 3px;
-  cursor: pointer;
 }
 @media (max-width: 699px), (max-height: 499px) {
   section {

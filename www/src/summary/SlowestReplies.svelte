@@ -1,18 +1,32 @@
 <script lang="ts">
 import type { SummaryView } from '../core/core';
 import { ticks } from '../drawing/time-axis';
-import { formatDuration, formatTime } from '../drawing/words';
+import { formatDuration, formatTime, withThousands } from '../drawing/words';
 import { pointIn } from '../ui/scale.svelte';
 
-/** A bar for each part of the run. Those of an incident have its number. */
+/** A bar for each part of the run, and one below it for the commands that failed. Those of an incident have its number. */
 let { summary, ontime }: { summary: SummaryView; ontime: (time: number) => void } = $props();
 
 const LEFT = 56;
 const TOP = 22;
-const BASE = 132;
+/** For the bars of the failed commands, and for those with their name and numbers. */
+const FAILED_HEIGHT = 30;
+const FAILED_ROOM = 82;
 /** Of a number above the bars, in pixels. */
 const NUMBER_ROOM = 16;
 let width = $state(0);
+
+interface Bar {
+  x: number;
+  top: number;
+  incident: number | undefined;
+  tip: string;
+}
+
+const mostFailed = $derived(Math.max(...summary.bars.map((bar) => bar.failed)));
+/** Where the bars of the waits stand, and where the lowest bars do. */
+const base = $derived(mostFailed > 0 ? 96 : 132);
+const bottom = $derived(mostFailed > 0 ? base + FAILED_ROOM : base);
 
 const pitch = $derived(Math.max(1, width - LEFT) / summary.bars.length);
 const slowest = $derived(Math.max(...summary.bars.map((bar) => bar.slowest)));
@@ -23,19 +37,29 @@ const lines = $derived.by(() => {
   const every = ([5, 4, 3, 2].find((by) => 2 * by * power <= most) ?? 1) * power;
   return [0, every, 2 * every, 3 * every].filter((value) => value <= most);
 });
-const y = (value: number): number => BASE - ((BASE - TOP) * value) / most;
-const bars = $derived(
-  summary.bars
-    .map((bar, at) => ({
-      ...bar,
-      x: LEFT + at * pitch,
-      top: Math.min(BASE - 2, y(bar.slowest)),
-      time: (at * summary.end) / summary.bars.length,
-    }))
-    .filter((bar) => bar.slowest > 0),
+const y = (value: number): number => base - ((base - TOP) * value) / most;
+
+const barAt = (at: number, top: number, incident: number | undefined, text: string): Bar => ({
+  x: LEFT + at * pitch,
+  top,
+  incident: incident ?? undefined,
+  tip: `${formatTime((at * summary.end) / summary.bars.length)}: ${text}`,
+});
+const waits = $derived(
+  summary.bars.flatMap(({ slowest, incident }, at) =>
+    slowest > 0 ? barAt(at, Math.min(base - 2, y(slowest)), incident, formatDuration(slowest)) : [],
+  ),
 );
-const numbers = $derived.by(() => {
-  const placed: typeof bars = [];
+const failures = $derived(
+  summary.bars.flatMap(({ failed, failedBy }, at) => {
+    const top = bottom - Math.max(3, (FAILED_HEIGHT * failed) / mostFailed);
+    return failed > 0 ? barAt(at, top, failedBy, withThousands(failed)) : [];
+  }),
+);
+
+/** The highest bar of each incident, where there is room. */
+function numbered(bars: Bar[]): Bar[] {
+  const placed: Bar[] = [];
   for (const bar of bars.filter(({ incident }) => incident != null).sort((a, b) => a.top - b.top))
     if (
       placed.every(
@@ -44,7 +68,7 @@ const numbers = $derived.by(() => {
     )
       placed.push(bar);
   return placed;
-});
+}
 const times = $derived(
   ticks(
     { span: { from: 0, to: summary.end }, begin: LEFT, end: width, vertical: false },
@@ -52,6 +76,27 @@ const times = $derived(
   ).filter(({ at }) => at < width - 30),
 );
 </script>
+
+{#snippet row(bars: Bar[], from: number, to: number, kind: 'waited' | 'failed')}
+  {#each bars as { x, top, tip, incident } (x)}
+    <g data-tip={tip}>
+      <rect class="room" {x} y={from} width={pitch} height={to - from} />
+      <rect
+        class={incident != null || kind === 'failed' ? kind : undefined}
+        x={x + pitch * 0.15}
+        y={top}
+        width={pitch * 0.7}
+        height={to - top}
+        rx="1"
+      />
+    </g>
+  {/each}
+  {#each numbered(bars) as { x, top, incident } (x)}
+    <text class="number" x={x + pitch / 2} y={top - 7} text-anchor="middle">
+      {(incident ?? 0) + 1}
+    </text>
+  {/each}
+{/snippet}
 
 <figure bind:clientWidth={width}>
   <figcaption class="soft small">Slowest reply</figcaption>
@@ -62,34 +107,28 @@ const times = $derived(
   >
     <svg
       role="img"
-      aria-label="The slowest reply took {formatDuration(slowest)}"
-      height={BASE + 24}
+      aria-label="The slowest reply took {formatDuration(slowest)}{mostFailed > 0
+        ? ', and commands failed'
+        : ''}"
+      height={bottom + 24}
       data-picture
     >
       {#each lines as value (value)}
         <path d="M{LEFT} {y(value)}H{width}" />
         <text x={LEFT - 10} y={y(value) + 4} text-anchor="end">{formatDuration(value)}</text>
       {/each}
-      {#each bars as { x, top, time, slowest, incident } (x)}
-        <g data-tip="{formatTime(time)}: {formatDuration(slowest)}">
-          <rect class="room" {x} y={TOP} width={pitch} height={BASE - TOP} />
-          <rect
-            class:incident={incident != null}
-            x={x + pitch * 0.15}
-            y={top}
-            width={pitch * 0.7}
-            height={BASE - top}
-            rx="1"
-          />
-        </g>
-      {/each}
-      {#each numbers as { x, top, incident } (x)}
-        <text class="number" x={x + pitch / 2} y={top - 7} text-anchor="middle">
-          {(incident ?? 0) + 1}
+      {@render row(waits, TOP, base, 'waited')}
+      {#if mostFailed > 0}
+        <text class="name" y={base + 30}>Errors and lost replies</text>
+        <path d="M{LEFT} {bottom}H{width}M{LEFT} {bottom - FAILED_HEIGHT}H{width}" />
+        <text x={LEFT - 10} y={bottom - FAILED_HEIGHT + 4} text-anchor="end">
+          {withThousands(mostFailed)}
         </text>
-      {/each}
+        <text x={LEFT - 10} y={bottom + 4} text-anchor="end">0</text>
+        {@render row(failures, bottom - FAILED_HEIGHT, bottom, 'failed')}
+      {/if}
       {#each width > 0 ? times : [] as { at, text } (at)}
-        <text x={at} y={BASE + 20} text-anchor="middle">{text}</text>
+        <text x={at} y={bottom + 20} text-anchor="middle">{text}</text>
       {/each}
     </svg>
   </div>
@@ -107,6 +146,9 @@ text {
   fill: var(--soft);
   font-size: 12px;
 }
+.name {
+  font-size: 13px;
+}
 .number {
   fill: var(--ink);
   font-size: 13px;
@@ -118,8 +160,11 @@ g {
 rect {
   fill: var(--soft);
 }
-.incident {
+.waited {
   fill: var(--warn);
+}
+.failed {
+  fill: var(--bad);
 }
 .room {
   fill: transparent;

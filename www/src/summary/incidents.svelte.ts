@@ -1,7 +1,7 @@
 /** The summary of the open run, and what the list of commands shows. */
 import { untrack } from 'svelte';
 import type { Page } from '../app/page.svelte';
-import type { Affected, IncidentView, SentQuery, SummaryView } from '../core/core';
+import type { Affected, FailureSpan, IncidentView, SentQuery, SummaryView } from '../core/core';
 import { shorten } from '../drawing/words';
 import { REPLACED } from '../session/replaced';
 
@@ -21,6 +21,8 @@ export const ALL_COMMANDS: SentQuery = {
 
 export class Incidents {
   summary: SummaryView | undefined = $state.raw();
+  /** For the timeline. They go when an action changes the run. */
+  failures: readonly FailureSpan[] = $state.raw([]);
   /** In a simulation, Requests lists commands only while it is set. `name` stands for its incident or connection. */
   filter: { query: SentQuery; name?: string | undefined } | undefined = $state.raw();
   /** A recording is replayed to its end before anything is said of it. */
@@ -45,6 +47,10 @@ export class Incidents {
         wasFile = isFile;
       });
     });
+    $effect(() => {
+      void [session.shown.run, session.shown.scenario];
+      this.failures = [];
+    });
   }
 
   /** For a component: calls `read` when more of the run is known. */
@@ -67,7 +73,9 @@ export class Incidents {
     const { session } = this.page;
     while ((await session.queue.ask('summarize', STEPS_PER_CALL)) === false);
     const summary = await session.queue.ask('summary');
-    if (summary !== REPLACED) this.summary = summary;
+    if (summary === REPLACED) return;
+    this.summary = summary;
+    this.failures = summary.failures;
   };
 
   async showSteps({ title, steps }: IncidentView): Promise<void> {

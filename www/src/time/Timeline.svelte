@@ -12,7 +12,7 @@ import { ACTION_WAITS } from '../session/actions.svelte';
  * anywhere else chooses the part to show. Marks of actions can be dragged to another moment.
  */
 const page = getPage();
-const { session, zoom, views, diagram } = page;
+const { session, zoom, views, diagram, incidents } = page;
 
 /** How near to the position or a mark the pointer must be, in pixels. */
 const POSITION_HIT_DISTANCE = 14;
@@ -32,13 +32,14 @@ const SHOW_ALL_WIDTH = 76;
 /** A shorter bracket would look like a part of the position. */
 const MIN_BRACKET = 40;
 
+const FAILURE_WEIGHT = 3;
 const RECOVERY_WEIGHT = 4;
 
 interface Mark {
   time: number;
   name: string;
   failed: boolean;
-  /** The name of the mark that matters most is shown: a recovery, a failed check, an action, an event, a request. */
+  /** The name of the mark that matters most is shown: a recovery, a failure, an action, an event, a request. */
   weight: number;
   actions: readonly ActionView[];
   more: number;
@@ -80,7 +81,7 @@ const marks = $derived.by((): Mark[] => {
     const weight = isRecovery(marker)
       ? RECOVERY_WEIGHT
       : failed
-        ? 3
+        ? FAILURE_WEIGHT
         : own.length > 0 || isRealCrash
           ? 2
           : 1;
@@ -96,8 +97,14 @@ const marks = $derived.by((): Mark[] => {
       weight: 0,
       actions: [action],
     }));
+  const failures = incidents.failures.map(({ from, label }) => {
+    // A stop is named with the replies that it has cost.
+    const stop = session.shown.markers.find(({ kind, time }) => kind === 'crash' && time === from);
+    const name = stop ? `${stop.label}: ${label}` : label;
+    return { time: from, name, failed: true, weight: FAILURE_WEIGHT, actions: [] };
+  });
   const seen: Mark[] = [];
-  for (const mark of [...events, ...others].sort((a, b) => a.time - b.time)) {
+  for (const mark of [...events, ...others, ...failures].sort((a, b) => a.time - b.time)) {
     if (!within(mark.time)) continue;
     const before = seen.at(-1);
     if (before && (share(mark.time) - share(before.time)) * width < MIN_DISTANCE) {
@@ -289,6 +296,9 @@ $effect(() => {
     <i class="all"></i>
     <i class="known" style:width={percent(session.shown.headTime)}></i>
     <i class="done" style:width={percent(session.shown.time)}></i>
+    {#each incidents.failures as { from, until }, at (at)}
+      <i class="failures" style:left={percent(from)} style:right="{100 - share(until) * 100}%"></i>
+    {/each}
     {#each marks as mark (`${mark.time} ${mark.name}`)}
       <span
         class="mark"
@@ -414,6 +424,9 @@ i {
 }
 .done {
   background: var(--ink);
+}
+.failures {
+  background: var(--bad);
 }
 .knob {
   top: 12px;

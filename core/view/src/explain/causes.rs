@@ -203,7 +203,7 @@ pub(crate) fn short(reason: &Reason) -> String {
         Reason::Vote { node, voter } => format!("{voter} voted for {node}"),
         Reason::Stored { holder, upto, .. } => format!("{holder} stored entry {upto}"),
         Reason::Proposed { leader, index } => format!("{leader} added entry {index}"),
-        Reason::Down { node } => format!("{node} crashed"),
+        Reason::Down { node } => format!("{node} went down"),
         Reason::Queued { node } => format!("{node} received it"),
         Reason::Resumed { node } => format!("{node} resumed"),
         Reason::Paused { node } => format!("{node} paused"),

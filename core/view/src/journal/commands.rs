@@ -3,13 +3,15 @@
 //! They come from a recording's notes, from simulated connections, or else from the requests of clients.
 
 mod entries;
+mod sizes;
 
 use super::{AppliedEntry, Record, What};
 use crate::explain::cache::told;
+use crate::key::Key;
 use bytes::Bytes;
 use flotilla_cache::internal::Removed;
 use flotilla_cache::{Answer, Operation};
-use flotilla_redis::{Flag, Run, blocking, find, number};
+use flotilla_redis::{Error, Flag, Run, blocking, find, number};
 use flotilla_replica::ClientId;
 use flotilla_replica::internal::Event;
 use flotilla_replica::recording::{Note, ScriptRun, words_digest};
@@ -35,7 +37,8 @@ pub(crate) struct Commands {
     pub noted: Vec<NodeId>,
     /// The newest command with an entry, and when a server last applied that.
     pub latest_write: Option<(usize, Instant)>,
-    pub has_met_full_cache: bool,
+    /// The commands that have an entry.
+    pub in_log_order: Vec<usize>,
     /// By client and number. In a recording, a server is the client with its number.
     open: SmallMap<(u32, u64), usize>,
     /// Commands that may still get an entry, after their digests.
@@ -75,6 +78,10 @@ pub(crate) struct Command {
     pub database: u8,
     /// Empty if it was sent before the recording.
     pub words: Vec<Bytes>,
+    /// The bytes of all its words, or of its transaction. Without an entry, only of what a recording has of them.
+    pub size: u64,
+    /// Of each word as it was sent, if one is long.
+    pub lengths: Vec<usize>,
     pub sent: Instant,
     /// With its reply, or with its connection.
     pub ended: Option<Instant>,
@@ -83,6 +90,8 @@ pub(crate) struct Command {
     /// It may wait because its client wants that, or stands behind such a command.
     pub blocks: bool,
     pub entry: Option<AppliedEntry>,
+    /// With an entry, its place in [`Commands::in_log_order`].
+    order: usize,
     /// It ended without a reply, and gets no entry any more.
     pub is_settled: bool,
     /// What the entry answered, as long as the client has not got that.
@@ -138,10 +147,40 @@ impl Command {
                 .is_none_or(|it| it.starts_with(b"-UNCERTAIN"))
     }
 
+    /// Its reply if that is an error, or the first error in the reply to a transaction.
+    pub fn error(&self) -> Option<&[u8]> {
+        let mut rest = &self.reply.as_ref()?[..];
+        loop {
+            let (kind, line) = rest.split_first()?;
+            let head = line.split(|byte| *byte == b'\r').next()?;
+            let string = match kind {
+                b'-' => return Some(head),
+                _ if self.queued.is_empty() => return None,
+                b'$' | b'=' => number(head).and_then(|it| usize::try_from(it).ok()),
+                _ => None,
+            };
+            rest = line.get(head.len() + 2..)?;
+            rest = rest.get(string.map_or(0, |len| len.saturating_add(2))..)?;
+        }
+    }
+
+    /// Of its error: `OOM`.
+    pub fn code(&self) -> Option<&[u8]> {
+        self.error()?.split(|byte| *byte == b' ').next()
+    }
+
     pub fn has_met_full_cache(&self) -> bool {
-        self.reply
-            .as_ref()
-            .is_some_and(|it| it.starts_with(b"-OOM"))
+        self.code() == Some(b"OOM")
+    }
+
+    /// Of a script, those that it declares.
+    pub fn keys(&self) -> Vec<Key> {
+        let keys = self.row().into_iter().flat_map(|row| row.keys(&self.words));
+        keys.map(|key| Key {
+            database: self.database,
+            bytes: key.clone(),
+        })
+        .collect()
     }
 
     /// Of a script.
@@ -151,6 +190,24 @@ impl Command {
 }
 
 impl Commands {
+    /// The name of a command's connection, or else its address.
+    pub fn sender_of(&self, id: usize) -> &str {
+        let Connection { name, address, .. } = &self.connections[self.all[id].connection];
+        if name.is_empty() { address } else { name }
+    }
+
+    fn unanswered(&self) -> impl Iterator<Item = &usize> {
+        let open = self.open.values();
+        open.flat_map(|at| &self.connections[*at].unanswered)
+    }
+
+    pub fn open_config_set(&self) -> Option<usize> {
+        self.unanswered().copied().find(|id| {
+            matches!(&self.all[*id].words[..], [name, verb, ..]
+                if name.eq_ignore_ascii_case(b"config") && verb.eq_ignore_ascii_case(b"set"))
+        })
+    }
+
     pub fn on_note(&mut self, world: &World, time: Instant, node: NodeId, note: Note<'_>) {
         if !self.noted.contains(&node) {
             self.noted.push(node);
@@ -302,6 +359,7 @@ impl Commands {
                     .back()
                     .is_some_and(|earlier| self.all[*earlier].blocks),
             digest: words_digest(&mut words.iter()),
+            size: sizes::of_words(&words),
             words,
             ..Command::default()
         };
@@ -360,7 +418,6 @@ impl Commands {
     fn end(&mut self, time: Instant, id: usize, reply: Option<Bytes>) {
         let command = &mut self.all[id];
         (command.ended, command.reply) = (Some(time), reply);
-        self.has_met_full_cache |= command.has_met_full_cache();
         let is_open = command.writes && command.is_uncertain() && !command.is_settled;
         // A later answer may name the entry of a request that was given up.
         if !(is_open && self.connections[command.connection].is_client) {
@@ -436,6 +493,7 @@ impl Commands {
             sent,
             writes: request.writes(),
             digest: digest(&operation),
+            size: sizes::of_operation(&operation),
             ..Command::default()
         });
         self.all.len() - 1
@@ -457,6 +515,11 @@ impl Commands {
                 answer: Answer::Reply(reply),
                 ..
             } => Some(reply.clone()),
+            OperationResult::Refused(refusal)
+            | OperationResult::Applied {
+                answer: Answer::Refused(refusal),
+                ..
+            } => Some(format!("-{}\r\n", Error::from(refusal.clone()).0).into()),
             other => Some(format!("+{}\r\n", told(other).0).into()),
         };
         let id = open.remove(place?)?;
@@ -482,11 +545,10 @@ impl Commands {
     /// grows with the data.
     pub fn suspects(&self, took: Duration) -> Vec<usize> {
         let mut found: Vec<usize> = Vec::new();
-        let open = self
-            .open
-            .values()
-            .flat_map(|at| &self.connections[*at].unanswered);
-        for &id in open.flat_map(|id| self.all[*id].queued.iter().chain([id])) {
+        for &id in self
+            .unanswered()
+            .flat_map(|id| self.all[*id].queued.iter().chain([id]))
+        {
             let command = &self.all[id];
             if command
                 .script

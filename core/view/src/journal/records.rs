@@ -4,7 +4,7 @@ use crate::key::{Key, requests};
 use crate::session::{event_id, event_step};
 use bytes::Bytes;
 use flotilla_cache::internal::{LogCommand, Removed};
-use flotilla_cache::{Answer, Command, Execution, Operation, Sequence, SessionId};
+use flotilla_cache::{Answer, Command, Execution, Operation, Refusal, Sequence, SessionId};
 use flotilla_replica::internal::Event;
 use flotilla_replica::{ClientId, Replica, RequestBody};
 use flotilla_sim::internal::{SimEventKind, Step};
@@ -43,6 +43,7 @@ pub(crate) struct Applied {
     pub origin: Option<Origin>,
     pub reply: Option<Bytes>,
     pub is_refused: bool,
+    pub has_met_full_cache: bool,
 }
 
 /// Who sent a request, and when for the first time. In a recording, a server is the client with its number.
@@ -179,8 +180,19 @@ impl Reader {
                     answer,
                     Some(Answer::Refused(_) | Answer::BatchNotDone { .. })
                 ),
+                has_met_full_cache: answer.is_some_and(has_met_full_cache),
             });
         }
+    }
+}
+
+fn has_met_full_cache(answer: &Answer) -> bool {
+    match answer {
+        Answer::Reply(reply) => reply.starts_with(b"-OOM"),
+        Answer::Refused(refusal) => *refusal == Refusal::OutOfMemory,
+        Answer::BatchNotDone { answer, .. } => has_met_full_cache(answer),
+        Answer::Batch(all) => all.iter().any(has_met_full_cache),
+        _ => false,
     }
 }
 

@@ -18,6 +18,8 @@ border! {
         pub keys: Vec<StageKey>,
         /// Of the running servers.
         pub caches: Vec<StageCache>,
+        /// The servers whose process has ended, each with the word for how: `killed`.
+        pub down: Vec<(u32, &'static str)>,
         /// The newest entries of all logs.
         pub entries: Vec<StageEntry>,
         pub clients: Vec<StageClient>,

@@ -17,6 +17,16 @@ border! {
         pub incidents: Vec<IncidentView>,
         /// How many smaller ones are left out.
         pub more: usize,
+        /// For the timeline: when commands failed or lost their replies.
+        pub failures: Vec<FailureSpan>,
+    }
+
+    #[non_exhaustive]
+    pub struct FailureSpan {
+        pub from: u64,
+        pub until: u64,
+        /// `547 errors`, `1 lost reply`.
+        pub label: String,
     }
 
     #[derive(Default)]
@@ -26,11 +36,17 @@ border! {
         pub slowest: u64,
         /// The one for which that command waited.
         pub incident: Option<usize>,
+        /// How many commands ended in this part with an error, or lost their reply.
+        pub failed: usize,
+        /// The worst one of those commands.
+        pub failed_by: Option<usize>,
     }
 
     #[non_exhaustive]
     pub struct IncidentView {
         pub title: String,
+        /// How often it happened. `time`, the first line and the steps are of the worst time.
+        pub times: usize,
         pub time: u64,
         pub lines: Vec<Vec<Phrase>>,
         /// Their times rise.
@@ -42,6 +58,8 @@ border! {
         pub text: String,
         /// The commands of the incident that it is about.
         pub commands: Option<Affected>,
+        /// It is a client's own text: a command, a reply or a name.
+        pub is_code: bool,
     }
 
     #[derive(Copy, Deserialize)]
@@ -50,6 +68,8 @@ border! {
         Waited,
         AppliedWithoutReply,
         NotApplied,
+        /// The reply was an error.
+        Failed,
     }
 
     #[non_exhaustive]
@@ -79,6 +99,8 @@ border! {
         pub rows: Vec<SentRow>,
         pub skipped: usize,
         pub total: usize,
+        /// For a value that was searched: `At the end, job:17 is in the list mail.`
+        pub whereabouts: Vec<Phrase>,
     }
 
     /// A command, with all that is known of it by the end of the run.

@@ -12,6 +12,7 @@ use crate::journal::{AppliedEntry, Record, What};
 use crate::key::Key;
 use crate::model::{AppliedBy, KeyHistory, KeyHistoryRow, KeyName, Tone};
 use crate::stage::caches::newest;
+use crate::summary::size;
 use flotilla_cache::Operation;
 use flotilla_sim::{Answered, Node};
 use flotilla_types::Instant;
@@ -20,6 +21,8 @@ use flotilla_types::Instant;
 const ROWS: usize = 12;
 /// The same for the records from which they are made. Many requests can be open at once.
 const RECORDS: usize = 600;
+/// The size of a smaller value is not worth telling.
+const LARGE_VALUE: u64 = 1 << 10;
 
 /// A request with the number of its command, or an entry that no known client asked for.
 struct Row<'a> {
@@ -106,7 +109,11 @@ impl Session {
         };
         let clock = world.node(replica.raft().id()).clock();
         let now = replica.log_time(clock.at(self.timeline.cursor()));
-        match (entry.type_name(), entry.expires) {
+        let kind = match entry.size().saturating_sub(key.bytes.len() as u64) {
+            bytes @ LARGE_VALUE.. => format!("{} of {}", entry.type_name(), size(bytes)),
+            _ => entry.type_name().into(),
+        };
+        match (kind, entry.expires) {
             (kind, Some(end)) => format!("A {kind} that expires in {}", span(end.since(now))),
             (kind, None) => format!("A {kind}, without an expiry"),
         }

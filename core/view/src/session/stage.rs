@@ -62,6 +62,7 @@ impl Session {
                 })
                 .collect(),
             caches: world.nodes().iter().filter_map(cache).collect(),
+            down: self.log.journal.down(world),
             entries: recent.entries(followed.as_ref()),
             clients: clients.map(|it| self.stage_client(it)).collect(),
             subjects: recent.subjects(world),

@@ -4,6 +4,8 @@ use super::Session;
 use crate::model::{
     EstimatePlan, LatestWrite, SentList, SentQuery, SettingChange, SummaryView, Waits,
 };
+use crate::stage::caches::newest;
+use flotilla_sim::World;
 use flotilla_types::ConfigError;
 
 impl Session {
@@ -28,7 +30,15 @@ impl Session {
     /// The commands that clients sent.
     pub fn sent(&mut self, query: &SentQuery) -> SentList {
         self.summarize(u64::MAX);
-        self.log.summary.list(query, self.timeline.cursor())
+        let (summary, head) = (&mut self.log.summary, self.timeline.head_step());
+        if !query.text.is_empty() && query.limit > 0 && summary.last_cache.0 != head {
+            let cache = |world: &World| newest(world).map(|it| it.cache().clone());
+            summary.last_cache = match self.timeline.world() {
+                world if world.steps() == head => (head, cache(world)),
+                _ => (head, cache(self.timeline.replay_from(head).world())),
+            };
+        }
+        summary.list(query, self.timeline.cursor())
     }
 
     /// Of a recording.

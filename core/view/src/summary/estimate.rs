@@ -262,6 +262,10 @@ impl Summary {
                         fault.until.or(Some(self.now)),
                     ),
                     Kind::CutOff => ([Action::Isolate { node }, Action::Heal {}], fault.until),
+                    Kind::HungDisk => (
+                        [Action::HangDisk { node }, Action::ResumeDisk { node }],
+                        fault.until,
+                    ),
                     // Slow syncs that are far apart are played one after the other.
                     Kind::SlowDisk => (
                         slow(node, fault.total.0 / fault.count),
@@ -281,6 +285,9 @@ impl Summary {
                     | Kind::CatchUp
                     | Kind::Snapshot
                     | Kind::FullCache
+                    | Kind::FullLink
+                    | Kind::LargeCommand
+                    | Kind::Errors
                     | Kind::Waits => continue,
                 };
                 for (time, action) in [fault.from].into_iter().chain(until).zip(actions) {

@@ -1,11 +1,13 @@
 //! Finds faults and elections in the steps of a run. A simulation announces most faults; a recording shows only
 //! their effects.
 
-use flotilla_cache::internal::RemovalReason;
+use super::full_cache::Filling;
+use super::links::{Links, Transfer};
+use crate::journal::End;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{CampaignReason, FollowReason};
-use flotilla_replica::DiskQueue;
 use flotilla_replica::internal::Event;
+use flotilla_replica::{DiskQueue, Replica};
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Address, Node, Place, World};
 use flotilla_types::{Duration, Index, Instant, NodeId, Term};
@@ -15,16 +17,18 @@ const LATE: Duration = Duration::millis(80);
 /// Servers are read one after the other, so their recordings end at slightly different times.
 const ENDS_EARLY: Duration = Duration::secs(1);
 const SLOW_SYNC: Duration = Duration::millis(50);
+/// A disk that needs so long for one sync hangs.
+const HUNG_SYNC: Duration = Duration::secs(1);
 /// A server that runs, and that gets none of the messages to it for so long, is cut off.
 const UNHEARD: Duration = Duration::millis(150);
 /// Fewer may never have left a sender that stopped.
 const UNHEARD_MESSAGES: u32 = 4;
-/// Slow syncs, long steps and evictions that are closer together are one fault.
+/// Slow syncs and long steps that are closer together are one fault.
 const GAP: Duration = Duration::secs(1);
 /// A server that lacks fewer entries at its start has nothing to catch up on that is worth telling.
 const FAR_BEHIND: u64 = 100;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Kind {
     Stopped,
     ShutDown,
@@ -34,13 +38,17 @@ pub(super) enum Kind {
     StoodStill,
     CutOff,
     LongStep,
+    LargeCommand,
     SlowDisk,
+    HungDisk,
     SlowServer,
+    FullLink,
     CatchUp,
     Snapshot,
     FullCache,
-    /// These two are what no other fault explains.
+    /// These three are what no other fault explains.
     Election,
+    Errors,
     Waits,
 }
 
@@ -53,13 +61,17 @@ pub(super) struct Fault {
     pub until: Option<Instant>,
     /// The other servers that were out when it began.
     pub others_out: Vec<NodeId>,
-    /// Slow syncs, missing entries, bytes of a snapshot, evicted keys, or the microseconds of the step with `suspects`.
+    /// Slow syncs, missing entries, bytes of a snapshot, or the microseconds of the step with `suspects`.
     pub count: u64,
     /// Of those syncs or steps.
     pub longest: Duration,
     pub total: Duration,
-    /// The commands that may have made a step long.
+    /// The commands that may have made a step long. Or the large one, or the first one with the error.
     pub suspects: Vec<usize>,
+    /// How its server ended: at the beginning of a stop, or at the end of another fault.
+    pub end: Option<End>,
+    pub transfer: Option<Transfer>,
+    pub filling: Option<Box<Filling>>,
     /// A server took the time that it had missed for a jump of its clock.
     pub seemed_clock_jump: bool,
 }
@@ -84,6 +96,7 @@ pub(super) struct Faults {
     pub applied: (Index, Instant),
     term: Term,
     servers: Vec<Server>,
+    links: Links,
     /// The number of those that were not slow, and their microseconds.
     syncs: (u64, u64),
 }
@@ -95,7 +108,10 @@ struct Server {
     /// Of its timer.
     due: Option<Instant>,
     leads: bool,
+    /// When it last began to run, after a time in which it could not.
+    runs_since: Instant,
     syncs_since: Option<Instant>,
+    disk_hangs: bool,
     /// When the first message was sent to it since it last got one, and how many there were.
     unheard_since: Option<Instant>,
     unheard: u32,
@@ -115,7 +131,14 @@ impl Kind {
                 | Kind::Paused
                 | Kind::StoodStill
                 | Kind::CutOff
+                | Kind::HungDisk
         )
+    }
+}
+
+impl Election {
+    pub fn is_handover(&self) -> bool {
+        matches!(self.campaign, Some((_, None)))
     }
 }
 
@@ -132,8 +155,16 @@ impl Fault {
             longest: Duration::ZERO,
             total: Duration::ZERO,
             suspects: Vec::new(),
+            end: None,
+            transfer: None,
+            filling: None,
             seemed_clock_jump: false,
         }
+    }
+
+    pub fn shared_time(&self, from: Instant, until: Instant) -> Duration {
+        let end = self.until.map_or(until, |own| own.min(until));
+        end.since(self.from.max(from))
     }
 }
 
@@ -145,13 +176,19 @@ impl Server {
 
     /// What it has waited for until then is not the fault of its disk or its links.
     fn continues_at(&mut self, time: Instant) {
-        (self.active_at, self.syncs_since, self.unheard_since) = (time, None, None);
+        (self.active_at, self.runs_since, self.unheard_since) = (time, time, None);
+    }
+
+    /// When it began to wait for its present sync while it ran.
+    fn waits_since(&self) -> Option<Instant> {
+        self.syncs_since.map(|since| since.max(self.runs_since))
     }
 }
 
 impl Faults {
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.servers.resize(world.nodes().len(), Server::default());
+        self.links.observe(world, step);
         let now = step.time;
         for node in world.nodes().iter().filter(|_| world.is_replay()) {
             if self.server(node.id()).changes != node.changes() {
@@ -193,6 +230,7 @@ impl Faults {
                 });
             }
         }
+        all.extend(self.links.found(&all, now));
         all
     }
 
@@ -270,6 +308,7 @@ impl Faults {
         {
             self.end(&[Kind::CatchUp, Kind::Snapshot], Some(id), now);
         }
+        self.find_hung_disk(id, now);
         if let Some(leader) = leader
             && (term > self.term || self.leader.is_none())
         {
@@ -290,16 +329,43 @@ impl Faults {
         }
     }
 
+    /// After a step of this server.
+    fn find_hung_disk(&mut self, node: NodeId, now: Instant) {
+        let server = self.server(node);
+        let is_long = server.waits_since().is_some_and(|it| it + HUNG_SYNC <= now);
+        if let Some(since) = server.syncs_since.filter(|_| is_long && !server.disk_hangs) {
+            server.disk_hangs = true;
+            let led = self.leader_at(since) == Some(node);
+            self.begin(Kind::HungDisk, Some(node), since).led = led;
+        }
+    }
+
+    fn on_synced(&mut self, node: NodeId, now: Instant) {
+        let server = self.server(node);
+        let since = server.waits_since();
+        server.syncs_since = None;
+        match since {
+            _ if std::mem::take(&mut server.disk_hangs) => {
+                self.end(&[Kind::HungDisk], Some(node), now);
+            }
+            Some(since) if now.since(since) >= SLOW_SYNC => {
+                self.extend(Kind::SlowDisk, Some(node), since, now).count += 1;
+            }
+            Some(since) => self.syncs = (self.syncs.0 + 1, self.syncs.1 + now.since(since).0),
+            None => {}
+        }
+    }
+
     fn on_server_event(&mut self, world: &World, node: NodeId, event: &SimEventKind) {
         let (now, own) = (world.now(), Some(node));
         match event {
             SimEventKind::Killed { .. }
             | SimEventKind::Crashed { .. }
-            | SimEventKind::Stopped { .. } => self.stop(Kind::Stopped, node, now),
+            | SimEventKind::Stopped { .. } => self.stop(Kind::Stopped, End::of(event), node, now),
             SimEventKind::Replica(Event::ShutdownStarted { .. }) => {
-                self.stop(Kind::ShutDown, node, now)
+                self.stop(Kind::ShutDown, Some(End::ShutDown), node, now)
             }
-            SimEventKind::NotRecorded => self.stop(Kind::RecordingEnds, node, now),
+            SimEventKind::NotRecorded => self.stop(Kind::RecordingEnds, None, node, now),
             SimEventKind::Started { .. } | SimEventKind::RecordingBegins => {
                 self.end(
                     &[Kind::Stopped, Kind::ShutDown, Kind::RecordingEnds],
@@ -307,6 +373,9 @@ impl Faults {
                     now,
                 );
                 self.server(node).continues_at(now);
+                // A recording may begin during a sync.
+                let write = world.node(node).replica().and_then(Replica::log_write);
+                self.server(node).syncs_since = write.map(|_| now);
             }
             SimEventKind::Replica(Event::Started { last, .. })
                 if last.index.0 + FAR_BEHIND <= self.applied.0.0 =>
@@ -352,26 +421,7 @@ impl Faults {
                 self.server(node).syncs_since = Some(now)
             }
             SimEventKind::WriteDurable { write } if write.queue == DiskQueue::Log => {
-                match self.server(node).syncs_since.take() {
-                    Some(since) if now.since(since) >= SLOW_SYNC => {
-                        self.extend(Kind::SlowDisk, own, since, now).count += 1
-                    }
-                    Some(since) => {
-                        self.syncs = (self.syncs.0 + 1, self.syncs.1 + now.since(since).0)
-                    }
-                    None => {}
-                }
-            }
-            SimEventKind::Replica(Event::KeysRemoved { index, removed })
-                if *index > self.applied.0 =>
-            {
-                let evicted = removed
-                    .iter()
-                    .filter(|it| it.why != RemovalReason::Expired)
-                    .count();
-                if evicted > 0 {
-                    self.on_full_cache(now, evicted as u64);
-                }
+                self.on_synced(node, now)
             }
             SimEventKind::Replica(Event::Raft(event)) => self.on_raft_event(node, now, event),
             _ => {}
@@ -468,10 +518,6 @@ impl Faults {
         }
     }
 
-    pub fn on_full_cache(&mut self, now: Instant, evicted: u64) {
-        self.extend(Kind::FullCache, None, now, now).count += evicted;
-    }
-
     fn catch_up(&mut self, kind: Kind, node: NodeId, now: Instant, count: u64) {
         let goal = self.applied.0;
         if self.server(node).catches_up_to.replace(goal).is_none() {
@@ -485,7 +531,14 @@ impl Faults {
         }
     }
 
-    fn stop(&mut self, kind: Kind, node: NodeId, now: Instant) {
+    fn stop(&mut self, kind: Kind, end: Option<End>, node: NodeId, now: Instant) {
+        let is_hung =
+            |it: &&mut Fault| (it.kind, it.server, it.until) == (Kind::HungDisk, Some(node), None);
+        if let Some(hung) = self.all.iter_mut().rfind(is_hung)
+            && matches!(kind, Kind::Stopped)
+        {
+            (hung.until, hung.end) = (Some(now), end);
+        }
         self.end(
             &[
                 Kind::Paused,
@@ -496,12 +549,15 @@ impl Faults {
             Some(node),
             now,
         );
-        self.begin(kind, Some(node), now);
+        self.begin(kind, Some(node), now).end = end;
         self.servers
             .iter_mut()
             .for_each(|it| it.unheard_since = None);
         let server = self.server(node);
         (server.due, server.campaign, server.misses_others) = (None, None, false);
+        if kind == Kind::Stopped {
+            (server.syncs_since, server.disk_hangs) = (None, false);
+        }
     }
 
     fn begin(&mut self, kind: Kind, server: Option<NodeId>, from: Instant) -> &mut Fault {
@@ -534,7 +590,7 @@ impl Faults {
         }
     }
 
-    /// Continues a recent fault of this kind, or begins one. A cache that was full once stays nearly so.
+    /// Continues a recent fault of this kind, or begins one.
     fn extend(
         &mut self,
         kind: Kind,
@@ -542,8 +598,7 @@ impl Faults {
         from: Instant,
         until: Instant,
     ) -> &mut Fault {
-        let is_recent =
-            |it: &Fault| kind == Kind::FullCache || it.until.is_some_and(|end| from <= end + GAP);
+        let is_recent = |it: &Fault| it.until.is_some_and(|end| from <= end + GAP);
         let fault = match self.all.iter().rposition(|it| {
             it.kind == kind && (server.is_none() || it.server == server) && is_recent(it)
         }) {

@@ -1,9 +1,10 @@
-//! Joins faults, elections and the commands that waited or lost their replies.
+//! Joins faults, elections and the commands that waited, failed or lost their replies.
 
 use super::faults::{Election, Fault, Kind};
 use super::{Summary, ranked};
 use crate::journal::commands::Command;
-use crate::model::{Affected, SummaryBar, SummaryView};
+use crate::model::{Affected, SummaryView};
+use flotilla_redis::Family;
 use flotilla_sim::World;
 use flotilla_types::{Duration, Instant, NodeId};
 
@@ -11,15 +12,25 @@ use flotilla_types::{Duration, Instant, NodeId};
 const LEAST_PATIENCE: Duration = Duration::millis(50);
 const TIMES_MEDIAN: u64 = 5;
 /// An election or a wait that comes so soon after the end of something still belongs to it.
-const AFTERMATH: Duration = Duration::millis(500);
-const BARS: u64 = 120;
-const MAX_INCIDENTS: usize = 20;
+pub(super) const AFTERMATH: Duration = Duration::millis(500);
+pub(super) const MAX_INCIDENTS: usize = 20;
+pub(super) const FAILED: [Affected; 3] = [
+    Affected::AppliedWithoutReply,
+    Affected::NotApplied,
+    Affected::Failed,
+];
+/// A fault that leaves the cluster without its reserve ranks like a wait of this part of its length.
+const RESERVE_PART: u64 = 10;
 
 #[derive(Clone, Debug)]
 pub(super) struct Incident {
     pub fault: Fault,
-    /// The other servers whose disks were slow, or that stood still, at the same time.
+    /// The other servers whose disks were slow or hung, or that stood still, at the same time.
     pub also: Vec<NodeId>,
+    /// The faults that a large command has caused.
+    pub effects: Vec<Fault>,
+    /// The other incidents with this cause, which were less bad.
+    pub repeats: Vec<Incident>,
     pub election: Option<Election>,
     pub commands: Vec<(Affected, usize)>,
     /// The command that waited longest.
@@ -27,21 +38,30 @@ pub(super) struct Incident {
 }
 
 impl Incident {
-    fn of(fault: Fault) -> Incident {
+    pub fn of(fault: Fault) -> Incident {
         Incident {
             fault,
             also: Vec::new(),
+            effects: Vec::new(),
+            repeats: Vec::new(),
             election: None,
             commands: Vec::new(),
             slowest: None,
         }
     }
 
+    pub fn occurrences(&self) -> impl Iterator<Item = &Incident> {
+        [self].into_iter().chain(&self.repeats)
+    }
+
+    /// Without those of its repeats.
+    pub fn own(&self, how: Affected) -> impl Iterator<Item = usize> {
+        let own = self.commands.iter().filter(move |it| it.0 == how);
+        own.map(|it| it.1)
+    }
+
     pub fn affected(&self, how: Affected) -> impl Iterator<Item = usize> {
-        self.commands
-            .iter()
-            .filter(move |it| it.0 == how)
-            .map(|it| it.1)
+        self.occurrences().flat_map(move |it| it.own(how))
     }
 
     pub fn has_lost_majority(&self, voters: usize) -> bool {
@@ -50,14 +70,19 @@ impl Incident {
     }
 
     pub fn longest_wait(&self) -> Duration {
-        self.slowest.map_or(Duration::ZERO, |it| it.0)
+        let all = self.occurrences().filter_map(|it| it.slowest);
+        all.max().map_or(Duration::ZERO, |it| it.0)
     }
 
     fn is_worth_telling(&self, patience: Duration) -> bool {
         let has_effects =
             !self.commands.is_empty() || self.election.is_some_and(|it| it.former.is_some());
         match self.fault.kind {
-            Kind::Waits => self.longest_wait().0 >= 2 * patience.0,
+            Kind::Waits => {
+                self.longest_wait().0 >= 2 * patience.0
+                    || self.commands.iter().any(|it| it.0 != Affected::Waited)
+            }
+            Kind::LargeCommand => has_effects || !self.effects.is_empty(),
             Kind::Election => has_effects,
             Kind::SlowDisk | Kind::LongStep => {
                 has_effects || self.fault.total.0 >= 4 * LEAST_PATIENCE.0
@@ -66,22 +91,48 @@ impl Incident {
         }
     }
 
-    /// Lost replies count most, and then the longest wait.
-    fn severity(&self) -> u64 {
-        let has_lost = self.commands.iter().any(|it| it.0 != Affected::Waited);
-        let without_leader = self
-            .election
-            .map_or(0, |it| it.time.since(self.fault.from).0);
+    /// Lost replies count most, then the errors of a fault, then other errors, and then the longest wait.
+    fn severity(&self, now: Instant) -> u64 {
+        let [applied, not_applied, failed] = FAILED.map(|how| self.affected(how).count() as u64);
         let Fault {
             kind, from, until, ..
         } = self.fault;
-        let outage = match (kind, until) {
+        let (rank, count) = match (applied + not_applied, failed) {
+            (0, 0) => (0, 0),
+            (0, failed) => (if kind == Kind::Errors { 1 } else { 2 }, failed),
+            (lost, _) => (3, lost),
+        };
+        let without_leader = self.election.map_or(0, |it| it.time.since(from).0);
+        let length = until.unwrap_or(now).since(from).0;
+        let outage = match kind {
             // Its own clients have waited all that time, in their sockets.
-            (Kind::Paused | Kind::StoodStill, Some(until)) => until.since(from).0,
+            Kind::Paused | Kind::StoodStill if until.is_some() => length,
+            Kind::HungDisk | Kind::FullLink | Kind::CatchUp | Kind::Snapshot => {
+                length / RESERVE_PART
+            }
             _ if kind.is_outage() => 1 + without_leader,
             _ => 0,
         };
-        (u64::from(has_lost) << 60) + self.longest_wait().0.max(outage)
+        let time = self.longest_wait().0.max(outage);
+        (rank << 60) + (count.min((1 << 20) - 1) << 40) + time.min((1 << 40) - 1)
+    }
+}
+
+/// Whether its error tells of a fault of the cluster, and not of the command.
+fn is_refused_by_cluster(command: &Command) -> bool {
+    matches!(command.code(), Some(b"CLUSTERDOWN" | b"UNCERTAIN"))
+}
+
+/// Libraries try commands about a connection or a server, load a script when it is missing, and create a group that
+/// may exist.
+fn has_failed(command: &Command) -> bool {
+    let is_tried = |family| matches!(family, Family::Connection | Family::Server);
+    match command.code() {
+        None | Some(b"NOSCRIPT" | b"BUSYGROUP" | b"EXECABORT") => false,
+        Some(_) if is_refused_by_cluster(command) => true,
+        Some(_) => {
+            !command.words.is_empty() && !command.row().is_some_and(|it| is_tried(it.family))
+        }
     }
 }
 
@@ -103,16 +154,12 @@ impl Summary {
             (TIMES_MEDIAN * median.map_or(0, |it| it.0))
                 .clamp(LEAST_PATIENCE.0, 3 * LEAST_PATIENCE.0),
         );
-        let mut all = self.with_elections(merged(self.faults.found(world, self.now)));
+        let mut faults = self.faults.found(world, self.now);
+        faults.extend(self.full_caches.all.iter().cloned());
+        let mut all = self.with_elections(self.merged(faults));
         self.add_commands(&mut all);
         all.retain(|it| it.is_worth_telling(self.patience));
-        let order = ranked(
-            all.iter()
-                .map(|it| u64::MAX - it.severity())
-                .zip(0..)
-                .collect(),
-        );
-        self.incidents = order.into_iter().map(|at| all[at].clone()).collect();
+        self.incidents = self.worst_first(self.with_repeats(self.worst_first(all)));
         SummaryView {
             title: self.title(end),
             about: self.about(median),
@@ -126,7 +173,15 @@ impl Summary {
                 .map(|it| self.incident_view(it, world))
                 .collect(),
             more: self.incidents.len().saturating_sub(MAX_INCIDENTS),
+            failures: self.failures(),
         }
+    }
+
+    fn worst_first(&self, all: Vec<Incident>) -> Vec<Incident> {
+        let ranks = all.iter().map(|it| u64::MAX - it.severity(self.now));
+        let order = ranked(ranks.zip(0..).collect());
+        let mut all = Vec::from_iter(all.into_iter().map(Some));
+        order.into_iter().filter_map(|at| all[at].take()).collect()
     }
 
     fn with_elections(&self, mut all: Vec<Incident>) -> Vec<Incident> {
@@ -144,8 +199,11 @@ impl Summary {
                 let is_of_leader = server.is_none()
                     || server == election.former
                     || it.also.iter().any(|node| Some(*node) == election.former);
-                (kind.is_outage()
-                    || matches!(kind, Kind::SlowDisk | Kind::SlowServer | Kind::LongStep))
+                let delays = matches!(
+                    kind,
+                    Kind::SlowDisk | Kind::SlowServer | Kind::LongStep | Kind::LargeCommand
+                );
+                (kind.is_outage() || delays)
                     && (is_of_leader || it.has_lost_majority(self.faults.voters))
                     && election.former.is_some()
                     && (it.election.is_none() || !kind.is_outage())
@@ -187,7 +245,12 @@ impl Summary {
                 Some(_) => Some(Affected::AppliedWithoutReply),
                 None => (!command.blocks).then_some(Affected::NotApplied),
             };
-            if waited.or(lost).is_none() {
+            let mut failed = (lost.is_none() && has_failed(command)).then_some(Affected::Failed);
+            if let Some(how) = failed.take_if(|_| !is_refused_by_cluster(command)) {
+                let at = self.cause_of_error(all, id);
+                all[at].commands.push((how, id));
+            }
+            if waited.or(lost).or(failed).is_none() {
                 continue;
             }
             let best = all
@@ -199,14 +262,45 @@ impl Summary {
             let at = match best {
                 Some((_, at)) => at,
                 // Its client has left.
-                None if waited.is_none() => continue,
+                None if waited.is_none() && command.reply.is_none() => continue,
                 None => unexplained(all, command.sent, command.sent + took),
             };
-            all[at]
-                .commands
-                .extend(waited.into_iter().chain(lost).map(|how| (how, id)));
+            all[at].commands.extend(
+                waited
+                    .into_iter()
+                    .chain(lost)
+                    .chain(failed)
+                    .map(|how| (how, id)),
+            );
             all[at].slowest = all[at].slowest.max(waited.map(|_| (took, id)));
         }
+    }
+
+    /// Returns the place of the incident for an error that the command has got for itself, or from a full cache.
+    fn cause_of_error(&self, all: &mut Vec<Incident>, id: usize) -> usize {
+        let (command, ended) = (&self.commands.all[id], self.ended(id));
+        let is_full = |it: &Incident| it.fault.kind == Kind::FullCache && it.fault.from <= ended;
+        if command.has_met_full_cache()
+            && let Some(at) = all.iter().rposition(is_full)
+        {
+            return at;
+        }
+        let is_alike = |first: &Command| {
+            let name = |it: &Command| it.row().map(|row| row.name);
+            first.code() == command.code() && name(first) == name(command)
+        };
+        let known = all.iter().rposition(|it| {
+            it.fault.kind == Kind::Errors && is_alike(&self.commands.all[it.fault.suspects[0]])
+        });
+        let at = known.unwrap_or_else(|| {
+            all.push(Incident::of(Fault {
+                suspects: vec![id],
+                ..Fault::new(Kind::Errors, None, ended)
+            }));
+            all.len() - 1
+        });
+        all[at].fault.until = all[at].fault.until.max(Some(ended));
+        at
     }
 
     /// How well an incident explains what happened to a command: the time that they share, weighted.
@@ -222,10 +316,11 @@ impl Summary {
             Kind::Stopped | Kind::RecordingEnds if is_own && ended == fault.from => {
                 return u64::MAX;
             }
-            Kind::Waits | Kind::FullCache => return 0,
+            Kind::Waits | Kind::FullCache | Kind::Errors => return 0,
+            Kind::FullLink => (if is_own { 4 } else { 2 }, until),
             Kind::CatchUp | Kind::Snapshot => (if is_own { 4 } else { 1 }, until),
             Kind::SlowDisk | Kind::SlowServer => (3, until),
-            Kind::LongStep | Kind::Election => (6, until),
+            Kind::LongStep | Kind::LargeCommand | Kind::Election => (6, until),
             _ if is_own
                 || fault.server.is_none()
                 || incident.has_lost_majority(self.faults.voters) =>
@@ -248,81 +343,30 @@ impl Summary {
         } else {
             until
         };
-        let shared = ended
-            .min(until)
-            .0
-            .saturating_sub(command.sent.max(fault.from).0);
+        // A refusal may take no time.
+        let ended = ended + Duration(1);
+        let shared = ended.min(until).since(command.sent.max(fault.from)).0;
         if elected.is_some() || 4 * shared >= command.took(self.now).0 {
             weight * shared
         } else {
             0
         }
     }
-
-    fn bars(&self, end: Instant) -> Vec<SummaryBar> {
-        let mut bars = vec![SummaryBar::default(); BARS as usize];
-        let place =
-            |command: &Command| (command.sent.0 * BARS / (end.0 + 1)).min(BARS - 1) as usize;
-        for command in self.commands.all.iter().filter(|it| !it.blocks) {
-            let bar = &mut bars[place(command)];
-            bar.slowest = bar.slowest.max(command.took(self.now).0.max(1));
-        }
-        for (number, incident) in self.incidents.iter().enumerate().take(MAX_INCIDENTS) {
-            for command in incident
-                .affected(Affected::Waited)
-                .map(|id| &self.commands.all[id])
-            {
-                let bar = &mut bars[place(command)];
-                if bar.slowest == command.took(self.now).0 {
-                    bar.incident = Some(number);
-                }
-            }
-        }
-        bars
-    }
-}
-
-/// Servers that share a machine or a disk have their faults together.
-fn merged(faults: Vec<Fault>) -> Vec<Incident> {
-    let mut all: Vec<Incident> = Vec::new();
-    for fault in faults {
-        let is_alike = |it: &&mut Incident| {
-            let (Some(until), Some(other)) = (fault.until, it.fault.until) else {
-                return false;
-            };
-            let shared = until
-                .min(other)
-                .0
-                .saturating_sub(fault.from.max(it.fault.from).0);
-            matches!(fault.kind, Kind::SlowDisk | Kind::StoodStill)
-                && it.fault.kind == fault.kind
-                && 2 * shared > until.max(other).since(fault.from.min(it.fault.from)).0
-                && 3 * fault.total.min(it.fault.total).0 >= fault.total.max(it.fault.total).0
-        };
-        match all.iter_mut().rfind(is_alike) {
-            Some(Incident {
-                fault: known, also, ..
-            }) => {
-                also.extend(fault.server);
-                (known.from, known.until) =
-                    (known.from.min(fault.from), known.until.max(fault.until));
-                (known.longest, known.led) =
-                    (known.longest.max(fault.longest), known.led || fault.led);
-            }
-            None => all.push(Incident::of(fault)),
-        }
-    }
-    all
 }
 
 /// Returns the place of the incident for a wait without a cause.
 fn unexplained(all: &mut Vec<Incident>, from: Instant, until: Instant) -> usize {
-    if !all.last().is_some_and(|it| {
-        it.fault.kind == Kind::Waits && it.fault.until.is_some_and(|end| from <= end + AFTERMATH)
-    }) {
+    let last = all.iter().rposition(|it| it.fault.kind == Kind::Waits);
+    let is_recent = |at: &usize| {
+        all[*at]
+            .fault
+            .until
+            .is_some_and(|end| from <= end + AFTERMATH)
+    };
+    let at = last.filter(is_recent).unwrap_or(all.len());
+    if at == all.len() {
         all.push(Incident::of(Fault::new(Kind::Waits, None, from)));
     }
-    let at = all.len() - 1;
     all[at].fault.until = all[at].fault.until.max(Some(until));
     at
 }

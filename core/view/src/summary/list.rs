@@ -1,85 +1,25 @@
 //! Searches the commands, and shows each in a row.
 
+use super::text::{line, reply_text, values};
 use super::{Summary, ranked};
 use crate::journal::commands::Command;
 use crate::key::Key;
-use crate::model::{KeyName, LatestWrite, SentList, SentQuery, SentRow, SeriesView, Tone};
-use bytes::Bytes;
+use crate::model::{LatestWrite, SentList, SentQuery, SentRow, SeriesView, Tone};
 use flotilla_cache::{Operation, RedisCommand};
 use flotilla_types::Instant;
 
 const LETTERS: usize = 300;
 const MAX_CALLS: usize = 40;
 
-fn shortened(mut text: String, letters: usize) -> String {
-    if let Some((at, _)) = text.char_indices().nth(letters) {
-        text.replace_range(at.., "…");
-    }
-    text
-}
-
-fn word_text(word: &[u8]) -> String {
-    match core::str::from_utf8(word) {
-        Ok(text) if !text.contains(|it: char| it.is_control() && !it.is_whitespace()) => {
-            text.into()
-        }
-        _ => word.escape_ascii().to_string(),
-    }
-}
-
-/// A script's source or hash is cut, so that its keys are seen.
-pub(super) fn line(words: &[Bytes], letters: usize) -> String {
-    let shown = words.iter().take(letters).enumerate().map(|(at, word)| {
-        let most = match &words[0].to_ascii_lowercase()[..] {
-            b"eval" | b"eval_ro" if at == 1 => 40,
-            b"evalsha" | b"evalsha_ro" if at == 1 => 8,
-            _ => letters,
-        };
-        match shortened(word_text(word), most) {
-            text if text.is_empty() || text.contains(char::is_whitespace) => format!("\"{text}\""),
-            text => text,
-        }
-    });
-    shortened(Vec::from_iter(shown).join(" "), letters)
-}
-
-/// The values of a reply in RESP, which may be cut.
-fn values(mut reply: &[u8]) -> Vec<String> {
-    let mut all = Vec::new();
-    while let [kind, rest @ ..] = reply
-        && all.len() < LETTERS
-    {
-        let head = rest.split(|byte| *byte == b'\r').next().unwrap_or(rest);
-        reply = rest.get(head.len() + 2..).unwrap_or_default();
-        match (kind, flotilla_redis::number(head)) {
-            (b'_', _) | (b'$' | b'*', Some(-1)) => all.push("(nil)".into()),
-            (b'*' | b'%' | b'~' | b'>', count) => {
-                all.extend((count == Some(0)).then(|| "(empty)".into()))
-            }
-            (b'$' | b'=', Some(len)) => {
-                let value = reply.get(..len as usize).unwrap_or(reply);
-                all.push(format!("\"{}\"", word_text(value)));
-                reply = reply.get(value.len() + 2..).unwrap_or_default();
-            }
-            _ => all.push(word_text(head)),
-        }
-    }
-    all
-}
-
-fn reply_text(reply: &[u8]) -> String {
-    shortened(values(reply).join(", "), LETTERS)
-}
-
 /// `job:17` is a part of `job:170`, and whole in `{"id":"job:17"}`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Match {
+pub(super) enum Match {
     None,
     Part,
     Whole,
 }
 
-fn find_in(text: &[u8], wanted: &[u8]) -> Match {
+pub(super) fn find_in(text: &[u8], wanted: &[u8]) -> Match {
     let is_border = |at: usize| {
         text.get(at)
             .is_none_or(|byte| !byte.is_ascii_alphanumeric())
@@ -99,6 +39,16 @@ fn find_in(text: &[u8], wanted: &[u8]) -> Match {
 }
 
 impl Command {
+    /// Also in a lost one. The lengths in a reply are none of its values.
+    pub(super) fn find_in_reply(&self, wanted: &[u8]) -> Match {
+        let replies = self.reply.iter().chain(&self.result);
+        let likely = replies.filter(|it| find_in(it, wanted) > Match::None);
+        let found = likely
+            .flat_map(|it| values(it, usize::MAX))
+            .map(|it| find_in(it.as_bytes(), wanted));
+        found.max().unwrap_or(Match::None)
+    }
+
     /// Also if only a call of its script names the key.
     pub(crate) fn is_about(&self, key: &Key) -> bool {
         self.calls().chain([&self.words[..]]).any(|words| {
@@ -120,10 +70,9 @@ impl Summary {
     pub fn list(&self, query: &SentQuery, shown: Instant) -> SentList {
         let all = &self.commands.all;
         let mut ids = match query.incident {
-            Some((at, how)) => self
-                .incidents
-                .get(at)
-                .map_or(Vec::new(), |it| it.affected(how).collect()),
+            Some((at, how)) => self.incidents.get(at).map_or(Vec::new(), |it| {
+                ranked(it.affected(how).map(|id| (id as u64, id)).collect())
+            }),
             None => Vec::from_iter(0..all.len()),
         };
         ids.retain(|id| query.connection.is_none_or(|it| it == all[*id].connection));
@@ -143,9 +92,13 @@ impl Summary {
                 .map(|it| it.0)
                 .collect();
         }
-        let mut around = ids
-            .partition_point(|id| all[*id].sent <= shown)
-            .saturating_sub(query.limit / 2);
+        let past = ids.partition_point(|id| all[*id].sent <= shown);
+        let mut around = past.saturating_sub(query.limit / 2);
+        let mut whereabouts = Vec::new();
+        if !query.text.trim().is_empty() && query.limit > 0 {
+            ids = self.in_log_order(ids);
+            whereabouts = self.whereabouts(query.text.trim(), &ids);
+        }
         if query.slowest_first {
             let rank = |it: &Command| (u64::MAX >> u8::from(!it.blocks)) - it.took(self.now).0;
             (ids, around) = (
@@ -165,7 +118,14 @@ impl Summary {
                 .collect(),
             skipped,
             total: ids.len(),
+            whereabouts,
         }
+    }
+
+    pub fn in_log_order(&self, ids: impl IntoIterator<Item = usize>) -> Vec<usize> {
+        let mut all = Vec::from_iter(ids.into_iter().map(|id| self.commands.place_in_log(id)));
+        all.sort_unstable();
+        all.into_iter().map(|(_, _, id)| id).collect()
     }
 
     fn find(&self, command: &Command, wanted: &[u8]) -> Match {
@@ -175,19 +135,10 @@ impl Summary {
             .iter()
             .chain(command.calls().flatten())
             .map(|it| find_in(it, wanted));
-        // The lengths in a reply are none of its values.
-        let replies = command
-            .reply
-            .iter()
-            .chain(&command.result)
-            .filter(|it| find_in(it, wanted) > Match::None);
-        let replies = replies
-            .flat_map(|it| values(it))
-            .map(|it| find_in(it.as_bytes(), wanted));
         let is_sender = [&connection.name, &connection.address]
             .iter()
             .any(|it| it.as_bytes() == wanted);
-        words.chain(replies).fold(
+        words.chain([command.find_in_reply(wanted)]).fold(
             if is_sender { Match::Whole } else { Match::None },
             Match::max,
         )
@@ -222,51 +173,40 @@ impl Summary {
         })
     }
 
-    pub(super) fn sender(&self, command: &Command) -> &str {
-        let connection = &self.commands.connections[command.connection];
-        if connection.name.is_empty() {
-            &connection.address
-        } else {
-            &connection.name
-        }
-    }
-
     pub fn row(&self, id: usize) -> SentRow {
         let command = &self.commands.all[id];
         let write = &self.commands.all[command.exec.unwrap_or(id)];
         let reply = match (&command.reply, &command.result, command.ended) {
-            (_, Some(result), Some(_)) => format!("lost: {}", reply_text(result)),
-            (Some(reply), ..) => reply_text(reply),
+            (_, Some(result), Some(_)) => format!("lost: {}", reply_text(result, LETTERS)),
+            (Some(reply), ..) => reply_text(reply, LETTERS),
             (None, _, Some(_)) => "no reply".into(),
             (None, _, None) => "waits".into(),
         };
-        let mut calls = Vec::from_iter(command.calls().take(MAX_CALLS).map(|it| line(it, LETTERS)));
+        let mut calls = Vec::from_iter(
+            command
+                .calls()
+                .take(MAX_CALLS)
+                .map(|it| line(it, &[], LETTERS)),
+        );
         if let more @ 1.. = command.calls().count() - calls.len() {
             calls.push(format!("and {more} more"));
         }
-        let has_failed = write.is_uncertain()
-            || command
-                .reply
-                .as_ref()
-                .is_some_and(|it| it.starts_with(b"-"));
+        let has_failed = write.is_uncertain() || command.error().is_some();
         SentRow {
             id,
             time: command.sent.0,
             took: command.took(self.now).0,
             connection: command.connection,
-            sender: self.sender(command).into(),
+            sender: self.commands.sender_of(id).into(),
             server: self.commands.connections[command.connection]
                 .server
                 .map(|it| it.0),
             command: if command.words.is_empty() {
                 "(sent before the recording)".into()
             } else {
-                line(&command.words, LETTERS)
+                line(&command.words, &command.lengths, LETTERS)
             },
-            key: command
-                .row()
-                .and_then(|row| row.keys(&command.words).next())
-                .map(|key| KeyName::new(command.database, key)),
+            key: command.keys().first().map(Key::name),
             calls,
             reply,
             outcome: write.outcome(Instant(u64::MAX)),

@@ -1,25 +1,42 @@
 //! What happened to the clients of a whole run, recorded or simulated.
 //!
-//! `journal/` and `faults.rs` follow the steps. `incidents.rs` finds the commands that each fault affected, and
-//! `words.rs` tells that. `list.rs` searches the commands, and `estimate.rs` plays them with other settings.
+//! `journal/` follows the commands of the steps, and `faults.rs`, `links.rs` and `full_cache.rs` their faults.
+//! `merging.rs` makes one incident of faults with one cause, and `incidents.rs` finds the commands that each affected.
+//! `words.rs` tells that, with the sentences of `causes.rs` and the story of `steps.rs`. `chart.rs` places it in time.
 //! `unfinished.rs` has the scripts that may still run when a recording ends.
+//!
+//! `list.rs` searches the commands, `text.rs` shows their words, and `whereabouts.rs` finds a value at the end.
+//! `estimate.rs` plays the commands with other settings, and `what_if.rs` makes a comparison of that.
 
+mod causes;
+mod chart;
 mod estimate;
 mod faults;
+mod full_cache;
 mod incidents;
+mod links;
 mod list;
+mod merging;
+mod steps;
+#[cfg(test)]
+mod tests;
+mod text;
 mod unfinished;
 mod what_if;
+mod whereabouts;
 mod words;
 
 use crate::journal::Reader;
 use crate::journal::commands::Commands;
 use faults::Faults;
+use flotilla_cache::Cache;
 use flotilla_replica::recording::Note;
 use flotilla_sim::World;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_types::{Duration, Instant};
+use full_cache::FullCaches;
 use incidents::Incident;
+pub(crate) use words::size;
 
 /// A request of a real cluster is not in the network for longer.
 const IN_FLIGHT: Duration = Duration::secs(1);
@@ -35,6 +52,9 @@ pub(crate) struct Summary {
     reader: Reader,
     pub commands: Commands,
     faults: Faults,
+    full_caches: FullCaches,
+    /// The newest one after so many steps, if a search has needed it.
+    pub last_cache: (u64, Option<Cache>),
     /// At the end of a recording: the first scripts in the log that no server has applied.
     unapplied_scripts: Vec<String>,
     /// As of the latest view, the worst first.
@@ -67,10 +87,16 @@ impl Summary {
             .events
             .iter()
             .any(|it| matches!(it.kind, SimEventKind::ReplayDiffers { .. }));
-        self.reader
-            .read(world, step, |record| self.commands.on_record(world, record));
-        self.commands.on_step(step);
+        let applied = self.faults.applied;
+        self.reader.read(world, step, |record| {
+            self.full_caches.on_record(&record);
+            self.commands.on_record(world, record);
+        });
         self.faults.observe(world, step);
+        if self.faults.applied != applied {
+            self.full_caches.after_entries(world, &self.commands);
+        }
+        self.commands.on_step(step);
         self.commands.settle(world, self.overtaken());
         if step
             .events
@@ -78,9 +104,6 @@ impl Summary {
             .any(|it| matches!(it.kind, SimEventKind::RecordingEnds))
         {
             self.unapplied_scripts = unfinished::scripts_after(world, self.faults.applied.0);
-        }
-        if std::mem::take(&mut self.commands.has_met_full_cache) {
-            self.faults.on_full_cache(step.time, 0);
         }
     }
 

@@ -2,8 +2,7 @@
 
 use super::Summary;
 use super::faults::{Fault, Kind};
-use super::list::line;
-use super::words::LETTERS;
+use super::text::{LETTERS, code, line};
 use crate::explain::{list, span};
 use crate::key::requests;
 use crate::stage::command_of;
@@ -38,7 +37,7 @@ pub(super) fn scripts_after(world: &World, applied: Index) -> Vec<String> {
                 && let Some(words) = command.words.get(..2)
                 && words[0].to_ascii_lowercase().starts_with(b"eval")
             {
-                let script = line(words, LETTERS);
+                let script = code(&line(words, &[], LETTERS));
                 if scripts.len() < MAX_SCRIPTS && !scripts.contains(&script) {
                     scripts.push(script);
                 }

@@ -1,17 +1,14 @@
-//! The sentences of a summary. They claim only what the run shows.
+//! The headline of a summary, and its cards with what each incident did to clients.
 
+use super::Summary;
 use super::faults::{Fault, Kind};
-use super::incidents::Incident;
-use super::list::line;
-use super::{Summary, ranked};
-use crate::explain::{list, ms, size};
-use crate::model::{Affected, IncidentStep, IncidentView, Phrase};
+use super::incidents::{FAILED, Incident};
+use super::text::{code, phrases, without_code};
+use crate::explain::{list, ms};
+use crate::model::{Affected, IncidentView, Phrase};
 use flotilla_sim::World;
 use flotilla_types::words::number;
-use flotilla_types::{Duration, Instant, Level, NodeId};
-
-/// Of a command in a sentence.
-pub(super) const LETTERS: usize = 60;
+use flotilla_types::{Duration, Instant, Level};
 
 /// `1 command`, `48,210 commands`.
 pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
@@ -23,7 +20,7 @@ pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
 }
 
 /// Rounded as in the list of commands.
-fn span(time: Duration) -> String {
+pub(super) fn span(time: Duration) -> String {
     match time.0 {
         us @ ..9_950 => ms(us.max(50) + 50),
         us @ ..999_500 => crate::explain::span(Duration(us + 500)),
@@ -31,10 +28,24 @@ fn span(time: Duration) -> String {
     }
 }
 
-fn plain(text: String) -> Phrase {
+/// `512 bytes`, `48.8 KiB`, `4 MiB`.
+pub(crate) fn size(bytes: u64) -> String {
+    let units = [(1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
+    let Some((unit, name)) = units.into_iter().find(|it| bytes >= it.0) else {
+        return counted(bytes as usize, "byte", "bytes");
+    };
+    match bytes.saturating_mul(10).saturating_add(unit / 2) / unit {
+        tenths if tenths % 10 == 0 => format!("{} {name}", tenths / 10),
+        tenths => format!("{}.{} {name}", tenths / 10, tenths % 10),
+    }
+}
+
+/// The words that lead to a list of commands.
+fn link(text: String, how: Affected) -> Phrase {
     Phrase {
         text,
-        commands: None,
+        commands: Some(how),
+        is_code: false,
     }
 }
 
@@ -45,10 +56,27 @@ impl Summary {
             seconds @ ..120 => format!("these {seconds} seconds"),
             seconds => format!("these {} minutes", (seconds + 30) / 60),
         };
-        match self
-            .incidents
-            .iter()
-            .filter(|it| it.slowest.is_some())
+        let all = self.incidents.iter();
+        let [applied, not_applied, failed] =
+            FAILED.map(|how| all.clone().flat_map(|it| it.affected(how)).count());
+        let counts = [
+            (
+                applied + not_applied,
+                "write lost its reply",
+                "writes lost their replies",
+            ),
+            (failed, "command failed", "commands failed"),
+        ];
+        if applied + not_applied + failed > 0 {
+            let counts = counts.into_iter().filter(|it| it.0 > 0);
+            let what = list(counts.map(|(count, one, many)| counted(count, one, many)));
+            return format!("{what} in {time}");
+        }
+        // The headline is about the first card.
+        let is_about_waits = (self.incidents.first()).is_some_and(|it| it.longest_wait().0 > 0);
+        let occurrences = all.flat_map(Incident::occurrences);
+        match occurrences
+            .filter(|it| is_about_waits && it.slowest.is_some())
             .count()
         {
             0 if self.incidents.is_empty() => format!("All was quiet in {time}"),
@@ -128,457 +156,101 @@ impl Summary {
             lead.reverse();
             cause = "Its process ends, and with it the connections of its clients.".into();
         }
-        let lead = lead.into_iter().filter(|it| !it.is_empty());
-        let mut clients = self.waits(incident);
-        clients.extend(self.losses(incident));
+        let lead = Vec::from_iter(lead.into_iter().filter(|it| !it.is_empty())).join(" ");
+        let mut sentences = self.losses(incident);
+        sentences.extend(self.errors_of(incident));
+        sentences.extend(self.waits(incident, sentences.is_empty()));
+        let space = phrases(" ");
         IncidentView {
-            steps: self.story(incident, &title, cause),
-            title,
+            steps: self.story(incident, &title, &cause),
+            title: without_code(&title),
+            times: incident.occurrences().count(),
             time: incident.fault.from.0,
-            lines: vec![vec![plain(Vec::from_iter(lead).join(" "))], clients],
+            lines: vec![phrases(&lead), sentences.join(&space[0])],
         }
     }
 
-    /// A title, and the sentences below it.
-    fn cause(&self, incident: &Incident, world: &World) -> (String, String) {
-        let fault = &incident.fault;
-        let servers = fault
-            .server
-            .iter()
-            .chain(&incident.also)
-            .map(|it| (it.0.into(), it.0 as usize));
-        let name = list(
-            ranked(servers.collect())
-                .into_iter()
-                .map(|it| NodeId(it as u32)),
-        );
-        let who = if fault.led && incident.also.is_empty() {
-            format!("The leader {name}")
-        } else {
-            name.clone()
-        };
-        let lasted = fault.until.map(|until| span(until.since(fault.from)));
-        let during = lasted
-            .as_ref()
-            .map_or("Until the end".into(), |it| format!("For {it}"));
-        let back = lasted
-            .as_ref()
-            .map_or(format!("{name} did not start again."), |it| {
-                format!("{name} started again after {it}.")
-            });
-        let caught_up = lasted
-            .as_ref()
-            .map_or("It was still behind at the end.".into(), |it| {
-                format!("That took {it}.")
-            });
-        let longest = span(fault.longest);
-        match fault.kind {
-            Kind::Stopped => (format!("{who} stopped"), back),
-            Kind::ShutDown => (format!("{who} was shut down"), back),
-            Kind::RecordingEnds => (
-                format!("{name}'s recording ends"),
-                format!("{during}, the recording has nothing of {name}, and doesn't show why."),
-            ),
-            Kind::Paused => (
-                format!("{who} was paused"),
-                format!("{during}, it handled no message."),
-            ),
-            Kind::StoodStill => (
-                format!("{who} stood still"),
-                format!(
-                    "{during}, {name} did nothing, as when a process is paused or its machine stalls."
-                ),
-            ),
-            Kind::CutOff if fault.server.is_none() => (
-                "The network was cut".into(),
-                format!("{during}, some servers could not reach each other."),
-            ),
-            Kind::CutOff => (
-                format!("{who} was cut off"),
-                format!("{during}, it had no contact with the others."),
-            ),
-            Kind::LongStep => self.long_step(fault, &name),
-            Kind::SlowDisk => {
-                let title = if incident.also.is_empty() {
-                    format!("The disk of {name} was slow")
-                } else {
-                    format!("The disks of {name} were slow")
-                };
-                let is_needed = !fault.others_out.is_empty()
-                    && 2 * (fault.others_out.len() + 1) >= self.faults.voters;
-                let needed = if is_needed {
-                    format!(
-                        " Without {}, every write needed {name}.",
-                        list(&fault.others_out)
-                    )
-                } else {
-                    String::new()
-                };
-                match fault.count {
-                    1 => (title, format!("One sync took {longest}.{needed}")),
-                    _ => (
-                        title,
-                        format!("{during}, syncs took up to {longest}.{needed}"),
-                    ),
-                }
-            }
-            Kind::SlowServer => (
-                format!("{who} was slow"),
-                format!("{during}, it needed {longest} for each message."),
-            ),
-            Kind::CatchUp => (
-                format!("{name} had to catch up"),
-                format!(
-                    "It had to fetch {}. {caught_up}",
-                    counted(fault.count as usize, "entry", "entries")
-                ),
-            ),
-            Kind::Snapshot => (
-                format!("{name} had to catch up"),
-                format!(
-                    "It had to fetch a snapshot of {}. {caught_up}",
-                    size(fault.count)
-                ),
-            ),
-            Kind::FullCache => {
-                let refused = self
-                    .commands
-                    .all
-                    .iter()
-                    .filter(|it| it.has_met_full_cache())
-                    .count();
-                let evicted = (fault.count > 0)
-                    .then(|| format!("evicted {}", counted(fault.count as usize, "key", "keys")));
-                let refused = (refused > 0)
-                    .then(|| format!("refused {}", counted(refused, "write", "writes")));
-                (
-                    "The cache was full".into(),
-                    format!(
-                        "From then on, it {}.",
-                        list(evicted.into_iter().chain(refused))
-                    ),
-                )
-            }
-            Kind::Election => match (fault.server, incident.election.and_then(|it| it.campaign)) {
-                (None, _) => ("The cluster had no leader yet".into(), String::new()),
-                (_, Some((_, None))) => (format!("{who} handed over"), String::new()),
-                (Some(former), _) if !self.faults.was_recorded(former) => (
-                    format!("{who} fell silent"),
-                    format!("The recording lacks {name}, so it doesn't show why."),
-                ),
-                _ => (
-                    format!("{who} lost its term"),
-                    "Another server did not hear from it in time.".into(),
-                ),
-            },
-            Kind::Waits => {
-                if let Some(leader) = self
-                    .faults
-                    .leader_at(fault.from)
-                    .filter(|it| !self.faults.was_recorded(*it))
-                {
-                    return (
-                        format!("The leader {leader} was slow to answer"),
-                        format!("The recording lacks {leader}, so it doesn't show why."),
-                    );
-                }
-                let run = if world.recording().is_some() {
-                    "recording"
-                } else {
-                    "run"
-                };
-                (
-                    "Replies were slow".into(),
-                    format!("The {run} shows no fault of a server or a disk at that time."),
-                )
-            }
-        }
-    }
-
-    fn long_step(&self, fault: &Fault, server: &str) -> (String, String) {
-        let took = span(Duration(fault.count));
-        let suspects = Vec::from_iter(
-            fault
-                .suspects
-                .iter()
-                .take(3)
-                .map(|id| &self.commands.all[*id]),
-        );
-        let named = list(
-            suspects
-                .iter()
-                .map(|it| format!("{} from {}", line(&it.words, LETTERS), self.sender(it))),
-        );
-        match suspects.first() {
-            Some(first) if first.script.is_some() => (
-                format!("A script ran for {took}"),
-                format!(
-                    "It was {named}. The leader runs it first and then the others, and each does nothing else meanwhile."
-                ),
-            ),
-            Some(_) => (
-                format!("{server} worked on one step for {took}"),
-                format!("Open at that time, and slow with much data: {named}."),
-            ),
-            None => (
-                format!("{server} worked on one step for {took}"),
-                "It used the processor, and did nothing else meanwhile.".into(),
-            ),
-        }
-    }
-
-    fn leadership(&self, incident: &Incident) -> String {
-        let fault = &incident.fault;
-        match incident.election {
-            Some(it) if fault.led && (fault.kind.is_outage() || fault.kind == Kind::Election) => {
-                format!(
-                    "There was no leader for {}, and then {} was elected.",
-                    span(it.time.since(fault.from)),
-                    it.leader
-                )
-            }
-            Some(it) => format!(
-                "{} was elected after {}.",
-                it.leader,
-                span(it.time.since(fault.from))
-            ),
-            None if fault.server.is_some() && incident.has_lost_majority(self.faults.voters) => {
-                "No majority was left.".into()
-            }
-            None if fault.led
-                && fault.kind.is_outage()
-                && self.faults.leader_at(fault.until.unwrap_or(self.now)) == fault.server =>
-            {
-                "No other server was elected.".into()
-            }
-            None => String::new(),
-        }
-    }
-
-    fn waits(&self, incident: &Incident) -> Vec<Phrase> {
-        let (waited, longest) = (
-            incident.affected(Affected::Waited).count(),
-            span(incident.longest_wait()),
-        );
-        let mut phrases = match waited {
-            0 => vec![plain(format!(
-                "No command waited more than {} for it.",
-                span(self.patience)
-            ))],
-            _ => vec![
-                Phrase {
-                    text: counted(waited, "command waited", "commands waited"),
-                    commands: Some(Affected::Waited),
-                },
-                plain(format!(
-                    "{} for {longest}.",
-                    if waited == 1 { "" } else { ", the longest" }
-                )),
-            ],
-        };
-        if matches!(
-            incident.fault.kind,
-            Kind::Paused | Kind::StoodStill | Kind::LongStep
-        ) && !self.commands.noted.is_empty()
-        {
-            phrases.push(plain(
-                " Others may have waited unread in their sockets.".into(),
-            ));
-        }
-        phrases
-    }
-
-    fn losses(&self, incident: &Incident) -> Vec<Phrase> {
-        let Fault {
-            kind, server, from, ..
-        } = incident.fault;
-        let mut phrases = Vec::new();
-        let ended = self
-            .commands
-            .connections
-            .iter()
-            .filter(|it| !it.is_client && (it.server, it.closed_at) == (server, Some(from)))
-            .count();
-        if let Some(server) = server.filter(|_| ended > 0 && kind == Kind::Stopped) {
-            phrases.push(plain(format!(
-                " {} ended with {server}.",
-                counted(ended, "connection", "connections")
+    fn waits(&self, incident: &Incident, is_all: bool) -> Vec<Vec<Phrase>> {
+        let waited = incident.affected(Affected::Waited).count();
+        let mut sentences = Vec::new();
+        if waited > 0 {
+            let (count, longest) = (
+                counted(waited, "command waited", "commands waited"),
+                if waited == 1 { "" } else { ", the longest" },
+            );
+            let rest = format!("{longest} for {}.", span(incident.longest_wait()));
+            sentences.push([vec![link(count, Affected::Waited)], phrases(&rest)].concat());
+        } else if is_all {
+            let patience = span(self.patience);
+            sentences.push(phrases(&format!(
+                "No command waited more than {patience} for it."
             )));
         }
-        let is_final = incident
-            .affected(Affected::NotApplied)
-            .all(|id| self.commands.all[id].is_settled);
-        let fates = [
-            (
-                Affected::AppliedWithoutReply,
-                if kind == Kind::RecordingEnds {
-                    "applied without a recorded reply"
-                } else {
-                    "applied without a reply"
-                },
-            ),
-            (
-                Affected::NotApplied,
-                if is_final {
-                    "never applied"
-                } else {
-                    "not applied by the end"
-                },
-            ),
-        ];
-        let before = phrases.len();
-        for (how, fate) in fates {
-            let count = incident.affected(how).count();
-            if count > 0 {
-                phrases.push(plain(
-                    if phrases.len() == before {
-                        " "
-                    } else {
-                        ", and "
-                    }
-                    .into(),
-                ));
-                phrases.push(Phrase {
-                    text: format!("{} {fate}", counted(count, "write was", "writes were")),
-                    commands: Some(how),
-                });
-            }
-        }
-        if phrases.len() > before {
-            phrases.push(plain(".".into()));
-        }
-        phrases
-    }
-
-    fn story(&self, incident: &Incident, title: &str, cause: String) -> Vec<IncidentStep> {
-        let (fault, mut steps) = (&incident.fault, Vec::new());
-        let mut add = |time: Instant, server: Option<NodeId>, title: String, text: String| {
-            steps.push(IncidentStep {
-                time: time.min(self.now).0,
-                title,
-                text,
-                server: server.map(|it| it.0),
-            });
-        };
-        let before = Instant(fault.from.0.saturating_sub(2_000));
-        if let Some(leader) = self.faults.leader_at(before) {
-            add(
-                before,
-                Some(leader),
-                "Just before".into(),
-                format!(
-                    "{leader} is the leader. A write is answered once a majority has stored it."
-                ),
-            );
-        }
-        add(fault.from, fault.server, title.into(), cause);
-        if let Some(election) = incident.election {
-            let leader = election.leader;
-            if let Some((time, Some(waited))) = election.campaign.filter(|it| it.0 >= fault.from) {
-                add(
-                    time,
-                    Some(leader),
-                    format!("{leader} asked for votes"),
-                    format!(
-                        "It had heard from no leader for {}, its election timeout.",
-                        span(waited)
-                    ),
-                );
-            }
-            add(
-                election.time,
-                Some(leader),
-                format!("{leader} was elected"),
-                format!(
-                    "It leads term {}. The commands that wait are sent to it.",
-                    election.term.0
-                ),
-            );
-        }
-        let told = |id: usize| {
-            let command = &self.commands.all[id];
-            (
-                command,
-                format!(
-                    "{} from {}",
-                    line(&command.words, LETTERS),
-                    self.sender(command)
-                ),
-            )
-        };
-        if let Some((command, name)) = incident
-            .affected(Affected::AppliedWithoutReply)
-            .last()
-            .map(told)
-            && let Some((index, time)) = command.entry
+        let stalls =
+            |it: &Fault| matches!(it.kind, Kind::Paused | Kind::StoodStill | Kind::LongStep);
+        if incident.effects.iter().chain([&incident.fault]).any(stalls)
+            && !self.commands.noted.is_empty()
         {
-            add(
-                time.max(fault.from),
-                None,
-                "A write lost its reply".into(),
-                format!(
-                    "{name} is applied as entry {index}, but its client can't know that. If it sends the command again, that runs twice."
-                ),
-            );
+            sentences.push(phrases("Others may have waited unread in their sockets."));
         }
-        if let Some((command, name)) = incident.slowest.map(|it| told(it.1)) {
-            let title = if command.ended.is_some() {
-                "The longest wait ended"
-            } else {
-                "A command still waits"
-            };
-            let server = self.commands.connections[command.connection].server;
-            add(
-                command.ended.unwrap_or(self.now),
-                server,
-                title.into(),
-                format!("{name} has waited for {}.", span(incident.longest_wait())),
-            );
-        }
-        if let Some((until, (title, text))) = fault.until.zip(ending(fault)) {
-            add(until, fault.server, title, text.into());
-        }
-        let mut earliest = 0;
-        let in_order = ranked(steps.iter().map(|it| it.time).zip(0..).collect())
-            .into_iter()
-            .map(|at| {
-                let time = steps[at].time.max(earliest);
-                earliest = time + 1;
-                IncidentStep {
-                    time,
-                    ..steps[at].clone()
-                }
-            });
-        in_order.collect()
+        sentences
     }
-}
 
-fn ending(fault: &Fault) -> Option<(String, &'static str)> {
-    let name = list(fault.server);
-    Some(match fault.kind {
-        Kind::Stopped | Kind::ShutDown => (
-            format!("{name} started again"),
-            "It reads its disk, and gets the rest from the leader.",
-        ),
-        Kind::Paused | Kind::StoodStill => (
-            format!("{name} ran again"),
-            "It handles the messages and commands that came meanwhile.",
-        ),
-        Kind::CutOff => ("The cut ended".into(), "Messages arrive again."),
-        Kind::SlowDisk => (
-            "The last slow sync ended".into(),
-            "A server acknowledges an entry only when its disk has stored it.",
-        ),
-        Kind::LongStep => (
-            "The last server was done".into(),
-            "The commands behind it can run.",
-        ),
-        Kind::CatchUp | Kind::Snapshot => (
-            format!("{name} caught up"),
-            "It has applied all that it lacked.",
-        ),
-        Kind::RecordingEnds | Kind::SlowServer | Kind::FullCache | Kind::Election | Kind::Waits => {
-            return None;
+    /// With the evictions of a full cache.
+    fn errors_of(&self, incident: &Incident) -> Vec<Vec<Phrase>> {
+        let mut sentences = Vec::new();
+        let failed = Vec::from_iter(incident.affected(Affected::Failed));
+        if let Some(first) = failed.first() {
+            let code_of = |id: &usize| self.commands.all[*id].code().unwrap_or_default();
+            let rest = match failed.iter().all(|id| code_of(id) == code_of(first)) {
+                true => format!(" with {}.", code(&String::from_utf8_lossy(code_of(first)))),
+                false => ".".into(),
+            };
+            let count = counted(failed.len(), "command failed", "commands failed");
+            sentences.push([vec![link(count, Affected::Failed)], phrases(&rest)].concat());
         }
-    })
+        let fillings = incident
+            .occurrences()
+            .filter_map(|it| it.fault.filling.as_ref());
+        if let evicted @ 1.. = fillings.map(|it| it.evicted as usize).sum::<usize>() {
+            let keys = counted(evicted, "key was", "keys were");
+            sentences.push(phrases(&format!("{keys} evicted.")));
+        }
+        sentences
+    }
+
+    fn losses(&self, incident: &Incident) -> Vec<Vec<Phrase>> {
+        let Fault { kind, server, .. } = incident.fault;
+        let mut sentences = Vec::new();
+        let is_stop = |time| incident.occurrences().any(|it| Some(it.fault.from) == time);
+        if let Some(server) = server.filter(|_| kind == Kind::Stopped) {
+            let all = self.commands.connections.iter();
+            let own = all.filter(|it| !it.is_client && it.server == Some(server));
+            if let ended @ 1.. = own.filter(|it| is_stop(it.closed_at)).count() {
+                let connections = counted(ended, "connection", "connections");
+                sentences.push(phrases(&format!("{connections} ended with {server}.")));
+            }
+        }
+        let mut not_applied = incident.affected(Affected::NotApplied);
+        let fates = [
+            match kind {
+                Kind::RecordingEnds => "applied without a recorded reply",
+                _ => "applied without a reply",
+            },
+            match not_applied.all(|id| self.commands.all[id].is_settled) {
+                true => "never applied",
+                false => "not applied by the end",
+            },
+        ];
+        let lost = FAILED.into_iter().zip(fates).filter_map(|(how, fate)| {
+            let count = incident.affected(how).count();
+            let writes = counted(count, "write was", "writes were");
+            (count > 0).then(|| vec![link(format!("{writes} {fate}"), how)])
+        });
+        let lost = Vec::from_iter(lost).join(&phrases(", and ")[0]);
+        if !lost.is_empty() {
+            sentences.push([lost, phrases(".")].concat());
+        }
+        sentences
+    }
 }

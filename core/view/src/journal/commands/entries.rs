@@ -63,6 +63,15 @@ fn with_digest(
 }
 
 impl Commands {
+    /// Sorts commands as they took effect. One without an entry stands where it ended, or else where it was sent.
+    pub fn place_in_log(&self, id: usize) -> (Instant, usize, usize) {
+        let command = &self.all[self.all[id].exec.unwrap_or(id)];
+        match command.entry {
+            Some((_, time)) => (time, command.order, id),
+            None => (command.ended.unwrap_or(command.sent), usize::MAX, id),
+        }
+    }
+
     /// Returns whether a command has got the entry.
     pub fn apply(&mut self, entry: AppliedEntry, applied: &Applied) -> bool {
         let Some(id) = self.command_of(applied) else {
@@ -74,6 +83,8 @@ impl Commands {
             return false;
         }
         (command.entry, command.result) = (Some(entry), applied.reply.clone());
+        command.order = self.in_log_order.len();
+        self.in_log_order.push(id);
         self.unapplied.remove(&(command.digest, id));
         if command.ended.is_none() || is_request {
             self.unconfirmed.insert((command.digest, id));
@@ -81,6 +92,7 @@ impl Commands {
         if command.writes {
             self.latest_write = Some((id, entry.1));
         }
+        self.take_sizes(id, &applied.operation);
         let scripts = self.all[id]
             .queued
             .iter()
@@ -123,6 +135,14 @@ impl Commands {
             swap(&mut own.entry, &mut other.entry);
             swap(&mut own.result, &mut other.result);
             swap(&mut own.script, &mut other.script);
+            swap(&mut own.order, &mut other.order);
+            swap(&mut own.size, &mut other.size);
+            swap(&mut own.lengths, &mut other.lengths);
+            for (id, command) in [(id, &own), (holder, &other)] {
+                if command.entry.is_some() {
+                    self.in_log_order[command.order] = id;
+                }
+            }
             if other.entry.is_none() {
                 self.unconfirmed.remove(&(digest, holder));
                 self.unapplied.insert((digest, holder));

@@ -12,6 +12,11 @@ fn around<T>(all: &[T], past: usize) -> &[T] {
     &all[past.saturating_sub(ROWS + 1)..all.len().min(past + ROWS + 1)]
 }
 
+/// How many items there are up to the last one that has happened. The log's order is not quite that of their times.
+fn past<T>(all: &[T], has_happened: impl Fn(&T) -> bool) -> usize {
+    all.iter().rposition(has_happened).map_or(0, |at| at + 1)
+}
+
 impl Session {
     /// Unlike in a simulation, each row tells how its command ended, whatever moment is shown.
     pub(super) fn recorded_key_history(&self, key: &Key) -> Option<KeyHistory> {
@@ -20,9 +25,14 @@ impl Session {
         if summary.commands.noted.is_empty() || summary.steps < self.timeline.head_step() {
             return None;
         }
-        let ids = Vec::from_iter((0..all.len()).filter(|id| all[*id].is_about(key)));
+        let ids = summary.in_log_order((0..all.len()).filter(|id| all[*id].is_about(key)));
+        // A command that blocks has waited for those above it.
+        let time = |id: usize| match all[id].blocks {
+            true => summary.commands.place_in_log(id).0,
+            false => all[id].sent,
+        };
         let mut rows = Vec::new();
-        for &id in around(&ids, ids.partition_point(|id| all[*id].sent <= now)) {
+        for &id in around(&ids, past(&ids, |id| time(*id) <= now)) {
             let row = summary.row(id);
             rows.push(KeyHistoryRow {
                 sender: Some(row.sender),
@@ -30,7 +40,7 @@ impl Session {
                 reply: row.reply,
                 outcome: row.outcome,
                 tone: row.tone,
-                ..self.recorded_row(all[id].sent, all[all[id].exec.unwrap_or(id)].entry)
+                ..self.recorded_row(time(id), all[all[id].exec.unwrap_or(id)].entry)
             });
         }
         let removals = Vec::from_iter(
@@ -47,9 +57,9 @@ impl Session {
                 outcome: format!("entry {index}"),
                 ..self.recorded_row(*time, Some((*index, *time)))
             };
-            rows.insert(rows.partition_point(|it| it.time <= time.0), row);
+            rows.insert(past(&rows, |it| it.time <= time.0), row);
         }
-        let past = rows.partition_point(|it| it.time <= now.0);
+        let past = past(&rows, |it| it.time <= now.0);
         Some(KeyHistory {
             about: self.about(key),
             has_earlier: past > ROWS,

@@ -111,14 +111,16 @@ fn an_eviction_is_listed_with_the_servers_that_applied_it() {
     assert_eq!(rows[1].servers.iter().filter_map(|it| it.time).count(), 3);
 }
 
-/// The outcomes of the commands on `a`, on which the history of the key and the list of commands must agree.
+/// The outcomes of the commands on `a` as they were sent, on which the history of the key and the list of commands must agree.
 fn outcomes(session: &mut Session) -> Vec<String> {
     let query = SentQuery {
         text: "a".into(),
         limit: 9,
         ..SentQuery::default()
     };
-    let listed = Vec::from_iter(session.sent(&query).rows.into_iter().map(|it| it.outcome));
+    let mut found = session.sent(&query).rows;
+    found.sort_by_key(|it| it.id);
+    let listed = Vec::from_iter(found.into_iter().map(|it| it.outcome));
     let rows = session.key_history(&KeyName::new(0, b"a")).rows;
     assert_eq!(
         Vec::from_iter(rows.into_iter().map(|it| it.outcome)),

@@ -1,0 +1,57 @@
+//! How large a command is. A recording has only the beginning of a long one, but its entry has all of it.
+
+use super::{Command, Commands};
+use bytes::Bytes;
+use flotilla_cache::Operation;
+use flotilla_replica::recording::words_digest;
+
+/// A recording has shorter words whole.
+const LONG_WORD: usize = 1 << 10;
+
+pub(super) fn of_words(words: &[Bytes]) -> u64 {
+    words.iter().map(|word| word.len() as u64).sum()
+}
+
+pub(super) fn of_operation(operation: &Operation) -> u64 {
+    match operation {
+        Operation::Batch(all) | Operation::Series(all) => all.iter().map(of_operation).sum(),
+        Operation::Redis(command) => of_words(&command.words),
+        Operation::Put { key, value, .. }
+        | Operation::PutWhen { key, value, .. }
+        | Operation::CompareAndSwap { key, value, .. }
+        | Operation::Append { key, value } => (key.len() + value.len()) as u64,
+        _ => 0,
+    }
+}
+
+impl Command {
+    /// Of a reply that is one string, as it was sent.
+    pub fn reply_size(&self) -> u64 {
+        let head = self.reply.as_ref().and_then(|it| it.strip_prefix(b"$"));
+        let digits = head.and_then(|it| it.split(|byte| *byte == b'\r').next());
+        let size = digits.and_then(flotilla_redis::number);
+        size.and_then(|it| u64::try_from(it).ok()).unwrap_or(0)
+    }
+}
+
+impl Commands {
+    /// For a command and those that it has queued, from the operation of its entry.
+    pub(super) fn take_sizes(&mut self, id: usize, operation: &Operation) {
+        self.all[id].size = of_operation(operation);
+        let parts = match operation {
+            Operation::Batch(all) => &all[..],
+            one => core::slice::from_ref(one),
+        };
+        let mut own = self.all[id].queued.clone().into_iter().chain([id]);
+        for part in parts {
+            if let Operation::Redis(command) = part
+                && command.words.iter().any(|word| word.len() > LONG_WORD)
+                && let digest = words_digest(&mut command.words.iter())
+                && let Some(id) = own.find(|id| self.all[*id].digest == digest)
+            {
+                let words = command.words.iter().take(self.all[id].words.len());
+                self.all[id].lengths = words.map(Bytes::len).collect();
+            }
+        }
+    }
+}

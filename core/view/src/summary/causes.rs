@@ -1,0 +1,453 @@
+//! What began an incident and what ended it, in words. They claim only what the run shows.
+
+use super::faults::{Fault, Kind};
+use super::full_cache::{Change, Filling, Relief};
+use super::incidents::Incident;
+use super::links::Transfer;
+use super::text::{code, reply_text};
+use super::words::{counted, size, span};
+use super::{Summary, ranked};
+use crate::explain::{list, span as told_span};
+use crate::journal::End;
+use crate::model::Affected;
+use flotilla_sim::World;
+use flotilla_sim::internal::Bandwidth;
+use flotilla_types::{Duration, NodeId};
+
+/// Of an error in a sentence.
+const ERROR_LETTERS: usize = 120;
+/// A cache that has refused a write so shortly before the end is still full.
+const STILL_FULL: Duration = Duration::secs(1);
+
+/// A title, and the sentences below it.
+type Cause = (String, String);
+
+/// `n1 and n3`.
+pub(super) fn names(servers: impl IntoIterator<Item = NodeId>) -> String {
+    let mut all = ranked(
+        servers
+            .into_iter()
+            .map(|it| (it.0.into(), it.0 as usize))
+            .collect(),
+    );
+    all.dedup();
+    list(all.into_iter().map(|it| NodeId(it as u32)))
+}
+
+impl Incident {
+    pub(super) fn servers(&self) -> impl Iterator<Item = NodeId> {
+        self.fault.server.iter().chain(&self.also).copied()
+    }
+}
+
+fn ended(end: Option<End>) -> String {
+    match end.unwrap_or(End::Killed) {
+        End::Failed => "was stopped by an error".into(),
+        end @ End::Crashed => end.word().into(),
+        end => format!("was {}", end.word()),
+    }
+}
+
+fn carried(transfer: Transfer) -> String {
+    let (bytes, took) = (size(transfer.bytes), span(transfer.took));
+    let rate = match transfer.rate() {
+        Bandwidth(bits @ 1_000_000..10_000_000) if bits % 1_000_000 > 0 => {
+            format!("{}.{} Mbit/s", bits / 1_000_000, bits / 100_000 % 10)
+        }
+        whole => whole.to_string(),
+    };
+    format!("it carried {bytes} in {took}, about {rate}")
+}
+
+impl Summary {
+    /// The title names the servers of the repeats too. The sentences are about this incident alone.
+    pub(super) fn cause(&self, incident: &Incident, world: &World) -> Cause {
+        let fault = &incident.fault;
+        let name = names(incident.servers());
+        let all = names(incident.occurrences().flat_map(Incident::servers));
+        let is_one = all == list(fault.server);
+        let who = match is_one && incident.occurrences().all(|it| it.fault.led) {
+            true => format!("The leader {all}"),
+            false => all.clone(),
+        };
+        let lasted = fault.until.map(|until| span(until.since(fault.from)));
+        let during = lasted
+            .as_ref()
+            .map_or("Until the end".into(), |it| format!("For {it}"));
+        let back = lasted
+            .as_ref()
+            .map_or(format!("{name} did not start again."), |it| {
+                format!("{name} started again after {it}.")
+            });
+        match fault.kind {
+            Kind::Stopped | Kind::ShutDown => (format!("{who} {}", ended(fault.end)), back),
+            Kind::RecordingEnds => (
+                format!("{name}'s recording ends"),
+                format!("{during}, the recording has nothing of {name}, and doesn't show why."),
+            ),
+            Kind::Paused => (
+                format!("{who} was paused"),
+                format!("{during}, it handled no message."),
+            ),
+            Kind::StoodStill => (
+                format!("{who} stood still"),
+                format!(
+                    "{during}, {name} did nothing, as when a process is paused or its machine stalls."
+                ),
+            ),
+            Kind::CutOff if fault.server.is_none() => (
+                "The network was cut".into(),
+                format!("{during}, some servers could not reach each other."),
+            ),
+            Kind::CutOff => (
+                format!("{who} was cut off"),
+                format!("{during}, it had no contact with the others."),
+            ),
+            Kind::LongStep => self.long_step(fault, &name),
+            Kind::LargeCommand => self.large(incident),
+            Kind::SlowDisk | Kind::HungDisk => {
+                let how = match (fault.kind, is_one) {
+                    (Kind::HungDisk, _) => "hung",
+                    (_, true) => "was slow",
+                    (_, false) => "were slow",
+                };
+                let disks = if is_one { "disk" } else { "disks" };
+                let title = format!("The {disks} of {} {how}", who.replace("The", "the"));
+                (title, self.syncs(fault, (&name, name == all), &during))
+            }
+            Kind::SlowServer => (
+                format!("{who} was slow"),
+                format!(
+                    "{during}, it needed {} for each message.",
+                    span(fault.longest)
+                ),
+            ),
+            Kind::FullLink => {
+                let sender = list(fault.transfer.map(|it| it.sender));
+                let how = list(fault.transfer.map(carried));
+                let end = fault.until.map_or(" It is still full at the end.", |_| "");
+                (
+                    format!("The link from {sender} to {name} was full"),
+                    format!("Messages waited for it: {how}.{end}"),
+                )
+            }
+            Kind::CatchUp | Kind::Snapshot => self.catch_up(fault, &name, world),
+            Kind::FullCache => {
+                let filling = fault.filling.iter();
+                let text = filling.map(|it| self.full_cache(incident, it)).collect();
+                ("The cache was full".into(), text)
+            }
+            Kind::Errors => self.errors(fault.suspects[0]),
+            Kind::Election => match (fault.server, incident.election.and_then(|it| it.campaign)) {
+                (None, _) => ("The cluster had no leader yet".into(), String::new()),
+                (_, Some((_, None))) => (format!("{who} handed over"), String::new()),
+                (Some(former), _) if !self.faults.was_recorded(former) => (
+                    format!("{who} fell silent"),
+                    format!("The recording lacks {name}, so it doesn't show why."),
+                ),
+                _ => (
+                    format!(
+                        "{who} lost {}",
+                        if is_one { "its term" } else { "their terms" }
+                    ),
+                    format!("Another server did not hear from {name} in time."),
+                ),
+            },
+            Kind::Waits => {
+                if let Some(leader) = self
+                    .faults
+                    .leader_at(fault.from)
+                    .filter(|it| !self.faults.was_recorded(*it))
+                {
+                    return (
+                        format!("The leader {leader} was slow to answer"),
+                        format!("The recording lacks {leader}, so it doesn't show why."),
+                    );
+                }
+                let run = if world.recording().is_some() {
+                    "recording"
+                } else {
+                    "run"
+                };
+                (
+                    "Replies were slow".into(),
+                    format!("The {run} shows no fault of a server or a disk at that time."),
+                )
+            }
+        }
+    }
+
+    /// The times are rounded as in the events of the syncs.
+    fn syncs(&self, fault: &Fault, (name, is_in_title): (&str, bool), during: &str) -> String {
+        let mut longest = told_span(fault.longest);
+        if !is_in_title {
+            longest += &format!(" on {name}");
+        }
+        let hung = told_span(fault.until.unwrap_or(self.now).since(fault.from));
+        let what = match (fault.kind, fault.until, fault.end) {
+            (Kind::SlowDisk, ..) if fault.count == 1 => format!("One sync took {longest}."),
+            (Kind::SlowDisk, ..) => format!("{during}, syncs took up to {longest}."),
+            (_, None, _) => {
+                format!("A sync has not returned for {hung}, and still hangs at the end.")
+            }
+            (_, _, None) => {
+                format!("A sync returned only after {hung}, and until then {name} stored nothing.")
+            }
+            (_, _, end) => format!(
+                "A sync had not returned for {hung} when {name} {}.",
+                ended(end)
+            ),
+        };
+        let out = &fault.others_out;
+        match !out.is_empty() && 2 * (out.len() + 1) >= self.faults.voters {
+            true => format!("{what} Without {}, every write needed {name}.", list(out)),
+            false => what,
+        }
+    }
+
+    fn catch_up(&self, fault: &Fault, name: &str, world: &World) -> Cause {
+        let lacked = match fault.kind {
+            Kind::Snapshot => format!("a snapshot of {}", size(fault.count)),
+            _ => counted(fault.count as usize, "entry", "entries"),
+        };
+        let length = fault.until.unwrap_or(self.now).since(fault.from);
+        let end = match fault.until {
+            Some(_) => format!("It caught up after {}.", span(length)),
+            None => "It is still behind at the end.".into(),
+        };
+        let limit = world
+            .current_scenario()
+            .server
+            .raft
+            .snapshot_bytes_per_second;
+        let least = Duration(fault.count.saturating_mul(1_000_000) / limit.max(1));
+        let is_limited =
+            fault.kind == Kind::Snapshot && least >= Duration::secs(1) && 2 * least.0 >= length.0;
+        let (how, why) = match fault.transfer {
+            Some(it) => (
+                " over a full link",
+                format!("The link from {} was full: {}. ", it.sender, carried(it)),
+            ),
+            None if is_limited => (
+                "",
+                format!(
+                    "With {}, that needs {}. ",
+                    code(&format!("snapshot_bytes_per_second = {limit}")),
+                    span(least)
+                ),
+            ),
+            None => ("", String::new()),
+        };
+        (
+            format!("{name} had to catch up{how}"),
+            format!("It had to fetch {lacked}. {why}{end}"),
+        )
+    }
+
+    fn large(&self, incident: &Incident) -> Cause {
+        let id = incident.fault.suspects[0];
+        let command = &self.commands.all[id];
+        let what = match self.command_name(id) {
+            name if command.reply_size() > command.size => format!("reply to {name}"),
+            name if command.queued.is_empty() => name,
+            _ => "transaction".into(),
+        };
+        let bytes = size(command.largest_size());
+        let title = format!("A large {what} of {bytes} delayed the cluster");
+        let largest = command
+            .queued
+            .iter()
+            .max_by_key(|id| self.commands.all[**id].size);
+        let server = self.commands.connections[command.connection].server;
+        let mut text = format!(
+            "{} sent {}{}{}.",
+            self.sender(id),
+            largest.map_or("", |_| "a transaction with "),
+            self.command(*largest.unwrap_or(&id)),
+            server.map_or(String::new(), |it| format!(" to {it}")),
+        );
+        if let Some(it) = incident
+            .effects
+            .iter()
+            .find_map(|it| it.transfer.zip(it.server))
+        {
+            text += &format!(
+                " It filled the link from {} to {}: {}.",
+                it.0.sender,
+                it.1,
+                carried(it.0)
+            );
+        }
+        let lasted = incident.fault.shared_time(incident.fault.from, self.now);
+        text += &match command.ended {
+            Some(_) => format!(" The servers were done with it after {}.", span(lasted)),
+            None => " It has no reply at the end.".into(),
+        };
+        (title, text)
+    }
+
+    fn errors(&self, first: usize) -> Cause {
+        let command = &self.commands.all[first];
+        let name = command.row().map(|_| self.command_name(first));
+        let title = format!(
+            "{} got the error {}",
+            name.unwrap_or("An invalid command".into()),
+            reply_text(
+                &[b"-", command.code().unwrap_or_default()].concat(),
+                ERROR_LETTERS
+            ),
+        );
+        (
+            title,
+            format!(
+                "The first was {}: {}",
+                self.with_sender(first),
+                self.error(first)
+            ),
+        )
+    }
+
+    pub(super) fn error(&self, id: usize) -> String {
+        let error = self.commands.all[id].error().unwrap_or_default();
+        code(&reply_text(&[b"-", error].concat(), ERROR_LETTERS))
+    }
+
+    fn full_cache(&self, incident: &Incident, filling: &Filling) -> String {
+        let fault = &incident.fault;
+        let set = filling.limit_set.map_or(String::new(), |it| {
+            format!(
+                " That limit was set {} before{}.",
+                span(fault.from.since(it.time)),
+                self.by(it)
+            )
+        });
+        let limit = format!(
+            "Its limit was {} ({}), with the policy {}.{set}",
+            size(filling.limit.1),
+            code(filling.limit.0),
+            code(filling.policy.name()),
+        );
+        let first = incident.own(Affected::Failed).next();
+        if let Some(id) = first.filter(|_| filling.had_room) {
+            let held = size(filling.held);
+            return format!(
+                "{} did not fit, although the cache held only {held}. {limit}",
+                self.with_sender(id)
+            );
+        }
+        let end = match (fault.until, self.relief(filling)) {
+            (Some(until), Some(how)) => format!(
+                "That ended after {}, when {how}.",
+                span(until.since(fault.from))
+            ),
+            _ if filling.evicted > 0 || self.now <= filling.last + STILL_FULL => {
+                "It is still full at the end.".into()
+            }
+            _ => "Nothing has made room by the end.".into(),
+        };
+        format!("{limit} {} {end}", self.filler(filling))
+    }
+
+    /// ` by admin`, if that is known.
+    fn by(&self, change: Change) -> String {
+        let sender = change.command.map(|id| format!(" by {}", self.sender(id)));
+        sender.unwrap_or_default()
+    }
+
+    fn filler(&self, filling: &Filling) -> String {
+        let held = size(filling.held);
+        match filling.writer {
+            Some(it) if 4 * it.bytes >= filling.held => {
+                let like = match it.commands {
+                    1 => String::new(),
+                    count => format!("{} like ", counted(count, "command", "commands")),
+                };
+                format!(
+                    "{} had written {}% of the {held} that it held, with {like}{}.",
+                    self.sender(it.first),
+                    (100 * it.bytes + filling.held / 2) / filling.held.max(1),
+                    self.command(it.largest),
+                )
+            }
+            Some(it) if 2 * filling.explained >= filling.held => format!(
+                "Many connections had written the {held} that it held, with commands like {}.",
+                self.command(it.largest)
+            ),
+            _ => format!("No known command had written most of the {held} that it held."),
+        }
+    }
+
+    pub(super) fn relief(&self, filling: &Filling) -> Option<String> {
+        Some(match filling.relief.as_ref()? {
+            Relief::Command(id) => format!("{} made room", self.with_sender(*id)),
+            Relief::Expiry => "keys expired".into(),
+            Relief::Setting(change, what) => format!("{what}{}", self.by(*change)),
+            Relief::Unknown => "its data shrank".into(),
+        })
+    }
+
+    fn long_step(&self, fault: &Fault, server: &str) -> Cause {
+        let took = span(Duration(fault.count));
+        let named = list(
+            fault
+                .suspects
+                .iter()
+                .take(3)
+                .map(|id| self.with_sender(*id)),
+        );
+        match fault.suspects.first().map(|id| &self.commands.all[*id]) {
+            Some(first) if first.script.is_some() => (
+                format!("A script ran for {took}"),
+                format!(
+                    "It was {named}. The leader runs it first and then the others, and each does nothing else meanwhile."
+                ),
+            ),
+            Some(_) => (
+                format!("{server} worked on one step for {took}"),
+                format!("Open at that time, and slow with much data: {named}."),
+            ),
+            None => (
+                format!("{server} worked on one step for {took}"),
+                "It used the processor, and did nothing else meanwhile.".into(),
+            ),
+        }
+    }
+
+    pub(super) fn leadership(&self, incident: &Incident) -> String {
+        let fault = &incident.fault;
+        match incident.election {
+            Some(it) if fault.kind == Kind::HungDisk && it.is_handover() => format!(
+                "{} handed over leadership to {} after {}.",
+                list(it.former),
+                it.leader,
+                span(it.time.since(fault.from))
+            ),
+            Some(it)
+                if fault.led
+                    && fault.kind != Kind::HungDisk
+                    && (fault.kind.is_outage() || fault.kind == Kind::Election) =>
+            {
+                format!(
+                    "There was no leader for {}, and then {} was elected.",
+                    span(it.time.since(fault.from)),
+                    it.leader
+                )
+            }
+            Some(it) => format!(
+                "{} was elected after {}.",
+                it.leader,
+                span(it.time.since(fault.from))
+            ),
+            None if fault.server.is_some() && incident.has_lost_majority(self.faults.voters) => {
+                "No majority was left.".into()
+            }
+            None if fault.led
+                && fault.kind.is_outage()
+                && self.faults.leader_at(fault.until.unwrap_or(self.now)) == fault.server =>
+            {
+                "No other server was elected.".into()
+            }
+            None => String::new(),
+        }
+    }
+}

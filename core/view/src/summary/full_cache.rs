@@ -1,0 +1,250 @@
+//! The times in which the cache was full: its limit, who filled it, and what made room.
+
+use super::faults::{Fault, Kind};
+use crate::journal::commands::{Command, Commands};
+use crate::journal::{Record, What};
+use crate::stage::caches::newest;
+use flotilla_cache::internal::{EvictionPolicy, RemovalReason};
+use flotilla_cache::{Cache, Entry};
+use flotilla_redis::Flag;
+use flotilla_sim::World;
+use flotilla_types::Instant;
+use std::collections::BTreeMap;
+
+/// A cache that has lost this part of its bytes is no longer full.
+const FREED_PART: u64 = 10;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Filling {
+    /// The name of the setting in `[cache]`, and its bytes.
+    pub limit: (&'static str, u64),
+    pub policy: EvictionPolicy,
+    pub limit_set: Option<Change>,
+    /// The bytes of all keys and values when it became full.
+    pub held: u64,
+    /// It used less than half of its limit, so a command was too large for it.
+    pub had_room: bool,
+    /// The one that has written most of `held`.
+    pub writer: Option<Writer>,
+    /// How much of `held` known commands have written.
+    pub explained: u64,
+    pub evicted: u64,
+    /// Of the last refusal or eviction.
+    pub last: Instant,
+    pub relief: Option<Relief>,
+}
+
+/// Of the limits or the policy.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Change {
+    pub time: Instant,
+    pub command: Option<usize>,
+}
+
+/// All connections with one name.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Writer {
+    pub bytes: u64,
+    pub commands: usize,
+    pub first: usize,
+    newest: Option<usize>,
+    pub largest: usize,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Relief {
+    Command(usize),
+    Expiry,
+    /// With its words: `maxmemory was set to 8 MiB`.
+    Setting(Change, String),
+    Unknown,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Limits {
+    maxmemory: u64,
+    capacity: u64,
+    policy: EvictionPolicy,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct FullCaches {
+    pub all: Vec<Fault>,
+    limits: Option<Limits>,
+    limit_set: Option<Change>,
+    /// At the latest refusal or eviction.
+    bytes_when_full: u64,
+    /// Places in the log order of the commands: where the present step begins, and where the cache last had room.
+    step_begins: usize,
+    filling_begins: usize,
+    /// In the present step.
+    evicted: u64,
+    has_refused: bool,
+    has_expired: bool,
+}
+
+impl Limits {
+    fn of(cache: &Cache) -> Limits {
+        Limits {
+            maxmemory: cache.settings().config.maxmemory,
+            capacity: cache.capacity(),
+            policy: cache.eviction_policy(),
+        }
+    }
+
+    /// The one that the cache is closer to, and how much of it is used.
+    fn nearest(self, cache: &Cache) -> ((&'static str, u64), u64) {
+        let left = |limit: u64, used: u64| limit.saturating_sub(used);
+        match self.maxmemory > 0
+            && left(self.maxmemory, cache.memory()) <= left(self.capacity, cache.bytes())
+        {
+            true => (("maxmemory", self.maxmemory), cache.memory()),
+            false => (("capacity_bytes", self.capacity), cache.bytes()),
+        }
+    }
+
+    fn change_since(self, former: Limits) -> String {
+        let size = super::words::size;
+        match self.maxmemory {
+            _ if self.policy != former.policy => format!("the policy was set to {}", self.policy),
+            own if own == former.maxmemory => {
+                format!("capacity_bytes was set to {}", size(self.capacity))
+            }
+            0 => "maxmemory was set to 0".into(),
+            own => format!("maxmemory was set to {}", size(own)),
+        }
+    }
+}
+
+impl FullCaches {
+    pub fn on_record(&mut self, record: &Record) {
+        match &record.what {
+            What::Applied(_, applied) => self.has_refused |= applied.has_met_full_cache,
+            What::Removed(_, removed) if removed.why == RemovalReason::Expired => {
+                self.has_expired = true;
+            }
+            What::Removed(..) => self.evicted += 1,
+            What::Asked(..) | What::Answered(..) | What::Disconnected(_) => {}
+        }
+    }
+
+    /// After a step that has applied a new entry, and its records.
+    pub fn after_entries(&mut self, world: &World, commands: &Commands) {
+        let (now, evicted) = (world.now(), std::mem::take(&mut self.evicted));
+        let is_full = std::mem::take(&mut self.has_refused) || evicted > 0;
+        let has_expired = std::mem::take(&mut self.has_expired);
+        let begin = std::mem::replace(&mut self.step_begins, commands.in_log_order.len());
+        let Some(cache) = newest(world).map(|it| it.cache()) else {
+            return;
+        };
+        let limits = Limits::of(cache);
+        if let Some(former) = self.limits.replace(limits).filter(|it| *it != limits) {
+            let change = Change {
+                time: now,
+                command: commands.open_config_set(),
+            };
+            if (limits.maxmemory, limits.capacity) != (former.maxmemory, former.capacity) {
+                self.limit_set = Some(change);
+            }
+            self.end(now, Relief::Setting(change, limits.change_since(former)));
+        }
+        if is_full {
+            if self.all.last().is_none_or(|it| it.until.is_some()) {
+                self.begin(now, cache, commands, evicted);
+            }
+            self.bytes_when_full = cache.bytes();
+            if let Some(filling) = self.all.last_mut().and_then(|it| it.filling.as_mut()) {
+                (filling.last, filling.evicted) = (now, filling.evicted + evicted);
+            }
+        } else if cache.bytes() < self.bytes_when_full - self.bytes_when_full / FREED_PART {
+            let frees = |id: &&usize| may_free(&commands.all[**id]);
+            let relief = match commands.in_log_order[begin..].iter().rfind(frees) {
+                _ if has_expired => Relief::Expiry,
+                Some(id) => Relief::Command(*id),
+                None => Relief::Unknown,
+            };
+            self.end(now, relief);
+            (self.bytes_when_full, self.filling_begins) = (0, self.step_begins);
+        }
+    }
+
+    fn begin(&mut self, now: Instant, cache: &Cache, commands: &Commands, evicted: u64) {
+        let limits = Limits::of(cache);
+        let (limit, used) = limits.nearest(cache);
+        let writers = writers(cache, commands, self.filling_begins);
+        let filling = Filling {
+            limit,
+            policy: limits.policy,
+            limit_set: self.limit_set,
+            held: cache.bytes(),
+            had_room: evicted == 0 && 2 * used < limit.1,
+            explained: writers.iter().map(|it| it.bytes).sum(),
+            writer: writers.into_iter().max_by_key(|it| it.bytes),
+            evicted: 0,
+            last: now,
+            relief: None,
+        };
+        self.all.push(Fault {
+            filling: Some(filling.into()),
+            ..Fault::new(Kind::FullCache, None, now)
+        });
+    }
+
+    fn end(&mut self, now: Instant, relief: Relief) {
+        if let Some(fault) = self.all.last_mut().filter(|it| it.until.is_none())
+            && let Some(filling) = &mut fault.filling
+        {
+            (fault.until, filling.relief) = (Some(now), Some(relief));
+        }
+    }
+}
+
+fn may_free(command: &Command) -> bool {
+    command.writes && !adds(command)
+}
+
+fn adds(command: &Command) -> bool {
+    let row = command.row();
+    row.is_some_and(|row| row.flags.contains(&Flag::DenyOom))
+}
+
+/// Shares the size of each key among its writers, by the bytes that they sent. None gets more than it sent.
+fn writers(cache: &Cache, commands: &Commands, since: usize) -> Vec<Writer> {
+    let all = &commands.all;
+    let applied = commands.in_log_order[since..].iter();
+    let ids = applied.flat_map(|id| all[*id].queued.iter().chain([id]).copied());
+    let writes = ids.filter(|id| {
+        let command = &all[*id];
+        (adds(command) || command.is_script()) && !command.has_met_full_cache()
+    });
+    let parts = Vec::from_iter(writes.flat_map(|id| {
+        let keys = all[id].keys();
+        let bytes = all[id].size / keys.len().max(1) as u64;
+        keys.into_iter().map(move |key| (id, key, bytes))
+    }));
+    let mut sent = BTreeMap::new();
+    for (_, key, bytes) in &parts {
+        *sent.entry(key).or_insert(0) += bytes;
+    }
+    let mut found = BTreeMap::new();
+    for (id, key, bytes) in &parts {
+        let Some(held) = key.get(cache).map(Entry::size) else {
+            continue;
+        };
+        let writer = found.entry(commands.sender_of(*id)).or_insert(Writer {
+            bytes: 0,
+            commands: 0,
+            first: *id,
+            newest: None,
+            largest: *id,
+        });
+        let share = u128::from(*bytes) * u128::from(held) / u128::from(sent[key].max(held).max(1));
+        writer.bytes += share as u64;
+        writer.commands += usize::from(writer.newest != Some(*id));
+        writer.newest = Some(*id);
+        if all[*id].size > all[writer.largest].size {
+            writer.largest = *id;
+        }
+    }
+    found.into_values().collect()
+}

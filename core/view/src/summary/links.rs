@@ -1,0 +1,170 @@
+//! Finds the times in which a link between two servers carried all that it could.
+//!
+//! A simulation knows each bandwidth. In a recording, the time that a message spends on a full link is what it takes
+//! longer than the fastest message of that link.
+
+use super::faults::{Fault, Kind};
+use flotilla_sim::internal::{Bandwidth, SimEventKind, Step};
+use flotilla_sim::{Address, InFlight, MessageKind, World};
+use flotilla_types::{Duration, Instant, NodeId, SmallMap};
+
+/// A message that needs so long finds its link full, or fills it.
+const SLOW_MESSAGE: Duration = Duration::millis(20);
+/// Besides a round trip, a sender that fills a link pauses for at most this time.
+const GAP: Duration = Duration::millis(100);
+const LEAST_TIME: Duration = Duration::millis(500);
+/// In a recording, messages that are late and smaller on average tell of a delay, and not of a bandwidth.
+const LEAST_AVERAGE: u64 = 1 << 10;
+
+/// What a full link carried.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Transfer {
+    pub sender: NodeId,
+    pub bytes: u64,
+    pub took: Duration,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Links {
+    /// By sender and receiver.
+    all: SmallMap<(NodeId, NodeId), Link>,
+}
+
+#[derive(Debug, Default)]
+struct Link {
+    fastest: Option<Duration>,
+    /// Only the last one may be too short to tell.
+    periods: Vec<Period>,
+}
+
+/// Slow messages that followed each other closely.
+#[derive(Clone, Copy, Debug, Default)]
+struct Period {
+    from: Instant,
+    until: Instant,
+    /// The part of it in which a slow message was on the link.
+    busy: Duration,
+    bytes: u64,
+    slow_messages: u64,
+    is_inferred: bool,
+}
+
+impl Transfer {
+    /// With two digits.
+    pub fn rate(self) -> Bandwidth {
+        let exact = (self.bytes * 8_000_000 / self.took.0.max(1)).max(100);
+        let unit = 10_u64.pow(exact.ilog10() - 1);
+        Bandwidth((exact + unit / 2) / unit * unit)
+    }
+}
+
+impl Period {
+    fn is_full(&self) -> bool {
+        let length = self.until.since(self.from);
+        length >= LEAST_TIME
+            && 3 * self.busy.0 >= 2 * length.0
+            && (!self.is_inferred || self.bytes >= LEAST_AVERAGE * self.slow_messages)
+    }
+}
+
+impl Link {
+    fn continues(&self, period: &Period, now: Instant) -> bool {
+        now <= period.until + GAP + Duration(2 * self.fastest.unwrap_or_default().0)
+    }
+
+    fn carry(&mut self, world: &World, bytes: u64, took: Duration) {
+        let now = world.now();
+        let last = self.periods.last();
+        if !last.is_some_and(|it| self.continues(it, now)) {
+            if took < SLOW_MESSAGE {
+                return;
+            }
+            self.periods.pop_if(|it| !it.is_full());
+            self.periods.push(Period {
+                from: now,
+                until: now,
+                is_inferred: world.is_replay(),
+                ..Period::default()
+            });
+        }
+        if let Some(period) = self.periods.last_mut() {
+            period.bytes += bytes;
+            if took >= SLOW_MESSAGE {
+                period.busy = period.busy + (now + took).since(period.until.max(now));
+                period.until = period.until.max(now + took);
+                period.slow_messages += 1;
+            }
+        }
+    }
+}
+
+impl Links {
+    /// `world` is the state after the step.
+    pub fn observe(&mut self, world: &World, step: &Step) {
+        for (at, event) in step.events.iter().enumerate() {
+            if let SimEventKind::Sent { message, .. } = event.kind
+                && let Some(sent) = world.network().get(message)
+                && !sent.will_be_lost
+            {
+                let wait = match step.events.get(at + 1).map(|it| &it.kind) {
+                    Some(SimEventKind::MessageQueued { wait, .. }) => *wait,
+                    _ => Duration::ZERO,
+                };
+                self.on_sent(world, sent, wait);
+            }
+        }
+    }
+
+    fn on_sent(&mut self, world: &World, sent: &InFlight, wait: Duration) {
+        let (Address::Node(from), Address::Node(to)) = (sent.from, sent.to) else {
+            return;
+        };
+        let link = self.all.get_or_default((from, to));
+        let delay = sent.arrives_at.since(sent.sent_at);
+        let fastest = link.fastest.map_or(delay, |it| it.min(delay));
+        link.fastest = Some(fastest);
+        if !matches!(
+            sent.payload.kind(),
+            MessageKind::Append | MessageKind::Snapshot
+        ) {
+            return;
+        }
+        if world.is_replay() {
+            link.carry(world, sent.payload.size(), Duration(delay.0 - fastest.0));
+        } else if let Some(bandwidth) = world.network().limits(from, to).bandwidth {
+            let bytes = sent.payload.size();
+            link.carry(world, bytes, wait + bandwidth.time_for(bytes));
+        }
+    }
+
+    /// A recorded message is late too if one of its servers stalls, which `known` has.
+    pub fn found(&self, known: &[Fault], now: Instant) -> Vec<Fault> {
+        let mut found = Vec::new();
+        for (&(sender, receiver), link) in self.all.iter() {
+            for period in link.periods.iter().filter(|it| it.is_full()) {
+                // A simulation knows when messages will arrive.
+                let took = period.until.min(now).since(period.from);
+                let part = u128::from(period.bytes) * u128::from(took.0);
+                let bytes = (part / u128::from(period.until.since(period.from).0)) as u64;
+                let stalls = known.iter().filter(|it| match it.kind {
+                    Kind::LongStep => true,
+                    kind => kind.is_outage() && [Some(sender), Some(receiver)].contains(&it.server),
+                });
+                let stalled = stalls.map(|it| it.shared_time(period.from, period.until).0);
+                if period.is_inferred && 2 * stalled.sum::<u64>() >= took.0 {
+                    continue;
+                }
+                found.push(Fault {
+                    until: (!link.continues(period, now)).then_some(period.until),
+                    transfer: Some(Transfer {
+                        sender,
+                        bytes,
+                        took,
+                    }),
+                    ..Fault::new(Kind::FullLink, Some(receiver), period.from)
+                });
+            }
+        }
+        found
+    }
+}

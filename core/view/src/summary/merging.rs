@@ -1,0 +1,160 @@
+//! Makes one incident of the faults that have one cause, and one card of the incidents whose cause repeats.
+
+use super::Summary;
+use super::faults::{Fault, Kind};
+use super::incidents::{AFTERMATH, Incident};
+use crate::journal::commands::Command;
+use flotilla_types::{Duration, Instant};
+
+/// A command or a reply of so many bytes can delay a server, and one of so many can fill a link.
+const LARGE: u64 = 1 << 20;
+const LARGE_FOR_LINK: u64 = 16 << 10;
+/// A large command does not explain more time than it needs at 5 MB/s.
+const BYTES_PER_MICROSECOND: u64 = 5;
+
+impl Command {
+    pub(super) fn largest_size(&self) -> u64 {
+        self.size.max(self.reply_size())
+    }
+}
+
+impl Summary {
+    pub(super) fn merged(&self, mut faults: Vec<Fault>) -> Vec<Incident> {
+        let commands = self.commands.all.iter().enumerate();
+        let large =
+            commands.filter(|(_, it)| it.exec.is_none() && it.largest_size() >= LARGE_FOR_LINK);
+        let mut all =
+            Vec::from_iter(large.filter_map(|(id, _)| self.large_command(id, &mut faults)));
+        add_links_to_catch_ups(&mut faults, self.now);
+        all.extend(simultaneous(faults, self.now));
+        all
+    }
+
+    /// Takes the stalls, slow syncs and full links that follow the command out of `faults`.
+    fn large_command(&self, id: usize, faults: &mut Vec<Fault>) -> Option<Incident> {
+        let command = &self.commands.all[id];
+        let (sent, size) = (command.sent, command.largest_size());
+        let budget = Duration(size / BYTES_PER_MICROSECOND);
+        let ended = sent + command.took(self.now);
+        let mut until = ended.min(sent + budget);
+        let mut incident = Incident::of(Fault {
+            suspects: vec![id],
+            ..Fault::new(Kind::LargeCommand, None, sent)
+        });
+        while let Some(at) = faults.iter().position(|it| {
+            let end = it.until.unwrap_or(self.now);
+            let is_script = |id: &usize| self.commands.all[*id].script.is_some();
+            let fits = match it.kind {
+                Kind::LongStep if it.suspects.iter().any(|it| *it != id && is_script(it)) => false,
+                Kind::LongStep | Kind::StoodStill | Kind::SlowDisk => {
+                    size >= LARGE && end.since(it.from.min(sent)) <= budget
+                }
+                Kind::FullLink => {
+                    (sent..=ended).contains(&it.from)
+                        && it
+                            .transfer
+                            .is_some_and(|it| (size..2 * size).contains(&it.bytes))
+                }
+                _ => false,
+            };
+            fits && sent <= end && it.from <= until + AFTERMATH
+        }) {
+            let fault = faults.remove(at);
+            until = until.max(fault.until.unwrap_or(self.now));
+            incident.fault.transfer = incident.fault.transfer.or(fault.transfer);
+            incident.fault.seemed_clock_jump |= fault.seemed_clock_jump;
+            incident.effects.push(fault);
+        }
+        incident.fault.until = Some(until);
+        (size >= LARGE || !incident.effects.is_empty()).then_some(incident)
+    }
+
+    /// Incidents that give the same result have the same cause.
+    fn cause_of(&self, incident: &Incident) -> impl PartialEq + use<'_> {
+        let fault = &incident.fault;
+        let server = match fault.kind {
+            // The servers may share a machine, and each applies the same commands.
+            Kind::SlowDisk | Kind::StoodStill | Kind::LongStep | Kind::Election => None,
+            _ => fault.server,
+        };
+        let command = fault.suspects.first().map(|id| {
+            let command = &self.commands.all[*id];
+            let script = command.words.get(1).filter(|_| command.is_script());
+            (self.command_name(*id), script.cloned(), command.code())
+        });
+        let election = incident.election.filter(|_| fault.kind == Kind::Election);
+        let is_handover = election.map(|it| (it.former.is_some(), it.is_handover()));
+        (fault.kind, server, fault.end, command, is_handover)
+    }
+
+    /// `all` has the worst first, and so has the result.
+    pub(super) fn with_repeats(&self, all: Vec<Incident>) -> Vec<Incident> {
+        let mut cards: Vec<(_, Incident)> = Vec::new();
+        for incident in all {
+            let cause = self.cause_of(&incident);
+            match cards.iter_mut().find(|it| it.0 == cause) {
+                Some((_, worst)) => worst.repeats.push(incident),
+                None => cards.push((cause, incident)),
+            }
+        }
+        cards.into_iter().map(|it| it.1).collect()
+    }
+}
+
+/// A link that is full for much of a catch-up is the reason why that takes long.
+fn add_links_to_catch_ups(faults: &mut Vec<Fault>, now: Instant) {
+    let links = Vec::from_iter(faults.extract_if(.., |it| it.kind == Kind::FullLink));
+    for link in links {
+        let until = link.until.unwrap_or(now);
+        let catch_up = faults.iter_mut().find(|it| {
+            matches!(it.kind, Kind::CatchUp | Kind::Snapshot)
+                && it.server == link.server
+                && 2 * it.shared_time(link.from, until).0
+                    >= until
+                        .since(link.from)
+                        .min(it.shared_time(it.from, now))
+                        .0
+                        .max(1)
+        });
+        match (catch_up, link.transfer) {
+            (Some(fault), Some(more)) => match &mut fault.transfer {
+                Some(own) => (own.bytes, own.took) = (own.bytes + more.bytes, own.took + more.took),
+                none => *none = Some(more),
+            },
+            _ => faults.push(link),
+        }
+    }
+}
+
+/// Servers that share a machine or a disk have their faults together.
+fn simultaneous(faults: Vec<Fault>, now: Instant) -> Vec<Incident> {
+    let mut all: Vec<Incident> = Vec::new();
+    for fault in faults {
+        let until = fault.until.unwrap_or(now);
+        let is_alike = |it: &&mut Incident| {
+            let known = &it.fault;
+            let end = until.max(known.until.unwrap_or(now));
+            matches!(
+                fault.kind,
+                Kind::SlowDisk | Kind::HungDisk | Kind::StoodStill
+            ) && known.kind == fault.kind
+                && known.until.is_some() == fault.until.is_some()
+                && 2 * known.shared_time(fault.from, until).0
+                    > end.since(fault.from.min(known.from)).0
+                && 3 * fault.total.min(known.total).0 >= fault.total.max(known.total).0
+        };
+        match all.iter_mut().rfind(is_alike) {
+            Some(Incident {
+                fault: known, also, ..
+            }) => {
+                also.extend(fault.server);
+                (known.from, known.until) =
+                    (known.from.min(fault.from), known.until.max(fault.until));
+                (known.longest, known.led) =
+                    (known.longest.max(fault.longest), known.led || fault.led);
+            }
+            None => all.push(Incident::of(fault)),
+        }
+    }
+    all
+}

@@ -1,0 +1,150 @@
+//! The commands and replies of clients as text. A long word is cut, and has its size.
+
+use super::Summary;
+use super::words::size;
+use crate::model::Phrase;
+use bytes::Bytes;
+
+/// Of a command in a sentence.
+pub(super) const LETTERS: usize = 48;
+/// A word gets this room also at the end of a line.
+const LEAST_LETTERS: usize = 16;
+const MAX_VALUES: usize = 300;
+/// In a sentence, it stands before and behind a client's text, which has no control characters.
+const CODE: char = '\u{1}';
+
+fn shortened(mut text: String, letters: usize) -> String {
+    if let Some((at, _)) = text.char_indices().nth(letters) {
+        text.replace_range(at.., "…");
+    }
+    text
+}
+
+/// `None` for binary data. A recording may have cut the last letter.
+fn readable(word: &[u8], is_cut: bool) -> Option<&str> {
+    let text = match core::str::from_utf8(word) {
+        Err(error) if is_cut && error.error_len().is_none() => {
+            core::str::from_utf8(&word[..error.valid_up_to()]).ok()?
+        }
+        whole => whole.ok()?,
+    };
+    (!text.contains(|it: char| it.is_control() && !it.is_whitespace())).then_some(text)
+}
+
+/// `length` is that of the whole word. `quote` frames what is shown of it.
+fn word_text(word: &[u8], length: usize, letters: usize, quote: fn(String) -> String) -> String {
+    let word = &word[..word.len().min(letters.saturating_mul(4))];
+    let is_cut = word.len() < length;
+    let text = readable(word, is_cut);
+    let shown = text.map_or_else(|| word.escape_ascii().to_string(), String::from);
+    let size = size(length as u64);
+    match text {
+        _ if letters == usize::MAX || !is_cut && shown.chars().count() <= letters => quote(shown),
+        Some(_) => format!("{} ({size})", quote(shortened(shown + "…", letters / 2))),
+        None => format!("({size} of binary data)"),
+    }
+}
+
+fn quoted(text: String) -> String {
+    format!("\"{text}\"")
+}
+
+fn as_argument(text: String) -> String {
+    match text.is_empty() || text.contains(char::is_whitespace) {
+        true => quoted(text),
+        false => text,
+    }
+}
+
+/// Of about so many letters. A script's source or hash is cut, so that its keys are seen.
+pub(super) fn line(words: &[Bytes], lengths: &[usize], letters: usize) -> String {
+    let (mut shown, mut left) = (Vec::new(), letters);
+    for (at, word) in words.iter().enumerate() {
+        if left == 0 {
+            shown.push("…".into());
+            break;
+        }
+        let length = lengths.get(at).map_or(word.len(), |it| word.len().max(*it));
+        let cut = |most| as_argument(shortened(word_text(word, 0, usize::MAX, |it| it), most));
+        let text = match &words[0].to_ascii_lowercase()[..] {
+            b"eval" | b"eval_ro" if at == 1 => cut(40.min(letters / 2)),
+            b"evalsha" | b"evalsha_ro" if at == 1 => cut(8),
+            _ => word_text(word, length, left.max(LEAST_LETTERS), as_argument),
+        };
+        left = left.saturating_sub(text.chars().count() + 1);
+        shown.push(text);
+    }
+    shown.join(" ")
+}
+
+/// The values of a reply in RESP, which may be cut. With `usize::MAX` letters, none is shortened.
+pub(super) fn values(mut reply: &[u8], letters: usize) -> Vec<String> {
+    let mut all = Vec::new();
+    while let [kind, rest @ ..] = reply
+        && all.len() < MAX_VALUES
+    {
+        let head = rest.split(|byte| *byte == b'\r').next().unwrap_or(rest);
+        reply = rest.get(head.len() + 2..).unwrap_or_default();
+        match (kind, flotilla_redis::number(head)) {
+            (b'_', _) | (b'$' | b'*', Some(-1)) => all.push("(nil)".into()),
+            (b'*' | b'%' | b'~' | b'>', count) => {
+                all.extend((count == Some(0)).then(|| "(empty)".into()))
+            }
+            (b'$' | b'=', Some(len)) => {
+                let value = reply.get(..len as usize).unwrap_or(reply);
+                all.push(word_text(value, len as usize, letters, quoted));
+                reply = reply.get(value.len() + 2..).unwrap_or_default();
+            }
+            _ => all.push(word_text(head, 0, usize::MAX, |it| it)),
+        }
+    }
+    all
+}
+
+pub(super) fn reply_text(reply: &[u8], letters: usize) -> String {
+    shortened(values(reply, letters).join(", "), letters + 2)
+}
+
+/// For a client's text in a sentence.
+pub(super) fn code(text: &str) -> String {
+    format!("{CODE}{}{CODE}", text.replace(char::is_control, " "))
+}
+
+pub(super) fn phrases(sentences: &str) -> Vec<Phrase> {
+    let parts = sentences.split(CODE).zip([false, true].into_iter().cycle());
+    let parts = parts.filter(|(text, _)| !text.is_empty());
+    parts
+        .map(|(text, is_code)| Phrase {
+            text: text.into(),
+            commands: None,
+            is_code,
+        })
+        .collect()
+}
+
+/// For where a sentence can't have phrases.
+pub(super) fn without_code(sentences: &str) -> String {
+    sentences.replace(CODE, "")
+}
+
+impl Summary {
+    pub(super) fn sender(&self, id: usize) -> String {
+        code(&shortened(self.commands.sender_of(id).into(), LETTERS))
+    }
+
+    pub(super) fn command(&self, id: usize) -> String {
+        let command = &self.commands.all[id];
+        code(&line(&command.words, &command.lengths, LETTERS))
+    }
+
+    /// `GET a from shop-1`.
+    pub(super) fn with_sender(&self, id: usize) -> String {
+        format!("{} from {}", self.command(id), self.sender(id))
+    }
+
+    /// `SET`.
+    pub(super) fn command_name(&self, id: usize) -> String {
+        let name = self.commands.all[id].words.get(..1).unwrap_or_default();
+        line(name, &[], LETTERS).to_uppercase()
+    }
+}

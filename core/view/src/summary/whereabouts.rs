@@ -1,0 +1,94 @@
+//! Where a value is at the end of a run, such as a job that moves between lists.
+
+use super::Summary;
+use super::list::{Match, find_in};
+use super::text::{LETTERS, code, line, phrases};
+use crate::explain::list;
+use crate::journal::commands::Command;
+use crate::key::Key;
+use crate::model::Phrase;
+use bytes::Bytes;
+use flotilla_cache::{Entry, Operation, RedisCommand};
+
+/// A value that more keys have had is no single thing that could be followed.
+const MAX_KEYS: usize = 6;
+
+fn holds(entry: &Entry, wanted: &[u8]) -> bool {
+    let is_in = |text: &[u8]| find_in(text, wanted) == Match::Whole;
+    match entry.collection() {
+        Some(all) => (all.read_all()).any(|it| is_in(it.name()) || is_in(it.value())),
+        None => is_in(entry.value()),
+    }
+}
+
+fn keys_of(command: &Command, words: &[Bytes]) -> Vec<Key> {
+    let mut own = RedisCommand::new(words.to_vec());
+    own.database = command.database;
+    Key::all_of(&Operation::Redis(own))
+}
+
+fn word(bytes: &Bytes) -> String {
+    code(&line(core::slice::from_ref(bytes), &[], LETTERS))
+}
+
+impl Summary {
+    /// `ids` are the commands that have the value, in the order of the log. It looks into their keys only.
+    pub(super) fn whereabouts(&self, value: &str, ids: &[usize]) -> Vec<Phrase> {
+        let (Some(cache), Some(keys)) = (&self.last_cache.1, self.keys_with(value, ids)) else {
+            return Vec::new();
+        };
+        let places = Vec::from_iter(keys.iter().filter_map(|key| {
+            let entry = key.get(cache).filter(|it| holds(it, value.as_bytes()))?;
+            Some(format!("the {} {}", entry.type_name(), word(&key.bytes)))
+        }));
+        let name = word(&Bytes::copy_from_slice(value.as_bytes()));
+        if places.is_empty() {
+            let names = Vec::from_iter(keys.iter().map(|key| word(&key.bytes)));
+            return phrases(&format!(
+                "At the end, {name} is not in {}.",
+                names.join(" or ")
+            ));
+        }
+        let taker = ids.last().copied().filter(|id| {
+            let command = &self.commands.all[*id];
+            command.writes
+                && command.find_in_reply(value.as_bytes()) == Match::Whole
+                && (self.commands.connections[command.connection].closed_at).is_some()
+        });
+        let left = taker.map_or(String::new(), |id| {
+            format!(
+                " {} took it last, and that connection has ended.",
+                self.sender(id)
+            )
+        });
+        phrases(&format!("At the end, {name} is in {}.{left}", list(places)))
+    }
+
+    /// The keys of the applied writes that stored or returned the value. `None` if it is a key or a command's name.
+    fn keys_with(&self, value: &str, ids: &[usize]) -> Option<Vec<Key>> {
+        let (all, wanted) = (&self.commands.all, value.as_bytes());
+        let mut found: Vec<Key> = Vec::new();
+        for command in ids.iter().map(|id| &all[*id]) {
+            if command.exec.map_or(command, |id| &all[id]).entry.is_none() {
+                continue;
+            }
+            let is_returned = command.find_in_reply(wanted) == Match::Whole;
+            for words in command.calls().chain([&command.words[..]]) {
+                let keys = keys_of(command, words);
+                let mut arguments = words.iter().skip(1);
+                let is_stored = arguments.any(|word| {
+                    find_in(word, wanted) == Match::Whole && keys.iter().all(|it| it.bytes != word)
+                });
+                for key in keys {
+                    if (is_stored || is_returned) && !found.contains(&key) {
+                        found.push(key);
+                    }
+                    if found.len() > MAX_KEYS {
+                        return None;
+                    }
+                }
+            }
+        }
+        (!found.is_empty()).then_some(found)
+    }
+}

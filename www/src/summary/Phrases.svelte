@@ -1,0 +1,36 @@
+<script lang="ts">
+import type { Affected, Phrase } from '../core/core';
+import { withoutPadding } from '../drawing/words';
+import { press } from '../ui/press';
+
+/** A paragraph of the summary. A number of commands in it leads to their list. */
+let {
+  phrases,
+  onlist,
+}: { phrases: readonly Phrase[]; onlist?: (how: Affected, text: string) => void } = $props();
+
+/** A number and its unit stay in one line. */
+const withUnits = (text: string): string =>
+  text.replace(/(\d) (?=m?s\b|connection|[KMG]iB|[kMG]?bit)/g, '$1\u00a0');
+</script>
+
+<!-- A button would split its sentence, for line breaks and for a translation. -->
+{#snippet link(text: string, onclick: () => void)}
+  <span class="link" role="button" tabindex="0" {onclick} onkeydown={press(onclick)}>{text}</span>
+{/snippet}
+
+<!-- biome-ignore format: white space would show -->
+<p>{#each phrases as { text, commands, isCode }, at (at)}{#if commands}{@render link(text, () => onlist?.(commands, text))}{:else if isCode}<code>{withoutPadding(text)}</code>{:else}{withUnits(text)}{/if}{/each}</p>
+
+<style>
+p {
+  font-size: 14px;
+  overflow-wrap: anywhere;
+}
+.link {
+  text-decoration: underline;
+  text-decoration-color: currentColor;
+  text-underline-offset: 3px;
+  cursor: pointer;
+}
+</style>
