@@ -103,6 +103,7 @@ pub mod internal {
     pub use crate::client::shown::{WORD_BYTES, operation as shown_operation};
     pub use crate::nemesis::FaultKind;
     pub use crate::network::{Bandwidth, LinkLimits, LinkUsage, Route, Sites};
+    pub use crate::scenario::editing;
     pub use crate::scenario::{
         Action, AsCommand, LinkChange, Scenario, Story, TimedAction, WhatIf, own_actions,
     };

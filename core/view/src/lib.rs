@@ -13,6 +13,7 @@
 //! - `compare/` runs a scenario or an incident with two settings, and says whether they differ.
 //! - `diagram/` draws the run as a sequence diagram.
 //! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own rule.
+//! - `editor.rs` checks and completes the text of a scenario.
 //! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.
 //! - `released.rs` has what only programs need that were written for a release.
 
@@ -23,6 +24,7 @@ mod causes;
 mod compare;
 mod diagram;
 mod disk;
+mod editor;
 mod explain;
 mod export;
 mod facts;
@@ -70,6 +72,7 @@ pub use session::{EventFilter, Look, Session, Stops};
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::editor::{check_text, complete_text, text_with_step};
     pub use crate::explain::explain;
     pub use crate::session::sends_command;
 }

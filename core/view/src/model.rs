@@ -13,6 +13,7 @@ mod checks;
 mod compare;
 mod diagram;
 mod disk;
+mod editor;
 mod event;
 mod exercise;
 mod failure_search;
@@ -49,6 +50,7 @@ pub use disk::{
     CrashView, DiskView, FileKind, FileSurvivalView, FileView, ManifestView, NameChangeView,
     SavedDiskView, StretchState, StretchView, UnsyncedAppendView,
 };
+pub use editor::{CheckedText, CompletionView, MarkedText};
 pub use event::{EventView, Facts, Marker, MarkerKind, Rule, ViolationView, Weight};
 pub use exercise::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 pub use failure_search::{

@@ -18,7 +18,7 @@ use super::model::{
     ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
 use super::{cache, export, messages, saved, series, settings};
-use flotilla_sim::internal::{Action, Scenario, Step, Story, Timeline};
+use flotilla_sim::internal::{Action, Scenario, Step, Story, Timeline, editing};
 use flotilla_sim::{Exercise, MessageId, ScenarioError, World};
 use flotilla_types::{ConfigError, Index, Instant};
 use std::sync::Arc;
@@ -75,6 +75,8 @@ pub struct Session {
     comparison: Option<Comparison>,
     exercise: Option<OpenExercise>,
     story: Option<OpenStory>,
+    /// The text that was opened, for its comments. Empty for an exercise, whose comments may have its answers.
+    source: Arc<str>,
     keys: WantedKeys,
     changes: u64,
 }
@@ -89,7 +91,7 @@ impl Session {
     /// Begins again. A recording, an exercise or a story stays.
     fn restart(&mut self, scenario: Scenario) {
         let (story, keys) = (self.story.take(), std::mem::take(&mut self.keys));
-        let changes = self.changes + 1;
+        let (source, changes) = (Arc::clone(&self.source), self.changes + 1);
         *self = match self.timeline.world().recording() {
             Some(recording) => Session::of_world(World::of_recording(
                 Arc::new(scenario),
@@ -101,7 +103,7 @@ impl Session {
             is_restarted: true,
             ..it
         });
-        (self.keys, self.changes) = (keys, changes);
+        (self.keys, self.source, self.changes) = (keys, source, changes);
     }
 
     fn of_world(world: World) -> Session {
@@ -116,6 +118,7 @@ impl Session {
             comparison: None,
             exercise: None,
             story: None,
+            source: Arc::default(),
             keys: WantedKeys::default(),
             changes: 0,
         }
@@ -139,6 +142,7 @@ impl Session {
         let story = story.map(|file| OpenStory::new(file, &scenario));
         Ok(Session {
             story,
+            source: if exercise.is_some() { "" } else { text }.into(),
             ..Session::with_exercise(scenario, exercise)
         })
     }
@@ -383,12 +387,23 @@ impl Session {
         self.changes
     }
 
-    /// The run as a scenario file, with everything that was done by hand.
+    /// The run as a scenario file, with everything that was done by hand, and the comments of the file that was opened.
     #[must_use]
     pub fn toml(&self) -> String {
         let exercise = self.exercise_file().map(|file| file.to_toml());
-        self.timeline.world().current_scenario().to_toml()
-            + &exercise.unwrap_or_else(|| self.story_toml())
+        self.written_with(&exercise.unwrap_or_else(|| self.story_toml()))
+    }
+
+    /// The same for an editor: a story tells this run, also if it was written for another.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn text(&self) -> String {
+        self.written_with(&self.own_story_toml())
+    }
+
+    fn written_with(&self, tables: &str) -> String {
+        let written = self.timeline.world().current_scenario().to_toml() + tables;
+        editing::with_comments(&self.source, &written)
     }
 
     /// The run as a scenario that expects what is true at its end.

@@ -4,6 +4,7 @@ import { MediaQuery } from 'svelte/reactivity';
 import { COMMANDS } from '../commands/commands';
 import { onKey } from '../commands/keys';
 import { errorText } from '../core/error-text';
+import { hasOwnDraft } from '../editor/draft';
 import FirstCard from '../learn/FirstCard.svelte';
 import Highlights from '../learn/Highlights.svelte';
 import Lesson from '../learn/Lesson.svelte';
@@ -129,6 +130,11 @@ const sheetPart = $derived(
 const sheetHeight = $derived(Math.min(sheetPart * height, 400));
 /** An enlarged sheet that is higher covers the cluster. */
 const maxCovered = $derived(0.6 * height);
+/** With its margins. */
+const panelWidth = $derived.by(() => {
+  if (panel.shown === 'edit' && !medium.current) return 632;
+  return panel.isWide ? 452 : panel.shown === 'card' ? 352 : 372;
+});
 /** What lies on the stage, in pixels. */
 const covered = $derived.by(() => {
   if (sheets.current) {
@@ -141,7 +147,7 @@ const covered = $derived.by(() => {
   if (flat.current) return { left: left ? 308 : 0, right: right ? 308 : 0, top: 0, bottom: 0 };
   return {
     left: left ? 392 : 0,
-    right: right ? (panel.isWide ? 452 : panel.shown === 'card' ? 352 : 372) : 0,
+    right: right ? panelWidth : 0,
     top: brief ? lessonHeight + 16 : 0,
     bottom: 0,
   };
@@ -188,6 +194,8 @@ async function loadTheRest(): Promise<void> {
 }
 
 const address = new Address(page, start);
+if (hasOwnDraft())
+  void address.arrived.then(() => page.story.isMissing()).then(() => panel.open('edit'));
 
 /** What the button said that was clicked last. */
 let clicked = '';

@@ -6,8 +6,10 @@ const { scenarios } = getPage();
 let dragging = $state(false);
 
 function drop(event: DragEvent): void {
-  event.preventDefault();
   dragging = false;
+  // The editor has taken it.
+  if (event.defaultPrevented) return;
+  event.preventDefault();
   const file = event.dataTransfer?.files[0];
   const text = event.dataTransfer?.getData('text/plain') ?? '';
   if (file) void scenarios.openFile(file);
@@ -17,7 +19,7 @@ function drop(event: DragEvent): void {
 /** Pasting into a field works as usual. */
 function paste(event: ClipboardEvent): void {
   const target = event.target instanceof Element ? event.target : null;
-  if (target?.closest('input, textarea')) return;
+  if (target?.closest('input, textarea, [data-editor]')) return;
   const file = event.clipboardData?.files[0];
   const text = event.clipboardData?.getData('text/plain') ?? '';
   if (file) void scenarios.openFile(file);

@@ -84,6 +84,13 @@ $effect(() => {
 .panel.wide {
   --width: 420px;
 }
+:global(.sheets) .panel[data-panel="edit"] {
+  height: 100%;
+}
+:global(main:not(.sheets)) .panel[data-panel="edit"] {
+  --width: calc(var(--right) - 32px);
+  max-height: none;
+}
 :global(main) .panel.home {
   inset: 0;
   width: auto;

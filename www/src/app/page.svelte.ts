@@ -6,6 +6,7 @@ import { Compare } from '../compare/compare.svelte';
 import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
 import type { FormValues } from '../drawing/operations';
+import { ScenarioText } from '../editor/scenario-text.svelte';
 import { Draft } from '../exercises/draft.svelte';
 import { Exercises } from '../exercises/exercises.svelte';
 import { Search } from '../failure-search/search.svelte';
@@ -62,6 +63,7 @@ export class Page {
   readonly panel = new Panel(this.session);
   readonly exercises = new Exercises(this);
   readonly draft = new Draft();
+  readonly editor = new ScenarioText(this.session);
   /** There is one search at a time, and it goes on while its panel is closed. */
   readonly search = new Search();
   readonly recovery = new RecoverySteps(this.session, this.panel);

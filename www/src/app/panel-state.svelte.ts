@@ -22,6 +22,8 @@ export type PanelId =
   | 'messages'
   | 'settings'
   | 'branches'
+  /** The scenario as text. */
+  | 'edit'
   | 'share'
   | 'bugs'
   | 'failure'
@@ -48,7 +50,7 @@ export type Section = (typeof SECTIONS)[number];
 /** What they tell is over once another run is open. */
 const OF_ONE_RUN: readonly PanelId[] = ['why', 'about', 'story', 'key', 'events', 'messages'];
 
-const WIDE: readonly (PanelId | undefined)[] = ['branches', 'failure', 'rule'];
+const WIDE: readonly (PanelId | undefined)[] = ['branches', 'edit', 'failure', 'rule'];
 
 export class Panel {
   #open: readonly PanelId[] = $state.raw([]);

@@ -14,6 +14,7 @@ import CircleQuestionMark from '@lucide/svelte/icons/circle-question-mark';
 import ClipboardList from '@lucide/svelte/icons/clipboard-list';
 import Dices from '@lucide/svelte/icons/dices';
 import Download from '@lucide/svelte/icons/download';
+import FileCode from '@lucide/svelte/icons/file-code';
 import FolderOpen from '@lucide/svelte/icons/folder-open';
 import GitBranch from '@lucide/svelte/icons/git-branch';
 import GraduationCap from '@lucide/svelte/icons/graduation-cap';
@@ -163,6 +164,9 @@ export const COMMANDS: readonly Command[] = [
   panelCommand('branches', 'Branches', GitBranch, {
     key: 'P',
     keywords: 'compare histories rename delete go back old',
+  }),
+  panelCommand('edit', 'Edit as text', FileCode, {
+    keywords: 'editor write a scenario story step toml file',
   }),
   panelCommand('logs', 'Logs', Rows, { keywords: 'entries of all servers' }),
   {
@@ -557,7 +561,13 @@ export const nameWithKey = (id: string): string => {
 
 const OF_RECORDINGS: readonly string[] = ['simulate', 'what-if'];
 /** They need a scenario file. */
-const OF_SCENARIOS: readonly string[] = ['save', 'reseed', 'make-exercise', 'compare-settings'];
+const OF_SCENARIOS: readonly string[] = [
+  'save',
+  'edit',
+  'reseed',
+  'make-exercise',
+  'compare-settings',
+];
 const OF_REAL_SERVERS: readonly string[] = ['crash', 'pause'];
 const OF_SIMULATIONS: readonly string[] = [
   ...[...FAULTS, ...CLUSTER_COMMANDS].map(({ id }) => id),
@@ -568,7 +578,7 @@ const OF_SIMULATIONS: readonly string[] = [
 
 /** Menus and Find anything leave out what can't work in this run. */
 export function isOffered({ session }: Page, id: string): boolean {
-  if (id === 'compare-settings' && session.shown.exercise) return false;
+  if (session.shown.exercise && ['compare-settings', 'edit'].includes(id)) return false;
   if (OF_RECORDINGS.includes(id)) return session.shown.isReplay;
   if (OF_REAL_SERVERS.includes(id) && session.actions.actOnCluster) return true;
   if (OF_SIMULATIONS.includes(id)) return !session.shown.isReplay;

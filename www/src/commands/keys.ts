@@ -45,7 +45,7 @@ export function onKey(event: KeyboardEvent, page: Page): void {
     }
     // The run, which most keys change, is not shown.
     if (page.panel.shown === 'home') return;
-    if (target?.closest('input:not([data-timeline]), select, textarea')) return;
+    if (target?.closest('input:not([data-timeline]), select, textarea, [data-editor]')) return;
     // A focused control keeps the keys that work it; all others are the page's.
     const pressable = target?.closest('button, a, summary, [role="button"], [role="tab"]');
     if (pressable && (event.key === ' ' || event.key === 'Enter')) return;

@@ -73,7 +73,7 @@ export const runMenu = (page: Page): MenuEntry[] => [
         { ...item(page, 'reseed'), before: `Seed ${page.session.shown.scenario?.seed ?? ''}` },
       ]),
   'line',
-  ...items(page, 'settings', 'compare-settings', 'branches', 'open', 'save'),
+  ...items(page, 'settings', 'compare-settings', 'branches', 'edit', 'open', 'save'),
   'line',
   ...(page.session.shown.isReplay ? [] : [...items(page, 'add-server', 'sites'), 'line' as const]),
   ...(page.session.former ? items(page, 'reopen') : []),

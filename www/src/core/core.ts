@@ -5,8 +5,10 @@
 import init, {
   canSend,
   checks,
+  checkText,
   commandWords,
   compareReport,
+  completeText,
   coverage,
   freshSeed,
   modes,
@@ -19,6 +21,7 @@ import init, {
   ruleInfos,
   scenarios,
   scenarioText,
+  textWithStep,
   withAction,
 } from '../wasm/flotilla_web.js';
 import { keepPanicMessages } from './panic';
@@ -52,6 +55,9 @@ export const LIBRARY = {
   canSend,
   ruleError,
   compareReport,
+  checkText,
+  completeText,
+  textWithStep,
 };
 export type Library = typeof LIBRARY;
 

@@ -2,6 +2,7 @@
 import type { Component } from 'svelte';
 import type { PanelId } from '../app/panel-state.svelte';
 import Card from '../cards/Card.svelte';
+import Editor from '../editor/Editor.svelte';
 import MakeExercise from '../exercises/MakeExercise.svelte';
 import Task from '../exercises/Task.svelte';
 import KeyHistory from '../keys/KeyHistory.svelte';
@@ -35,6 +36,7 @@ export const PANELS: Record<PanelId, Component> = {
   messages: Messages,
   settings: Settings,
   branches: Branches,
+  edit: Editor,
   share: Share,
   bugs: KnownBugs,
   failure: FindFailure,

@@ -166,9 +166,14 @@ fn count<T: TryFrom<i64>>(value: &Value) -> Option<T> {
     value.as_integer()?.try_into().ok()
 }
 
+/// A server or a client, by its number or as the page names it: `2` or `"n2"`.
+fn numbered(value: &Value, letter: char) -> Option<u32> {
+    count(value).or_else(|| value.as_str()?.strip_prefix(letter)?.parse().ok())
+}
+
 field_values! {
-    NodeId, Server, Servers: |value| count(value).map(NodeId), |node| integer(node.0.into());
-    ClientId, Client, Texts: |value| count(value).map(ClientId), |client| integer(client.0.into());
+    NodeId, Server, Servers: |value| numbered(value, 'n').map(NodeId), |node| integer(node.0.into());
+    ClientId, Client, Texts: |value| numbered(value, 'c').map(ClientId), |client| integer(client.0.into());
     MessageId, Message, Texts: |value| count(value).map(MessageId), |message| integer(message.0);
     u8, Count, Texts: count, |number| integer((*number).into());
     u32, Count, Texts: count, |number| integer((*number).into());

@@ -6,12 +6,14 @@
 //! Start with `model.rs` (what a scenario is). `action.rs`, `operation.rs`, `workload.rs` and
 //! `application.rs` declare what can happen in it, and `validate.rs` checks that it is possible. `described.rs`
 //! reads these declarations for errors, forms and documents. `parse.rs` reads a file, `write.rs`
-//! writes it, and `tables.rs` finds settings by their paths. `exercise.rs` and `story.rs` have what a teacher adds.
+//! writes it, and `tables.rs` finds settings by their paths. `exercise.rs` and `story.rs` have what a teacher adds, and
+//! `editing/` what an editor needs.
 
 mod action;
 mod application;
 mod as_command;
 pub(crate) mod described;
+pub mod editing;
 mod exercise;
 mod links;
 mod model;

@@ -1,7 +1,7 @@
 //! Reads a scenario from text. Sizes are bounded before anything is built from them.
 
 use super::action::{Action, TimedAction};
-use super::described::{FieldError, Row, shorten};
+use super::described::{FieldError, FieldKind, Row, shorten};
 use super::model::{Expect, Scenario, bounds};
 use super::syntax::SyntaxError;
 use super::validate::check_totals;
@@ -37,21 +37,24 @@ pub enum ScenarioError {
     Action { number: usize, error: SyntaxError },
 }
 
-/// What a file has outside of the tables of settings.
-const OUTSIDE: [&str; 12] = [
-    "flotilla",
-    "release",
-    "name",
-    "about",
-    "seed",
-    "end",
-    "nodes",
-    "voters",
-    "bootstrap",
-    "mutants",
-    "actions",
-    "expect",
+/// What a file has outside of its tables.
+#[rustfmt::skip]
+pub(super) const OUTSIDE: [(&str, &str, FieldKind); 11] = [
+    ("flotilla", "The version of the file, and the level at which its cluster starts.", FieldKind::Count),
+    ("release", "The release whose behavior the run has.", FieldKind::Text),
+    ("name", "The title of the run.", FieldKind::Text),
+    ("about", "What the run shows.", FieldKind::Text),
+    ("seed", "The number that fixes all randomness.", FieldKind::Count),
+    ("end", "How long the run lasts.", FieldKind::Duration),
+    ("nodes", "The number of servers.", FieldKind::Count),
+    ("voters", "How many servers, from the first on, start as voters.", FieldKind::Count),
+    ("bootstrap", "Whether the first voters still have `--bootstrap`.", FieldKind::Switch),
+    ("mutants", "The known bugs that are on.", FieldKind::Texts),
+    ("actions", "What happens, and when.", FieldKind::Operations),
 ];
+
+/// The tables of a scenario that hold no settings.
+pub(super) const TABLES: [&str; 3] = ["expect", "rules", "sites"];
 
 impl Scenario {
     /// # Errors
@@ -104,18 +107,14 @@ impl Scenario {
 
     fn read_outside(file: Row<'_>) -> Result<Scenario, FieldError> {
         let tables = Scenario::new("", 0, 1).tables().map(|(name, _)| name);
-        let known = OUTSIDE.into_iter().chain(tables).chain(["rules", "sites"]);
+        let known = OUTSIDE.iter().map(|it| it.0).chain(TABLES).chain(tables);
         file.check_names(known.chain(exercise::TABLES).chain(story::TABLES))?;
         let is_table = |name: &&str| {
             file.fields
                 .get(*name)
                 .is_none_or(|value| value.as_table().is_some())
         };
-        if let Some(name) = tables
-            .iter()
-            .chain(&["expect", "rules", "sites"])
-            .find(|name| !is_table(name))
-        {
+        if let Some(name) = tables.iter().chain(&TABLES).find(|name| !is_table(name)) {
             return Err(FieldError::new(
                 name,
                 format!("`{name}` must be a table, `[{name}]`"),

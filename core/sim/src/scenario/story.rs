@@ -22,7 +22,7 @@ const MAX_CHOICES: usize = 6;
 const MAX_MARKS: usize = 9;
 
 /// The kinds of events that a step can wait for, as the event log names them.
-const EVENTS: [&str; 25] = [
+pub(super) const EVENTS: [&str; 25] = [
     "asks",
     "answered",
     "retries",
@@ -202,8 +202,32 @@ impl StoryStage {
 }
 
 impl StoryStep {
+    /// A step that waits for no event.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn at_moment(at: Duration, title: &str, text: &str) -> StoryStep {
+        StoryStep {
+            title: title.into(),
+            at: Some(at),
+            event: None,
+            on: None,
+            wait: Duration::ZERO,
+            text: text.into(),
+            mark: Vec::new(),
+            ask: None,
+            choices: Vec::new(),
+            right: None,
+        }
+    }
+
     fn read(fields: &Table, scenario: &Scenario) -> Result<StoryStep, FieldError> {
-        let step = StoryStep::read_fields(Row::table(fields))?;
+        let mut fields = fields.clone();
+        if let Some(on) = fields.get_mut("on")
+            && let Some(server) = on.as_integer()
+        {
+            *on = Value::String(format!("n{server}"));
+        }
+        let step = StoryStep::read_fields(Row::table(&fields))?;
         step.check_moment(scenario).map_err(at_field)?;
         step.check_contents(scenario).map_err(at_field)?;
         Ok(step)
@@ -341,7 +365,7 @@ fn fields<'a>(table: &'a Value, name: &str) -> Result<&'a Table, FieldError> {
     table.as_table().ok_or_else(wrong)
 }
 
-fn lines(write: impl FnOnce(&mut Written)) -> impl Iterator<Item = String> {
+pub(super) fn lines(write: impl FnOnce(&mut Written)) -> impl Iterator<Item = String> {
     let mut fields = Vec::new();
     write(&mut fields);
     fields

@@ -65,14 +65,18 @@ impl SyntaxError {
     /// An error in an action, which are numbered from 1.
     pub(super) fn in_action(text: &str, number: usize, error: &FieldError) -> SyntaxError {
         let file = DeTable::parse(text).ok();
-        let row = || {
-            let actions = file.as_ref()?.get_ref().get("actions")?;
-            Some(actions.get_ref().get(number - 1)?.span())
-        };
-        let row = row().unwrap_or_default();
         let word = error.word.as_deref();
-        let found = word.and_then(|word| text.get(row.clone())?.find(word));
-        SyntaxError::at(text, row.start + found.unwrap_or(0), &error.message)
+        let start = || {
+            let actions = file.as_ref()?.get_ref().get("actions")?;
+            let row = actions.get_ref().get(number - 1)?;
+            let field = || row.get_ref().as_table()?.get_key_value(word?);
+            let inside = || text.get(row.span())?.find(word?);
+            Some(match field() {
+                Some((name, _)) => name.span().start,
+                None => row.span().start + inside().unwrap_or(0),
+            })
+        };
+        SyntaxError::at(text, start().unwrap_or(0), &error.message)
     }
 
     fn at(text: &str, start: usize, message: &str) -> SyntaxError {

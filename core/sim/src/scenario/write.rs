@@ -85,7 +85,7 @@ pub(super) fn add_table(text: &mut String, name: &str, lines: impl Iterator<Item
 }
 
 /// A setting as a file has it: numbers and switches are no texts there.
-fn written(given: &str) -> String {
+pub(super) fn written(given: &str) -> String {
     let is_number = given.bytes().all(|byte| byte.is_ascii_digit());
     if is_number || matches!(given, "true" | "false") {
         return given.into();

@@ -25,6 +25,7 @@ pub(super) struct KeptBranch {
     pub(super) label: Label,
     pub(super) branch: Branch,
     origin: Arc<Origin>,
+    source: Arc<str>,
     /// The moment shown when it was left, and its step.
     left: (Instant, u64),
     /// The latest moment simulated on it, and its step.
@@ -176,6 +177,7 @@ impl Session {
             label: self.branches.shown.clone(),
             branch: timeline.branch(),
             origin: Arc::clone(origin),
+            source: Arc::clone(&self.source),
             left: (timeline.cursor(), timeline.world().steps()),
             head: (timeline.head(), timeline.head_step()),
             fingerprint: head.world().fingerprint(),
@@ -196,6 +198,7 @@ impl Session {
         } else {
             self.begin_again_on(&wanted);
         }
+        self.source = Arc::clone(&wanted.source);
         self.branches.shown = wanted.label.clone();
         self.branches.keep(former);
         Ok(view(&wanted, true))
@@ -223,7 +226,9 @@ impl Session {
             return Err(ScenarioError::Impossible(error));
         }
         let scenario = Scenario::clone(opened.timeline.world().current_scenario());
-        Ok(self.branch_off(scenario, opened.origin(), name))
+        let former = self.branch_off(scenario, opened.origin(), name);
+        self.source = opened.source;
+        Ok(former)
     }
 
     /// The same for other settings, with which a story or a recording stays.
@@ -285,6 +290,7 @@ impl Session {
                 ..std::mem::take(&mut self.branches)
             },
             story,
+            source: Arc::clone(&self.source),
             keys: std::mem::take(&mut self.keys),
             changes: self.changes + 1,
             ..Session::of_world(world)

@@ -107,6 +107,18 @@ impl Session {
         let open = self.story.as_ref();
         open.map(|it| it.file.to_toml(shown)).unwrap_or_default()
     }
+
+    pub(super) fn own_story_toml(&self) -> String {
+        let Some(open) = &self.story else {
+            return String::new();
+        };
+        let shown = self.timeline.world().current_scenario();
+        let mut story = open.file.clone();
+        if let Some(what_if) = story.what_if.take_if(|it| it.scenario == **shown) {
+            story.steps = vec![what_if.step];
+        }
+        story.to_toml(&story.told)
+    }
 }
 
 /// `before` is the moment of the step before, which `world` has not passed.

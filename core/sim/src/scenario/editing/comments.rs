@@ -1,0 +1,90 @@
+//! Moves the comments of a file to the text that is written for its run.
+
+use super::items::{Item, items, line_start, timed_actions};
+use crate::scenario::Scenario;
+use crate::scenario::write::action_row;
+use core::ops::Range;
+use flotilla_types::SmallMap;
+use toml_parser::Source;
+use toml_parser::lexer::TokenKind;
+
+/// `written` with the comments of `source`. Each stays with the field, table or action that it stood behind or
+/// above. If that is gone, as a setting with its default is, the comment's whole line stands above the next one.
+#[must_use]
+pub fn with_comments(source: &str, written: &str) -> String {
+    let tokens = Source::new(source).lex();
+    let comments = tokens.filter(|token| token.kind() == TokenKind::Comment);
+    let comments = Vec::from_iter(comments.map(|it| it.span().start()..it.span().end()));
+    if comments.is_empty() {
+        return written.into();
+    }
+    let mut lines = SmallMap::new();
+    for item in named_items(written) {
+        if let Some(indent) = indent_before(written, item.span.start) {
+            lines.insert(item.path, (indent, item.span));
+        }
+    }
+    let mut kept = named_items(source);
+    kept.retain(|item| lines.contains_key(&item.path));
+    let mut added = Vec::from_iter(comments.into_iter().map(|span| {
+        let comment = source[span.clone()].trim_end();
+        let next = kept.partition_point(|item| item.span.start < span.start);
+        if let Some(item) = next.checked_sub(1).map(|last| &kept[last])
+            && is_behind(source, &item.span, span.start)
+        {
+            let line = &lines[&item.path].1;
+            // Only this list has a line for each of its rows.
+            let from = if item.path == "actions" {
+                line.start
+            } else {
+                line.end
+            };
+            let end = written[from..]
+                .find('\n')
+                .map_or(written.len(), |length| from + length);
+            return (end, format!(" {comment}"));
+        }
+        let comment = match source[line_start(source, span.start)..span.start].trim() {
+            "" | "\u{feff}" => comment.into(),
+            gone => format!("# {gone} {comment}"),
+        };
+        match kept.get(next).map(|item| &lines[&item.path]) {
+            Some((indent, line)) => (line.start - indent.len(), format!("{indent}{comment}\n")),
+            None => (written.len(), format!("{comment}\n")),
+        }
+    }));
+    added.sort_by_key(|(place, _)| *place);
+    let (mut text, mut copied) = (String::new(), 0);
+    for (place, comment) in added {
+        text.extend([&written[copied..place], &comment]);
+        copied = place;
+    }
+    text + &written[copied..]
+}
+
+/// An action is named by what it does, because its number changes with the actions before it.
+fn named_items(text: &str) -> Vec<Item> {
+    let mut items = items(text);
+    if let Ok(scenario) = Scenario::parse(text) {
+        for (place, timed) in Vec::from_iter(timed_actions(text, &items, &scenario)) {
+            items[place].path = action_row(&timed);
+        }
+    }
+    items
+}
+
+/// None unless the place begins a line.
+fn indent_before(text: &str, at: usize) -> Option<&str> {
+    let before = text[..at].trim_end_matches(' ');
+    (before.is_empty() || before.ends_with('\n')).then(|| &text[before.len()..at])
+}
+
+/// Whether a comment stands in the first or the last line of an item.
+fn is_behind(text: &str, item: &Range<usize>, comment: usize) -> bool {
+    let from = if item.end <= comment {
+        item.end
+    } else {
+        item.start
+    };
+    !text[from..comment].contains('\n')
+}

@@ -1,0 +1,170 @@
+//! Checks and completes the text of a scenario while it is typed.
+
+use crate::Session;
+use crate::model::{CheckedText, CompletionView, MarkedText};
+use core::ops::Range;
+use flotilla_sim::internal::{Scenario, editing};
+use flotilla_sim::{ScenarioError, StoryStep};
+use flotilla_types::Duration;
+
+/// The offset in bytes of each UTF-16 unit of a text, and of its end.
+struct Offsets(Vec<usize>);
+
+impl Offsets {
+    fn new(text: &str) -> Offsets {
+        let units = text
+            .char_indices()
+            .flat_map(|(at, it)| core::iter::repeat_n(at, it.len_utf16()));
+        Offsets(units.chain([text.len()]).collect())
+    }
+
+    fn in_units(&self, byte: usize) -> usize {
+        self.0.partition_point(|at| *at < byte)
+    }
+
+    fn mark(&self, text: String, part: &Range<usize>) -> MarkedText {
+        let (from, to) = (self.in_units(part.start), self.in_units(part.end));
+        MarkedText { text, from, to }
+    }
+}
+
+/// Finds the error for which the text would not open.
+#[must_use]
+pub fn check_text(text: &str) -> CheckedText {
+    let offsets = Offsets::new(text);
+    match Session::parse(text) {
+        Ok(session) => {
+            let places =
+                editing::action_places(text, session.timeline().world().current_scenario());
+            let places = places
+                .into_iter()
+                .map(|(time, at)| (time.0, offsets.in_units(at)));
+            CheckedText {
+                error: None,
+                actions: places.collect(),
+            }
+        }
+        Err(error) => {
+            let (part, message) = editing::locate(text, &error);
+            CheckedText {
+                error: Some(offsets.mark(message, &part)),
+                actions: Vec::new(),
+            }
+        }
+    }
+}
+
+/// What can be typed at a place.
+#[must_use]
+pub fn complete_text(text: &str, at: usize) -> Vec<CompletionView> {
+    let offsets = Offsets::new(text);
+    let (word, all) = editing::complete(text, offsets.0.get(at).copied().unwrap_or(text.len()));
+    let view = |it: editing::Completion| CompletionView {
+        name: it.name,
+        about: it.about,
+        replacement: offsets.mark(it.text, &word),
+    };
+    all.into_iter().map(view).collect()
+}
+
+/// The text with a story step that says `caption` at a moment, between the steps before and after it. The title of
+/// the step is marked.
+///
+/// # Errors
+/// The text has an error, or the step would move another one.
+pub fn text_with_step(text: &str, time: u64, caption: &str) -> Result<MarkedText, String> {
+    let moments = |text: &str| {
+        let steps = Session::parse(text)?
+            .story()
+            .into_iter()
+            .flat_map(|it| it.steps);
+        Ok(Vec::from_iter(steps.map(|it| it.time)))
+    };
+    let message = |text: &str, error: ScenarioError| editing::locate(text, &error).1;
+    let scenario = Scenario::parse(text).map_err(|error| message(text, error))?;
+    let mut wanted = moments(text).map_err(|error| message(text, error))?;
+    // The first moment of a story comes after the start.
+    let time = time.max(1);
+    let before = wanted.partition_point(|it| it.is_some_and(|moment| moment < time));
+    let step = StoryStep::at_moment(Duration::micros(time), "A new step", caption);
+    let (text, title) = editing::with_step(text, &scenario, before, &step);
+    wanted.insert(before, Some(time));
+    if moments(&text).map_err(|error| message(&text, error))? != wanted {
+        let number = before + 1;
+        return Err(format!(
+            "step {number} is at this moment, or its event has just happened. Choose another moment"
+        ));
+    }
+    Ok(Offsets::new(&text).mark(text, &title))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{check_text, complete_text, text_with_step};
+    use crate::Session;
+
+    const CRASH: &str = "flotilla = 4\nname = \"😀 Größe\"\nend = \"2s\"\nnodes = 3\n\
+        actions = [{ at = \"1s\", do = \"crash\", node = 1 }]\n\n\
+        # The crash\n[[steps]]\ntitle = \"Down\"\nevent = \"crashed\"\nwait = \"5ms\"\ntext = \"n1 is down.\"\n";
+
+    fn part(text: &str, from: usize, to: usize) -> String {
+        String::from_utf16_lossy(&Vec::from_iter(text.encode_utf16())[from..to])
+    }
+
+    #[test]
+    fn places_are_counted_as_in_javascript() {
+        let [(time, row)] = check_text(CRASH).actions[..] else {
+            panic!("it has one action")
+        };
+        assert_eq!((time, &part(CRASH, row, row + 4)[..]), (1_000_000, "{ at"));
+        let wrong = CRASH.replace("\"crash\"", "\"crush\"");
+        let error = check_text(&wrong).error.expect("there is no such action");
+        assert_eq!(part(&wrong, error.from, error.to), "crush");
+        let word = &complete_text(&wrong, error.to)[0].replacement;
+        assert_eq!(part(&wrong, word.from, word.to), "\"crush\"");
+    }
+
+    #[test]
+    fn a_step_is_added_in_the_order_of_time_also_after_the_end() {
+        let mut text = CRASH.to_owned();
+        for time in [3_000_001, 0, 1_500_000] {
+            let added = text_with_step(&text, time, "It says \"so\".").expect("no step is there");
+            assert_eq!(part(&added.text, added.from, added.to), "A new step");
+            text = added.text;
+        }
+        let story = Session::parse(&text)
+            .expect("it opens")
+            .story()
+            .expect("it has steps");
+        let times = Vec::from_iter(story.steps.iter().filter_map(|it| it.time));
+        assert_eq!(times, [1, 1_005_000, 1_500_000, 3_000_001]);
+        assert!(
+            text.contains("# The crash\n[[steps]]\ntitle = \"Down\""),
+            "{text}"
+        );
+    }
+
+    #[test]
+    fn a_step_that_would_move_another_is_refused() {
+        for time in [1_002_000, 1_005_000] {
+            let refusal = text_with_step(CRASH, time, "Here").expect_err("step 1 waits");
+            assert!(refusal.starts_with("step 1 is at this moment"), "{refusal}");
+        }
+    }
+
+    #[test]
+    fn a_changed_run_keeps_comments_and_is_edited_as_the_run_of_its_story() {
+        let mut session = Session::parse(CRASH).expect("it opens");
+        session.reseed(7).expect("it is small");
+        assert!(
+            session.toml().contains("# The crash\n[[steps]]")
+                && session.toml().contains("original")
+        );
+        let text = session.text();
+        assert!(
+            text.contains("seed = 7") && text.contains("# The crash\n[[steps]]"),
+            "{text}"
+        );
+        assert!(!text.contains("original"), "{text}");
+    }
+}

@@ -1,0 +1,29 @@
+//! The text of a scenario in an editor. Places are offsets in UTF-16, as in JavaScript.
+
+use super::border;
+use serde::Serialize;
+
+border! {
+    #[non_exhaustive]
+    pub struct CheckedText {
+        pub error: Option<MarkedText>,
+        /// The time and the place of each action, in the order in which they happen. Empty if there is an error.
+        pub actions: Vec<(u64, usize)>,
+    }
+
+    /// A text, and a part of the scenario that goes with it.
+    #[non_exhaustive]
+    pub struct MarkedText {
+        pub text: String,
+        pub from: usize,
+        pub to: usize,
+    }
+
+    #[non_exhaustive]
+    pub struct CompletionView {
+        pub name: String,
+        pub about: String,
+        /// The same part for all completions of one place.
+        pub replacement: MarkedText,
+    }
+}

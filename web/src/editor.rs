@@ -1,0 +1,29 @@
+//! The text of a scenario in the editor.
+
+use crate::{Playground, to_js};
+use flotilla_core::view::internal as view;
+use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
+
+#[wasm_bindgen]
+impl Playground {
+    #[must_use]
+    pub fn text(&self) -> String {
+        self.0.text()
+    }
+}
+
+#[wasm_bindgen(js_name = checkText, unchecked_return_type = "CheckedText")]
+pub fn check_text(text: &str) -> Result<JsValue, JsError> {
+    to_js(&view::check_text(text))
+}
+
+#[wasm_bindgen(js_name = completeText, unchecked_return_type = "CompletionView[]")]
+pub fn complete_text(text: &str, at: usize) -> Result<JsValue, JsError> {
+    to_js(&view::complete_text(text, at))
+}
+
+#[wasm_bindgen(js_name = textWithStep, unchecked_return_type = "MarkedText")]
+pub fn text_with_step(text: &str, time: f64, caption: &str) -> Result<JsValue, JsError> {
+    let added = view::text_with_step(text, time as u64, caption);
+    to_js(&added.map_err(|why| JsError::new(&why))?)
+}
