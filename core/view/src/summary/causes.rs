@@ -322,7 +322,7 @@ impl Summary {
             )
         });
         let limit = format!(
-            "Its limit was {} ({}), with the policy {}.{set}",
+            "Its limit was {} ({}), and {} was its policy.{set}",
             size(filling.limit.1),
             code(filling.limit.0),
             code(filling.policy.name()),
@@ -363,17 +363,17 @@ impl Summary {
                     count => format!("{} like ", counted(count, "command", "commands")),
                 };
                 format!(
-                    "{} had written {}% of the {held} that it held, with {like}{}.",
+                    "{} had written {}% of the {held} in the cache, with {like}{}.",
                     self.sender(it.first),
                     (100 * it.bytes + filling.held / 2) / filling.held.max(1),
                     self.command(it.largest),
                 )
             }
             Some(it) if 2 * filling.explained >= filling.held => format!(
-                "Many connections had written the {held} that it held, with commands like {}.",
+                "Many connections had written the {held} in the cache, with commands like {}.",
                 self.command(it.largest)
             ),
-            _ => format!("No known command had written most of the {held} that it held."),
+            _ => format!("No known command had written most of the {held} in the cache."),
         }
     }
 

@@ -72,6 +72,11 @@ impl Summary {
             let what = list(counts.map(|(count, one, many)| counted(count, one, many)));
             return format!("{what} in {time}");
         }
+        let still_hangs =
+            |it: &Incident| it.fault.kind == Kind::HungDisk && it.fault.until.is_none();
+        if all.clone().flat_map(Incident::occurrences).any(still_hangs) {
+            return format!("A disk still hangs at the end of {time}");
+        }
         // The headline is about the first card.
         let is_about_waits = (self.incidents.first()).is_some_and(|it| it.longest_wait().0 > 0);
         let occurrences = all.flat_map(Incident::occurrences);
