@@ -1,7 +1,7 @@
 /** Sites, the cards of links, and new servers. What is true of them is tested in `core/view`. */
 import { arrangeStage } from '../src/drawing/arrangement';
 import { around, distanceToBox, overlap } from '../src/drawing/geometry';
-import { groupsOf } from '../src/drawing/sites';
+import { groupsOf, pipeOfLink } from '../src/drawing/sites';
 import {
   accessibleInBothThemes,
   card,
@@ -24,11 +24,7 @@ test('a new server catches up over the connection between two sites, whose card 
   await open(page);
   const fill =
     'do = "workload", for = "500ms", rate = 100, keys = 50, distribution = "scan", reads_percent = 0, value_least = 6000, value_most = 6000';
-  await drop(
-    page,
-    'small.toml',
-    `${SMALL}actions = [{ at = "500ms", ${fill} }, { at = "1500ms", do = "transfer_leadership", to = 1 }]`,
-  );
+  await drop(page, 'small.toml', `${SMALL}actions = [{ at = "500ms", ${fill} }]`);
   await goTo(page, 2_000_000);
   await command(page, 'Split into two sites');
   await expect(page.locator('[data-site]')).toHaveText(['West', 'East']);
@@ -135,6 +131,18 @@ test('servers stand in their sites, and apart', () => {
       });
       expect(faults, `${sizes} in ${area.width - area.right} px`).toEqual([]);
     }
+});
+
+test('a pipe has a place even on a stage without room', () => {
+  const groups = [
+    { name: 'a', servers: [1] },
+    { name: 'b', servers: [2] },
+  ];
+  const { sites } = arrangeStage({ ...NO_INSET, width: 0, height: 0, narrow: true }, 2, 1, groups);
+  expect(pipeOfLink(groups, sites, 1, 2)?.map(({ x, y }) => Number.isFinite(x + y))).toEqual([
+    true,
+    true,
+  ]);
 });
 
 test("no cache touches a client's card", () => {

@@ -152,4 +152,7 @@ async function setLoss(text: string): Promise<string | undefined> {
   display: grid;
   gap: 8px;
 }
+button {
+  font-size: 14px;
+}
 </style>

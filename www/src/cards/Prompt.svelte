@@ -3,6 +3,7 @@ import CornerDownLeft from '@lucide/svelte/icons/corner-down-left';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { ClientView } from '../core/core';
+import { formatDuration } from '../drawing/words';
 import { commandOf, completions, needsServer, usage } from '../prompt/help';
 import { touch } from '../ui/phone';
 import PromptWait from './PromptWait.svelte';
@@ -121,11 +122,12 @@ function ready(input: HTMLInputElement): () => void {
           <p class="soft small">Waiting for the answer.</p>
         {/if}
         {#if event !== undefined}
-          {@const time =
-            took === undefined ? '' : `The answer took ${Math.round(took / 1000)} ms. `}
+          {#if took !== undefined}
+            <span class="took soft small num" data-took>{formatDuration(took)}</span>
+          {/if}
           <button
             class="quiet"
-            data-tip="{time}See the servers that it passed"
+            data-tip="See the servers that it passed"
             onclick={() => page.why(event)}
           >
             Why?
@@ -214,21 +216,26 @@ function ready(input: HTMLInputElement): () => void {
 }
 .line {
   display: grid;
-  grid-template-columns: minmax(0, 1fr) auto;
+  grid-template-columns: minmax(0, 1fr) auto auto;
   column-gap: 8px;
 }
 .line:not(:has(button)) [data-reply] {
-  grid-column: 1 / 3;
+  grid-column: 1 / 4;
 }
 .line button {
-  grid-area: 1 / 2 / 3;
+  grid-area: 1 / 3 / 3;
   align-self: end;
   height: var(--small);
   padding: 0 8px;
   font-size: 13px;
 }
-.line > :not(button) {
+.line > :not(button, .took) {
   grid-column: 1;
+}
+.took {
+  grid-area: 1 / 2 / 3;
+  align-self: end;
+  line-height: var(--small);
 }
 b {
   font-weight: 600;

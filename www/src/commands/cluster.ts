@@ -56,13 +56,14 @@ export async function writeTenMegabytes(session: Session): Promise<void> {
   if (done) await runUntilIdle(session);
 }
 
-/** West gets a majority. */
+/** West gets a majority, with the leader. */
 async function splitIntoSites(session: Session): Promise<void> {
-  const ids = session.shown.nodes.map(({ id }) => id);
+  const { nodes, leader } = session.shown;
+  const ids = [...new Set([leader?.id ?? 1, ...nodes.map(({ id }) => id)])];
   const size = Math.min(ids.length - 1, Math.floor(ids.length / 2) + 1);
   const [from, to] = SITE_NAMES;
   const done = await session.actions.act(
-    { do: 'set_site', name: from, nodes: ids.slice(0, size) },
+    { do: 'set_site', name: from, nodes: ids.slice(0, size).toSorted() },
     { do: 'set_site', name: to, nodes: ids.slice(size) },
     { do: 'set_connection', from, to, latency: '45ms' },
   );
@@ -95,7 +96,9 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     run: ({ session }) =>
       addServer(
         session,
-        sitesOf(session).toSorted((a, b) => a.servers.length - b.servers.length)[0]?.name,
+        sitesOf(session)
+          .toSorted((a, b) => b.servers.length - a.servers.length)
+          .at(-1)?.name,
       ),
   },
   {

@@ -86,10 +86,11 @@ export function layoutSites(
   const room: Box = {
     left: area.left + (narrow ? 6 : 24),
     right: width - area.right - (narrow ? 6 : 24),
-    top: narrow && area.bottom === 0 ? 76 : area.top + (narrow || isFlat || area.large ? 8 : 62),
+    top:
+      narrow && area.bottom === 0 ? 76 : area.top + (narrow || area.large ? 8 : isFlat ? 36 : 62),
     bottom: height - area.bottom - (narrow ? 16 : isFlat ? 48 : 70),
   };
-  const gap = narrow ? 84 : Math.max(96, Math.min(260, (room.right - room.left) * 0.27));
+  const gap = Math.max(84, Math.min(260, (room.right - room.left) * (narrow ? 0.2 : 0.27)));
   const isBetween = groups.length === 2 && clients <= 2 && !area.model;
   const row = clientRow(room, clients, area.model === true);
   const sites = areasOf(groups, isBetween ? room : { ...room, bottom: row.top }, gap);
@@ -135,7 +136,7 @@ type Clients = Pick<StageLayout, 'clients' | 'clientSize'>;
 function clientsBetween([one]: readonly Box[], count: number, gap: number): Clients {
   const { right = 0, top = 0, bottom = 0 } = one ?? {};
   const tall = bottom - top;
-  const clientSize = tall < 250 ? 'name' : gap > CARD.width + 16 && tall > 330 ? 'card' : 'full';
+  const clientSize = tall < 270 ? 'name' : gap > CARD.width + 16 && tall > 330 ? 'card' : 'full';
   const { above, below } = CLIENT_ROOMS[clientSize];
   const heights = [top + above + 2, bottom - below - 2].slice(0, count);
   return { clientSize, clients: heights.map((y) => ({ x: right + gap / 2, y })) };
@@ -155,23 +156,29 @@ function clientRow(room: Box, count: number, hasModel: boolean): Clients & { top
 }
 
 function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
-  const [wide, tall] = [room.right - room.left, room.bottom - room.top];
+  // Panels can leave less than no room.
+  const wide = Math.max(room.right - room.left, 2 * gap);
+  const tall = Math.max(room.bottom - room.top, 4 * MIN_RADIUS);
+  const [right, bottom] = [room.left + wide, room.top + tall];
   if (groups.length === 2) {
     // Two servers stand one above the other.
     const [one = 1, other = 1] = groups.map(({ servers }) =>
       Math.sqrt(Math.max(2, servers.length) - 1),
     );
-    const right = room.left + ((wide - gap) * one) / (one + other);
+    const end = room.left + ((wide - gap) * one) / (one + other);
     return [
-      { ...room, right },
-      { ...room, left: right + gap },
+      { ...room, right: end, bottom },
+      { ...room, left: end + gap, right, bottom },
     ];
   }
   const count = groups.length;
-  const [columns, rows] = count === 1 ? [1, 1] : count < 5 ? [2, 2] : [3, count === 5 ? 2 : 3];
+  // On a wide stage, the third of three stands between the others, below their pipe.
+  const isStaggered = count === 3 && wide > 1.6 * tall;
+  const columns = count === 1 ? 1 : count < 5 && !isStaggered ? 2 : 3;
+  const rows = count === 1 ? 1 : count < 6 ? 2 : 3;
   const [beside, below] = [gap / (columns - 1 || 1), Math.min(60, (tall * 0.16) / (rows - 1 || 1))];
   const width = (wide - beside * (columns - 1)) / columns;
-  const height = (tall - below * (rows - 1)) / rows;
+  const height = isStaggered ? tall * 0.62 : (tall - below * (rows - 1)) / rows;
   return (CELLS[count] ?? RING.slice(0, count)).map(([column, row]) => {
     const [left, top] = [room.left + column * (wide - width), room.top + row * (tall - height)];
     return { left, right: left + width, top, bottom: top + height };
@@ -213,12 +220,19 @@ function placeServers(
       top: area.top + NAME_HEIGHT + crown + radius,
       bottom: area.bottom - radius - BADGE - (cacheWidth > 0 ? CACHE_HEIGHT : 0) - PADDING,
     };
-    const outward = middleOf(area).x > middle + 1 ? 1 : -1;
+    const outward = Math.sign(Math.round(middleOf(area).x - middle));
+    const [facing, turned] = [
+      ringIn(inner, servers.length, 0, outward || -1, radius),
+      // The first server, which mostly leads, is next to the pipe.
+      ringIn(inner, servers.length, 0.25, -outward || -1, radius),
+    ];
     // An area in the middle has the others above it.
-    const turns = Math.abs(middleOf(area).x - middle) < 1 ? [0.25, 0] : [0, 0.25];
-    const rings = turns.map((turn) => ringIn(inner, servers.length, turn, outward, radius));
+    const rings = outward === 0 ? [turned, facing] : [facing, turned];
     const ring = rings.find(hasRoom);
-    fits &&= ring !== undefined && inner.left <= inner.right && inner.top <= inner.bottom;
+    // In a flatter ring, a link would run through a server.
+    const least = servers.length > 2 ? 1.3 * radius : 0;
+    fits &&=
+      ring !== undefined && Math.min(inner.right - inner.left, inner.bottom - inner.top) >= least;
     servers.forEach((id, place) => {
       nodes[id - 1] = (ring ?? rings[0])?.[place] ?? middleOf(inner);
     });

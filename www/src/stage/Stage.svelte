@@ -254,7 +254,9 @@ const placedMessages = $derived(
 const labels = $derived.by((): ReturnType<typeof readableLabels> => {
   const labelable = placeMessages(shown.messages, routeOf, shown.time)
     .map(({ message }) => message)
-    .filter(hasLabel);
+    .filter(hasLabel)
+    // The words at a pipe and at the receiver say the same for all pieces.
+    .filter(({ kind }) => kind !== 'snapshot' || pipes.every(({ link }) => link.filledBy == null));
   if (labelable.length > (narrow ? MAX_LABELS_ON_PHONES : MAX_LABELS)) return new Map();
   const others = [
     ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
