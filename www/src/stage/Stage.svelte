@@ -256,7 +256,10 @@ const labels = $derived.by((): ReturnType<typeof readableLabels> => {
     .map(({ message }) => message)
     .filter(hasLabel)
     // The words at a pipe and at the receiver say the same for all pieces.
-    .filter(({ kind }) => kind !== 'snapshot' || pipes.every(({ link }) => link.filledBy == null));
+    .filter(
+      ({ kind }) =>
+        !kind.startsWith('snapshot') || pipes.every(({ link }) => link.filledBy == null),
+    );
   if (labelable.length > (narrow ? MAX_LABELS_ON_PHONES : MAX_LABELS)) return new Map();
   const others = [
     ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),

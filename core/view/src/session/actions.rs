@@ -82,7 +82,7 @@ fn check_servers(branch: &Branch) -> Result<(), ConfigError> {
             let action = format!("the action \"{}\"", actions::label(&timed.action));
             Err(ConfigError::new(
                 &action,
-                "before its server is added",
+                "on a server that would not exist yet",
                 "taken back or moved first",
             ))
         })

@@ -198,7 +198,7 @@ fn every_view_follows_a_server_that_is_added_and_going_back_takes_it_away() {
         assert_eq!(session.comparison().servers.len(), servers as usize);
         assert_eq!(session.window(&query).servers, 4);
     }
-    let needed = "the action \"n4 crashed\" is before its server is added, but must be taken back or moved first";
+    let needed = "the action \"n4 crashed\" is on a server that would not exist yet, but must be taken back or moved first";
     assert_eq!(
         session
             .remove_action(1)
