@@ -1,3 +1,4 @@
+use crate::session::views;
 use crate::{KeyName, Look, Session, ValueState, Weight, WindowQuery};
 use flotilla_types::Instant;
 
@@ -216,13 +217,26 @@ fn a_throttle_is_told_once_and_not_for_each_pause() {
     let session = &mut run(
         &[(
             500,
-            "do = 'throttle', node = 2, runs = '75ms', stands = '100ms'",
+            "do = 'throttle', node = 2, runs = '75ms', stands = '250ms'",
         )],
         "",
     );
     at(session, 3_000);
-    let events = session.frame().events.into_iter();
-    let told = events.filter(|it| it.time >= 500_000 && it.weight != Weight::Trace);
-    assert_eq!(Vec::from_iter(told.map(|it| it.kind)), ["server-slowed"]);
+    let mut events = Vec::new();
+    session
+        .timeline
+        .replay(0, u64::MAX, &mut |_, step| events.extend(views(step)));
+    for kind in ["paused", "resumed", "clock-jumped"] {
+        let weights = Vec::from_iter(
+            events
+                .iter()
+                .filter(|it| it.kind == kind)
+                .map(|it| it.weight),
+        );
+        assert!(
+            weights.len() > 3 && weights.iter().all(|it| *it == Weight::Trace),
+            "{kind}: {weights:?}"
+        );
+    }
     assert_eq!(session.faults(100).len(), 1);
 }
