@@ -16,7 +16,7 @@ import type { Page } from './page.svelte';
 /** The parameters of an address that say what is open. */
 const NAMES = ['home', 'lesson', 'exercise', 'scenario'] as const;
 const HOME = 'home';
-/** Browsers keep no more entries for a tab. */
+/** Browsers keep at most so many entries for a tab. */
 const MAX_LEFT_RUNS = 50;
 
 interface LeftRun {
