@@ -1,5 +1,6 @@
 //! Runs the program as its users do.
 
+mod compare;
 mod grade;
 mod inspect;
 mod summary;

@@ -91,7 +91,7 @@ const offersSummary = $derived(
 const isOfWholeRun = $derived(views.shown === 'summary' || views.shown === 'compare');
 /** A comparison has many runs, and needs the room. */
 const isComparing = $derived(views.shown === 'compare');
-const hasSmallSwitch = $derived(open || inLesson || flat.current || isComparing);
+const hasSmallSwitch = $derived(open || inLesson || flat.current);
 const switchWidth = $derived((offersSummary ? 444 : 352) + (views.offersCompare ? 88 : 0));
 /** A summary or a comparison is about no single moment, nor is a recording's list until a command is chosen. */
 const isAboutMoment = $derived(

@@ -5,6 +5,7 @@ import type {
   CompareReport,
   CompareSetup,
   CompareSubject,
+  LinkEnds,
   RunDot,
   RunOutcome,
   SettingChange,
@@ -15,9 +16,6 @@ import { Workers, workerCount } from '../failure-search/workers';
 import { withoutProxies } from '../session/command-queue.svelte';
 import { REPLACED } from '../session/replaced';
 import { removeChangesFromAddress } from '../share/link';
-
-/** Two servers by their numbers, or two sites by their names. */
-type LinkEnds = { from: number; to: number } | { from: string; to: string };
 
 export class Compare {
   subject: CompareSubject | undefined = $state.raw();
@@ -121,11 +119,9 @@ export class Compare {
     const asked = this.#asked;
     this.#files = [session.toml()];
     try {
-      if (session.shown.recording) {
-        // The places of the incidents must stay.
-        if (session.playback.playing) session.playback.togglePlay();
-        await incidents.readSummary();
-      }
+      // The run is not shown meanwhile, and the places of a recording's incidents must stay.
+      if (session.playback.playing) session.playback.togglePlay();
+      if (session.shown.recording) await incidents.readSummary();
       const subject = await session.queue.ask('compareSubject', this.incident);
       if (asked !== this.#asked) return;
       if (subject === REPLACED) return this.#read();

@@ -3,7 +3,7 @@
 use crate::model::{CompareField, SettingChange};
 use crate::settings;
 use flotilla_sim::Latency;
-use flotilla_sim::internal::{Action, LinkLimits, Route, Scenario};
+use flotilla_sim::internal::{Action, LinkLimits, Route, Scenario, Sites};
 use flotilla_types::{ConfigError, Duration, NodeId, SettingKind, SettingValue};
 
 /// One field for two settings, which can't be changed far without each other.
@@ -112,66 +112,43 @@ impl Quality {
         let row = serde_json::json!({ "do": "set_link", "from": 1, "to": 2, field: value });
         let action = serde_json::from_value::<Action>(row).ok();
         let valid = action.filter(|action| action.validate(2, 0).is_ok());
-        let limits = valid.as_ref().and_then(limits_of);
-        Ok(limits
-            .ok_or_else(|| ConfigError::unread(path, typed, accepted))?
-            .1)
-    }
-}
-
-/// Of an action that changes a link or a connection.
-pub(super) fn limits_of(action: &Action) -> Option<(Route, LinkLimits)> {
-    let route = match action {
-        Action::SetLink { from, to, .. } => Route::Link(*from, *to),
-        Action::SetConnection { from, to, .. } => Route::Connection(from.clone(), to.clone()),
-        _ => return None,
-    };
-    let mut action = action.clone();
-    let mut limits = LinkLimits::default();
-    swap_limits(&mut action, &mut limits);
-    Some((route, limits))
-}
-
-fn swap_limits(action: &mut Action, limits: &mut LinkLimits) {
-    if let Action::SetLink {
-        latency,
-        bandwidth,
-        loss_ppm,
-        ..
-    }
-    | Action::SetConnection {
-        latency,
-        bandwidth,
-        loss_ppm,
-        ..
-    } = action
-    {
-        std::mem::swap(latency, &mut limits.latency);
-        std::mem::swap(bandwidth, &mut limits.bandwidth);
-        std::mem::swap(loss_ppm, &mut limits.loss_ppm);
+        let limits = valid.and_then(|action| Some(action.link_change()?.limits));
+        limits.ok_or_else(|| ConfigError::unread(path, typed, accepted))
     }
 }
 
 /// What the action gives this route in either direction. `None` also if it makes it a usual one again.
 fn own_limits(action: &Action, route: &Route) -> Option<LinkLimits> {
-    let (changed, limits) = limits_of(action)?;
-    let is_own = changed == *route || changed.reversed() == *route;
-    (is_own && limits != LinkLimits::default()).then_some(limits)
+    let change = action.link_change()?;
+    let is_own = change.route == *route || change.route.reversed() == *route;
+    (is_own && change.limits != LinkLimits::default()).then_some(change.limits)
 }
 
 impl LinkChange {
     /// Returns whether the action gives the route limits of its own. Then these have the new value.
     pub fn alter(&self, action: &mut Action) -> bool {
-        let Some(mut limits) = own_limits(action, &self.route) else {
-            return false;
-        };
-        match self.quality {
-            Quality::Delay => limits.latency.clone_from(&self.limits.latency),
-            Quality::Bandwidth => limits.bandwidth = self.limits.bandwidth,
-            Quality::Loss => limits.loss_ppm = self.limits.loss_ppm,
+        let is_own = own_limits(action, &self.route).is_some();
+        if let Action::SetLink {
+            latency,
+            bandwidth,
+            loss_ppm,
+            ..
         }
-        swap_limits(action, &mut limits);
-        true
+        | Action::SetConnection {
+            latency,
+            bandwidth,
+            loss_ppm,
+            ..
+        } = action
+            && is_own
+        {
+            match self.quality {
+                Quality::Delay => latency.clone_from(&self.limits.latency),
+                Quality::Bandwidth => *bandwidth = self.limits.bandwidth,
+                Quality::Loss => *loss_ppm = self.limits.loss_ppm,
+            }
+        }
+        is_own
     }
 
     /// For a route that no action changes.
@@ -203,14 +180,29 @@ impl LinkChange {
     }
 }
 
+/// As the last action leaves them.
+pub(super) fn sites(scenario: &Scenario) -> Sites {
+    let mut sites = scenario.sites.clone();
+    for timed in &scenario.actions {
+        if let Action::SetSite { name, nodes } = &timed.action {
+            for placed in sites.values_mut() {
+                placed.retain(|node| !nodes.contains(node));
+            }
+            sites.insert(name.clone(), nodes.clone());
+        }
+    }
+    sites.retain(|_, placed| !placed.is_empty());
+    sites
+}
+
 /// Each pair once, the lower one first.
 fn routes(scenario: &Scenario) -> Vec<Route> {
-    let sites = &scenario.sites;
+    let sites = &sites(scenario);
     let connections = sites.keys().flat_map(|from| {
         let later = sites.keys().filter(move |to| from < *to);
         later.map(move |to| Route::Connection(from.clone(), to.clone()))
     });
-    let last = scenario.nodes;
+    let last = scenario.servers();
     let links = (1..=last)
         .flat_map(|from| (from + 1..=last).map(move |to| Route::Link(NodeId(from), NodeId(to))));
     connections.chain(links).collect()
@@ -221,8 +213,9 @@ fn limits_in(scenario: &Scenario, route: &Route) -> LinkLimits {
     let mut newest_first = scenario.actions.iter().rev();
     let own = newest_first.find_map(|timed| own_limits(&timed.action, route));
     let own = own.unwrap_or_default();
+    let sites = sites(scenario);
     let site = |node| {
-        let mut sites = scenario.sites.iter();
+        let mut sites = sites.iter();
         sites.find_map(|(name, nodes)| nodes.contains(node).then(|| name.clone()))
     };
     let shared = match route {

@@ -3,6 +3,7 @@
 use super::roles::are_linked;
 use crate::journal::commands::{Command, Commands};
 use crate::model::Measured;
+use crate::summary;
 use flotilla_raft::Standing;
 use flotilla_redis::Run;
 use flotilla_sim::internal::{SimEventKind, Step};
@@ -52,12 +53,9 @@ fn reaches_cluster(command: &Command) -> bool {
     command.exec.is_none() && !command.row().is_some_and(is_own)
 }
 
-/// A client repeats a script that the server does not know by itself.
 fn has_failed(command: &Command) -> bool {
-    match &command.reply {
-        Some(reply) => reply.starts_with(b"-") && !reply.starts_with(b"-NOSCRIPT"),
-        None => command.ended.is_some() && !command.blocks,
-    }
+    let is_lost = command.ended.is_some() && command.reply.is_none() && !command.blocks;
+    summary::has_failed(command) || (is_lost && reaches_cluster(command))
 }
 
 /// The waits and failures of recorded or simulated commands. `now` ends the wait of an open one.
@@ -65,8 +63,10 @@ pub(crate) fn of_commands<'a>(
     commands: impl Iterator<Item = &'a Command>,
     now: Instant,
 ) -> Measures {
-    let counted = Vec::from_iter(commands.filter(|it| reaches_cluster(it)));
-    let timed = counted.iter().filter(|it| !it.blocks);
+    let counted = Vec::from_iter(commands);
+    let timed = counted
+        .iter()
+        .filter(|it| !it.blocks && reaches_cluster(it));
     let mut waits = Vec::from_iter(timed.map(|it| Measured::at(it.sent, it.took(now).0)));
     waits.sort_by_key(|wait| wait.value);
     let failed = Vec::from_iter(counted.iter().filter(|it| has_failed(it)));

@@ -95,8 +95,9 @@ impl Packed {
         let actions = self.actions.into_iter();
         scenario.actions = Vec::from_iter(actions.map(|(at, action)| TimedAction { at, action }));
         scenario.actions.sort_by_key(|timed| timed.at);
+        let servers = scenario.servers();
         for timed in &scenario.actions {
-            timed.validate(scenario.nodes, scenario.clients.count)?;
+            timed.validate(servers, scenario.clients.count)?;
         }
         Ok(scenario)
     }

@@ -2,7 +2,7 @@
 //!
 //! The scenario's own run shows what they mean: how long after the first election each one comes, and who leads then.
 
-use super::fields::LinkChange;
+use super::fields::{LinkChange, sites};
 use super::meter::{Meter, TOO_LONG};
 use super::roles::{Roles, ends_a_fault, servers, working_leader};
 use crate::explain::{actions::label, list, span};
@@ -39,6 +39,8 @@ pub(super) struct Plan {
     /// From the first election to the end.
     length: Duration,
     has_sites: bool,
+    /// At the start.
+    nodes: u32,
 }
 
 #[derive(Clone, Debug)]
@@ -93,7 +95,7 @@ fn is_of_site(timed: &TimedAction, all: &[TimedAction], sites: &Sites) -> bool {
     let named = servers(&timed.action);
     match &timed.action {
         _ if sites.is_empty() || is_of_client(&timed.action) => false,
-        Action::SetLink { .. } => true,
+        Action::SetLink { .. } | Action::SetSite { .. } => true,
         Action::Partition { groups } => sites.values().all(|site| {
             let has = |group: &&Vec<NodeId>| site.iter().any(|node| group.contains(node));
             groups.iter().filter(has).count() <= 1
@@ -145,14 +147,15 @@ impl OwnRun {
 impl Plan {
     /// With sentences about what differs from the scenario.
     pub fn of(scenario: &Scenario) -> (Plan, Vec<String>) {
-        let own = OwnRun::of(scenario);
+        let (own, sites) = (OwnRun::of(scenario), sites(scenario));
         let zero = own.elected.map_or(Instant::ZERO, |(time, _)| time);
         let mut plan = Plan {
             early: Vec::new(),
             elected: own.elected,
             later: Vec::new(),
             length: own.end.since(zero),
-            has_sites: !scenario.sites.is_empty(),
+            has_sites: !sites.is_empty(),
+            nodes: scenario.nodes,
         };
         let (mut notes, mut left_out) = (Vec::new(), Vec::new());
         for (timed, (leader, was_refused)) in scenario.actions.iter().zip(own.actions) {
@@ -166,7 +169,7 @@ impl Plan {
                     action: timed.action.clone(),
                     leader,
                     was_refused,
-                    is_of_site: is_of_site(timed, &scenario.actions, &scenario.sites),
+                    is_of_site: is_of_site(timed, &scenario.actions, &sites),
                 });
             }
         }
@@ -211,25 +214,51 @@ impl Plan {
         self.later.insert(0, first);
     }
 
-    /// A route that no action changes gets the new value from the beginning.
+    /// A route that no action changes gets the new value as soon as it exists.
     pub fn with_links(&self, changes: &[LinkChange]) -> Plan {
         let mut plan = self.clone();
         for change in changes {
             let early = plan.early.iter_mut().map(|it| &mut it.action);
-            let all = early.chain(plan.later.iter_mut().map(|it| &mut it.action));
-            if all.fold(false, |any, action| any | change.alter(action)) {
-                continue;
+            let mut is_altered = false;
+            for action in early.chain(plan.later.iter_mut().map(|it| &mut it.action)) {
+                is_altered |= change.alter(action);
             }
-            let (at, action) = (Instant::ZERO, change.action());
-            match change.route {
-                // Without sites, only its roles tell one link from another.
-                Route::Link(..) if !plan.has_sites => plan.add_first(action),
-                Route::Link(..) | Route::Connection(..) => {
-                    plan.early.insert(0, TimedAction { at, action });
-                }
+            if !is_altered {
+                plan.add_link(&change.route, change.action());
             }
         }
         plan
+    }
+
+    fn add_link(&mut self, route: &Route, action: Action) {
+        let is_site = |action: &Action| matches!(action, Action::SetSite { .. });
+        let (early, later) = match route {
+            Route::Link(_, last) => {
+                let all = self.later.iter().enumerate();
+                let mut added = all.filter(|(_, it)| matches!(it.action, Action::AddServer { .. }));
+                let number = last.0.checked_sub(self.nodes + 1);
+                let added = number.and_then(|number| added.nth(number as usize));
+                (None, added.map(|(place, _)| place))
+            }
+            Route::Connection(..) => (
+                self.early.iter().rposition(|it| is_site(&it.action)),
+                self.later.iter().rposition(|it| is_site(&it.action)),
+            ),
+        };
+        if let Some(place) = later {
+            let planned = Planned {
+                action,
+                is_of_site: self.has_sites,
+                ..self.later[place].clone()
+            };
+            self.later.insert(place + 1, planned);
+        } else if self.has_sites {
+            let (place, at) = early.map_or((0, Instant::ZERO), |it| (it + 1, self.early[it].at));
+            self.early.insert(place, TimedAction { at, action });
+        } else {
+            // Only the roles of its ends tell this link from another.
+            self.add_first(action);
+        }
     }
 
     /// `scenario` has the settings and the seed. That of the world that it returns repeats the run.
@@ -289,6 +318,7 @@ impl Planned {
             Action::TransferLeadership { .. }
             | Action::ChangeMembership { .. }
             | Action::OrderMembers { .. }
+            | Action::AddServer { .. }
             | Action::ConfigureCache { .. } => true,
             action if self.is_of_site || is_of_client(action) || ends_a_fault(action) => false,
             action => servers(action).contains(&leader),

@@ -102,7 +102,11 @@ impl Measure {
 
     /// The least round length of one part of an axis that has room for `most`.
     fn tick(self, most: u64) -> u64 {
-        let least = if self.is_count() { 1 } else { 100 };
+        let least = match most {
+            _ if self.is_count() => 1,
+            0 => 100_000,
+            _ => 100,
+        };
         let powers = std::iter::successors(Some(least), |it: &u64| it.checked_mul(10));
         let mut round = powers.flat_map(|it| [1, 2, 3, 5].map(|times| it.saturating_mul(times)));
         let needed = most.div_ceil(PARTS);

@@ -57,7 +57,7 @@ fn lasting(action: &Action) -> Option<(Kind, bool)> {
         }
         Action::Mend { .. } => (Kind::Cut, true),
         Action::SetLink { .. } => {
-            let (_, limits) = super::fields::limits_of(action)?;
+            let limits = action.link_change()?.limits;
             (Kind::Link, limits == LinkLimits::default())
         }
         Action::SlowDisk { factor, .. } => (Kind::SlowDisk, *factor == 1),

@@ -167,15 +167,28 @@ fn a_changed_link_keeps_its_other_values_its_end_and_its_role() {
     );
     for seed in 1..=4 {
         let actions = actions_of(&experiment, seed);
-        let limits = |at: usize| super::fields::limits_of(&actions[at].0).expect("a link");
-        let [(route, flaky), (mended, usual)] = [1, 2].map(limits);
+        let [flaky, mended] = [1, 2].map(|at| actions[at].0.link_change().expect("a link"));
+        assert_eq!(flaky.limits.loss_ppm, Some(200_000));
+        assert!(flaky.limits.latency.is_some());
         assert_eq!(
-            (flaky.loss_ppm, flaky.latency.is_some()),
-            (Some(200_000), true)
+            (mended.route, mended.limits),
+            (flaky.route, Default::default())
         );
-        assert_eq!((mended, usual), (route, Default::default()));
         assert!(matches!(actions[1], (Action::SetLink { to, .. }, leader) if leader == Some(to)));
     }
+}
+
+#[test]
+fn a_link_or_a_connection_is_changed_once_it_exists() {
+    let actions = r#"{ at = "500ms", do = "set_site", name = "a", nodes = [1, 2] },
+        { at = "600ms", do = "set_site", name = "b", nodes = [3] },
+        { at = "700ms", do = "add_server", site = "b" }, { at = "1s", do = "pause", node = 4 }"#;
+    let changes = [("connection.a-b.delay", "9"), ("link.n1-n4.bandwidth", "8")];
+    let actions = actions_of(&experiment(&file(3, actions), &changes), 1);
+    assert_eq!(
+        Vec::from_iter(actions.iter().map(|it| it.0.verb())).join(" "),
+        "workload set_site set_site set_connection add_server set_link pause"
+    );
 }
 
 #[test]

@@ -54,6 +54,11 @@ fn lines(command: &Command) -> Vec<String> {
             _ => EMPTY_WRITE.into(),
         }
     };
+    if let ([_, key, ..], [_, _, length, ..]) = (&command.words[..], &command.lengths[..])
+        && command.row().is_some_and(|row| row.name == "set")
+    {
+        return vec![string_of_length(key, *length as u64)];
+    }
     if command
         .row()
         .is_some_and(|row| row.family != Family::Scripting)

@@ -125,7 +125,7 @@ fn is_refused_by_cluster(command: &Command) -> bool {
 
 /// Libraries try commands about a connection or a server, load a script when it is missing, and create a group that
 /// may exist.
-fn has_failed(command: &Command) -> bool {
+pub(crate) fn has_failed(command: &Command) -> bool {
     let is_tried = |family| matches!(family, Family::Connection | Family::Server);
     match command.code() {
         None | Some(b"NOSCRIPT" | b"BUSYGROUP" | b"EXECABORT") => false,

@@ -36,6 +36,7 @@ use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_types::{Duration, Instant};
 use full_cache::FullCaches;
 use incidents::Incident;
+pub(crate) use incidents::has_failed;
 pub(crate) use words::size;
 
 /// A request of a real cluster is not in the network for longer.

@@ -103,7 +103,8 @@ impl Summary {
         let elections = self.faults.elections.iter().map(|it| it.time);
         let elections = Vec::from_iter(elections.filter(is_within));
         let first = elections.first().copied().unwrap_or(part.from);
-        let faults = self.incidents.iter().map(|it| &it.fault);
+        let all = self.incidents.iter().flat_map(|it| it.occurrences());
+        let faults = all.map(|it| &it.fault);
         let catch_ups = faults
             .filter(|it| matches!(it.kind, Kind::CatchUp | Kind::Snapshot) && is_within(&it.from))
             .map(|it| Measured::at(it.from, it.until.unwrap_or(self.now).since(it.from).0));
