@@ -56,7 +56,7 @@ test('a story ends with the next one, and the last with Home', async ({ page }) 
   await open(page, '?scenario=story-write');
   await finish('Next story: The leader crashes');
   await isAt(page, '?scenario=story-crash', 'The leader crashes');
-  await open(page, '?scenario=slow-disk-elections');
+  await open(page, '?scenario=never-catches-up');
   await finish('Lessons');
   await expect(home(page)).toBeVisible();
 });
