@@ -111,6 +111,7 @@ fn a_claim_needs_enough_seeds_and_a_tenth() {
             less,
             pairs: 20,
             typical,
+            margin: 0.0,
         };
         assert_eq!(verdict.difference(), expected, "{verdict:?}");
     }

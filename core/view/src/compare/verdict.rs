@@ -9,6 +9,8 @@ use std::cmp::Ordering;
 
 const SIGNIFICANCE: f64 = 0.01;
 const LEAST_RATIO: f64 = 1.1;
+/// Smaller differences in catching up come from when the next heartbeat is due. In microseconds.
+const LEAST_CATCH_UP: f64 = 50_000.0;
 /// A simulation is like the real incident within this factor.
 const ALIKE_RATIO: f64 = 2.0;
 
@@ -29,6 +31,8 @@ pub(super) struct Verdict {
     pub pairs: u32,
     /// Of A and B.
     pub typical: [f64; 2],
+    /// They must be further apart than this.
+    pub margin: f64,
 }
 
 impl Measure {
@@ -72,6 +76,10 @@ impl Measure {
             less: 0,
             pairs: 0,
             typical: [self.typical(&a)?, self.typical(&b)?],
+            margin: match self {
+                Measure::CatchUp => LEAST_CATCH_UP,
+                _ => 0.0,
+            },
         };
         for (seed, own) in &b {
             if let Some((_, other)) = a.iter().find(|(other, _)| other == seed) {
@@ -119,8 +127,8 @@ impl Verdict {
         let [a, b] = self.typical;
         let direction = self.more.cmp(&self.less);
         let is_large = match direction {
-            Ordering::Greater => b > a && b >= a * LEAST_RATIO,
-            Ordering::Less => a > b && a >= b * LEAST_RATIO,
+            Ordering::Greater => b > a + self.margin && b >= a * LEAST_RATIO,
+            Ordering::Less => a > b + self.margin && a >= b * LEAST_RATIO,
             Ordering::Equal => false,
         };
         match is_large && sign_test(self.more, self.less) <= SIGNIFICANCE {

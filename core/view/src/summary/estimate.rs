@@ -144,7 +144,9 @@ impl Summary {
         let commands = counted(part.commands.len(), "command", "commands");
         let length = span(part.until.max(part.from).since(part.from));
         let which = match part.is_cut {
-            true => "at the beginning of the incident, because no more fits into a simulation",
+            true => {
+                "at the beginning of the incident, because only that much fits into a simulation"
+            }
             false => "around the incident",
         };
         let cache = match is_filled {
