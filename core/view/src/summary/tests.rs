@@ -114,7 +114,7 @@ fn each_outage_is_named_with_what_it_did_to_clients() {
 fn a_disk_that_hangs_is_told_with_its_end_or_without_one() {
     let hang = (900, "'hang_disk', node = 1");
     expect![[r#"
-        1 incident in these 4 seconds
+        A disk still hangs at the end of these 4 seconds
         The disk of the leader n1 hung (1x)
           A sync has not returned for 2.9 s, and still hangs at the end. n1 handed over leadership to n3 after 2.1 s.
           No command waited more than 124 ms for it.
@@ -132,7 +132,7 @@ fn a_disk_that_hangs_is_told_with_its_end_or_without_one() {
           n3 did not start again.
           No command waited more than 124 ms for it.
         ----
-        Clients waited once in these 4 seconds
+        A disk still hangs at the end of these 4 seconds
         The disks of n1, n2 and n3 hung (1x)
           A sync has not returned for 2.9 s, and still hangs at the end. No majority was left.
           1 command waited for 3 s.
@@ -214,7 +214,7 @@ fn a_full_cache_ranks_above_a_wait_and_has_its_limit_its_writer_and_its_end() {
     expect![[r#"
         2 commands failed in these 4 seconds
         The cache was full (1x)
-          Its limit was 9.8 KiB (maxmemory), with the policy noeviction. That limit was set 984 ms before by c1 #1. c2 #1 had written 100% of the 7.8 KiB that it held, with 4 commands like SET import:1 xxxxxxxxxxxxxxxxx… (2 KiB). That ended after 999 ms, when DEL import:1 import:2 from c2 #1 made room.
+          Its limit was 9.8 KiB (maxmemory), and noeviction was its policy. That limit was set 984 ms before by c1 #1. c2 #1 had written 100% of the 7.8 KiB in the cache, with 4 commands like SET import:1 xxxxxxxxxxxxxxxxx… (2 KiB). That ended after 999 ms, when DEL import:1 import:2 from c2 #1 made room.
           2 commands failed with OOM.
         The leader n1 was paused (1x)
           For 100 ms, it handled no message. No other server was elected.
@@ -265,12 +265,12 @@ fn evictions_and_a_value_that_can_never_fit_are_told_apart() {
     expect![[r#"
         1 incident in these 4 seconds
         The cache was full (1x)
-          Its limit was 1 KiB (capacity_bytes), with the policy s3-fifo. c1 had written 100% of the 1,019 bytes that it held, with 69 commands like set a-long-key10 to v10. It is still full at the end.
+          Its limit was 1 KiB (capacity_bytes), and s3-fifo was its policy. c1 had written 100% of the 1,019 bytes in the cache, with 69 commands like set a-long-key10 to v10. It is still full at the end.
           53 keys were evicted.
         ----
         1 command failed in these 4 seconds
         The cache was full (1x)
-          SET page xxxxxxxxxxxxxxxxxxx… (4.9 KiB) from c1 #1 did not fit, although the cache held only 0 bytes. Its limit was 4 KiB (maxmemory), with the policy s3-fifo.
+          SET page xxxxxxxxxxxxxxxxxxx… (4.9 KiB) from c1 #1 did not fit, although the cache held only 0 bytes. Its limit was 4 KiB (maxmemory), and s3-fifo was its policy.
           1 command failed with OOM.
     "#]].assert_eq(&runs.join("----\n"));
 }
