@@ -183,7 +183,7 @@ fn the_recorded_commands_of_clients_are_listed() -> Result<()> {
     assert_eq!(session.sent(&query).total, 83);
     query.text = "job:3".into();
     let rows = session.sent(&query).rows;
-    let [pop, script, add, _read] = &rows[..] else {
+    let [script, pop, add, _read] = &rows[..] else {
         bail!("four commands have this job, not {rows:#?}");
     };
     assert_eq!([&pop.sender, &script.sender], ["worker", "producer"]);
