@@ -15,5 +15,6 @@ pub use flotilla_redis as redis;
 pub use flotilla_replica as replica;
 pub use flotilla_sim as sim;
 pub use flotilla_storage as storage;
+pub use flotilla_trace as trace;
 pub use flotilla_types as types;
 pub use flotilla_view as view;

@@ -1,0 +1,173 @@
+//! A program's answer to an input, and the fields that it shares with a step of a trace.
+
+use crate::check::Fields;
+use crate::json::{self, Json, Object, WHOLE, Whole};
+use crate::line::{Applied, Change, Command, Entry, KINDS, Role, Sent};
+use flotilla_types::{Index, Instant, Position, Term};
+use serde_json::Value;
+use serde_json::value::RawValue;
+use std::sync::Arc;
+
+pub const SHARED_FIELDS: [&str; 9] = [
+    "send", "apply", "term", "role", "vote", "commit", "log", "base", "match",
+];
+
+/// What a program expects of its network.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Network {
+    #[default]
+    Any,
+    NoCopies,
+    /// Messages may be lost, but none overtakes another or arrives twice.
+    Ordered,
+}
+
+impl Network {
+    const ALL: [Network; 3] = [Network::Any, Network::NoCopies, Network::Ordered];
+
+    fn name(self) -> &'static str {
+        match self {
+            Network::Any => "any",
+            Network::NoCopies => "no-copies",
+            Network::Ordered => "ordered",
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Answer {
+    pub send: Vec<Sent>,
+    pub apply: Vec<Applied>,
+    pub change: Change,
+    /// Those that it has, even if they are empty.
+    pub fields: Fields,
+    pub store: Option<Json>,
+    /// By the server's own clock.
+    pub wake: Option<Instant>,
+    pub reusable: bool,
+    pub network: Network,
+}
+
+impl Answer {
+    /// `None` if the line is no answer, and so a note.
+    #[must_use]
+    pub fn read(line: &str, nodes: &[String]) -> Option<Result<Answer, String>> {
+        let line = line.trim_start_matches('\u{feff}').trim();
+        let (_, after) = line.strip_prefix('{')?.split_once("\"done\"")?;
+        match Object::parse(line) {
+            Ok(object) => (object.raw("done")?.get() == "true").then(|| Answer::of(&object, nodes)),
+            Err(error) => {
+                let is_meant = after.trim_start_matches([' ', ':']).starts_with("true");
+                is_meant.then_some(Err(error))
+            }
+        }
+    }
+
+    fn of(object: &Object, nodes: &[String]) -> Result<Answer, String> {
+        let own = ["done", "store", "wake", "reusable", "network"];
+        object.only(&[&SHARED_FIELDS, &own])?;
+        let network = object.choice("network", &Network::ALL, Network::name)?;
+        Ok(Answer {
+            send: sends(object, nodes)?,
+            apply: applied(object)?,
+            change: change(object, nodes)?,
+            fields: Fields::of(object),
+            store: object.get("store", "any JSON")?,
+            wake: object.millis("wake")?.map(Instant),
+            reusable: object.get("reusable", "true or false")?.unwrap_or(false),
+            network: network.unwrap_or_default(),
+        })
+    }
+}
+
+pub fn server(name: &str, field: &str, nodes: &[String]) -> Result<usize, String> {
+    nodes.iter().position(|node| node == name).ok_or_else(|| {
+        let error = json::unknown("server", name, nodes.iter().map(String::as_str));
+        format!("in `{field}`, {error}")
+    })
+}
+
+/// `None` if the field is left out or null.
+pub fn server_in(object: &Object, field: &str, nodes: &[String]) -> Result<Option<usize>, String> {
+    let raw: Option<&RawValue> = object.get(field, "a server's name")?;
+    raw.map(|raw| server(&json::text(raw), field, nodes))
+        .transpose()
+}
+
+pub fn command(value: Value) -> Option<Command> {
+    match value {
+        Value::Null => None,
+        Value::String(text) => Some(text.into()),
+        other => Some(other.to_string().into()),
+    }
+}
+
+pub fn sends(object: &Object, nodes: &[String]) -> Result<Vec<Sent>, String> {
+    let all: Option<Vec<Object>> = object.get("send", r#"a list like [{"to":"n2","body":…}]"#)?;
+    let one = |sent: &Object| {
+        sent.only(&[&["to", "body", "kind", "id"]])?;
+        let kind = sent.choice("kind", &KINDS, |(name, _)| name)?;
+        Ok(Sent {
+            id: sent.get("id", WHOLE)?.map(|Whole(id)| id),
+            to: server_in(sent, "to", nodes)?.ok_or("a message in `send` lacks `to`")?,
+            kind: kind.map(|(name, _)| name),
+            body: sent.get("body", "any JSON")?,
+        })
+    };
+    all.iter().flatten().map(one).collect()
+}
+
+pub fn applied(object: &Object) -> Result<Vec<Applied>, String> {
+    const RIGHT: &str = "a list of [index, command], or [index] for a snapshot";
+    let one = |raw: &RawValue| {
+        if let Ok((Whole(index),)) = serde_json::from_str(raw.get()) {
+            return Ok(Applied::Snapshot(Index(index)));
+        }
+        match json::parse("apply", raw, RIGHT)? {
+            (Whole(0), _) => Err("`apply` has an entry 0, but the first index is 1".into()),
+            (Whole(index), value) => Ok(Applied::Entry(Index(index), command(value))),
+        }
+    };
+    let all: Option<Vec<&RawValue>> = object.get("apply", RIGHT)?;
+    all.into_iter().flatten().map(one).collect()
+}
+
+pub fn change(object: &Object, nodes: &[String]) -> Result<Change, String> {
+    let vote = object.has("vote").then(|| server_in(object, "vote", nodes));
+    let base = object.get("base", "[index, term]")?;
+    Ok(Change {
+        term: object.get("term", WHOLE)?.map(|Whole(term)| Term(term)),
+        role: object.choice("role", &Role::ALL, Role::name)?,
+        vote: vote.transpose()?,
+        commit: object
+            .get("commit", WHOLE)?
+            .map(|Whole(index)| Index(index)),
+        base: base.map(|(Whole(index), Whole(term))| Position {
+            index: Index(index),
+            term: Term(term),
+        }),
+        log: object.has("log").then(|| log(object)).transpose()?,
+        matched: matched(object, nodes)?,
+    })
+}
+
+/// Null is an empty log, because Go writes an empty slice like that.
+fn log(object: &Object) -> Result<Arc<[Entry]>, String> {
+    let all: Option<Vec<(Whole, Value)>> = object.get("log", "a list of [term, command]")?;
+    let entry = |(Whole(term), value)| Entry {
+        term: Term(term),
+        command: command(value),
+    };
+    Ok(all.into_iter().flatten().map(entry).collect())
+}
+
+fn matched(object: &Object, nodes: &[String]) -> Result<Option<Vec<(usize, Index)>>, String> {
+    let all: Option<Object> = object.get("match", r#"an object like {"n2":3,"n3":0}"#)?;
+    let one = |(name, raw)| {
+        let Whole(index) = json::parse("match", raw, WHOLE)?;
+        Ok((server(name, "match", nodes)?, Index(index)))
+    };
+    all.as_ref()
+        .map(|all| all.iter().map(one).collect())
+        .transpose()
+}

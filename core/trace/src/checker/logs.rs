@@ -1,0 +1,373 @@
+//! Logs, commit indexes and match indexes.
+//!
+//! By Log Matching, a log that has an entry has all before it. So most checks look only for the last
+//! committed entry. A commit index may fall, as figure 2 allows: what was committed once stays so.
+
+use super::{Moment, Violation};
+use crate::caption::{command, list};
+use crate::check::Check;
+use crate::line::Entry;
+use crate::rules::{self, Rule};
+use crate::state::{Log, Server};
+use flotilla_types::{Index, Position, Term};
+use std::collections::BTreeMap;
+
+/// An entry, and the step that first had it or committed it.
+struct Seen {
+    entry: Entry,
+    node: usize,
+    line: usize,
+}
+
+/// A step in which a server's log lost entries.
+#[derive(Clone)]
+struct Loss {
+    /// The log before it.
+    log: Log,
+    term: Term,
+    /// What it broke, if the entries were needed.
+    rule: Rule,
+}
+
+pub struct Logs {
+    /// Each with the term of the entry before it.
+    entries: BTreeMap<(Index, Term), (Seen, Option<Term>)>,
+    committed: BTreeMap<Index, Seen>,
+    /// The last entry that was first committed in each term.
+    committed_in: BTreeMap<Term, Index>,
+    /// How far each server's log has been compared with `committed`.
+    compared: Vec<Index>,
+    /// The latest one of each server.
+    losses: Vec<Option<Loss>>,
+}
+
+impl Logs {
+    pub fn new(servers: usize) -> Logs {
+        Logs {
+            entries: BTreeMap::new(),
+            committed: BTreeMap::new(),
+            committed_in: BTreeMap::new(),
+            compared: vec![Index::ZERO; servers],
+            losses: vec![None; servers],
+        }
+    }
+
+    pub(super) fn check(&mut self, now: &Moment) -> Result<(), Violation> {
+        let removed = now.before.log.first_not_in(&now.after.log);
+        if let Some(index) = removed {
+            append_only(now, index)?;
+            let compared = &mut self.compared[now.step.node];
+            *compared = Index(index.0 - 1).min(*compared);
+        }
+        self.matching(now)?;
+        self.commit(now)?;
+        self.completeness(now)?;
+        if removed.is_some() || now.after.log.base.index < now.before.log.base.index {
+            let (log, term, rule) = (now.before.log.clone(), now.after.term, rule_of_loss(now));
+            self.losses[now.step.node] = Some(Loss { log, term, rule });
+        }
+        self.durable(now)?;
+        self.safe(now)?;
+        self.matches(now)
+    }
+
+    /// The rule that `node` broke, if it had this entry and lost it in the step's term. The leader
+    /// may notice later, because the acknowledgement was in flight.
+    fn lost_by(&self, now: &Moment, node: usize, position: Position) -> Option<Rule> {
+        let loss = self.losses[node].as_ref()?;
+        let is_lost = loss.log.has(position) && !now.servers[node].log.has(position);
+        (is_lost && loss.term == now.after.term).then_some(loss.rule)
+    }
+
+    fn lost(&self, now: &Moment, position: Position) -> Option<Rule> {
+        (0..now.servers.len()).find_map(|node| self.lost_by(now, node, position))
+    }
+
+    fn matching(&mut self, now: &Moment) -> Result<(), Violation> {
+        let log = &now.after.log;
+        let first = log.first_not_in(&now.before.log);
+        let Some(first) = first.filter(|_| now.checks(Check::LogMatching)) else {
+            return Ok(());
+        };
+        for (index, entry) in entries(log, first, log.last().index) {
+            let previous = log.term_at(Index(index.0 - 1)).filter(|_| index.0 > 1);
+            let known = self.entries.entry((index, entry.term));
+            let (seen, theirs) = known.or_insert_with(|| (seen(now, entry), previous));
+            let (name, other, term) = (now.name(), &now.names[seen.node], entry.term.0);
+            let (sentence, about) = match (previous, *theirs) {
+                _ if seen.entry != *entry => {
+                    let (own, theirs) = (command(&entry.command), command(&seen.entry.command));
+                    (
+                        format!(
+                            "entry {index} of term {term} is {theirs} on {other}, but {own} on {name}."
+                        ),
+                        index,
+                    )
+                }
+                (Some(own), Some(theirs)) if own != theirs => (
+                    format!(
+                        "entry {index} of term {term} follows an entry of term {} on {other}, but one of term {} on {name}.",
+                        theirs.0, own.0
+                    ),
+                    Index(index.0 - 1),
+                ),
+                _ => continue,
+            };
+            return Err(Violation {
+                check: Check::LogMatching,
+                title: "Two logs disagree",
+                sentence,
+                rule: if now.after.leads() {
+                    rules::ONE_ENTRY
+                } else {
+                    rules::CONSISTENCY
+                },
+                entry: Some(about),
+                earlier: Some(seen.line),
+            });
+        }
+        Ok(())
+    }
+
+    fn commit(&mut self, now: &Moment) -> Result<(), Violation> {
+        let (log, compared) = (&now.after.log, &mut self.compared[now.step.node]);
+        let last = now.after.commit.min(log.last().index);
+        let first = compared.next();
+        *compared = last.max(*compared);
+        for (index, entry) in entries(log, first, last) {
+            let first = self.committed.entry(index).or_insert_with(|| {
+                self.committed_in.insert(now.after.term, index);
+                seen(now, entry)
+            });
+            if first.entry != *entry && now.checks(Check::StateMachineSafety) {
+                let words =
+                    |entry: &Entry| format!("{} of term {}", command(&entry.command), entry.term.0);
+                return Err(Violation {
+                    check: Check::StateMachineSafety,
+                    title: "Two entries are committed at one index",
+                    sentence: format!(
+                        "as entry {index}, {} has committed {}, but {} commits {}.",
+                        now.names[first.node],
+                        words(&first.entry),
+                        now.name(),
+                        words(entry)
+                    ),
+                    rule: rule_of_commit(now),
+                    entry: Some(index),
+                    earlier: Some(first.line),
+                });
+            }
+        }
+        Ok(())
+    }
+
+    /// The first committed entry that `is_bad`, provided that the one at `last` is.
+    fn first_bad(
+        &self,
+        last: Index,
+        is_bad: impl Fn(Position) -> bool,
+    ) -> Option<(Position, &Seen)> {
+        let position = |index: Index, seen: &Seen| Position {
+            index,
+            term: seen.entry.term,
+        };
+        if !is_bad(position(last, self.committed.get(&last)?)) {
+            return None;
+        }
+        let mut all = self
+            .committed
+            .iter()
+            .map(|(index, seen)| (position(*index, seen), seen));
+        all.find(|(position, _)| is_bad(*position))
+    }
+
+    fn last_committed(&self) -> Index {
+        self.committed
+            .keys()
+            .next_back()
+            .copied()
+            .unwrap_or_default()
+    }
+
+    fn completeness(&self, now: &Moment) -> Result<(), Violation> {
+        if !now.after.is_elected_since(now.before) || !now.checks(Check::LeaderCompleteness) {
+            return Ok(());
+        }
+        let last = self.committed_in.range(..now.after.term).next_back();
+        let lacks = |position| !now.after.log.has(position);
+        let Some((position, seen)) = last.and_then(|(_, last)| self.first_bad(*last, lacks)) else {
+            return Ok(());
+        };
+        Err(Violation {
+            check: Check::LeaderCompleteness,
+            title: "A leader lacks a committed entry",
+            sentence: format!(
+                "{} leads term {}, but lacks entry {}, which is committed.",
+                now.name(),
+                now.after.term.0,
+                position.index
+            ),
+            rule: rules::UP_TO_DATE,
+            entry: Some(position.index),
+            earlier: Some(seen.line),
+        })
+    }
+
+    fn durable(&self, now: &Moment) -> Result<(), Violation> {
+        if !now.checks(Check::CommittedIsDurable) {
+            return Ok(());
+        }
+        let lacking = |position| now.those(|server| !server.log.has(position));
+        let is_rare = |position| now.servers.len() - lacking(position).len() < now.majority();
+        let Some((position, seen)) = self.first_bad(self.last_committed(), is_rare) else {
+            return Ok(());
+        };
+        let (index, lacking) = (position.index, lacking(position));
+        let verb = if lacking.len() == 1 { "lacks" } else { "lack" };
+        let loss = self.lost(now, position);
+        Err(Violation {
+            check: Check::CommittedIsDurable,
+            title: match loss {
+                Some(_) => "A committed entry is lost",
+                None => "An entry is committed too early",
+            },
+            sentence: format!(
+                "entry {index} is committed, but {} {verb} it.",
+                list(&lacking)
+            ),
+            rule: loss.unwrap_or_else(|| rule_of_commit(now)),
+            entry: Some(index),
+            earlier: Some(seen.line),
+        })
+    }
+
+    fn safe(&self, now: &Moment) -> Result<(), Violation> {
+        if !now.checks(Check::CommittedIsSafe) {
+            return Ok(());
+        }
+        for (server, name) in now.servers.iter().zip(now.names) {
+            let voters = voters(now, server);
+            if voters.len() < now.majority() {
+                continue;
+            }
+            let lacks = |position| !server.log.has(position);
+            let Some((position, seen)) = self.first_bad(self.last_committed(), lacks) else {
+                continue;
+            };
+            let others = Vec::from_iter(voters.into_iter().filter(|voter| voter != name));
+            return Err(Violation {
+                check: Check::CommittedIsSafe,
+                title: "A committed entry could be lost",
+                sentence: format!(
+                    "entry {} of term {} is committed, but {name} lacks it. Its last entry has term {}, so {} could elect it.",
+                    position.index,
+                    position.term.0,
+                    server.log.last().term.0,
+                    list(&others)
+                ),
+                rule: self.lost(now, position).unwrap_or(rules::COMMIT_OWN_TERM),
+                entry: Some(position.index),
+                earlier: Some(seen.line),
+            });
+        }
+        Ok(())
+    }
+
+    fn matches(&self, now: &Moment) -> Result<(), Violation> {
+        if !now.checks(Check::MatchIsTrue) {
+            return Ok(());
+        }
+        let leaders = now
+            .servers
+            .iter()
+            .zip(now.names)
+            .filter(|(server, _)| server.leads());
+        for (leader, name) in leaders {
+            for &(node, index) in &leader.matched {
+                let follower = &now.servers[node];
+                let position = leader
+                    .log
+                    .term_at(index)
+                    .map(|term| Position { index, term });
+                let has = match position {
+                    Some(position) => follower.log.has(position),
+                    None => index <= leader.log.base.index.min(follower.log.last().index),
+                };
+                // The leader of a later term may have replaced the entry. Some leaders keep a number for themselves.
+                if has || follower.term > leader.term || now.names[node] == *name {
+                    continue;
+                }
+                return Err(Violation {
+                    check: Check::MatchIsTrue,
+                    title: "A leader counts an entry that is not stored",
+                    sentence: format!(
+                        "{name} counts entry {index} as stored on {0}, but {0} lacks it. So {name} could commit it without a majority.",
+                        now.names[node]
+                    ),
+                    rule: position
+                        .and_then(|position| self.lost_by(now, node, position))
+                        .unwrap_or(rules::MATCH),
+                    entry: Some(index),
+                    earlier: None,
+                });
+            }
+        }
+        Ok(())
+    }
+}
+
+fn seen(now: &Moment, entry: &Entry) -> Seen {
+    Seen {
+        entry: entry.clone(),
+        node: now.step.node,
+        line: now.line,
+    }
+}
+
+fn entries(log: &Log, first: Index, last: Index) -> impl Iterator<Item = (Index, &Entry)> {
+    let indexes = (first.max(log.base.index.next()).0..=last.0).map(Index);
+    indexes.map_while(|index| Some((index, log.get(index)?)))
+}
+
+/// The servers whose logs are not more up to date than the candidate's (Raft paper, section 5.4.1).
+fn voters<'a>(now: &Moment<'a>, candidate: &Server) -> Vec<&'a str> {
+    let rank = |server: &Server| (server.log.last().term, server.log.last().index);
+    now.those(|server| rank(server) <= rank(candidate))
+}
+
+fn rule_of_loss(now: &Moment) -> Rule {
+    if now.is_start() {
+        rules::STORE
+    } else if now.before.log.base != now.after.log.base {
+        rules::KEEP_AFTER_SNAPSHOT
+    } else {
+        rules::ONLY_CONFLICTS
+    }
+}
+
+fn rule_of_commit(now: &Moment) -> Rule {
+    match now.after.role {
+        _ if now.is_start() => rules::STORE,
+        Some(_) if !now.after.leads() => rules::FOLLOWER_COMMIT,
+        _ => rules::COMMIT_BY_MAJORITY,
+    }
+}
+
+fn append_only(now: &Moment, removed: Index) -> Result<(), Violation> {
+    let keeps_leading = now.after.leads() && !now.after.is_elected_since(now.before);
+    if !keeps_leading || !now.checks(Check::LeaderAppendOnly) {
+        return Ok(());
+    }
+    Err(Violation {
+        check: Check::LeaderAppendOnly,
+        title: "A leader removes an entry",
+        sentence: format!(
+            "{} removes entry {removed} while it leads term {}.",
+            now.name(),
+            now.after.term.0
+        ),
+        rule: rules::APPEND_ONLY,
+        entry: Some(removed),
+        earlier: None,
+    })
+}

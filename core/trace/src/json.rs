@@ -1,0 +1,149 @@
+//! Reads the fields of a JSON object, with errors that name the field and what would be right.
+
+use flotilla_types::nearest;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use std::collections::BTreeMap;
+
+/// Larger numbers are not exact in JavaScript. Sums of two don't overflow.
+const MAX_NUMBER: u64 = 1 << 53;
+
+/// Any JSON value, exactly as it was written.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Json(Box<RawValue>);
+
+impl Json {
+    #[must_use]
+    pub fn text(&self) -> &str {
+        self.0.get()
+    }
+}
+
+/// The order of an object's fields does not count.
+impl PartialEq for Json {
+    fn eq(&self, other: &Json) -> bool {
+        let value = |json: &Json| serde_json::from_str::<serde_json::Value>(json.text()).ok();
+        self.text() == other.text() || value(self).is_some_and(|own| Some(own) == value(other))
+    }
+}
+
+/// A term, an index or an id.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "u64")]
+pub struct Whole(pub u64);
+
+impl TryFrom<u64> for Whole {
+    type Error = &'static str;
+
+    fn try_from(number: u64) -> Result<Whole, Self::Error> {
+        (number <= MAX_NUMBER)
+            .then_some(Whole(number))
+            .ok_or("too large")
+    }
+}
+
+pub const WHOLE: &str = "a whole number from 0 to 2^53";
+
+#[derive(Deserialize)]
+#[serde(transparent)]
+pub struct Object<'a>(#[serde(borrow)] BTreeMap<String, &'a RawValue>);
+
+impl<'a> Object<'a> {
+    pub fn parse(text: &'a str) -> Result<Object<'a>, String> {
+        serde_json::from_str(text)
+            .map_err(|error| format!("it is not valid JSON at column {}", error.column()))
+    }
+
+    pub fn raw(&self, field: &str) -> Option<&'a RawValue> {
+        self.0.get(field).copied()
+    }
+
+    pub fn has(&self, field: &str) -> bool {
+        self.0.contains_key(field)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (&str, &'a RawValue)> {
+        self.0.iter().map(|(field, raw)| (field.as_str(), *raw))
+    }
+
+    /// Refuses all other fields.
+    pub fn only(&self, known: &[&[&str]]) -> Result<(), String> {
+        let known = || known.iter().copied().flatten().copied();
+        match self.0.keys().find(|field| !known().any(|k| k == *field)) {
+            Some(field) => Err(unknown("field", field, known())),
+            None => Ok(()),
+        }
+    }
+
+    /// `None` if the field is left out or null.
+    pub fn get<T: Deserialize<'a>>(&self, field: &str, right: &str) -> Result<Option<T>, String> {
+        self.raw(field)
+            .map_or(Ok(None), |raw| parse(field, raw, right))
+    }
+
+    pub fn need<T: Deserialize<'a>>(&self, field: &str, right: &str) -> Result<T, String> {
+        self.get(field, right)?
+            .ok_or_else(|| format!("`{field}` is missing: it must be {right}"))
+    }
+
+    /// In microseconds.
+    pub fn millis(&self, field: &str) -> Result<Option<u64>, String> {
+        const RIGHT: &str = "a number of milliseconds from 0 to 9e12";
+        match self.get::<f64>(field, RIGHT)? {
+            Some(millis) if !(0.0..=9e12).contains(&millis) => {
+                Err(format!("`{field}` is {millis:e}, but must be {RIGHT}"))
+            }
+            millis => Ok(millis.map(|millis| (millis * 1e3).round() as u64)),
+        }
+    }
+
+    /// One of `all`, by its name.
+    pub fn choice<T: Copy>(
+        &self,
+        field: &str,
+        all: &[T],
+        name: impl Fn(T) -> &'static str,
+    ) -> Result<Option<T>, String> {
+        let Some(raw) = self.raw(field).filter(|raw| raw.get() != "null") else {
+            return Ok(None);
+        };
+        let given = text(raw);
+        let found = all.iter().copied().find(|one| name(*one) == given);
+        found.map(Some).ok_or_else(|| {
+            let names = Vec::from_iter(all.iter().map(|one| name(*one)));
+            let error = unknown(&format!("`{field}`"), &given, names.iter().copied());
+            format!("{error} All are: {}", names.join(", "))
+        })
+    }
+}
+
+pub fn parse<'a, T: Deserialize<'a>>(
+    field: &str,
+    raw: &'a RawValue,
+    right: &str,
+) -> Result<T, String> {
+    serde_json::from_str(raw.get()).map_err(|_| {
+        let given = shorten(raw.get(), 60);
+        format!("`{field}` is {given}, but must be {right}")
+    })
+}
+
+/// A string without its quotes, or else the JSON itself.
+pub fn text(raw: &RawValue) -> String {
+    serde_json::from_str(raw.get()).unwrap_or_else(|_| raw.get().into())
+}
+
+pub fn unknown<'k>(what: &str, given: &str, known: impl Iterator<Item = &'k str>) -> String {
+    let (shown, similar) = (shorten(given, 40), nearest(given, known));
+    format!("there is no {what} \"{shown}\". Did you mean \"{similar}\"?")
+}
+
+/// At most `chars` characters, and an ellipsis if there were more.
+#[must_use]
+pub fn shorten(text: &str, chars: usize) -> String {
+    match text.char_indices().nth(chars) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.into(),
+    }
+}

@@ -1,0 +1,45 @@
+//! A run of any Raft, as a **trace**: a header, and a line of JSON for each step or fault.
+//!
+//! `flotilla-tools test-raft` writes traces, and so can any test harness. `docs/own-raft.md` has the
+//! format. This crate knows nothing of Flotilla's own Raft, and never looks inside a message.
+//!
+//! Read `line.rs` (what a line says), `state.rs` (a server after a line), `check.rs` (the checks, and
+//! the fields that each needs), `checker.rs`, `trace.rs` (a whole run) and `story.rs` (a failure in a
+//! few sentences).
+//!
+//! A trace is foreign input. Reading and checking take time in proportion to its size, and all its
+//! names, commands and notes are text that may contain anything.
+
+mod answer;
+mod caption;
+mod check;
+mod checker;
+mod json;
+mod line;
+mod read;
+mod rules;
+mod state;
+mod story;
+#[cfg(test)]
+mod tests;
+mod trace;
+mod write;
+
+/// For the other crates of this workspace. It is outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::answer::{Answer, Network};
+    pub use crate::caption::time;
+    pub use crate::check::{Check, Field, Fields};
+    pub use crate::checker::{Checker, Violation};
+    pub use crate::json::{Json, shorten};
+    pub use crate::line::{
+        Applied, Change, Command, Entry, Event, Fault, FaultKind, Header, Input, Line, Role, Sent,
+        Step, Verdict,
+    };
+    pub use crate::read::{MAX_BYTES, MAX_LINES, MAX_SERVERS, ReadError};
+    pub use crate::rules::Rule;
+    pub use crate::state::{Log, Server};
+    pub use crate::story::{EXITS, Failure, HANGS, NEVER_STOPS, StoryStep};
+    pub use crate::trace::{Message, Trace};
+}

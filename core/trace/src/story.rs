@@ -1,0 +1,231 @@
+//! The first failure of a trace, and the few lines that lead to it.
+
+use crate::caption::{Topic, time};
+use crate::check::Check;
+use crate::checker::{Checker, Violation};
+use crate::json::shorten;
+use crate::line::{Event, Input, Verdict};
+use crate::rules::{self, Rule};
+use crate::trace::Trace;
+use flotilla_types::Index;
+use std::collections::BTreeMap;
+
+/// The values of `failed` for a program that can't be run to the end.
+pub const EXITS: &str = "exits";
+pub const HANGS: &str = "hangs";
+pub const NEVER_STOPS: &str = "never-stops";
+
+/// The most lines of each sort in a story. It has the latest ones.
+const FAULTS: usize = 6;
+const ELECTIONS: usize = 3;
+const CHANGES: usize = 6;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    /// The check's id, or the verdict's name.
+    pub id: String,
+    pub check: Option<Check>,
+    /// Like `A committed entry is lost`.
+    pub title: String,
+    /// Like `Committed is durable: entry 1 is committed, but n2 and n3 lack it.`
+    pub sentence: String,
+    pub rule: Option<Rule>,
+    /// The line at which it is known.
+    pub line: usize,
+    /// The step to look at: that line, or the last step of the server that a verdict names.
+    pub step: Option<usize>,
+    /// The entry that it is about.
+    pub entry: Option<Index>,
+    pub story: Vec<StoryStep>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoryStep {
+    pub line: usize,
+    pub text: String,
+}
+
+impl Trace {
+    /// Runs the checks over all lines, so keep the result.
+    #[must_use]
+    pub fn failure(&self) -> Option<Failure> {
+        let mut checker = Checker::new(&self.header().nodes, &self.checks());
+        for (number, line) in self.lines().iter().enumerate() {
+            if let Err(violation) = checker.take(line) {
+                return Some(self.violated(violation, number));
+            }
+            if let Event::Failed(verdict) = &line.event {
+                let is_off = self
+                    .header()
+                    .without
+                    .iter()
+                    .any(|check| check.id() == verdict.failed);
+                return (!is_off).then(|| self.judged(verdict, number));
+            }
+        }
+        None
+    }
+
+    fn violated(&self, violation: Violation, line: usize) -> Failure {
+        let Violation { check, entry, .. } = violation;
+        let topics: &[Topic] = match check {
+            Check::MatchIsTrue => &[Topic::Log, Topic::Match],
+            Check::AppliedInOrder | Check::AppliedWasProposed => &[Topic::Log, Topic::Apply],
+            _ if violation.rule == rules::APPLY_COMMITTED => &[Topic::Log, Topic::Apply],
+            _ if entry.is_some() => &[Topic::Log, Topic::Commit],
+            _ => &[Topic::Term],
+        };
+        let mut lines = Vec::from_iter(violation.earlier);
+        match entry {
+            Some(index) => {
+                lines.extend(self.latest(line, CHANGES, |line| self.changes_entry(line, index)))
+            }
+            None => lines.extend(self.votes_before(line)),
+        }
+        Failure {
+            id: check.id().into(),
+            check: Some(check),
+            title: violation.title.into(),
+            sentence: format!("{}: {}", check.name(), violation.sentence),
+            rule: Some(violation.rule),
+            line,
+            step: Some(line),
+            entry,
+            story: self.story(lines, (line, Some(line)), topics),
+        }
+    }
+
+    fn judged(&self, verdict: &Verdict, line: usize) -> Failure {
+        let check = Check::with_id(&verdict.failed);
+        let (title, rule) = match (check, verdict.failed.as_str()) {
+            (Some(Check::Progress), _) => ("The cluster makes no progress", Some(rules::PROGRESS)),
+            (Some(Check::LeaderStays), _) => (
+                "A leader is replaced without a fault",
+                Some(rules::HEARTBEATS),
+            ),
+            (Some(check), _) => (check.name(), None),
+            (None, EXITS) => ("The program exits", None),
+            (None, HANGS) => ("The program hangs", None),
+            (None, NEVER_STOPS) => ("The program never stops", None),
+            (None, other) => (other, None),
+        };
+        let title = shorten(title, 80);
+        let name = check.map_or(title.as_str(), |check| check.name());
+        let is_own = |line: usize| {
+            let step = self.lines()[line].step();
+            step.is_some_and(|step| {
+                Some(step.node) == verdict.node && !(check.is_some() && step.is_idle())
+            })
+        };
+        let step = self.latest(line, 1, is_own).next();
+        Failure {
+            id: verdict.failed.clone(),
+            check,
+            sentence: match &verdict.says {
+                Some(says) => format!("{name}: {}", shorten(says, 400)),
+                None => format!("{name}."),
+            },
+            title,
+            rule,
+            line,
+            step,
+            entry: None,
+            story: self.story(Vec::new(), (line, step), &[Topic::Term, Topic::Log]),
+        }
+    }
+
+    /// At most `count` lines before `end` that pass the test, the latest first.
+    fn latest(
+        &self,
+        end: usize,
+        count: usize,
+        test: impl Fn(usize) -> bool,
+    ) -> impl Iterator<Item = usize> {
+        (0..end).rev().filter(move |line| test(*line)).take(count)
+    }
+
+    fn changes_entry(&self, line: usize, index: Index) -> bool {
+        self.lines()[line].step().is_some_and(|step| {
+            let (old, new) = (
+                &self.before(step.node, line).log,
+                &self.after(step.node, line).log,
+            );
+            !old.is_same(new) && index > new.base.index && old.get(index) != new.get(index)
+        })
+    }
+
+    /// The votes in the term of the server that fails at `end`.
+    fn votes_before(&self, end: usize) -> impl Iterator<Item = usize> {
+        let term = self.lines()[end]
+            .step()
+            .map(|step| self.after(step.node, end).term);
+        self.latest(end, CHANGES, move |line| {
+            self.lines()[line].step().is_some_and(|step| {
+                let (old, new) = (self.before(step.node, line), self.after(step.node, line));
+                let is_new = (old.term, old.vote) != (new.term, new.vote);
+                is_new && new.vote.is_some() && Some(new.term) == term
+            })
+        })
+    }
+
+    /// Whether `line` receives a copy, or a message that a fault delayed or a later one overtook.
+    fn receives_late(&self, line: usize) -> bool {
+        self.received_in(line).is_some_and(|own| {
+            let later = &self.messages()[self
+                .messages()
+                .partition_point(|other| other.sent <= own.sent)..];
+            let mut on_link = later
+                .iter()
+                .filter(|other| (other.from, other.to) == (own.from, own.to));
+            own.fault.is_some()
+                || own.received.first() != Some(&line)
+                || on_link.any(|other| other.received.first().is_some_and(|first| *first < line))
+        })
+    }
+
+    /// Adds the faults, restarts and elections before `end` to `lines`, and ends with the step `last`.
+    fn story(
+        &self,
+        mut lines: Vec<usize>,
+        (end, last): (usize, Option<usize>),
+        topics: &[Topic],
+    ) -> Vec<StoryStep> {
+        let step = |line: usize| self.lines()[line].step();
+        let restarts = |line| step(line).is_some_and(|step| self.before(step.node, line).is_down);
+        let elects = |line| {
+            step(line).is_some_and(|step| {
+                self.after(step.node, line)
+                    .is_elected_since(self.before(step.node, line))
+            })
+        };
+        let faults =
+            Vec::from_iter(self.latest(end, FAULTS, |line| self.lines()[line].fault().is_some()));
+        let first_fault = faults.last().copied().unwrap_or(0);
+        lines.extend(self.latest(end, FAULTS, |line| line > first_fault && restarts(line)));
+        lines.extend(self.latest(end, ELECTIONS, elects));
+        lines.extend(faults.into_iter().chain(last));
+
+        let mut story = BTreeMap::new();
+        for line in lines {
+            let is_start = step(line).is_some_and(|step| step.input == Input::Start);
+            let is_late = self.receives_late(line);
+            let matters = |topic| match topic {
+                Topic::Input => Some(line) == last || is_start || is_late,
+                Topic::Leader => true,
+                other => topics.contains(&other),
+            };
+            let mut text = self.caption_about(line, matters);
+            let message = self
+                .received_in(line)
+                .filter(|message| message.fault.is_none());
+            if let Some(message) = message.filter(|_| is_late) {
+                text += &format!(" (it was sent at {})", time(self.lines()[message.sent].at));
+            }
+            story.insert(line, text);
+        }
+        story
+            .into_iter()
+            .map(|(line, text)| StoryStep { line, text })
+            .collect()
+    }
+}
