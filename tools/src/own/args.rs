@@ -1,0 +1,112 @@
+//! The command line of `test-raft`.
+
+use super::plan::Kind;
+use super::starter::Starter;
+use clap::Args;
+use flotilla_core::trace::internal::Check;
+use flotilla_core::types::nearest;
+use std::ffi::OsString;
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+
+#[derive(Debug, Args)]
+#[command(after_help = "Begin with `--new python`. The protocol is in docs/own-raft.md.")]
+pub struct TestRaftArgs {
+    /// The command that starts one server, like `-- python3 raft.py`
+    #[arg(value_name = "PROGRAM", trailing_var_arg = true, required_unless_present_any = ["new", "trace"])]
+    pub program: Vec<OsString>,
+    /// Write files to start from into this folder
+    #[arg(long, value_name = "STARTER", exclusive = true)]
+    pub new: Option<Starter>,
+    /// First repeat the run in this file. If it still fails, shrink it further
+    #[arg(long, value_name = "FILE")]
+    pub again: Option<PathBuf>,
+    /// Check a trace that a test has printed, and run no program; `-` reads standard input
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["program", "again", "runs", "seconds", "seed", "jobs"])]
+    pub trace: Option<PathBuf>,
+    /// Leave out a check or a fault, like `progress` or `crash`; repeat for several
+    #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = Omitted::named)]
+    pub without: Vec<Omitted>,
+    /// Begin no run after this time [default: 60, or no limit with --runs]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    pub seconds: Option<u32>,
+    /// Stop after this many runs
+    #[arg(long, value_name = "N")]
+    pub runs: Option<u32>,
+    /// The number of the first run, which is also its seed
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    pub seed: u32,
+    /// Runs at the same time [default: one for each processor]
+    #[arg(long, value_name = "J")]
+    pub jobs: Option<NonZeroUsize>,
+    /// Print only one JSON object at the end
+    #[arg(long)]
+    pub json: bool,
+    /// Where to write the trace of a failure
+    #[arg(long, value_name = "DIR", default_value = "failures")]
+    pub out: PathBuf,
+    /// The page's address, for the link to the failure
+    #[arg(long, value_name = "URL", default_value = "http://localhost:7878/")]
+    pub page: String,
+}
+
+impl TestRaftArgs {
+    pub fn omits_check(&self, check: Check) -> bool {
+        self.without.contains(&Omitted::Check(check))
+    }
+
+    pub fn omits_fault(&self, kind: Kind) -> bool {
+        self.without.contains(&Omitted::Fault(kind))
+    }
+
+    /// The program as one would type it.
+    pub fn program_text(&self) -> String {
+        Vec::from_iter(
+            self.program
+                .iter()
+                .map(|word| quoted(&word.to_string_lossy())),
+        )
+        .join(" ")
+    }
+}
+
+/// Double quotes work in the shells of Unix and of Windows.
+pub fn quoted(word: &str) -> String {
+    let is_plain = |c: char| c.is_alphanumeric() || "+,-./:=@\\_".contains(c);
+    match !word.is_empty() && word.chars().all(is_plain) {
+        true => word.into(),
+        false => format!("\"{}\"", word.replace('"', "\\\"")),
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Omitted {
+    Check(Check),
+    Fault(Kind),
+}
+
+impl Omitted {
+    pub fn name(self) -> &'static str {
+        match self {
+            Omitted::Check(check) => check.id(),
+            Omitted::Fault(kind) => kind.name(),
+        }
+    }
+
+    fn named(given: &str) -> Result<Omitted, String> {
+        let (checks, faults) = (
+            Check::ALL.map(Omitted::Check),
+            Kind::FAULTS.map(Omitted::Fault),
+        );
+        let all = || checks.into_iter().chain(faults);
+        let name = given.trim().to_lowercase().replace([' ', '_'], "-");
+        all().find(|one| one.name() == name).ok_or_else(|| {
+            format!(
+                "did you mean `{}`?\nChecks: {}\nFaults: {}",
+                nearest(&name, all().map(Omitted::name)),
+                checks.map(Omitted::name).join(", "),
+                faults.map(Omitted::name).join(", "),
+            )
+        })
+    }
+}

@@ -1,0 +1,228 @@
+//! The end of a run, when the faults are over: the two checks that only the runner can decide.
+//!
+//! Commands are proposed until every running server has applied a new one. In a run without faults,
+//! the cluster is then left alone, and must keep its leader.
+
+use super::plan::{MAX_UNIT, Plan};
+use flotilla_core::trace::internal::{Applied, Check, Role, Server, Step, Verdict};
+use flotilla_core::types::{Index, Term};
+use std::collections::BTreeSet;
+
+const PROGRESS_UNITS: u64 = 20;
+const LEAST_PROGRESS_TIME: u64 = 10_000;
+/// For a program whose progress is not checked, so that the other checks see it recover.
+const RECOVERY_UNITS: u64 = 4;
+const WATCHED_UNITS: u64 = 10;
+/// A follower has heard this often from a leader before that counts as undisturbed. The first message
+/// may be a late answer, which restarts no timer.
+const SETTLING_MESSAGES: u32 = 2;
+
+/// How a run ends.
+pub enum End {
+    Passed,
+    Failed(Verdict),
+}
+
+struct Leader {
+    node: usize,
+    term: Term,
+    since: u64,
+    /// For each server, the messages that it got from this leader.
+    heard: Vec<u32>,
+}
+
+pub struct Calm {
+    began: u64,
+    unit: Option<u64>,
+    awaits_commands: bool,
+    checks_progress: bool,
+    checks_leader: bool,
+    new_commands: BTreeSet<String>,
+    /// The lowest index at which one of them was applied.
+    goal: Option<Index>,
+    first_applied: Option<u64>,
+    first_elected: Option<u64>,
+    leader: Option<Leader>,
+    watched_until: Option<u64>,
+}
+
+impl Calm {
+    /// Without `checks`, the run shows which fields the program has, so it waits for `apply`.
+    pub fn new(plan: &Plan, checks: Option<&[Check]>) -> Calm {
+        let has = |check| checks.is_some_and(|checks| checks.contains(&check));
+        Calm {
+            began: plan.until,
+            unit: plan.unit,
+            awaits_commands: checks.is_none() || has(Check::Progress),
+            checks_progress: has(Check::Progress),
+            checks_leader: has(Check::LeaderStays) && plan.unit.is_none(),
+            new_commands: BTreeSet::new(),
+            goal: None,
+            first_applied: None,
+            first_elected: None,
+            leader: None,
+            watched_until: None,
+        }
+    }
+
+    /// When a command was first applied.
+    pub fn first_applied(&self) -> Option<u64> {
+        self.first_applied
+    }
+
+    pub fn first_elected(&self) -> Option<u64> {
+        self.first_elected
+    }
+
+    pub fn wants_commands(&self, now: u64) -> bool {
+        now >= self.began && self.watched_until.is_none()
+    }
+
+    /// The pauses grow, so that a cluster without progress gets few commands.
+    pub fn next_command(&self, now: u64) -> u64 {
+        now + self
+            .unit
+            .map_or(20, |unit| unit / 2)
+            .max((now - self.began) / 4)
+            .max(1)
+    }
+
+    pub fn proposed(&mut self, command: &str, now: u64) {
+        if now >= self.began {
+            self.new_commands.insert(command.into());
+        }
+    }
+
+    /// The last moment of the run, as far as it is known.
+    pub fn deadline(&self) -> u64 {
+        let unit = self.unit.or(self.first_applied).or(self.first_elected);
+        self.watched_until.unwrap_or(match (unit, self.unit) {
+            (_, Some(unit)) if !self.awaits_commands => self.began + RECOVERY_UNITS * unit,
+            (Some(unit), _) => self.began + (PROGRESS_UNITS * unit).max(LEAST_PROGRESS_TIME),
+            (None, _) => MAX_UNIT,
+        })
+    }
+
+    /// `origin` is the sender of the step's message, and when it sent that.
+    pub fn step(
+        &mut self,
+        now: u64,
+        step: &Step,
+        origin: Option<(usize, u64)>,
+        servers: &[Server],
+        names: &[String],
+    ) -> Option<End> {
+        if now < self.began {
+            return None;
+        }
+        for applied in &step.apply {
+            if let Applied::Entry(index, Some(command)) = applied
+                && self.new_commands.contains(&**command)
+            {
+                self.goal = Some(self.goal.map_or(*index, |goal| goal.min(*index)));
+                self.first_applied.get_or_insert(now);
+            }
+        }
+        let server = &servers[step.node];
+        if let (Some(leader), Some(_)) = (&self.leader, self.watched_until) {
+            let is_deposed = step.node == leader.node && !server.leads();
+            return (is_deposed || server.term > leader.term)
+                .then(|| deposed(leader, step.node, server, names));
+        }
+        if server.leads()
+            && self
+                .leader
+                .as_ref()
+                .is_none_or(|leader| leader.term < server.term)
+        {
+            self.first_elected.get_or_insert(now);
+            let heard = vec![0; servers.len()];
+            self.leader = Some(Leader {
+                node: step.node,
+                term: server.term,
+                since: now,
+                heard,
+            });
+        }
+        if let (Some(leader), Some((from, sent))) = (&mut self.leader, origin) {
+            leader.heard[step.node] += u32::from(from == leader.node && sent >= leader.since);
+        }
+        let has_progressed = self.lagging(servers).next().is_none();
+        if !self.checks_leader {
+            return has_progressed.then_some(End::Passed);
+        }
+        if (has_progressed || !self.awaits_commands) && self.is_settled(servers) {
+            self.watched_until = Some(now + WATCHED_UNITS * now.max(200));
+        }
+        None
+    }
+
+    fn lagging(&self, servers: &[Server]) -> impl Iterator<Item = usize> {
+        let lags =
+            |server: &Server| !server.is_down && self.goal.is_none_or(|goal| server.applied < goal);
+        (0..servers.len()).filter(move |node| lags(&servers[*node]))
+    }
+
+    fn is_settled(&self, servers: &[Server]) -> bool {
+        self.leader.as_ref().is_some_and(|leader| {
+            servers.iter().enumerate().all(|(node, server)| {
+                let follows =
+                    server.role == Some(Role::Follower) && leader.heard[node] >= SETTLING_MESSAGES;
+                server.term == leader.term
+                    && if node == leader.node {
+                        server.leads()
+                    } else {
+                        follows
+                    }
+            })
+        })
+    }
+
+    pub fn at_deadline(&self, servers: &[Server], names: &[String]) -> End {
+        let lagging = self.lagging(servers).next();
+        let Some(node) = lagging.filter(|_| self.checks_progress) else {
+            return End::Passed;
+        };
+        let seconds = (self.deadline() - self.began) / 1_000;
+        let when = match self.began {
+            0 => format!("in {seconds} s without faults"),
+            began => format!("in {seconds} s after the faults end at {began} ms"),
+        };
+        let leader = (0..servers.len())
+            .filter(|node| servers[*node].leads())
+            .max_by_key(|node| servers[*node].term);
+        let (node, says) = match (self.goal, &self.leader) {
+            (Some(goal), _) => (
+                node,
+                format!("{when}, {} does not apply entry {goal}.", names[node]),
+            ),
+            (None, None) if servers[node].role.is_some() => {
+                (node, format!("{when}, no leader is elected."))
+            }
+            (None, _) => (
+                leader.unwrap_or(node),
+                format!("{when}, no server applies a new command."),
+            ),
+        };
+        End::Failed(Verdict {
+            failed: Check::Progress.id().into(),
+            node: Some(node),
+            says: Some(says),
+        })
+    }
+}
+
+fn deposed(leader: &Leader, node: usize, server: &Server, names: &[String]) -> End {
+    let what = match server.term > leader.term {
+        true => format!("{} moves to term {}", names[node], server.term.0),
+        false => "it steps down".into(),
+    };
+    End::Failed(Verdict {
+        failed: Check::LeaderStays.id().into(),
+        node: Some(node),
+        says: Some(format!(
+            "{} leads term {} and no message is lost, but {what}.",
+            names[leader.node], leader.term.0
+        )),
+    })
+}

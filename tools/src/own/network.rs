@@ -1,0 +1,130 @@
+//! When a message arrives, and whether.
+//!
+//! Without faults each link keeps its order, so a story can name the reason for every late message.
+
+use super::plan::{Plan, Trigger, rng_for};
+use flotilla_core::trace::internal::{FaultKind, MAX_SERVERS, Network as Expected};
+use flotilla_core::types::Rng;
+
+const MAX_LATENCY: u64 = 10;
+
+/// What a flaky network does with a message, in parts per million.
+const LOST: u32 = 200_000;
+const DELAYED: u32 = 300_000;
+const COPIED: u32 = 100_000;
+
+/// A sender and a receiver.
+pub type Link = (usize, usize);
+
+pub struct Arrival {
+    pub at: u64,
+    /// A late message arrives sooner if its receiver does this: an answer of an earlier term does most
+    /// harm while those of the new term are due.
+    pub or_after: Option<Trigger>,
+}
+
+#[derive(Default)]
+pub struct Route {
+    pub arrivals: Vec<Arrival>,
+    /// The delay or copy that waited for this message.
+    pub fault: Option<FaultKind>,
+}
+
+pub struct Network {
+    seed: u64,
+    unit: u64,
+    until: u64,
+    expected: Expected,
+    /// By sender and receiver: the last arrival that later messages stay behind.
+    last_arrival: [[u64; MAX_SERVERS]; MAX_SERVERS],
+    cut_until: [[u64; MAX_SERVERS]; MAX_SERVERS],
+    flaky_until: u64,
+    /// Delays and copies, each for the next message on its link.
+    waiting: Vec<(Link, FaultKind, u64)>,
+}
+
+impl Network {
+    pub fn new(plan: &Plan, expected: Expected) -> Network {
+        Network {
+            seed: plan.seed,
+            unit: plan.unit.unwrap_or(0),
+            until: plan.until,
+            expected,
+            last_arrival: Default::default(),
+            cut_until: Default::default(),
+            flaky_until: 0,
+            waiting: Vec::new(),
+        }
+    }
+
+    pub fn cut(&mut self, (from, to): Link, until: u64) {
+        self.cut_until[from][to] = self.cut_until[from][to].max(until);
+    }
+
+    /// It is asked at the arrival, so a cut also loses what is in flight.
+    pub fn is_cut(&self, (from, to): Link, now: u64) -> bool {
+        now < self.cut_until[from][to]
+    }
+
+    pub fn make_flaky(&mut self, until: u64) {
+        self.flaky_until = self.flaky_until.max(until);
+    }
+
+    pub fn await_message(&mut self, link: Link, kind: FaultKind, span: u64) {
+        if kind != FaultKind::Copy || self.expected == Expected::Any {
+            self.waiting.push((link, kind, span));
+        }
+    }
+
+    /// `place` counts the messages of one step.
+    pub fn route(&mut self, link: Link, now: u64, place: usize) -> Route {
+        let (from, to) = link;
+        let mut rng = rng_for(self.seed, &[now, from as u64, to as u64, place as u64]);
+        let on_time = (now + rng.between(1, MAX_LATENCY)).max(self.last_arrival[from][to]);
+        let (mut route, mut delay, mut copy) = (Route::default(), None, None);
+        let waiting = self.waiting.iter().position(|(own, ..)| *own == link);
+        if let Some(place) = waiting.filter(|_| now < self.until) {
+            let (_, kind, span) = self.waiting.remove(place);
+            route.fault = Some(kind);
+            *(if kind == FaultKind::Copy {
+                &mut copy
+            } else {
+                &mut delay
+            }) = Some(span);
+        } else if now < self.flaky_until {
+            if rng.chance(LOST) {
+                return route;
+            }
+            delay = rng.chance(DELAYED).then(|| self.flaky_delay(&mut rng));
+            copy = (rng.chance(COPIED) && self.expected == Expected::Any)
+                .then(|| self.flaky_delay(&mut rng));
+        }
+        let is_ordered = self.expected == Expected::Ordered;
+        let triggers = [None, Some(Trigger::Candidacy), Some(Trigger::Election)];
+        let or_after = triggers[rng.below(3) as usize].filter(|_| !is_ordered);
+        let late = |span: u64| Arrival {
+            at: (on_time + span).min(self.until).max(on_time),
+            or_after,
+        };
+        let arrival = delay.map_or(
+            Arrival {
+                at: on_time,
+                or_after: None,
+            },
+            late,
+        );
+        self.last_arrival[from][to] = if is_ordered { arrival.at } else { on_time };
+        route.arrivals.push(arrival);
+        route.arrivals.extend(copy.map(late));
+        route
+    }
+
+    fn flaky_delay(&self, rng: &mut Rng) -> u64 {
+        let longest = if rng.below(2) == 0 {
+            self.unit / 3
+        } else {
+            2 * self.unit
+        };
+        rng.between(1, longest)
+    }
+}

@@ -1,0 +1,324 @@
+//! The commands and faults of a run. All times are simulated milliseconds.
+//!
+//! An action names its servers by their role at its moment, not by their names. So it keeps its
+//! meaning when shrinking removes an earlier one, and after a mend of the program.
+
+use anyhow::{Result, ensure};
+use flotilla_core::trace::internal::{FaultKind, Field, Fields, MAX_SERVERS};
+use flotilla_core::types::Rng;
+use serde::{Deserialize, Serialize};
+
+/// A calm run waits this long for a command to be applied, so no unit is longer.
+pub const MAX_UNIT: u64 = 60_000;
+const MAX_UNITS: u64 = 20;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Plan {
+    /// The number under which it was drawn. Shrinking may change the seed.
+    pub run: u64,
+    pub seed: u64,
+    pub servers: usize,
+    /// `None` in a run without faults, which measures it.
+    pub unit: Option<u64>,
+    /// When all faults end.
+    pub until: u64,
+    /// By their time.
+    pub actions: Vec<Action>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Action {
+    pub at: u64,
+    #[serde(rename = "do")]
+    pub kind: Kind,
+    /// It waits from `at` for this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<Trigger>,
+    /// Counted from the server that caused the trigger, or else from the leader. A link is its sender
+    /// and its receiver. A command without a server goes to all that may lead.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub on: Vec<usize>,
+    /// A crash without it is final.
+    #[serde(rename = "for", default, skip_serializing_if = "Option::is_none")]
+    pub span: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Kind {
+    Command,
+    Crash,
+    Partition,
+    Cut,
+    Delay,
+    Copy,
+    Flaky,
+    Clock,
+}
+
+impl Kind {
+    pub const FAULTS: [Kind; 7] = [
+        Kind::Crash,
+        Kind::Partition,
+        Kind::Cut,
+        Kind::Delay,
+        Kind::Copy,
+        Kind::Flaky,
+        Kind::Clock,
+    ];
+
+    pub fn fault(self) -> Option<FaultKind> {
+        Some(match self {
+            Kind::Command => return None,
+            Kind::Crash => FaultKind::Crash,
+            Kind::Partition => FaultKind::Partition,
+            Kind::Cut => FaultKind::Cut,
+            Kind::Delay => FaultKind::Delay,
+            Kind::Copy => FaultKind::Copy,
+            Kind::Flaky => FaultKind::Flaky,
+            Kind::Clock => FaultKind::Clock,
+        })
+    }
+
+    pub fn name(self) -> &'static str {
+        self.fault().map_or("command", FaultKind::name)
+    }
+}
+
+/// What a server has just done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Trigger {
+    Candidacy,
+    Vote,
+    Election,
+    /// A leader has added an entry.
+    Append,
+    /// It is the first to commit or apply an entry.
+    Commit,
+}
+
+/// What the runs of one program may contain.
+#[derive(Clone, Debug)]
+pub struct Choices {
+    pub unit: u64,
+    pub faults: Vec<Kind>,
+    pub fields: Fields,
+    pub restarts: bool,
+}
+
+impl Choices {
+    fn triggers(&self) -> Vec<Trigger> {
+        let all = [
+            (Trigger::Candidacy, Field::Role),
+            (Trigger::Vote, Field::Vote),
+            (Trigger::Election, Field::Role),
+            (Trigger::Append, Field::Log),
+            (Trigger::Commit, Field::Apply),
+        ];
+        all.into_iter()
+            .filter(|(_, field)| self.fields.has(*field))
+            .map(|(trigger, _)| trigger)
+            .collect()
+    }
+}
+
+impl Plan {
+    pub fn calm(run: u64) -> Plan {
+        Plan {
+            run,
+            seed: run,
+            servers: 3,
+            unit: None,
+            until: 0,
+            actions: Vec::new(),
+        }
+    }
+
+    /// Each run has only some kinds of faults and triggers: the same few, again and again, reach
+    /// states that a mixture of all rarely does (Groce and others, Swarm Testing, 2012).
+    pub fn draw(run: u64, choices: &Choices) -> Plan {
+        let mut rng = Rng::new(run);
+        let servers = if rng.below(4) == 0 { 5 } else { 3 };
+        let (unit, units) = (choices.unit, rng.between(6, MAX_UNITS));
+        let mut draw = Draw {
+            rng,
+            servers,
+            unit,
+            until: unit * units,
+        };
+        let mut faults = choices.faults.clone();
+        faults.retain(|kind| *kind != Kind::Crash || choices.restarts);
+        let (faults, triggers) = (draw.some(&faults), draw.some(&choices.triggers()));
+        let triggered_percent = draw.one(&[20, 60, 90]);
+
+        let mut actions = Vec::new();
+        for _ in 0..draw.one(&[units / 3, units, 2 * units]) {
+            actions.push(draw.command(choices.fields.has(Field::Role)));
+        }
+        for _ in 0..if faults.is_empty() {
+            0
+        } else {
+            draw.rng.between(2, units)
+        } {
+            let is_triggered = !triggers.is_empty() && draw.rng.below(100) < triggered_percent;
+            let (kind, after) = (draw.one(&faults), is_triggered.then(|| draw.one(&triggers)));
+            actions.push(draw.fault(kind, after));
+        }
+        if choices.faults.contains(&Kind::Crash) && draw.rng.below(4) == 0 {
+            let (at, on) = (
+                draw.rng.between(draw.until / 2, draw.until - 1),
+                draw.minority(),
+            );
+            actions.push(Action {
+                at,
+                kind: Kind::Crash,
+                after: None,
+                on,
+                span: None,
+            });
+        }
+        actions.sort_by_key(|action| action.at);
+        Plan {
+            run,
+            seed: run,
+            servers,
+            unit: Some(unit),
+            until: draw.until,
+            actions,
+        }
+    }
+
+    /// From a trace's header, which a person may have edited.
+    pub fn read(json: &str) -> Result<Plan> {
+        let plan: Plan = serde_json::from_str(json)?;
+        let longest = MAX_UNIT * MAX_UNITS;
+        ensure!(
+            (1..=MAX_SERVERS).contains(&plan.servers),
+            "`servers` must be from 1 to {MAX_SERVERS}"
+        );
+        ensure!(
+            plan.unit.is_none_or(|unit| (1..=MAX_UNIT).contains(&unit)),
+            "`unit` must be from 1 to {MAX_UNIT}"
+        );
+        let times = plan
+            .actions
+            .iter()
+            .flat_map(|action| [action.at, action.span.unwrap_or(0)]);
+        ensure!(
+            times.chain([plan.until]).all(|time| time <= longest),
+            "no time may be above {longest}"
+        );
+        ensure!(
+            plan.actions.len() <= 1_000,
+            "it may have at most 1000 actions"
+        );
+        Ok(plan)
+    }
+
+    pub fn faults(&self) -> usize {
+        self.actions
+            .iter()
+            .filter(|action| action.kind != Kind::Command)
+            .count()
+    }
+
+    pub fn nodes(&self) -> Vec<String> {
+        (1..=self.servers)
+            .map(|number| format!("n{number}"))
+            .collect()
+    }
+}
+
+/// A generator for one purpose at one moment. Removing an action shifts no other draw.
+pub fn rng_for(seed: u64, keys: &[u64]) -> Rng {
+    Rng::new(
+        keys.iter()
+            .fold(seed, |mixed, key| Rng::new(mixed).bits() ^ key),
+    )
+}
+
+struct Draw {
+    rng: Rng,
+    servers: usize,
+    unit: u64,
+    until: u64,
+}
+
+impl Draw {
+    fn one<T: Copy>(&mut self, all: &[T]) -> T {
+        all[self.rng.below(all.len() as u64) as usize]
+    }
+
+    /// Not empty, unless `all` is.
+    fn some<T: Copy>(&mut self, all: &[T]) -> Vec<T> {
+        let mut some = Vec::from_iter(all.iter().copied().filter(|_| self.rng.below(5) < 2));
+        if some.is_empty() && !all.is_empty() {
+            some.push(self.one(all));
+        }
+        some
+    }
+
+    fn other(&mut self) -> usize {
+        self.rng.between(1, self.servers as u64 - 1) as usize
+    }
+
+    /// Mostly the leader, or the server that caused the trigger.
+    fn server(&mut self) -> usize {
+        if self.rng.below(3) < 2 {
+            0
+        } else {
+            self.other()
+        }
+    }
+
+    fn minority(&mut self) -> Vec<usize> {
+        let first = self.server();
+        match self.servers > 3 && self.rng.below(2) == 0 {
+            true => vec![first, first + self.other()],
+            false => vec![first],
+        }
+    }
+
+    /// Shorter than a message's way, than an election timeout, or longer.
+    fn span(&mut self) -> u64 {
+        match self.rng.below(5) {
+            0 => self.rng.between(1, 30),
+            1 => self.rng.between(1, self.unit),
+            _ => self.rng.between(self.unit, 3 * self.unit),
+        }
+    }
+
+    fn command(&mut self, knows_leader: bool) -> Action {
+        let after = (knows_leader && self.rng.below(4) == 0).then_some(Trigger::Election);
+        let on = Vec::from_iter((self.rng.below(10) == 0).then(|| self.other()));
+        Action {
+            at: self.rng.below(self.until),
+            kind: Kind::Command,
+            after,
+            on,
+            span: None,
+        }
+    }
+
+    fn fault(&mut self, kind: Kind, after: Option<Trigger>) -> Action {
+        let on = match kind {
+            Kind::Crash if self.rng.below(8) == 0 => (0..self.servers).collect(),
+            Kind::Crash | Kind::Partition => self.minority(),
+            Kind::Cut | Kind::Delay | Kind::Copy if self.rng.below(2) == 0 => vec![0, self.other()],
+            Kind::Cut | Kind::Delay | Kind::Copy => vec![self.other(), 0],
+            Kind::Clock => vec![self.rng.below(self.servers as u64) as usize],
+            Kind::Flaky | Kind::Command => Vec::new(),
+        };
+        let span = Some(self.span() * if kind == Kind::Flaky { 2 } else { 1 });
+        Action {
+            at: self.rng.below(self.until),
+            kind,
+            after,
+            on,
+            span,
+        }
+    }
+}

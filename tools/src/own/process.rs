@@ -1,0 +1,202 @@
+//! One server's process: a line in, and lines out until its answer.
+
+use super::tree::Tree;
+use anyhow::{Context, Result, anyhow, bail};
+use flotilla_core::trace::internal::{Answer, shorten};
+use std::collections::VecDeque;
+use std::ffi::OsString;
+use std::io::{BufRead, BufReader, PipeReader, Read, Write};
+use std::process::{ChildStdin, Command, ExitStatus};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::thread;
+use std::time::Duration;
+
+/// The most output of one step.
+const MAX_STEP_BYTES: usize = 1 << 20;
+/// A step keeps its last notes, each up to this length.
+const MAX_NOTES: usize = 100;
+const MAX_NOTE_CHARS: usize = 1_000;
+
+/// A wait is counted in these ticks, so the time in which the whole machine stands still is no hang.
+const TICKS_PER_SECOND: u32 = 10;
+
+/// Why a step has no answer.
+#[derive(Clone, Copy, Debug)]
+pub enum Silence {
+    /// Without a status, it has only closed its output.
+    Exited(Option<ExitStatus>),
+    Hung,
+    TooMuchOutput,
+}
+
+pub struct Reply {
+    pub answer: Result<Answer, Silence>,
+    pub notes: Vec<String>,
+}
+
+/// What a process shares with the thread that ends it when it hangs.
+struct Watched {
+    tree: Mutex<Tree>,
+    /// 0 while no answer is due.
+    ticks_left: AtomicU32,
+    has_hung: AtomicBool,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Watched {
+    fn tick(&self) {
+        if self
+            .ticks_left
+            .fetch_update(SeqCst, SeqCst, |left| left.checked_sub(1))
+            == Ok(1)
+        {
+            self.has_hung.store(true, SeqCst);
+            // That closes the pipes on which the process's owner waits.
+            lock(&self.tree).kill();
+        }
+    }
+}
+
+pub struct Program {
+    words: Vec<OsString>,
+    watched: Arc<Mutex<Vec<Weak<Watched>>>>,
+}
+
+impl Program {
+    /// `words` is not empty.
+    pub fn new(words: &[OsString]) -> Program {
+        let watched = Arc::new(Mutex::new(Vec::<Weak<Watched>>::new()));
+        let list = Arc::downgrade(&watched);
+        thread::spawn(move || {
+            while let Some(list) = list.upgrade() {
+                lock(&list).retain(|one| one.upgrade().inspect(|one| one.tick()).is_some());
+                thread::sleep(Duration::from_secs(1) / TICKS_PER_SECOND);
+            }
+        });
+        let words = words.to_vec();
+        Program { words, watched }
+    }
+
+    pub fn spawn(&self) -> Result<Process> {
+        let mut command = Command::new(&self.words[0]);
+        command.args(&self.words[1..]);
+        let (tree, input, output) = Tree::spawn(command).with_context(|| {
+            format!(
+                "can't start `{}`. Write the program and its arguments as separate words, like `-- python3 raft.py` or `-- ./node`",
+                self.words[0].display()
+            )
+        })?;
+        let watched = Arc::new(Watched {
+            tree: Mutex::new(tree),
+            ticks_left: AtomicU32::new(0),
+            has_hung: AtomicBool::new(false),
+        });
+        lock(&self.watched).push(Arc::downgrade(&watched));
+        let output = BufReader::with_capacity(64 << 10, output);
+        Ok(Process {
+            watched,
+            input,
+            output,
+        })
+    }
+}
+
+pub struct Process {
+    watched: Arc<Watched>,
+    input: ChildStdin,
+    output: BufReader<PipeReader>,
+}
+
+impl Process {
+    /// `input` ends with a newline.
+    ///
+    /// # Errors
+    /// The answer breaks the protocol.
+    pub fn ask(&mut self, input: &str, seconds: u32, nodes: &[String]) -> Result<Reply> {
+        // The first tick may come at once.
+        self.watched
+            .ticks_left
+            .store(seconds * TICKS_PER_SECOND + 1, SeqCst);
+        // If it has exited, its last output is still to be read.
+        drop(self.input.write_all(input.as_bytes()));
+        let mut notes = VecDeque::new();
+        let answer = self.read(nodes, &mut notes);
+        self.watched.ticks_left.store(0, SeqCst);
+        Ok(Reply {
+            answer: answer?,
+            notes: notes.into(),
+        })
+    }
+
+    fn read(
+        &mut self,
+        nodes: &[String],
+        notes: &mut VecDeque<String>,
+    ) -> Result<Result<Answer, Silence>> {
+        let (mut bytes, mut left) = (Vec::new(), MAX_STEP_BYTES);
+        while left > 0 {
+            bytes.clear();
+            match (&mut self.output)
+                .take(left as u64)
+                .read_until(b'\n', &mut bytes)
+            {
+                Ok(0) | Err(_) => return Ok(Err(self.why_closed())),
+                Ok(count) => left -= count,
+            }
+            let line = String::from_utf8_lossy(&bytes);
+            let line = line.trim_end();
+            match Answer::read(line, nodes).filter(|_| left > 0) {
+                Some(Ok(answer)) => return self.refuse_second_answer(nodes).map(|()| Ok(answer)),
+                Some(Err(what)) => return Err(anyhow!("{what}\n  answer: {}", shorten(line, 600))),
+                None if line.is_empty() => {}
+                None => {
+                    if notes.len() == MAX_NOTES {
+                        notes.pop_front();
+                    }
+                    notes.push_back(shorten(line, MAX_NOTE_CHARS));
+                }
+            }
+        }
+        Ok(Err(Silence::TooMuchOutput))
+    }
+
+    /// It would be taken for the answer to the next input. Only one that has arrived already is noticed.
+    fn refuse_second_answer(&self, nodes: &[String]) -> Result<()> {
+        let rest = String::from_utf8_lossy(self.output.buffer());
+        if let Some(line) = rest
+            .lines()
+            .find(|line| matches!(Answer::read(line, nodes), Some(Ok(_))))
+        {
+            bail!(
+                "it has a second line with \"done\":true. To log an answer, print a word before it\n  answer: {}",
+                shorten(line, 600)
+            );
+        }
+        Ok(())
+    }
+
+    fn why_closed(&self) -> Silence {
+        if self.watched.has_hung.load(SeqCst) {
+            return Silence::Hung;
+        }
+        // The output closes just before the process has ended.
+        for _ in 0..1_000 {
+            if let Some(status) = lock(&self.watched.tree).status() {
+                return Silence::Exited(Some(status));
+            }
+            thread::sleep(Duration::from_millis(1));
+        }
+        Silence::Exited(None)
+    }
+}
+
+impl Drop for Process {
+    /// Before its input closes, and even if the watching thread still holds it.
+    fn drop(&mut self) {
+        lock(&self.watched.tree).kill();
+    }
+}

@@ -1,0 +1,90 @@
+//! A failure as text, and as JSON.
+
+use flotilla_core::trace::internal::{Check, Failure, Json, Trace, shorten, time};
+use serde_json::{Value, json};
+
+const NOTES: usize = 6;
+/// Enough for a stack trace.
+pub const NOTES_OF_EXIT: usize = 20;
+const MAX_CHARS: usize = 240;
+
+pub fn text(trace: &Trace, failure: &Failure) -> String {
+    let mut text = failure.sentence.clone();
+    let at = |line: usize| time(trace.lines()[line].at);
+    let width = failure
+        .story
+        .iter()
+        .map(|step| at(step.line).len())
+        .max()
+        .unwrap_or(0);
+    for step in &failure.story {
+        text += &format!("\n  {:>width$}  {}", at(step.line), step.text);
+    }
+    if let Some(line) = failure.step {
+        text += &details(trace, failure, line);
+    }
+    if failure.check == Some(Check::Progress) {
+        text += "\nAt the end:";
+        for node in 0..trace.header().nodes.len() {
+            text += &format!("\n  {}", trace.state_in_words(node, failure.line));
+        }
+    }
+    if let Some(rule) = failure.rule {
+        text += &format!("\nRule: {} ({})", rule.says, rule.source);
+    }
+    text
+}
+
+/// The message that the step got, and what it printed.
+fn details(trace: &Trace, failure: &Failure, line: usize) -> String {
+    let mut text = String::new();
+    if let Some(message) = trace.received_in(line)
+        && let Some(body) = trace.content(message).body.as_ref().map(Json::text)
+    {
+        text += &format!(
+            "\nThe body of {}: {}",
+            trace.label(message),
+            shorten(body, MAX_CHARS)
+        );
+    }
+    if let Some(step) = trace.lines()[line].step() {
+        let heading = format!("In that step, {} printed:", trace.header().nodes[step.node]);
+        let most = if failure.check.is_some() {
+            NOTES
+        } else {
+            NOTES_OF_EXIT
+        };
+        text += &notes(&heading, &step.notes, most);
+    }
+    text
+}
+
+/// Both ends of a long output: Go and Java print the cause of a crash first, and Python last.
+pub fn notes(heading: &str, notes: &[String], most: usize) -> String {
+    let mut lines = Vec::from_iter(notes.iter().map(|note| shorten(note, MAX_CHARS)));
+    if lines.is_empty() {
+        return String::new();
+    }
+    if lines.len() > most + 1 {
+        let left_out = format!("({} more lines)", lines.len() - most);
+        lines.splice(most / 2..notes.len() - most / 2, [left_out]);
+    }
+    format!("\n{heading}\n  {}", lines.join("\n  "))
+}
+
+pub fn json(trace: &Trace, failure: &Failure, link: Option<String>) -> Value {
+    let story = failure
+        .story
+        .iter()
+        .map(|step| json!({ "at": trace.lines()[step.line].at.0 as f64 / 1e3, "text": step.text }));
+    let step = failure.step.and_then(|line| trace.lines()[line].step());
+    json!({
+        "check": failure.id,
+        "sentence": failure.sentence,
+        "rule": failure.rule.map(|rule| rule.says),
+        "source": failure.rule.map(|rule| rule.source),
+        "story": Vec::from_iter(story),
+        "notes": step.map_or(&[][..], |step| &step.notes),
+        "link": link,
+    })
+}

@@ -1,0 +1,255 @@
+//! One run. Only one server works at a time, and simulated time stands still meanwhile.
+
+mod actions;
+mod step;
+
+use super::calm::{Calm, End};
+use super::cluster::Cluster;
+use super::network::Network;
+use super::plan::{Action, Plan, Trigger};
+use anyhow::Result;
+use flotilla_core::trace::internal::{self as trace, Check, Checker, Fields, Json, Line};
+use flotilla_core::types::{Index, Instant};
+use std::collections::BTreeMap;
+use step::Request;
+
+/// What a program has shown of itself.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Traits {
+    pub has_answered: bool,
+    pub fields: Fields,
+    pub stores: bool,
+    pub network: trace::Network,
+}
+
+/// What all runs of a search share.
+#[derive(Clone, Debug, Default)]
+pub struct Setup {
+    /// `None` until the program's fields are known.
+    pub checks: Option<Vec<Check>>,
+    pub network: trace::Network,
+    pub restarts: bool,
+}
+
+pub struct Run {
+    pub plan: Plan,
+    pub lines: Vec<Line>,
+    /// The id of the check, or the name of the verdict.
+    pub failed: Option<String>,
+    pub traits: Traits,
+    /// In the time without faults.
+    pub first_applied: Option<u64>,
+    pub first_elected: Option<u64>,
+}
+
+/// Why a run does not go on.
+enum Stop {
+    Passed,
+    Failed(String),
+    Unusable(anyhow::Error),
+}
+
+impl From<anyhow::Error> for Stop {
+    fn from(error: anyhow::Error) -> Stop {
+        Stop::Unusable(error)
+    }
+}
+
+#[derive(Clone)]
+struct InFlight {
+    id: u64,
+    from: usize,
+    to: usize,
+    sent: u64,
+    body: Option<Json>,
+}
+
+enum Event {
+    Start(usize),
+    /// The trigger makes it arrive sooner.
+    Arrival(InFlight, Option<Trigger>),
+    Action(Action),
+    /// For these servers, or all that may lead.
+    Command(Vec<usize>),
+    CalmCommand,
+}
+
+/// The machine on which a server runs.
+#[derive(Clone, Default)]
+struct Host {
+    stored: Option<Json>,
+    started: u64,
+    clock_ahead: u64,
+    /// `None` while it is down.
+    wake: Option<u64>,
+    /// Whether the server chose that time.
+    has_timer: bool,
+    stays_down: bool,
+}
+
+struct Running<'a, 'p> {
+    plan: &'a Plan,
+    setup: &'a Setup,
+    cluster: &'a mut Cluster<'p>,
+    names: Vec<String>,
+    now: u64,
+    /// By their time, and then in the order of their making.
+    events: BTreeMap<(u64, u64), Event>,
+    events_made: u64,
+    hosts: Vec<Host>,
+    network: Network,
+    /// Those that wait for their trigger.
+    armed: Vec<Action>,
+    /// The server that was last seen to lead, or to commit first.
+    leader: usize,
+    highest_commit: Index,
+    commands: u64,
+    budget: step::Budget,
+    checker: Checker,
+    calm: Calm,
+    lines: Vec<Line>,
+    traits: Traits,
+}
+
+/// # Errors
+/// The program can't be started, or breaks the protocol.
+pub fn run(cluster: &mut Cluster, setup: &Setup, plan: Plan) -> Result<Run> {
+    cluster.prepare(plan.servers)?;
+    let (names, checks) = (plan.nodes(), setup.checks.as_deref());
+    let mut running = Running {
+        plan: &plan,
+        setup,
+        cluster,
+        checker: Checker::new(&names, checks.unwrap_or_default()),
+        names,
+        now: 0,
+        events: BTreeMap::new(),
+        events_made: 0,
+        hosts: vec![Host::default(); plan.servers],
+        network: Network::new(&plan, setup.network),
+        armed: Vec::new(),
+        leader: 0,
+        highest_commit: Index::ZERO,
+        commands: 0,
+        budget: step::Budget::default(),
+        calm: Calm::new(&plan, checks),
+        lines: Vec::new(),
+        traits: Traits::default(),
+    };
+    let failed = match running.play() {
+        Stop::Passed => None,
+        Stop::Failed(name) => Some(name),
+        Stop::Unusable(error) => return Err(error),
+    };
+    let Running {
+        lines,
+        mut traits,
+        calm,
+        ..
+    } = running;
+    traits.stores |= cluster.has_files();
+    let (first_applied, first_elected) = (calm.first_applied(), calm.first_elected());
+    Ok(Run {
+        plan,
+        lines,
+        failed,
+        traits,
+        first_applied,
+        first_elected,
+    })
+}
+
+impl Running<'_, '_> {
+    fn play(&mut self) -> Stop {
+        for node in 0..self.plan.servers {
+            self.schedule(0, Event::Start(node));
+        }
+        for action in &self.plan.actions {
+            self.schedule(action.at, Event::Action(action.clone()));
+        }
+        self.schedule(self.plan.until, Event::CalmCommand);
+        loop {
+            if let Err(stop) = self.advance() {
+                return stop;
+            }
+        }
+    }
+
+    fn schedule(&mut self, at: u64, event: Event) {
+        self.events_made += 1;
+        self.events.insert((at, self.events_made), event);
+    }
+
+    fn advance(&mut self) -> Result<(), Stop> {
+        let wakes = self.hosts.iter().enumerate();
+        let wake = wakes
+            .filter_map(|(node, host)| Some((host.wake?, node)))
+            .min();
+        let event = self.events.keys().next().map_or(u64::MAX, |(at, _)| *at);
+        let wake = wake.filter(|(at, _)| *at < event);
+        self.now = wake.map_or(event, |(at, _)| at);
+        if self.now > self.calm.deadline() {
+            self.now = self.calm.deadline();
+            return Err(self.end(self.calm.at_deadline(self.checker.servers(), &self.names)));
+        }
+        if let Some((_, node)) = wake {
+            return self.step(node, Request::Wake);
+        }
+        let (_, event) = self
+            .events
+            .pop_first()
+            .expect("its time is before the deadline");
+        match event {
+            Event::Start(node) if self.hosts[node].stays_down => Ok(()),
+            Event::Start(node) => {
+                self.cluster.revive(node)?;
+                self.hosts[node].started = self.now;
+                self.step(node, Request::Start)
+            }
+            Event::Arrival(message, _) if self.is_lost(&message) => Ok(()),
+            Event::Arrival(message, _) => self.step(message.to, Request::Receive(message)),
+            Event::Action(action) if action.after.is_some() => {
+                self.armed.push(action);
+                Ok(())
+            }
+            Event::Action(action) => self.act(&action, self.leader),
+            Event::Command(nodes) => self.propose(nodes),
+            Event::CalmCommand if !self.calm.wants_commands(self.now) => Ok(()),
+            Event::CalmCommand => {
+                self.schedule(self.calm.next_command(self.now), Event::CalmCommand);
+                self.propose(Vec::new())
+            }
+        }
+    }
+
+    fn is_lost(&self, message: &InFlight) -> bool {
+        // A connection does not outlast its receiver.
+        let is_reset = self.setup.network == trace::Network::Ordered
+            && message.sent < self.hosts[message.to].started;
+        is_reset
+            || self.checker.servers()[message.to].is_down
+            || self.network.is_cut((message.from, message.to), self.now)
+    }
+
+    fn record(&mut self, event: trace::Event) -> Result<(), Stop> {
+        let line = Line {
+            at: Instant(self.now * 1_000),
+            event,
+        };
+        let checked = self.checker.take(&line);
+        self.lines.push(line);
+        checked.map_err(|violation| Stop::Failed(violation.check.id().into()))
+    }
+
+    fn end(&mut self, end: End) -> Stop {
+        match end {
+            End::Passed => Stop::Passed,
+            End::Failed(verdict) => {
+                let failed = Stop::Failed(verdict.failed.clone());
+                self.record(trace::Event::Failed(verdict))
+                    .err()
+                    .unwrap_or(failed)
+            }
+        }
+    }
+}

@@ -1,0 +1,251 @@
+//! One input of a server, and what follows from its answer.
+
+use super::{Event, InFlight, Running, Stop};
+use crate::own::calm::End;
+use crate::own::plan::rng_for;
+use crate::own::process::Silence;
+use anyhow::anyhow;
+use flotilla_core::trace::internal::{
+    self as trace, Answer, EXITS, HANGS, Input, Json, NEVER_STOPS, Sent, Step, Verdict, shorten,
+};
+use serde_json::json;
+
+const SECONDS_FOR_START: u32 = 30;
+const SECONDS_FOR_STEP: u32 = 5;
+
+/// Without idle ticks. It also limits the messages.
+const MAX_STEPS: u64 = 50_000;
+const MAX_MESSAGE_BYTES: usize = 256 << 20;
+/// Beyond these, the oldest notes go, and idle ticks are left out although they have notes.
+const MAX_NOTE_BYTES: usize = 8 << 20;
+const MAX_LINES_WITH_IDLE_TICKS: usize = 40_000;
+
+pub(super) enum Request {
+    Start,
+    Wake,
+    Receive(InFlight),
+    Propose(String),
+}
+
+/// What a run has used.
+#[derive(Default)]
+pub(super) struct Budget {
+    steps: u64,
+    messages: u64,
+    message_bytes: usize,
+    note_bytes: usize,
+    /// The lines before this one have lost their notes.
+    first_with_notes: usize,
+}
+
+impl Running<'_, '_> {
+    pub(super) fn step(&mut self, node: usize, request: Request) -> Result<(), Stop> {
+        let text = self.input_line(node, &request);
+        let (input, origin, seconds) = match request {
+            Request::Start => (Input::Start, None, SECONDS_FOR_START),
+            Request::Wake => (Input::Wake, None, SECONDS_FOR_STEP),
+            Request::Receive(message) => (
+                Input::Receive(Some(message.id)),
+                Some((message.from, message.sent)),
+                SECONDS_FOR_STEP,
+            ),
+            Request::Propose(command) => (Input::Propose(command.into()), None, SECONDS_FOR_STEP),
+        };
+        let name = self.names[node].clone();
+        let shown = || shorten(text.trim_end(), 300);
+        let unusable = |what: String| {
+            anyhow!(
+                "can't use an answer of {name}: {what}\n  input:  {}",
+                shown()
+            )
+        };
+        let reply = self.cluster.ask(node, &text, seconds, &self.names);
+        let reply = reply.map_err(|error| unusable(error.to_string()))?;
+        let mut step = Step {
+            node,
+            input,
+            send: Vec::new(),
+            apply: Vec::new(),
+            change: trace::Change::default(),
+            notes: reply.notes,
+        };
+        let answer = match reply.answer {
+            Ok(answer) => answer,
+            Err(silence) => {
+                let (failed, what) = explain(silence, seconds, &step.notes);
+                let says = format!("{name} {what} Its input was {}", shown());
+                self.record(trace::Event::Step(step))?;
+                return Err(self.fail(failed, node, says));
+            }
+        };
+        let before = self.checker.servers()[node].clone();
+        before.accepts(&answer.change).map_err(unusable)?;
+        self.keep(&step, &answer);
+        step.change = if step.input == Input::Start {
+            answer.change
+        } else {
+            before.news(answer.change)
+        };
+        (step.send, step.apply) = (answer.send, answer.apply);
+        for sent in &mut step.send {
+            self.budget.messages += 1;
+            self.budget.message_bytes += sent.body.as_ref().map_or(0, |body| body.text().len());
+            sent.id = Some(self.budget.messages);
+        }
+        if step.is_idle() && (step.notes.is_empty() || self.lines.len() > MAX_LINES_WITH_IDLE_TICKS)
+        {
+            return Ok(());
+        }
+
+        let line = self.lines.len();
+        self.record(trace::Event::Step(step))?;
+        let step = self.lines[line].step().expect("it was just recorded");
+        let end = self
+            .calm
+            .step(self.now, step, origin, self.checker.servers(), &self.names);
+        self.budget.steps += u64::from(!step.is_idle());
+        self.budget.note_bytes += step.notes.iter().map(String::len).sum::<usize>();
+        let send = step.send.clone();
+        if let Some(end) = end {
+            return Err(self.end(end));
+        }
+        self.check_budget(node)?;
+        self.trigger(node, &before)?;
+        self.send(node, send)
+    }
+
+    fn input_line(&self, node: usize, request: &Request) -> String {
+        let now = self.now + self.hosts[node].clock_ahead;
+        let random = rng_for(self.plan.seed, &[self.now, node as u64]).below(1_000_000);
+        let or_null = |json: &Option<Json>| json.as_ref().map_or("null", Json::text).to_owned();
+        let (name, rest) = match request {
+            Request::Start => {
+                let (stored, folder) = (
+                    or_null(&self.hosts[node].stored),
+                    self.cluster.folder(node).to_string_lossy(),
+                );
+                let (own, all, folder) =
+                    (json!(self.names[node]), json!(self.names), json!(folder));
+                (
+                    "start",
+                    format!(r#","node":{own},"nodes":{all},"stored":{stored},"folder":{folder}"#),
+                )
+            }
+            Request::Wake => ("wake", String::new()),
+            Request::Receive(message) => {
+                let (from, body) = (&self.names[message.from], or_null(&message.body));
+                ("receive", format!(r#","from":"{from}","body":{body}"#))
+            }
+            Request::Propose(command) => ("propose", format!(r#","command":"{command}""#)),
+        };
+        format!("{{\"do\":\"{name}\",\"now\":{now},\"random\":0.{random:06}{rest}}}\n")
+    }
+
+    /// Takes from an answer what is not part of the trace.
+    fn keep(&mut self, step: &Step, answer: &Answer) {
+        let (node, traits) = (step.node, &mut self.traits);
+        traits.has_answered = true;
+        traits.fields = traits.fields.union(answer.fields);
+        traits.stores |= answer.store.is_some();
+        if step.input == Input::Start {
+            traits.network = answer.network;
+            self.cluster.set_reusable(node, answer.reusable);
+        }
+        let host = &mut self.hosts[node];
+        if answer.store.is_some() {
+            host.stored.clone_from(&answer.store);
+        }
+        let tick = || self.now + rng_for(!self.plan.seed, &[self.now, node as u64]).between(5, 25);
+        host.wake = Some(match (answer.wake, host.wake) {
+            (Some(wake), _) => wake
+                .0
+                .div_ceil(1_000)
+                .saturating_sub(host.clock_ahead)
+                .max(self.now + 1),
+            // Messages don't put off a tick.
+            (None, Some(due)) if !host.has_timer && step.input != Input::Wake => due,
+            (None, _) => tick(),
+        });
+        host.has_timer = answer.wake.is_some();
+    }
+
+    fn send(&mut self, from: usize, messages: Vec<Sent>) -> Result<(), Stop> {
+        for (place, Sent { id, to, body, .. }) in messages.into_iter().enumerate() {
+            let route = self.network.route((from, to), self.now, place);
+            if let Some(kind) = route.fault {
+                self.record_fault(kind, vec![from, to], None, id)?;
+            }
+            let message = InFlight {
+                id: id.expect("it was numbered"),
+                from,
+                to,
+                sent: self.now,
+                body,
+            };
+            for arrival in route.arrivals {
+                self.schedule(
+                    arrival.at,
+                    Event::Arrival(message.clone(), arrival.or_after),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    fn check_budget(&mut self, node: usize) -> Result<(), Stop> {
+        let budget = &mut self.budget;
+        while budget.note_bytes > MAX_NOTE_BYTES {
+            if let trace::Event::Step(step) = &mut self.lines[budget.first_with_notes].event {
+                budget.note_bytes -= std::mem::take(&mut step.notes)
+                    .iter()
+                    .map(String::len)
+                    .sum::<usize>();
+            }
+            budget.first_with_notes += 1;
+        }
+        let what = if budget.steps.max(budget.messages) > MAX_STEPS {
+            format!("{MAX_STEPS} steps or messages")
+        } else if budget.message_bytes > MAX_MESSAGE_BYTES {
+            format!("{} MiB of messages", MAX_MESSAGE_BYTES >> 20)
+        } else {
+            return Ok(());
+        };
+        let says = format!(
+            "the run has more than {what} after {} ms. Does each message cause another?",
+            self.now
+        );
+        Err(self.fail(NEVER_STOPS, node, says))
+    }
+
+    fn fail(&mut self, failed: &str, node: usize, says: String) -> Stop {
+        self.end(End::Failed(Verdict {
+            failed: failed.into(),
+            node: Some(node),
+            says: Some(says),
+        }))
+    }
+}
+
+/// The verdict's name, and what the server did.
+fn explain(silence: Silence, seconds: u32, notes: &[String]) -> (&'static str, String) {
+    match silence {
+        Silence::Exited(Some(status)) => match status.code() {
+            Some(code) => (EXITS, format!("ends with exit code {code}.")),
+            None => (EXITS, format!("ends with {status}.")),
+        },
+        Silence::Exited(None) => (EXITS, "closes its output.".into()),
+        Silence::Hung => {
+            let hint = match notes.iter().any(|note| note.contains("done")) {
+                true => {
+                    " An answer is a line of JSON with nothing before it, and has \"done\":true."
+                }
+                false => "",
+            };
+            (
+                HANGS,
+                format!("gives no answer in {seconds} s. Is the output flushed?{hint}"),
+            )
+        }
+        Silence::TooMuchOutput => (NEVER_STOPS, "prints more than 1 MiB in one step.".into()),
+    }
+}

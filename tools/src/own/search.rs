@@ -1,0 +1,154 @@
+//! The order of the work: runs without faults, one run twice, the search, and shrinking.
+
+use super::args::TestRaftArgs;
+use super::plan::{Choices, Plan};
+use super::process::Program;
+use super::report::{Outcome, Report, Shrunk};
+use super::run::{Run, Setup};
+use super::shrink::shrink;
+use super::survey::{self, Survey};
+use super::tree::Folder;
+use super::workers::Workers;
+use anyhow::{Context, Result};
+use flotilla_core::trace::internal::HANGS;
+use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+use std::time::{Duration, Instant};
+
+const SECONDS: u32 = 60;
+/// How often a shrunk failure is tried with new processes.
+pub const REPEATS: usize = 3;
+
+struct Search<'a> {
+    args: &'a TestRaftArgs,
+    workers: Workers<'a>,
+    report: Report<'a>,
+    began: Instant,
+}
+
+/// Returns false if a run fails.
+pub fn run(args: &TestRaftArgs) -> Result<bool> {
+    let again = args
+        .again
+        .as_deref()
+        .map(|path| plan_in(path, args))
+        .transpose()?;
+    let folder = Folder::new().context("can't make a temporary folder")?;
+    let program = Program::new(&args.program);
+    let mut search = Search {
+        args,
+        workers: Workers::new(&program, args.jobs, folder.path()),
+        report: Report::new(args),
+        began: Instant::now(),
+    };
+    let (survey, mut failed) = Survey::take(args, &mut search.workers)?;
+    search.report.survey(&survey);
+    let mut outcome = Outcome::default();
+    if failed.is_none() {
+        let choices = survey.choices(args);
+        let first = again
+            .clone()
+            .unwrap_or_else(|| Plan::draw(args.seed.into(), &choices));
+        failed = search.run_twice(&survey.setup, first, &mut outcome)?;
+        if failed.is_some() {
+            outcome.runs = 1;
+        } else {
+            if again.is_some() {
+                search.report.passes_now();
+                outcome.passes_now = true;
+            }
+            (outcome.runs, failed) = search.find_failure(&survey.setup, &choices)?;
+        }
+    }
+    outcome.took = search.began.elapsed();
+    outcome.failure = failed.map(|run| search.shrink(&survey.setup, run));
+    search.report.finish(&survey, &outcome)?;
+    Ok(outcome.failure.is_none())
+}
+
+fn plan_in(path: &Path, args: &TestRaftArgs) -> Result<Plan> {
+    let trace = super::read_trace(path)?;
+    let context = || format!("can't repeat the run in {}", path.display());
+    let json = trace.header().plan.as_ref();
+    let json =
+        json.context("it has no plan, because test-raft did not write it. Check it with --trace");
+    let mut plan = json
+        .and_then(|json| Plan::read(json.text()))
+        .with_context(context)?;
+    plan.actions.retain(|action| !args.omits_fault(action.kind));
+    Ok(plan)
+}
+
+impl Search<'_> {
+    /// Returns a run that fails. The second has new processes, which also tests `reusable`.
+    fn run_twice(
+        &mut self,
+        setup: &Setup,
+        plan: Plan,
+        outcome: &mut Outcome,
+    ) -> Result<Option<Run>> {
+        let first = self.workers.run(setup, plan.clone())?;
+        if first.failed.as_deref() == Some(HANGS) {
+            return Ok(Some(first));
+        }
+        let second = self.workers.run_in_new_processes(setup, plan)?;
+        outcome.difference = survey::difference(&first, &second);
+        if let Some(lines) = &outcome.difference {
+            self.report.difference(lines);
+        }
+        Ok([first, second].into_iter().find(|run| run.failed.is_some()))
+    }
+
+    /// Also returns how many runs it took.
+    fn find_failure(&mut self, setup: &Setup, choices: &Choices) -> Result<(u64, Option<Run>)> {
+        let (args, began, bar) = (self.args, self.began, self.report.bar());
+        let seconds = args.seconds.or(args.runs.is_none().then_some(SECONDS));
+        let plan = |place: usize| {
+            let has_runs = args.runs.is_none_or(|runs| place < runs as usize);
+            let has_time =
+                seconds.is_none_or(|seconds| began.elapsed() < Duration::from_secs(seconds.into()));
+            (has_runs && (has_time || place == 0))
+                .then(|| Plan::draw(u64::from(args.seed) + place as u64, choices))
+        };
+        let made = AtomicU64::new(0);
+        let fails = |run: &Result<Run>| {
+            bar.set_message(format!(
+                "No failure in {} runs yet",
+                made.fetch_add(1, SeqCst) + 1
+            ));
+            !run.as_ref().is_ok_and(|run| run.failed.is_none())
+        };
+        Ok(match self.workers.first(setup, plan, fails) {
+            Some((place, run)) => (place as u64 + 1, Some(run?)),
+            None => (made.into_inner(), None),
+        })
+    }
+
+    fn shrink(&mut self, setup: &Setup, run: Run) -> Shrunk {
+        let actions_before = run.plan.actions.len();
+        // Each try would wait for seconds.
+        if run.failed.as_deref() == Some(HANGS) {
+            return Shrunk {
+                run,
+                actions_before,
+                is_finished: None,
+                repeats: None,
+            };
+        }
+        let (run, is_finished) = shrink(&mut self.workers, setup, self.report.bar(), run);
+        self.report
+            .bar()
+            .set_message("Repeating the run with new processes");
+        let fails_again = |_: &usize| {
+            let again = self.workers.run_in_new_processes(setup, run.plan.clone());
+            again.is_ok_and(|again| again.failed == run.failed)
+        };
+        let repeats = Some((0..REPEATS).filter(fails_again).count());
+        Shrunk {
+            run,
+            actions_before,
+            is_finished: Some(is_finished),
+            repeats,
+        }
+    }
+}

@@ -1,0 +1,236 @@
+//! Makes the plan of a failed run smaller, as long as it fails in the same way.
+
+use super::plan::{Action, Kind, Plan, Trigger};
+use super::run::{Run, Setup};
+use super::workers::Workers;
+use indicatif::ProgressBar;
+use std::time::{Duration, Instant};
+
+const TIME_LIMIT: Duration = Duration::from_secs(15);
+/// Removing a fault shifts what follows, so a smaller plan may fail only with other timeouts.
+const OTHER_SEEDS: u64 = 12;
+
+struct Shrinking<'a, 'p> {
+    workers: &'a mut Workers<'p>,
+    setup: &'a Setup,
+    bar: &'a ProgressBar,
+    deadline: Instant,
+    best: Run,
+}
+
+/// Also returns whether it finished in time.
+pub fn shrink(workers: &mut Workers, setup: &Setup, bar: &ProgressBar, failed: Run) -> (Run, bool) {
+    let deadline = Instant::now() + TIME_LIMIT;
+    let mut shrinking = Shrinking {
+        workers,
+        setup,
+        bar,
+        deadline,
+        best: failed,
+    };
+    shrinking.adopt(without_later_actions(&shrinking.best));
+    while shrinking.adopt(without_a_kind(&shrinking.best.plan)) {}
+    loop {
+        shrinking.remove_parts();
+        let simplifications = [
+            with_one_delay,
+            with_fewer_servers,
+            with_other_seeds,
+            with_less_time,
+        ];
+        let mut is_smaller = false;
+        for simplify in simplifications {
+            while shrinking.adopt(simplify(&shrinking.best.plan)) {
+                is_smaller = true;
+            }
+        }
+        if !is_smaller {
+            return (shrinking.best, Instant::now() < deadline);
+        }
+    }
+}
+
+impl Shrinking<'_, '_> {
+    /// Takes the first plan that still fails. Returns its place.
+    fn adopt_first(&mut self, plans: &[Plan]) -> Option<usize> {
+        let actions = self.best.plan.actions.len();
+        self.bar
+            .set_message(format!("Shrinking the run: {actions} actions"));
+        let (deadline, failed) = (self.deadline, &self.best.failed);
+        let plan = |place: usize| {
+            plans
+                .get(place)
+                .filter(|_| Instant::now() < deadline)
+                .cloned()
+        };
+        let found = self.workers.first(self.setup, plan, |run| {
+            run.as_ref().is_ok_and(|run| run.failed == *failed)
+        });
+        let (place, run) = found?;
+        self.best = run.ok()?;
+        Some(place)
+    }
+
+    fn adopt(&mut self, plans: Vec<Plan>) -> bool {
+        self.adopt_first(&plans).is_some()
+    }
+
+    /// Removes halves, then quarters, and at last single actions.
+    fn remove_parts(&mut self) {
+        let mut size = self.best.plan.actions.len().div_ceil(2).max(1);
+        let (mut first, mut is_smaller) = (0, false);
+        loop {
+            let plan = &self.best.plan;
+            let starts = (first..plan.actions.len()).step_by(size);
+            let plans = Vec::from_iter(
+                starts.map(|start| without(plan, |place| (start..start + size).contains(&place))),
+            );
+            match self.adopt_first(&plans) {
+                Some(place) => (first, is_smaller) = (first + place * size, true),
+                None if size == 1 && !is_smaller => return,
+                None => (size, first, is_smaller) = (size.div_ceil(2), 0, false),
+            }
+        }
+    }
+}
+
+fn without(plan: &Plan, is_removed: impl Fn(usize) -> bool) -> Plan {
+    let kept = plan
+        .actions
+        .iter()
+        .enumerate()
+        .filter(|(place, _)| !is_removed(*place));
+    let actions = kept.map(|(_, action)| action.clone()).collect();
+    Plan {
+        actions,
+        ..plan.clone()
+    }
+}
+
+/// Those of `plans` that differ from `plan`.
+fn changed(plan: &Plan, plans: impl IntoIterator<Item = Plan>) -> Vec<Plan> {
+    plans.into_iter().filter(|other| other != plan).collect()
+}
+
+/// It leaves time for a smaller plan to fail a little later.
+fn without_later_actions(run: &Run) -> Vec<Plan> {
+    let (plan, end) = (
+        &run.plan,
+        run.lines.last().map_or(0, |line| line.at.0 / 1_000),
+    );
+    let until = plan.until.min(end + 2 * plan.unit.unwrap_or(0));
+    let shorter = without(plan, |place| plan.actions[place].at > end);
+    changed(plan, [Plan { until, ..shorter }])
+}
+
+/// A flaky network goes first, because its story says least.
+fn without_a_kind(plan: &Plan) -> Vec<Plan> {
+    let kinds = [Kind::Flaky]
+        .into_iter()
+        .chain(Kind::FAULTS.into_iter().filter(|kind| *kind != Kind::Flaky));
+    let plans = kinds
+        .chain([Kind::Command])
+        .map(|kind| without(plan, |place| plan.actions[place].kind == kind));
+    changed(plan, plans)
+}
+
+/// Each has one late message instead of a flaky network.
+fn with_one_delay(plan: &Plan) -> Vec<Plan> {
+    let is_flaky = |action: &Action| action.kind == Kind::Flaky;
+    let (Some(place), Some(unit)) = (plan.actions.iter().position(is_flaky), plan.unit) else {
+        return Vec::new();
+    };
+    let (at, mut plans) = (plan.actions[place].at, Vec::new());
+    for after in [Trigger::Election, Trigger::Append, Trigger::Commit].map(Some) {
+        for (on, span) in [
+            ([0, 1], unit / 8),
+            ([0, 1], unit),
+            ([1, 0], unit / 8),
+            ([1, 0], unit),
+        ] {
+            let mut simpler = plan.clone();
+            simpler.actions[place] = Action {
+                at,
+                kind: Kind::Delay,
+                after,
+                on: on.into(),
+                span: Some(span),
+            };
+            simpler.actions.retain(|action| !is_flaky(action));
+            plans.push(simpler);
+        }
+    }
+    plans
+}
+
+/// In the cluster, or in one fault.
+fn with_fewer_servers(plan: &Plan) -> Vec<Plan> {
+    let mut plans = Vec::new();
+    if plan.servers > 3 {
+        plans.extend(seeds(&Plan {
+            servers: 3,
+            ..plan.clone()
+        }));
+    }
+    for (place, action) in plan.actions.iter().enumerate() {
+        let is_group = matches!(action.kind, Kind::Crash | Kind::Partition) && action.on.len() > 1;
+        for member in (0..action.on.len()).filter(|_| is_group) {
+            let mut smaller = plan.clone();
+            smaller.actions[place].on.remove(member);
+            plans.push(smaller);
+        }
+    }
+    plans
+}
+
+fn seeds(plan: &Plan) -> impl Iterator<Item = Plan> + use<> {
+    let plan = plan.clone();
+    (0..=OTHER_SEEDS).map(move |step| Plan {
+        seed: plan.seed.wrapping_add(step),
+        ..plan.clone()
+    })
+}
+
+/// Each lacks one fault.
+fn with_other_seeds(plan: &Plan) -> Vec<Plan> {
+    let faults = (0..plan.actions.len())
+        .filter(|place| plan.faults() > 2 && plan.actions[*place].kind != Kind::Command);
+    let mut plans =
+        Vec::from_iter(faults.flat_map(|fault| seeds(&without(plan, |place| place == fault))));
+    plans.sort_by_key(|plan| plan.seed);
+    plans
+}
+
+/// Each has a shorter wait before an action, a shorter fault, or an earlier end of all faults.
+fn with_less_time(plan: &Plan) -> Vec<Plan> {
+    let least = plan.unit.unwrap_or(0) / 4;
+    let mut plans = Vec::new();
+    let times = Vec::from_iter(
+        plan.actions
+            .iter()
+            .map(|action| action.at)
+            .chain([plan.until]),
+    );
+    for (place, at) in times.iter().enumerate() {
+        let wait = at.saturating_sub(place.checked_sub(1).map_or(0, |before| times[before]));
+        for saved in [wait, wait * 3 / 4, wait / 2, wait / 4]
+            .into_iter()
+            .filter(|saved| *saved > least)
+        {
+            let mut earlier = plan.clone();
+            for action in &mut earlier.actions[place..] {
+                action.at = action.at.saturating_sub(saved);
+            }
+            earlier.until = earlier.until.saturating_sub(saved);
+            plans.push(earlier);
+        }
+    }
+    for (place, action) in plan.actions.iter().enumerate() {
+        if let Some(span) = action.span.filter(|span| span / 2 > least) {
+            let mut shorter = plan.clone();
+            shorter.actions[place].span = Some(span / 2);
+            plans.push(shorter);
+        }
+    }
+    changed(plan, plans)
+}

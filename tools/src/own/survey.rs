@@ -1,0 +1,125 @@
+//! The runs before the search: what the program reports, how fast it is, and whether it repeats itself.
+
+use super::args::TestRaftArgs;
+use super::plan::{Choices, Kind, MAX_UNIT, Plan};
+use super::report;
+use super::run::{Run, Setup, Traits};
+use super::workers::Workers;
+use anyhow::{Result, bail, ensure};
+use flotilla_core::trace::internal::{Check, Event, Field, HANGS, Line, Network};
+
+const CALM_RUNS: u64 = 5;
+/// A server may start an election at once, but faults must outlast its timeouts.
+const LEAST_UNIT: u64 = 100;
+/// For a program that reports neither commands nor leaders.
+const ASSUMED_UNIT: u64 = 500;
+
+pub struct Survey {
+    pub traits: Traits,
+    pub setup: Setup,
+    /// The medians of the runs without faults.
+    pub applied_after: Option<u64>,
+    pub elected_after: Option<u64>,
+}
+
+impl Survey {
+    /// Also returns a run without faults that fails.
+    pub fn take(args: &TestRaftArgs, workers: &mut Workers) -> Result<(Survey, Option<Run>)> {
+        let first = workers.run(&Setup::default(), Plan::calm(1))?;
+        if !first.traits.has_answered {
+            bail!("{}", report::no_answer(&first));
+        }
+        let mut survey = Survey::of(args, first.traits);
+        if first.failed.as_deref() == Some(HANGS) {
+            return Ok((survey, Some(first)));
+        }
+        ensure!(
+            first.failed.is_some() || !survey.checks().is_empty(),
+            "no check can run. Report `apply`, or `term` and `role`, in the answers: see docs/own-raft.md"
+        );
+        let (mut applied, mut elected) = (Vec::new(), Vec::new());
+        for number in 1..=CALM_RUNS {
+            let run = workers.run(&survey.setup, Plan::calm(number))?;
+            if run.failed.is_some() {
+                return Ok((survey, Some(run)));
+            }
+            applied.extend(run.first_applied);
+            elected.extend(run.first_elected);
+        }
+        (survey.applied_after, survey.elected_after) = (median(applied), median(elected));
+        Ok((survey, None))
+    }
+
+    fn of(args: &TestRaftArgs, mut traits: Traits) -> Survey {
+        traits.fields = traits.fields.with(Field::Command);
+        let can_run =
+            |check: &Check| !args.omits_check(*check) && check.lacks(traits.fields).count() == 0;
+        let setup = Setup {
+            checks: Some(Check::ALL.into_iter().filter(can_run).collect()),
+            network: match traits.network {
+                Network::Any if args.omits_fault(Kind::Copy) => Network::NoCopies,
+                network => network,
+            },
+            restarts: traits.stores,
+        };
+        Survey {
+            traits,
+            setup,
+            applied_after: None,
+            elected_after: None,
+        }
+    }
+
+    pub fn checks(&self) -> &[Check] {
+        self.setup.checks.as_deref().unwrap_or_default()
+    }
+
+    pub fn choices(&self, args: &TestRaftArgs) -> Choices {
+        let is_possible = |kind: &Kind| {
+            !args.omits_fault(*kind) && (*kind != Kind::Copy || self.setup.network == Network::Any)
+        };
+        let unit = self
+            .applied_after
+            .or(self.elected_after)
+            .unwrap_or(ASSUMED_UNIT);
+        Choices {
+            unit: unit.clamp(LEAST_UNIT, MAX_UNIT),
+            faults: Kind::FAULTS.into_iter().filter(is_possible).collect(),
+            fields: self.traits.fields,
+            restarts: self.setup.restarts,
+        }
+    }
+}
+
+fn median(mut times: Vec<u64>) -> Option<u64> {
+    times.sort_unstable();
+    times.get(times.len() / 2).copied()
+}
+
+/// The first lines in which two runs of one plan differ. Notes may differ: they often have the real time.
+pub fn difference(one: &Run, other: &Run) -> Option<[String; 2]> {
+    let (mut ones, mut others) = (without_notes(one), without_notes(other));
+    loop {
+        match [ones.next(), others.next()] {
+            [None, None] => return None,
+            [one, other] if one == other => {}
+            lines => {
+                let text = |line: Line| line.to_json(&one.plan.nodes());
+                return Some(lines.map(|line| line.map_or_else(|| "the run ends".into(), text)));
+            }
+        }
+    }
+}
+
+fn without_notes(run: &Run) -> impl Iterator<Item = Line> {
+    run.lines.iter().cloned().filter_map(|mut line| {
+        match &mut line.event {
+            Event::Step(step) if step.is_idle() => return None,
+            Event::Step(step) => step.notes.clear(),
+            // It may quote the server's folder.
+            Event::Failed(verdict) => verdict.says = None,
+            Event::Fault(_) => {}
+        }
+        Some(line)
+    })
+}

@@ -1,0 +1,171 @@
+//! A program and all the processes that it starts. They end together, and with this process, however it ends.
+//!
+//! No signal handler could promise that, because a process may be killed. On Unix, a shell in the
+//! program's process group waits for a pipe from this process to close, and then kills the group. On
+//! Windows, the system kills the processes of a job when its handle closes.
+
+use std::io::{self, PipeReader};
+use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
+use std::sync::{Mutex, PoisonError};
+
+pub use system::Folder;
+
+/// macOS can't make a pipe and mark it as private at once, so another thread's child could inherit it.
+static SPAWNING: Mutex<()> = Mutex::new(());
+
+pub struct Tree {
+    child: Child,
+    group: Option<system::Group>,
+}
+
+impl Tree {
+    /// Both of its output streams go into one pipe, which keeps their order.
+    pub fn spawn(mut command: Command) -> io::Result<(Tree, ChildStdin, PipeReader)> {
+        let _alone = SPAWNING.lock().unwrap_or_else(PoisonError::into_inner);
+        let (output, writer) = io::pipe()?;
+        command
+            .stdin(Stdio::piped())
+            .stdout(writer.try_clone()?)
+            .stderr(writer);
+        let (group, mut child) = system::Group::spawn(command)?;
+        let input = child.stdin.take().expect("it is piped");
+        let group = Some(group);
+        Ok((Tree { child, group }, input, output))
+    }
+
+    /// `None` while the program runs.
+    pub fn status(&mut self) -> Option<ExitStatus> {
+        self.child.try_wait().ok().flatten()
+    }
+
+    pub fn kill(&mut self) {
+        self.group = None;
+        // The program may have left the group. Both fail only if it has ended already.
+        drop(self.child.kill());
+        drop(self.child.wait());
+    }
+}
+
+impl Drop for Tree {
+    fn drop(&mut self) {
+        self.kill();
+    }
+}
+
+#[cfg(unix)]
+mod system {
+    use std::ffi::OsStr;
+    use std::io;
+    use std::os::unix::process::CommandExt;
+    use std::path::Path;
+    use std::process::{Child, Command, Stdio};
+    use tempfile::TempDir;
+
+    /// A shell that runs a script when it is dropped, or when this process has ended.
+    struct AtEnd(Child);
+
+    impl AtEnd {
+        /// It leads a process group, so Ctrl C does not reach it.
+        fn new(script: &str, argument: &OsStr) -> io::Result<AtEnd> {
+            let mut shell = Command::new("/bin/sh");
+            shell
+                .args(["-c", &format!("read line; {script}"), "test-raft"])
+                .arg(argument);
+            shell
+                .stdin(Stdio::piped())
+                .stdout(Stdio::null())
+                .stderr(Stdio::null());
+            shell.process_group(0).spawn().map(AtEnd)
+        }
+    }
+
+    impl Drop for AtEnd {
+        fn drop(&mut self) {
+            // `wait` closes the shell's input first.
+            drop(self.0.wait());
+        }
+    }
+
+    pub struct Group {
+        _killer: AtEnd,
+    }
+
+    impl Group {
+        pub fn spawn(mut command: Command) -> io::Result<(Group, Child)> {
+            let killer = AtEnd::new("kill -s KILL 0", OsStr::new(""))?;
+            let child = command.process_group(killer.0.id().cast_signed()).spawn()?;
+            Ok((Group { _killer: killer }, child))
+        }
+    }
+
+    /// A temporary folder that is also removed after Ctrl C.
+    pub struct Folder {
+        folder: TempDir,
+        _remover: AtEnd,
+    }
+
+    impl Folder {
+        pub fn new() -> io::Result<Folder> {
+            let folder = TempDir::with_prefix("test-raft-")?;
+            // A program may still write to it for a moment.
+            let script = r#"rm -rf "$1" || { sleep 1; rm -rf "$1"; }"#;
+            let _remover = AtEnd::new(script, folder.path().as_os_str())?;
+            Ok(Folder { folder, _remover })
+        }
+
+        pub fn path(&self) -> &Path {
+            self.folder.path()
+        }
+    }
+}
+
+#[cfg(windows)]
+mod system {
+    use std::io;
+    use std::os::windows::io::AsRawHandle;
+    use std::path::Path;
+    use std::process::{Child, Command};
+    use std::sync::OnceLock;
+    use tempfile::TempDir;
+    use win32job::{ExtendedLimitInfo, Job};
+
+    /// Has this process, and so also what a program starts before it is in its own job.
+    static EVERYTHING: OnceLock<Option<Job>> = OnceLock::new();
+
+    fn job() -> io::Result<Job> {
+        let mut limits = ExtendedLimitInfo::new();
+        limits.limit_kill_on_job_close();
+        Job::create_with_limit_info(&limits).map_err(io::Error::other)
+    }
+
+    pub struct Group {
+        _job: Job,
+    }
+
+    impl Group {
+        pub fn spawn(mut command: Command) -> io::Result<(Group, Child)> {
+            EVERYTHING.get_or_init(|| {
+                job()
+                    .ok()
+                    .filter(|job| job.assign_current_process().is_ok())
+            });
+            let job = job()?;
+            let child = command.spawn()?;
+            // It fails if the program has exited already, which its reader reports.
+            drop(job.assign_process(child.as_raw_handle() as isize));
+            Ok((Group { _job: job }, child))
+        }
+    }
+
+    pub struct Folder(TempDir);
+
+    impl Folder {
+        pub fn new() -> io::Result<Folder> {
+            TempDir::with_prefix("test-raft-").map(Folder)
+        }
+
+        pub fn path(&self) -> &Path {
+            self.0.path()
+        }
+    }
+}

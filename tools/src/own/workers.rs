@@ -1,0 +1,68 @@
+//! Makes runs on all processors, with the result that one processor would have.
+
+use super::cluster::Cluster;
+use super::plan::Plan;
+use super::process::Program;
+use super::run::{self, Run, Setup};
+use anyhow::Result;
+use std::num::NonZeroUsize;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
+use std::thread;
+
+pub struct Workers<'a> {
+    clusters: Vec<Cluster<'a>>,
+}
+
+impl<'a> Workers<'a> {
+    pub fn new(program: &'a Program, jobs: Option<NonZeroUsize>, folder: &Path) -> Workers<'a> {
+        let jobs = jobs.or_else(|| thread::available_parallelism().ok());
+        let cluster = |job: usize| Cluster::new(program, folder.join(job.to_string()));
+        let clusters = (0..jobs.map_or(1, NonZeroUsize::get))
+            .map(cluster)
+            .collect();
+        Workers { clusters }
+    }
+
+    pub fn run(&mut self, setup: &Setup, plan: Plan) -> Result<Run> {
+        run::run(&mut self.clusters[0], setup, plan)
+    }
+
+    pub fn run_in_new_processes(&mut self, setup: &Setup, plan: Plan) -> Result<Run> {
+        self.clusters[0].end_processes();
+        self.run(setup, plan)
+    }
+
+    /// Runs `plan(0)`, `plan(1)` and so on until one is `None`. Returns the first result that is
+    /// wanted, and its place.
+    pub fn first(
+        &mut self,
+        setup: &Setup,
+        plan: impl Fn(usize) -> Option<Plan> + Sync,
+        is_wanted: impl Fn(&Result<Run>) -> bool + Sync,
+    ) -> Option<(usize, Result<Run>)> {
+        let (next, is_found) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let work = |cluster: &mut Cluster| {
+            while !is_found.load(SeqCst) {
+                let place = next.fetch_add(1, SeqCst);
+                let result = run::run(cluster, setup, plan(place)?);
+                if is_wanted(&result) {
+                    is_found.store(true, SeqCst);
+                    return Some((place, result));
+                }
+            }
+            None
+        };
+        thread::scope(|scope| {
+            let threads = Vec::from_iter(
+                self.clusters
+                    .iter_mut()
+                    .map(|cluster| scope.spawn(|| work(cluster))),
+            );
+            let found = threads
+                .into_iter()
+                .filter_map(|thread| thread.join().expect("a run does not panic"));
+            found.min_by_key(|(place, _)| *place)
+        })
+    }
+}

@@ -1,0 +1,251 @@
+// This program is one server for `flotilla-tools test-raft`. It runs the Raft in the folder raft:
+//
+//	go build -o server . && flotilla-tools test-raft -- ./server
+//
+// Goroutines and timers run on the fake clock of testing/synctest. A step ends when all of them wait
+// for a timer, a channel, a sync.Cond or a reply. Waiting for a mutex does not count, so a server
+// that sleeps or makes a call while it holds its lock can hang.
+//
+//go:debug randseednop=0
+package main
+
+import (
+	"bytes"
+	"encoding/gob"
+	"encoding/json"
+	"fmt"
+	"math/rand"
+	"os"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"6.5840/labrpc"
+	"6.5840/raft"
+	"6.5840/raftapi"
+	tester "6.5840/tester1"
+)
+
+const (
+	callTimeout      = 2 * time.Second
+	snapshotInterval = 5 // entries
+)
+
+type input struct {
+	Do, Node, From, Command string
+	Now                     int64
+	Random                  float64
+	Nodes                   []string
+	Stored                  stored
+	Body                    body
+}
+
+type stored struct{ State, Snapshot []byte }
+
+// body is a request or a reply.
+type body struct {
+	Type string `json:"type"`
+	// Text is for people. The receiver reads Gob.
+	Text    string `json:"text"`
+	Call    string `json:"call"`
+	IsReply bool   `json:"reply,omitempty"`
+	Gob     []byte `json:"gob"`
+}
+
+type message struct {
+	To   string `json:"to"`
+	Kind string `json:"kind,omitempty"`
+	Body body   `json:"body"`
+}
+
+type server struct {
+	raft      raftapi.Raft
+	names     []string
+	persister *tester.Persister
+	stored    stored
+	startedAt int64
+	// The time at which the input's `now` is 0.
+	epoch time.Time
+
+	mu      sync.Mutex
+	calls   int
+	waiting map[string]chan []byte
+	outbox  []message
+	applied [][]any
+}
+
+func main() {
+	runtime.GOMAXPROCS(1)
+	// synctest works only within a test.
+	test := testing.InternalTest{Name: "Server", F: func(t *testing.T) { synctest.Test(t, serve) }}
+	testing.Main(func(_, _ string) (bool, error) { return true, nil }, []testing.InternalTest{test}, nil, nil)
+}
+
+func serve(*testing.T) {
+	var s *server
+	for lines := json.NewDecoder(os.Stdin); ; {
+		var in input
+		if lines.Decode(&in) != nil {
+			os.Exit(0)
+		}
+		rand.Seed(int64(in.Random * 1e9))
+		if in.Do == "start" {
+			s = start(in)
+		}
+		time.Sleep(time.Until(s.epoch.Add(time.Duration(in.Now) * time.Millisecond)))
+		synctest.Wait()
+		switch in.Do {
+		case "receive":
+			go s.receive(in.From, in.Body)
+		case "propose":
+			go s.raft.Start(in.Command)
+		}
+		synctest.Wait()
+		answer, err := json.Marshal(s.answer())
+		check(err)
+		// The Raft's own output may lack its last newline.
+		fmt.Printf("\n%s\n", answer)
+	}
+}
+
+func start(in input) *server {
+	// Servers that seed their own generator with the time must not all get the same one.
+	time.Sleep(time.Duration(rand.Int63n(int64(time.Hour))))
+	s := &server{
+		names:     in.Nodes,
+		persister: &tester.Persister{},
+		stored:    in.Stored,
+		startedAt: in.Now,
+		epoch:     time.Now().Add(-time.Duration(in.Now) * time.Millisecond),
+		waiting:   map[string]chan []byte{},
+	}
+	s.persister.Save(in.Stored.State, in.Stored.Snapshot)
+	var peers []*labrpc.ClientEnd
+	for _, name := range in.Nodes {
+		send := func(method string, args, reply any) bool { return s.call(name, method, args, reply) }
+		peers = append(peers, &labrpc.ClientEnd{Send: send})
+	}
+	// By reflection, because ApplyMsg has been in different packages over the years.
+	construct := reflect.ValueOf(raft.Make)
+	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, construct.Type().In(3).Elem()), 0)
+	made := make(chan struct{})
+	go s.apply(applyCh, made)
+	me := slices.Index(in.Nodes, in.Node)
+	arguments := []reflect.Value{reflect.ValueOf(peers), reflect.ValueOf(me), reflect.ValueOf(s.persister), applyCh}
+	s.raft = construct.Call(arguments)[0].Interface().(raftapi.Raft)
+	close(made)
+	return s
+}
+
+// apply is the service: it reports what Raft has committed, and asks for snapshots.
+func (s *server) apply(applyCh reflect.Value, made chan struct{}) {
+	for {
+		msg, isOpen := applyCh.Recv()
+		if !isOpen {
+			return
+		}
+		var applied []any
+		if msg.FieldByName("CommandValid").Bool() {
+			applied = []any{msg.FieldByName("CommandIndex").Interface(), msg.FieldByName("Command").Interface()}
+		} else if valid := msg.FieldByName("SnapshotValid"); valid.IsValid() && valid.Bool() {
+			applied = []any{msg.FieldByName("SnapshotIndex").Interface()}
+		} else {
+			continue
+		}
+		s.mu.Lock()
+		s.applied = append(s.applied, applied)
+		s.mu.Unlock()
+		if index := applied[0].(int); len(applied) == 2 && index%snapshotInterval == 0 {
+			<-made
+			if compacting, ok := s.raft.(compacting); ok {
+				compacting.Snapshot(index, fmt.Appendf(nil, "up to entry %d", index))
+			}
+		}
+	}
+}
+
+func (s *server) call(to, method string, args, reply any) bool {
+	replies := make(chan []byte, 1)
+	s.mu.Lock()
+	s.calls++
+	// With the time, so that a reply from before a crash finds no call.
+	call := fmt.Sprintf("%d.%d", s.startedAt, s.calls)
+	s.waiting[call] = replies
+	s.mu.Unlock()
+	s.send(to, body{Type: method[strings.LastIndex(method, ".")+1:], Call: call}, args)
+	select {
+	case encoded := <-replies:
+		check(gob.NewDecoder(bytes.NewReader(encoded)).Decode(reply))
+		return true
+	case <-time.After(callTimeout):
+		return false
+	}
+}
+
+func (s *server) receive(from string, got body) {
+	if got.IsReply {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if replies, ok := s.waiting[got.Call]; ok {
+			delete(s.waiting, got.Call)
+			replies <- got.Gob
+		}
+		return
+	}
+	handler := reflect.ValueOf(s.raft).MethodByName(got.Type)
+	if !handler.IsValid() {
+		panic("Raft has no exported method " + got.Type)
+	}
+	args, reply := reflect.New(handler.Type().In(0)), reflect.New(handler.Type().In(1).Elem())
+	check(gob.NewDecoder(bytes.NewReader(got.Gob)).DecodeValue(args))
+	handler.Call([]reflect.Value{args.Elem(), reply})
+	s.send(from, body{Type: got.Type, Call: got.Call, IsReply: true}, reply.Interface())
+}
+
+var kinds = map[string][2]string{
+	"RequestVote":     {"voteRequest", "voteResponse"},
+	"AppendEntries":   {"append", "appendResponse"},
+	"InstallSnapshot": {"snapshot", "snapshotResponse"},
+}
+
+func (s *server) send(to string, sent body, value any) {
+	var encoded bytes.Buffer
+	check(gob.NewEncoder(&encoded).Encode(value))
+	sent.Gob = encoded.Bytes()
+	// As JSON, which shows what pointers point to.
+	text, _ := json.Marshal(value)
+	sent.Text = strings.ReplaceAll(string(text), `"`, "")
+	kind := kinds[sent.Type][0]
+	if sent.IsReply {
+		kind = kinds[sent.Type][1]
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.outbox = append(s.outbox, message{to, kind, sent})
+}
+
+func (s *server) answer() map[string]any {
+	answer := s.state()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	slices.SortStableFunc(s.outbox, func(a, b message) int { return strings.Compare(a.To, b.To) })
+	answer["done"], answer["network"] = true, "no-copies"
+	answer["send"], answer["apply"] = s.outbox, s.applied
+	s.outbox, s.applied = nil, nil
+	now := stored{s.persister.ReadRaftState(), s.persister.ReadSnapshot()}
+	if !reflect.DeepEqual(now, s.stored) {
+		answer["store"], s.stored = now, now
+	}
+	return answer
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
