@@ -71,7 +71,7 @@ impl<'a> Object<'a> {
     pub fn only(&self, known: &[&[&str]]) -> Result<(), String> {
         let known = || known.iter().copied().flatten().copied();
         match self.0.keys().find(|field| !known().any(|k| k == *field)) {
-            Some(field) => Err(unknown("field", field, known())),
+            Some(field) => Err(unknown_among("field", field, &Vec::from_iter(known()))),
             None => Ok(()),
         }
     }
@@ -110,11 +110,10 @@ impl<'a> Object<'a> {
         };
         let given = text(raw);
         let found = all.iter().copied().find(|one| name(*one) == given);
-        found.map(Some).ok_or_else(|| {
-            let names = Vec::from_iter(all.iter().map(|one| name(*one)));
-            let error = unknown(&format!("`{field}`"), &given, names.iter().copied());
-            format!("{error} All are: {}", names.join(", "))
-        })
+        let names = || Vec::from_iter(all.iter().map(|one| name(*one)));
+        found
+            .map(Some)
+            .ok_or_else(|| unknown_among(&format!("`{field}`"), &given, &names()))
     }
 }
 
@@ -137,6 +136,14 @@ pub fn text(raw: &RawValue) -> String {
 pub fn unknown<'k>(what: &str, given: &str, known: impl Iterator<Item = &'k str>) -> String {
     let (shown, similar) = (shorten(given, 40), nearest(given, known));
     format!("there is no {what} \"{shown}\". Did you mean \"{similar}\"?")
+}
+
+fn unknown_among(what: &str, given: &str, known: &[&str]) -> String {
+    format!(
+        "{} All are: {}",
+        unknown(what, given, known.iter().copied()),
+        known.join(", ")
+    )
 }
 
 /// At most `chars` characters, and an ellipsis if there were more.

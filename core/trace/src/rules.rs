@@ -46,7 +46,7 @@ rules! {
         "figure 2: matchIndex and AppendEntries";
     APPLY_COMMITTED: "A server applies an entry only after it is committed, and a committed entry never changes.",
         "section 5.4.3";
-    APPLY_IN_ORDER: "A server applies each committed entry once, in the order of the log.",
+    APPLY_IN_ORDER: "A server applies each committed entry once, in the order of the log. Only a snapshot lets it skip entries.",
         "figure 2: rules for all servers";
     APPLY_COMMANDS: "Entries hold the commands of clients. Report an entry without one as null.",
         "section 5.3";
