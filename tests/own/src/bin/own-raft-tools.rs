@@ -1,0 +1,7 @@
+//! `flotilla-tools`, because Cargo builds only a package's own programs for its tests.
+
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    flotilla_tools::main()
+}
