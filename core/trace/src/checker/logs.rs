@@ -39,6 +39,9 @@ pub struct Logs {
     compared: Vec<Index>,
     /// The latest one of each server.
     losses: Vec<Option<Loss>>,
+    has_stepped: Vec<bool>,
+    /// Some Rafts begin with committed entries. A server has them before its first step too.
+    initial: Index,
 }
 
 impl Logs {
@@ -49,6 +52,8 @@ impl Logs {
             committed_in: BTreeMap::new(),
             compared: vec![Index::ZERO; servers],
             losses: vec![None; servers],
+            has_stepped: vec![false; servers],
+            initial: Index::ZERO,
         }
     }
 
@@ -66,8 +71,13 @@ impl Logs {
             let (log, term, rule) = (now.before.log.clone(), now.after.term, rule_of_loss(now));
             self.losses[now.step.node] = Some(Loss { log, term, rule });
         }
-        self.durable(now)?;
-        self.safe(now)?;
+        if !std::mem::replace(&mut self.has_stepped[now.step.node], true) && now.is_start() {
+            self.initial = self.initial.max(now.after.commit);
+        }
+        if self.last_committed() > self.initial || !self.has_stepped.contains(&false) {
+            self.durable(now)?;
+            self.safe(now)?;
+        }
         self.matches(now)
     }
 

@@ -173,6 +173,19 @@ fn a_majority_keeps_what_is_committed() {
 }
 
 #[test]
+fn servers_may_begin_with_a_committed_entry() {
+    let starts =
+        ["n1", "n2"].map(|node| format!("{node} 'do':'start','log':[[0,null]],'commit':1"));
+    passes(&[&starts[0], "n1 'term':1", &starts[1], "n3 'do':'start'"]);
+    let sentence = "Committed is durable: entry 1 is committed, but n2 and n3 lack it.";
+    fails(
+        &[&starts[0], "n2 'do':'start'", "n3 'do':'start'"],
+        sentence,
+        rules::STORE,
+    );
+}
+
+#[test]
 fn one_index_has_one_committed_entry() {
     let sentence = "State Machine Safety: as entry 1, n2 has committed a of term 2, but n3 commits b of term 1.";
     let lines = [

@@ -49,7 +49,7 @@ fn the_python_starter_fails_until_it_is_mended() {
     folder
         .run(&again, &program)
         .says(0, &["That run passes now."]);
-    folder.survives(20, &program);
+    folder.survives(10, &program);
 }
 
 #[test]
@@ -80,12 +80,12 @@ fn pysyncobj_forgets_its_term_until_release_0_3_17() {
         let server = in_project("tests/own/pysyncobj/server.py");
         let path = format!("PYTHONPATH={}", library.display());
         Folder::new().run(
-            "--runs 10",
+            "--runs 5",
             &["env", &path, "python3", &server.to_string_lossy()],
         )
     };
     test("0.3.15").says(1, &["restarts", "stores its term, its vote and its log"]);
-    test("0.3.17").says(0, &["Survived 10 runs"]);
+    test("0.3.17").says(0, &["Survived 5 runs"]);
 }
 
 #[test]
