@@ -17,6 +17,7 @@ use flotilla_core::types::{Incarnation, Index};
 use flotilla_core::view;
 
 pub use crate::image::Image as DiskImage;
+pub use trace::trace;
 #[cfg(not(target_arch = "wasm32"))]
 pub use {
     files::{backup, rdb, recording},
@@ -30,6 +31,7 @@ mod files;
 mod scripts;
 #[cfg(not(target_arch = "wasm32"))]
 mod server;
+mod trace;
 
 pub type Target = (&'static str, fn(&[u8]));
 
@@ -40,6 +42,7 @@ pub const TARGETS: &[Target] = &[
     ("commands", commands),
     ("scenario", scenario),
     ("recovery", recovery),
+    ("trace", trace),
     #[cfg(not(target_arch = "wasm32"))]
     ("resp", resp),
     #[cfg(not(target_arch = "wasm32"))]

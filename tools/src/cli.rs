@@ -1,6 +1,7 @@
 //! The command line.
 
 use crate::history::Reading;
+use crate::own::TestRaftArgs;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use flotilla_core::sim::{Endurance, RunMode, bounds};
 use flotilla_core::types::{Duration, KnownBug, Level};
@@ -58,6 +59,10 @@ pub enum Command {
     /// Exit code 0: every answer was graded, right or wrong. 1: some could not be graded. 2: the exercise
     /// or the folder can't be read.
     Grade(GradeArgs),
+    /// Run your own Raft, in any language, as a cluster with faults, and shrink its first failure
+    ///
+    /// Exit code 0: it survived. 1: it failed. 2: the program or the file can't be used.
+    TestRaft(TestRaftArgs),
 }
 
 #[derive(Debug, Args)]

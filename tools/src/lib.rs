@@ -1,7 +1,8 @@
 //! Runs simulated clusters from the command line: `sweep` tries seeds until a check fails and shrinks
 //! that run; `mutants` tries seeds until each known bug is caught; `long` runs one cluster for days;
 //! `run` prints one scenario; `inspect` shows a data directory; `check-history` checks the answers of any store;
-//! `grade` grades the answers to an exercise; `summary` prints the incidents of a recording; `compare` runs two settings.
+//! `grade` grades the answers to an exercise; `summary` prints the incidents of a recording; `compare` runs two settings;
+//! `test-raft`, in `own/`, tests a Raft of the user's own.
 //!
 //! Read `cli.rs` (the command line), `pool.rs` (many runs at once), `sweep.rs`,
 //! `mutants.rs`, `long.rs`, `report.rs` (what is printed), `link.rs` (how a scenario becomes a link to the page).
@@ -19,6 +20,7 @@ mod inspect;
 mod link;
 mod long;
 mod mutants;
+mod own;
 mod pool;
 mod report;
 mod run;
@@ -50,6 +52,7 @@ pub fn main() -> ExitCode {
         Command::Inspect(args) => inspect::run(&args),
         Command::CheckHistory(args) => check_history::run(&args),
         Command::Grade(args) => grade::run(&args),
+        Command::TestRaft(args) => own::run(&args),
     };
     match done {
         Ok(true) => ExitCode::SUCCESS,

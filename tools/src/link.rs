@@ -1,4 +1,4 @@
-//! Links that open a scenario in the page, in the same format as www/src/share/link.ts.
+//! Links that open a scenario or a trace in the page, in the same format as www/src/share/link.ts.
 
 use anyhow::{Context, Result, bail};
 use base64::Engine;
@@ -42,6 +42,18 @@ fn packed(text: &str) -> Result<String> {
 fn joined(page: &str, fragment: &str) -> Result<String> {
     if fragment.len() > MAX_CHARS {
         bail!("the scenario is too long for a link; open the file in the page instead");
+    }
+    Ok(format!("{page}{fragment}"))
+}
+
+/// The link that opens a trace of `test-raft`.
+///
+/// # Errors
+/// It is too long for a link.
+pub fn trace_link(page: &str, trace: &str) -> Result<String> {
+    let fragment = format!("#r1={}", packed(trace)?);
+    if fragment.len() > MAX_CHARS {
+        bail!("the trace is too long for a link; open the file in the page instead");
     }
     Ok(format!("{page}{fragment}"))
 }

@@ -161,6 +161,27 @@ pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
     Ok(cmd!(sh, "{NPM} install --no-audit --no-fund --prefix {node}").run()?)
 }
 
+/// What `tests/own` runs under `test-raft`. It needs the Python of [`redis_clients`].
+pub(crate) fn other_rafts(sh: &Shell) -> Result<()> {
+    if !from_conda_forge(sh, "go=1.26", &sh.current_dir().join(TOOLS).join("go")) {
+        eprintln!(
+            "note: Go could not be installed with micromamba, so the system's must be 1.25 or later"
+        );
+    }
+    for release in ["0.3.15", "0.3.17"] {
+        let folder = format!("{TOOLS}/pysyncobj-{release}");
+        if !sh.path_exists(&folder) {
+            let install = ["install", "--quiet", "--target", &folder];
+            cmd!(
+                sh,
+                "{TOOLS}/python/bin/pip {install...} pysyncobj=={release}"
+            )
+            .run()?;
+        }
+    }
+    Ok(())
+}
+
 /// The first of these programs that there is.
 pub(crate) fn on_path(names: &[&str]) -> Option<PathBuf> {
     let path = env::var_os("PATH")?;

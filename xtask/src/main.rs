@@ -60,6 +60,8 @@ Usage: cargo xtask COMMAND
   compare FILE    Run a scenario or an incident with two settings, and print what differs
   grade EXERCISE FOLDER
                   Replay the students' answers to an exercise, and print their points
+  test-raft -- PROGRAM
+                  Run your own Raft as a cluster with faults, and shrink its first failure
   bench           Measure what a write costs, the simulation and the page
   bench consensus Measure consensus beside raft-rs
   bench reads     Measure each kind of read
@@ -96,7 +98,7 @@ Usage: cargo xtask COMMAND
   bless           Record the expected results and the generated tables again
   shots           Take the pictures in docs/ again
 
-`run`, `summary`, `compare`, `sweep`, `mutants`, `long`, `soak`, `inspect`, `check-history`, `grade` and `bench hit-ratio` explain their options with --help.
+`run`, `summary`, `compare`, `sweep`, `mutants`, `long`, `soak`, `inspect`, `check-history`, `grade`, `test-raft` and `bench hit-ratio` explain their options with --help.
 ";
 
 type Task = Box<dyn FnOnce(&Shell) -> Result<()>>;
@@ -129,7 +131,7 @@ fn run() -> Result<()> {
     let mut args = Arguments::from_env();
     let command = args.subcommand()?.unwrap_or_default();
     let task: Task = match command.as_str() {
-        "run" | "summary" | "compare" | "inspect" | "check-history" | "grade" => {
+        "run" | "summary" | "compare" | "inspect" | "check-history" | "grade" | "test-raft" => {
             return delegate("flotilla-tools", "quick", Some(command), args);
         }
         // These run for long, so the fastest code pays for its build.

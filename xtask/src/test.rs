@@ -165,6 +165,7 @@ fn install_programs(sh: &Shell, plan: &Plan) -> Result<()> {
         install::redis_clients(sh)?;
         install::redis_oracle(sh);
         install::newer_servers(sh);
+        install::other_rafts(sh)?;
     }
     Ok(())
 }
