@@ -7,6 +7,9 @@ use crate::trace::{Message, Trace};
 use flotilla_types::words::{self, entries};
 use flotilla_types::{Index, Instant};
 
+/// In bytes. A larger body is not searched for its `type`, because any number of lines can receive one message.
+const MAX_NAMED_BODY: usize = 16 << 10;
+
 /// What a part of a caption is about. A story leaves out the parts that don't matter to its failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Topic {
@@ -76,7 +79,8 @@ impl Trace {
         let sent = self.content(message);
         let kind = KINDS.iter().find(|(name, _)| Some(*name) == sent.kind);
         let named = || {
-            Object::parse(sent.body.as_ref()?.text())
+            let body = sent.body.as_ref()?.text();
+            Object::parse((body.len() <= MAX_NAMED_BODY).then_some(body)?)
                 .ok()?
                 .get::<String>("type", "")
                 .ok()?

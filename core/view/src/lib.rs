@@ -12,6 +12,7 @@
 //! - `summary/` finds the incidents of a whole run, and lists the commands of its clients.
 //! - `compare/` runs a scenario or an incident with two settings, and says whether they differ.
 //! - `diagram/` draws the run as a sequence diagram.
+//! - `trace/` shows a run of a user's own Raft, in the place of a [`Session`].
 //! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own rule.
 //! - `editor.rs` checks and completes the text of a scenario.
 //! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.
@@ -50,6 +51,7 @@ mod session;
 mod settings;
 mod stage;
 mod summary;
+mod trace;
 
 pub use compare::{Experiment, compare_report};
 pub use diagram::WindowQuery;
@@ -75,4 +77,5 @@ pub mod internal {
     pub use crate::editor::{check_text, complete_text, text_with_step};
     pub use crate::explain::explain;
     pub use crate::session::sends_command;
+    pub use crate::trace::TraceSession;
 }

@@ -30,6 +30,7 @@ mod stage;
 mod story;
 mod summary;
 mod time;
+pub(crate) mod trace;
 mod transcript;
 
 pub use cache::{

@@ -5,7 +5,7 @@
 //! stays, so a window over a million steps is there at once. On another branch, everything after the
 //! branch point is forgotten.
 
-mod slice;
+pub(crate) mod slice;
 #[cfg(test)]
 mod tests;
 
@@ -94,23 +94,38 @@ impl Reader {
     }
 }
 
-impl Diagram {
-    pub fn window(&mut self, timeline: &Timeline<RunObserver>, query: &WindowQuery) -> WindowView {
-        self.read(timeline);
-        let (from, to) = (Instant(query.from), Instant(query.to.max(query.from)));
-        let slices = self.slices(timeline, (from, to));
-        let lanes = Lanes::of(timeline.world());
+/// What a window is drawn from.
+pub(crate) struct Source<'a> {
+    /// Those that overlap the window, oldest first.
+    pub slices: &'a [Arc<Slice>],
+    pub in_flight: &'a [Arrow],
+    pub lanes: Vec<String>,
+    pub servers: u32,
+    pub read_to: Instant,
+    pub is_thinned: bool,
+}
+
+impl WindowQuery {
+    fn span(&self) -> (Instant, Instant) {
+        (Instant(self.from), Instant(self.to.max(self.from)))
+    }
+}
+
+impl Source<'_> {
+    pub fn window(self, query: &WindowQuery) -> WindowView {
+        let (slices, (from, to)) = (self.slices, query.span());
         let in_window = |arrow: &&Arrow| arrow.sent_at <= to && arrow.ended_at >= from;
-        let in_flight = self.in_flight();
         let arrows = slices
             .iter()
             .flat_map(|slice| &slice.arrows)
-            .chain(&in_flight);
+            .chain(self.in_flight);
         let mut counts = vec![0; MessageKind::of_all_levels().count()];
         let mut wanted = Vec::new();
         for arrow in arrows.filter(in_window) {
-            counts[arrow.kind as usize] += arrow.count;
-            if !query.without.contains(&(arrow.kind as u32)) {
+            let kind = arrow.kind_place();
+            counts.resize(counts.len().max(kind + 1), 0);
+            counts[kind] += arrow.count;
+            if !query.without.contains(&(kind as u32)) {
                 wanted.push(arrow.clone());
             }
         }
@@ -120,26 +135,41 @@ impl Diagram {
         let marks: Vec<Mark> = marks.cloned().collect();
         let limit = (query.limit as usize).min(MAX_ITEMS);
         let pixel = (to.0 - from.0) / PIXELS;
-        let is_thinned = slices.iter().any(|slice| self.is_thinned(slice));
         let (arrows, arrows_within) = thin(wanted, limit, pixel, merge_arrows);
         let (marks, marks_within) = thin(marks, limit, pixel, merge_marks);
         let merged_within = arrows_within.max(marks_within);
-        let read_to = self.read_to(timeline);
-        let end = to.min(read_to);
+        let end = to.min(self.read_to);
         WindowView {
             from: from.0,
             to: to.0,
-            read_to: read_to.0,
-            lanes: lanes.names(),
-            servers: u32::from(lanes.servers),
+            read_to: self.read_to.0,
+            lanes: self.lanes,
+            servers: self.servers,
             kinds: MessageKind::of_all_levels().collect(),
             counts,
-            merged_within: merged_within.max(u64::from(is_thinned)),
+            merged_within: merged_within.max(u64::from(self.is_thinned)),
             arrows: arrow_columns(&arrows),
             marks: mark_columns(&marks),
-            bands: bands(&slices, (from, end)),
-            cuts: cut_spans(&slices, (from, end)),
+            bands: bands(slices, (from, end)),
+            cuts: cut_spans(slices, (from, end)),
         }
+    }
+}
+
+impl Diagram {
+    pub fn window(&mut self, timeline: &Timeline<RunObserver>, query: &WindowQuery) -> WindowView {
+        self.read(timeline);
+        let slices = self.slices(timeline, query.span());
+        let lanes = Lanes::of(timeline.world());
+        let source = Source {
+            slices: &slices,
+            in_flight: &self.in_flight(),
+            lanes: lanes.names(),
+            servers: u32::from(lanes.servers),
+            read_to: self.read_to(timeline),
+            is_thinned: slices.iter().any(|slice| self.is_thinned(slice)),
+        };
+        source.window(query)
     }
 
     /// Reads on, up to the latest simulated moment, or as far as one query may.
@@ -334,7 +364,7 @@ fn arrow_columns(arrows: &[Arrow]) -> ArrowsView {
         columns.id.push(arrow.id);
         columns.from.push(u32::from(arrow.from));
         columns.to.push(u32::from(arrow.to));
-        columns.kind.push(arrow.kind as u32);
+        columns.kind.push(arrow.kind_place() as u32);
         columns.sent_at.push(arrow.sent_at.0);
         columns.ended_at.push(arrow.ended_at.0);
         columns.sent_step.push(arrow.sent_step);

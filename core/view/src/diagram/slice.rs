@@ -49,7 +49,7 @@ impl Lanes {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Fate {
+pub(crate) enum Fate {
     Arrived,
     Lost,
     InFlight,
@@ -57,11 +57,12 @@ pub(super) enum Fate {
 
 /// A message, or several that are drawn as one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Arrow {
+pub(crate) struct Arrow {
     pub id: u64,
     pub from: u16,
     pub to: u16,
-    pub kind: MessageKind,
+    /// A message of a trace may have none.
+    pub kind: Option<MessageKind>,
     pub fate: Fate,
     pub sent_at: Instant,
     pub ended_at: Instant,
@@ -73,6 +74,12 @@ pub(super) struct Arrow {
 }
 
 impl Arrow {
+    /// Among the kinds of all levels, or after them.
+    pub fn kind_place(&self) -> usize {
+        let other = || MessageKind::of_all_levels().count();
+        self.kind.map_or_else(other, |kind| kind as usize)
+    }
+
     fn new(
         lanes: Lanes,
         message: &SentMessage,
@@ -84,7 +91,7 @@ impl Arrow {
             id: message.id.0,
             from: lanes.of_address(message.from),
             to: lanes.of_address(message.to),
-            kind: message.kind,
+            kind: Some(message.kind),
             fate,
             sent_at: message.sent_at,
             ended_at: at,
@@ -98,7 +105,7 @@ impl Arrow {
 
 /// An event, or several that are drawn as one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Mark {
+pub(crate) struct Mark {
     pub id: u64,
     pub time: Instant,
     /// None for the network and for manual faults.
@@ -111,14 +118,14 @@ pub(super) struct Mark {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct RoleChange {
+pub(crate) struct RoleChange {
     pub lane: u16,
     pub time: Instant,
     pub state: LaneState,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct LaneState {
+pub(crate) struct LaneState {
     pub role: BandRole,
     pub term: u64,
 }
@@ -149,7 +156,7 @@ impl LaneState {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct LinkChange {
+pub(crate) struct LinkChange {
     pub link: (u16, u16),
     pub time: Instant,
     pub cut: bool,
@@ -160,7 +167,7 @@ pub(super) const STEPS: u64 = 4_096;
 
 /// A part of the run. A message belongs to the slice in which it arrives or is lost.
 #[derive(Clone, Debug)]
-pub(super) struct Slice {
+pub(crate) struct Slice {
     pub begins: Instant,
     pub ends: Instant,
     /// When the first of its messages was sent.
@@ -321,7 +328,7 @@ pub(super) fn merge_arrows(arrows: &[Arrow], within: u64) -> Vec<Arrow> {
     let mut merged: Vec<Arrow> = Vec::new();
     let mut newest: SmallMap<_, usize> = SmallMap::new();
     for arrow in arrows {
-        let key = (arrow.from, arrow.to, arrow.kind as u8, arrow.fate);
+        let key = (arrow.from, arrow.to, arrow.kind_place(), arrow.fate);
         let near = newest.get(&key).copied();
         let near = near.filter(|place| {
             let known = &merged[*place];

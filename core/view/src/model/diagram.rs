@@ -36,7 +36,7 @@ border! {
         /// The sender's lane.
         pub from: Vec<u32>,
         pub to: Vec<u32>,
-        /// An index into `kinds`.
+        /// An index into `kinds`. For a message of a trace that has no kind, it is their number.
         pub kind: Vec<u32>,
         pub sent_at: Vec<u64>,
         /// When it arrived or was lost, or will arrive.

@@ -1,0 +1,124 @@
+//! A trace of a user's own Raft.
+//!
+//! Most types here have the JSON of a simulation's type, without the disks, caches and clients that a trace lacks.
+//! The page reads both alike.
+
+use super::{
+    CheckState, ClientView, CutView, EntryView, EventView, Field, Marker, NodeView, StoryRun,
+    ViolationView, border,
+};
+use flotilla_sim::Expectation;
+use serde::Serialize;
+
+border! {
+    /// What holds for the whole trace.
+    pub struct TraceView {
+        /// The first is the server `n1` of all addresses. Sentences and lanes have these names.
+        pub names: Vec<String>,
+        /// The fields of a server's state that its steps have: `term`, `log`.
+        pub fields: Vec<&'static str>,
+        pub checks: Vec<TraceCheck>,
+        pub failure: Option<TraceFailure>,
+    }
+
+    pub struct TraceCheck {
+        pub name: &'static str,
+        pub says: &'static str,
+        /// Why it is off.
+        pub off: Option<String>,
+    }
+
+    pub struct TraceFailure {
+        pub time: u64,
+        /// The name of the check, unless the trace's writer has a verdict of its own.
+        pub check: Option<&'static str>,
+        pub title: String,
+        pub sentence: String,
+        pub rule: Option<&'static str>,
+        pub source: Option<&'static str>,
+    }
+
+    /// The notes of a step.
+    pub struct PrintedView {
+        pub step: u64,
+        pub time: u64,
+        pub server: u32,
+        /// Bounded.
+        pub text: String,
+    }
+
+    /// Like `PageUpdate`.
+    pub struct TraceUpdate {
+        pub frame: TraceFrame,
+        pub details: Vec<TraceNodeDetail>,
+        pub message: Option<TraceMessageDetail>,
+    }
+
+    /// Like `Frame`.
+    #[derive(Default)]
+    pub struct TraceFrame {
+        pub time: u64,
+        pub step: u64,
+        pub head_time: u64,
+        pub head_step: u64,
+        pub end_time: u64,
+        pub nodes: Vec<NodeView>,
+        pub clients: Vec<ClientView>,
+        pub messages: Vec<TraceMessage>,
+        pub messages_gone: Vec<u64>,
+        pub cuts: Vec<CutView>,
+        pub events_replaced: bool,
+        pub events: Vec<EventView>,
+        pub markers_replaced: bool,
+        pub markers: Vec<Marker>,
+        pub violations: Vec<ViolationView>,
+        pub checks: Vec<CheckState>,
+        pub expectations: Vec<Expectation>,
+    }
+
+    /// Like `NodeDetail`.
+    pub struct TraceNodeDetail {
+        pub id: u32,
+        pub log: Vec<EntryView>,
+        pub log_hidden: u64,
+    }
+
+    /// Like `MessageView`.
+    pub struct TraceMessage {
+        /// Not that of the trace: each copy of a message has its own.
+        pub id: u64,
+        pub from: String,
+        pub to: String,
+        /// A `MessageKind`, or `other`.
+        pub kind: &'static str,
+        pub label: String,
+        pub term: Option<u64>,
+        pub sent_at: u64,
+        pub arrives_at: u64,
+    }
+
+    /// Like `MessageDetail`.
+    pub struct TraceMessageDetail {
+        pub view: TraceMessage,
+        pub sentence: String,
+        pub fields: Vec<Field>,
+    }
+
+    /// Like `StoryView`.
+    pub struct TraceStory {
+        pub run: StoryRun,
+        pub steps: Vec<TraceStoryStep>,
+    }
+
+    pub struct TraceStoryStep {
+        pub step: TraceStoryText,
+        pub time: u64,
+        pub event: EventView,
+    }
+
+    pub struct TraceStoryText {
+        pub title: String,
+        pub text: String,
+        pub mark: Vec<String>,
+    }
+}

@@ -1,0 +1,235 @@
+//! The servers of a trace and their logs, after a number of its lines.
+
+use super::run::Run;
+use crate::logs::entries::{push, range_text};
+use crate::model::trace::TraceNodeDetail;
+use crate::model::{
+    BarView, ClockView, EntriesLook, EntriesView, EntryView, LinkValues, LogRow, LogsView,
+    MembershipView, NodeStatus, NodeView, PositionView, ProgressView, ServerLog, StageEntry,
+    StageNetwork, StageServer, StageView, Tone,
+};
+use flotilla_raft::Standing;
+use flotilla_replica::RoleKind;
+use flotilla_trace::internal::{Entry, Field, Log, Role, Server, shorten};
+use flotilla_types::Index;
+use std::collections::BTreeMap;
+
+/// The newest entries of a log are told apart, and the rest is counted.
+const MAX_ENTRIES: usize = 200;
+/// Of each log, for the cells that have room for a command.
+const ENTRIES_WITH_COMMANDS: usize = 24;
+const MAX_COMMAND_CHARS: usize = 80;
+
+pub(super) fn node(run: &Run, node: usize, step: usize) -> NodeView {
+    let server = run.trace.before(node, step);
+    let (base, last) = (server.log.base, server.log.last());
+    let others = server.matched.iter().filter(|(other, _)| *other != node);
+    NodeView {
+        id: node as u32 + 1,
+        status: match server.is_down {
+            true => NodeStatus::Down,
+            false => NodeStatus::Up,
+        },
+        failure: None,
+        role: match server.role {
+            Some(Role::Follower) | None => RoleKind::Follower,
+            Some(Role::PreCandidate) => RoleKind::PreCandidate,
+            Some(Role::Candidate) => RoleKind::Candidate,
+            Some(Role::Leader) => RoleKind::Leader,
+        },
+        standing: Standing::Voter,
+        incarnation: 1,
+        membership: MembershipView {
+            committed: true,
+            voters: (1..=run.names().len() as u32).collect(),
+            ..MembershipView::default()
+        },
+        clock: ClockView {
+            drift_ppm: 0,
+            changed_at: 0,
+            ahead: 0,
+        },
+        term: server.term.0,
+        voted_for: server.vote.map(|vote| vote as u32 + 1),
+        leader: None,
+        first: base.index.0 + 1,
+        last: last.index.0,
+        last_term: last.term.0,
+        recent_terms: Vec::new(),
+        durable: last.index.0,
+        commit: server.commit.0,
+        applied: server.applied.0,
+        snapshot: (base.index > Index::ZERO).then_some(PositionView {
+            index: base.index.0,
+            term: base.term.0,
+        }),
+        timer: None,
+        votes: None,
+        lease: None,
+        stickiness: None,
+        handing_over_to: None,
+        shutting_down: false,
+        progress: others.map(|(other, at)| progress(*other, *at)).collect(),
+        keys: 0,
+        writes_pending: 0,
+        paused: false,
+        slowness: 1,
+        waiting: 0,
+        alerts: Vec::new(),
+    }
+}
+
+fn progress(node: usize, matched: Index) -> ProgressView {
+    ProgressView {
+        node: node as u32 + 1,
+        state: "replicate".into(),
+        answered: true,
+        matched: matched.0,
+        next: matched.0 + 1,
+        inflight: 0,
+        departing: false,
+        snapshot: None,
+    }
+}
+
+/// With their indexes, oldest first.
+fn newest(log: &Log, count: usize) -> impl Iterator<Item = (u64, &Entry)> {
+    let hidden = log.entries.len().saturating_sub(count);
+    (log.base.index.0 + hidden as u64 + 1..).zip(&log.entries[hidden..])
+}
+
+fn command(entry: &Entry) -> String {
+    let command = entry.command.as_ref();
+    command.map_or_else(|| "empty".into(), |it| shorten(it, MAX_COMMAND_CHARS))
+}
+
+pub(super) fn detail(run: &Run, node: usize, step: usize) -> TraceNodeDetail {
+    let server = run.trace.before(node, step);
+    let log = newest(&server.log, MAX_ENTRIES).map(|(index, entry)| EntryView {
+        index,
+        term: entry.term.0,
+        text: command(entry),
+        durable: true,
+        committed: index <= server.commit.0,
+        applied: index <= server.applied.0,
+    });
+    TraceNodeDetail {
+        id: node as u32 + 1,
+        log: log.collect(),
+        log_hidden: server.log.entries.len().saturating_sub(MAX_ENTRIES) as u64,
+    }
+}
+
+fn servers(run: &Run, step: usize) -> impl Iterator<Item = &Server> {
+    (0..run.names().len()).map(move |node| run.trace.before(node, step))
+}
+
+pub(super) fn stage(run: &Run, step: usize) -> StageView {
+    // In a faulty Raft, one index and term can have two commands. Then its cells name neither.
+    let mut known: BTreeMap<(u64, u64), Option<String>> = BTreeMap::new();
+    for (index, entry) in servers(run, step).flat_map(|it| newest(&it.log, ENTRIES_WITH_COMMANDS)) {
+        let (key, text) = ((index, entry.term.0), command(entry));
+        let first = known.entry(key).or_insert_with(|| Some(text.clone()));
+        first.take_if(|first| *first != text);
+    }
+    let entries = known.into_iter().filter_map(|((index, term), text)| {
+        Some(StageEntry {
+            index,
+            term,
+            text: text?,
+            key: None,
+            is_followed: false,
+        })
+    });
+    let server = |id| StageServer {
+        id,
+        disk_hangs: false,
+        is_throttled: false,
+        catch_up: None,
+    };
+    StageView {
+        keys: Vec::new(),
+        caches: Vec::new(),
+        down: Vec::new(),
+        entries: entries.collect(),
+        clients: Vec::new(),
+        subjects: Vec::new(),
+        inherited: None,
+        shadows: Vec::new(),
+        snapshots: Vec::new(),
+        servers: (1..=run.names().len() as u32).map(server).collect(),
+        network: StageNetwork {
+            sites: Vec::new(),
+            links: Vec::new(),
+            usual: LinkValues::default(),
+        },
+    }
+}
+
+pub(super) fn logs(run: &Run, step: usize) -> LogsView {
+    let leaders = servers(run, step).filter(|server| server.leads());
+    let leader = leaders.max_by_key(|server| server.term);
+    let server = |node: usize| ServerLog {
+        id: node as u32 + 1,
+        rows: vec![row(run, (node, step), leader)],
+        recovery: None,
+    };
+    LogsView {
+        cluster: String::new(),
+        servers: (0..run.names().len()).map(server).collect(),
+        key_recoveries: Vec::new(),
+    }
+}
+
+fn row(run: &Run, (node, step): (usize, usize), leader: Option<&Server>) -> LogRow {
+    let (server, fields) = (run.trace.before(node, step), run.trace.fields());
+    let (base, last) = (server.log.base.index, server.log.last().index.0);
+    let mut row = LogRow {
+        bars: Vec::from_iter((base > Index::ZERO).then(|| BarView::snapshot(base))),
+        entries: entries(&server.log, leader.map(|it| &it.log)),
+        commit: fields
+            .has(Field::Commit)
+            .then_some(server.commit.0.min(last)),
+        note: note(run, server),
+        ..LogRow::default()
+    };
+    // The step that shortens a log shows what is gone.
+    let former = run.trace.before(node, step.saturating_sub(1)).log.last();
+    if former.index.0 > last {
+        let removed = (last + 1, former.index.0);
+        (row.entries).push(EntriesView::new(removed, 0, EntriesLook::Missing));
+        row.note = format!("{} removed", range_text(removed.0, removed.1));
+        row.tone = Tone::Warn;
+    }
+    row
+}
+
+fn entries(log: &Log, of_leader: Option<&Log>) -> Vec<EntriesView> {
+    let hidden = log.entries.len().saturating_sub(MAX_ENTRIES) as u64;
+    let older = (log.base.index.0 + 1, log.base.index.0 + hidden);
+    let older = (hidden > 0).then(|| EntriesView::new(older, 0, EntriesLook::Stored));
+    let mut list = Vec::from_iter(older);
+    for (index, entry) in newest(log, MAX_ENTRIES) {
+        let theirs = of_leader.and_then(|log| log.get(Index(index)));
+        let view = EntriesView {
+            differs: theirs.is_some_and(|theirs| theirs != entry),
+            ..EntriesView::new((index, index), entry.term.0, EntriesLook::Stored)
+        };
+        push(&mut list, view);
+    }
+    list
+}
+
+/// `3 committed, ends at 5`, as far as the steps report it.
+fn note(run: &Run, server: &Server) -> String {
+    let has = |field| run.trace.fields().has(field);
+    let (commit, last) = (server.commit, server.log.last().index);
+    match (has(Field::Log), has(Field::Commit)) {
+        (false, _) if has(Field::Apply) => format!("{} applied, log not reported", server.applied),
+        (false, _) => "log not reported".into(),
+        _ if last == Index::ZERO && commit == last => "no entries".into(),
+        (true, false) => format!("ends at {last}"),
+        (true, true) if commit == last => format!("{commit} committed"),
+        (true, true) => format!("{commit} committed, ends at {last}"),
+    }
+}

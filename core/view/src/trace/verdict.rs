@@ -1,0 +1,105 @@
+//! What a trace is, which checks it has, and the story of its failure.
+
+use super::run::{Run, address};
+use crate::model::trace::{
+    TraceCheck, TraceFailure, TraceStory, TraceStoryStep, TraceStoryText, TraceView,
+};
+use crate::model::{ScenarioView, StoryRun, ViolationView};
+use flotilla_trace::internal::{Check, Field, Trace, shorten};
+use flotilla_types::words;
+
+const MAX_NAME_CHARS: usize = 120;
+
+pub(super) fn scenario(run: &Run) -> ScenarioView {
+    let name = run.trace.header().name.as_deref();
+    let name = name.filter(|name| !name.trim().is_empty());
+    let servers = words::count(run.names().len() as u64, "server", "servers");
+    ScenarioView {
+        name: shorten(name.unwrap_or("Trace"), MAX_NAME_CHARS),
+        about: format!(
+            "A trace of another Raft, with {servers}. The page shows what its steps report, and runs none of its code."
+        ),
+        seed: 0,
+        nodes: run.names().len() as u32,
+        actions: Vec::new(),
+        mutants: Vec::new(),
+        notice: String::new(),
+    }
+}
+
+pub(super) fn view(run: &Run) -> TraceView {
+    use Field::{Apply, Commit, Log, Role, Term, Vote};
+    let fields = [Term, Role, Vote, Log, Commit, Apply].into_iter();
+    let fields = fields.filter(|field| run.trace.fields().has(*field));
+    let on = run.trace.checks();
+    let check = |check: Check| TraceCheck {
+        name: check.name(),
+        says: check.says(),
+        off: (!on.contains(&check)).then(|| why_off(&run.trace, check)),
+    };
+    TraceView {
+        names: run.names().to_vec(),
+        fields: fields.map(Field::name).collect(),
+        checks: Check::ALL.map(check).into(),
+        failure: run.failure.as_ref().map(|failure| TraceFailure {
+            time: run.time(failure.line),
+            check: failure.check.map(Check::name),
+            title: failure.title.clone(),
+            sentence: failure.sentence.clone(),
+            rule: failure.rule.map(|rule| rule.says),
+            source: failure.rule.map(|rule| rule.source),
+        }),
+    }
+}
+
+fn why_off(trace: &Trace, check: Check) -> String {
+    let lacking = check.lacks(trace.fields());
+    let lacking = Vec::from_iter(lacking.map(|field| format!("`{}`", field.name())));
+    if !lacking.is_empty() {
+        format!("No step has {}.", lacking.join(" or "))
+    } else if trace.header().without.contains(&check) {
+        "The trace leaves it out.".into()
+    } else {
+        "It needs a program that `test-raft` runs.".into()
+    }
+}
+
+pub(super) fn violation(run: &Run, step: usize) -> Option<ViolationView> {
+    let failure = run.failure.as_ref().filter(|it| it.line < step)?;
+    let server = failure.step.and_then(|line| run.server(line));
+    let check = failure.check.map(Check::name);
+    Some(ViolationView {
+        step: failure.line as u64 + 1,
+        time: run.time(failure.line),
+        check: check.unwrap_or(failure.title.as_str()).into(),
+        nodes: Vec::from_iter(server.map(|node| node as u32 + 1)),
+        sentence: failure.sentence.clone(),
+    })
+}
+
+/// Its last step is the line at which the failure is known.
+pub(super) fn story(run: &Run) -> Option<TraceStory> {
+    let failure = run.failure.as_ref()?;
+    let mut lines = Vec::from_iter(failure.story.iter().map(|it| (it.line, &it.text)));
+    if lines.last().is_none_or(|(line, _)| *line != failure.line) {
+        lines.push((failure.line, &failure.title));
+    }
+    let step = |(line, title): (usize, &String)| {
+        let servers = run.servers(line).iter().map(|node| address(*node));
+        let entry = failure.entry.map(|index| format!("entry {index}"));
+        let event = run.event(line);
+        TraceStoryStep {
+            step: TraceStoryText {
+                title: title.clone(),
+                text: event.reason.clone().unwrap_or_default(),
+                mark: servers.chain(entry).collect(),
+            },
+            time: event.time,
+            event,
+        }
+    };
+    Some(TraceStory {
+        run: StoryRun::Told,
+        steps: lines.into_iter().map(step).collect(),
+    })
+}

@@ -1,0 +1,85 @@
+//! The messages, timers and faults that lead to a line of a trace. Why the program acted on them is not known.
+
+use super::run::Run;
+use crate::model::{CauseView, ReasonKind, ReasonView, WhyView};
+use flotilla_trace::internal::{Event, Input, time};
+use flotilla_types::Instant;
+use std::collections::BTreeMap;
+
+pub(super) fn why(run: &Run, line: usize, max_causes: usize) -> WhyView {
+    let own = reasons(run, line);
+    let mut open: BTreeMap<u64, Vec<ReasonView>> = BTreeMap::new();
+    let mut causes = Vec::new();
+    let mut newest = own.clone();
+    loop {
+        for reason in newest {
+            open.entry(reason.cause).or_default().push(reason);
+        }
+        let next = open.last_entry().filter(|_| causes.len() < max_causes);
+        let Some((step, leads_to)) = next.map(|it| it.remove_entry()) else {
+            break;
+        };
+        let cause = step as usize - 1;
+        newest = reasons(run, cause);
+        causes.push(CauseView {
+            step,
+            time: run.time(cause),
+            short: run.trace.caption(cause),
+            leads_to,
+            events: vec![run.event(cause)],
+            origin: None,
+        });
+    }
+    WhyView {
+        event: run.event(line),
+        commit: None,
+        origin: None,
+        reasons: own,
+        causes,
+        more: !open.is_empty(),
+    }
+}
+
+fn reasons(run: &Run, line: usize) -> Vec<ReasonView> {
+    let (trace, lines) = (&run.trace, run.trace.lines());
+    let lane = |line| run.server(line).map_or("", |node| &run.names()[node]);
+    let since = |cause: usize| time(Instant(lines[line].at.0 - lines[cause].at.0));
+    let reason = |cause: usize, kind, sentence| ReasonView {
+        cause: cause as u64 + 1,
+        since: run.time(cause),
+        from: lane(cause).into(),
+        effect: line as u64 + 1,
+        until: run.time(line),
+        to: lane(line).into(),
+        kind,
+        message: None,
+        sentence,
+    };
+    let last_of = |node: usize| (0..line).rfind(|it| run.servers(*it).contains(&node));
+
+    let step = match &lines[line].event {
+        Event::Step(step) => step,
+        Event::Fault(_) => return Vec::new(),
+        Event::Failed(verdict) => {
+            let last = verdict.node.and_then(last_of);
+            let sentence = || "This is its last step before the verdict.".to_string();
+            return Vec::from_iter(last.map(|it| reason(it, ReasonKind::Silence, sentence())));
+        }
+    };
+    let name = lane(line);
+    if let Some(message) = trace.received_in(line) {
+        let (label, after) = (trace.label(message), since(message.sent));
+        let arrives = format!("{name} gets {label} after {after}.");
+        let fault = message.fault.filter(|fault| *fault < line);
+        let fault = fault.map(|it| reason(it, ReasonKind::Waiting, arrives.clone()));
+        let sent = reason(message.sent, ReasonKind::Message, arrives);
+        return [sent].into_iter().chain(fault).collect();
+    }
+    let (kind, verb) = match step.input {
+        _ if trace.before(step.node, line).is_down => (ReasonKind::Restart, "restarts"),
+        Input::Wake => (ReasonKind::Timer, "wakes"),
+        Input::Start | Input::Receive(_) | Input::Propose(_) => return Vec::new(),
+    };
+    let sentence = |cause| format!("{name} {verb} {} later.", since(cause));
+    Vec::from_iter(last_of(step.node).map(|cause| reason(cause, kind, sentence(cause))))
+}
