@@ -27,6 +27,7 @@ mod scenarios;
 mod stage;
 mod story;
 mod summary;
+mod trace;
 
 pub use lists::*;
 pub use playground::*;

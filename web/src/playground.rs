@@ -108,12 +108,7 @@ impl Playground {
         server: Option<u32>,
         glance: Option<bool>,
     ) -> Result<String, JsError> {
-        let update = self.0.update(&Look {
-            servers: max_details as usize,
-            server,
-            message: message.map(|id| id as u64),
-            glance: glance.unwrap_or(false),
-        });
+        let update = self.0.update(&look(max_details, message, server, glance));
         Ok(serde_json::to_string(&update)?)
     }
 
@@ -454,4 +449,18 @@ impl Playground {
 
 pub(crate) fn instant(us: f64) -> Instant {
     Instant(us as u64)
+}
+
+pub(crate) fn look(
+    max_details: u32,
+    message: Option<f64>,
+    server: Option<u32>,
+    glance: Option<bool>,
+) -> Look {
+    Look {
+        servers: max_details as usize,
+        server,
+        message: message.map(|id| id as u64),
+        glance: glance.unwrap_or(false),
+    }
 }

@@ -117,7 +117,7 @@ test('the dialog offers any file, and one of another kind is explained', async (
     ['empty', Buffer.alloc(0)],
   ] as const) {
     await choose(name, buffer);
-    await explains(page, /^This file is neither a scenario nor a recording\./, name);
+    await explains(page, /^This file is no scenario, recording or trace\./, name);
   }
   await choose('small.toml.txt', Buffer.from(SMALL));
   await expect(title(page)).toHaveText('Small');

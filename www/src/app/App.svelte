@@ -64,7 +64,7 @@ const offersLesson = $derived(
 const MARKS = ['timer', 'entry'] as const;
 const MARK_TIME = 7000;
 let mark = $state(-1);
-const explained = $derived(MARKS[mark]);
+const explained = $derived(session.shown.trace ? undefined : MARKS[mark]);
 $effect(() => {
   if (!lessons.offered || untrack(() => mark) >= 0) return;
   mark = 0;
@@ -92,7 +92,9 @@ const isOfWholeRun = $derived(views.shown === 'summary' || views.shown === 'comp
 /** A comparison has many runs, and needs the room. */
 const isComparing = $derived(views.shown === 'compare');
 const hasSmallSwitch = $derived(open || inLesson || flat.current);
-const switchWidth = $derived((offersSummary ? 444 : 352) + (views.offersCompare ? 88 : 0));
+const switchWidth = $derived(
+  session.shown.trace ? 184 : (offersSummary ? 444 : 352) + (views.offersCompare ? 88 : 0),
+);
 /** A summary or a comparison is about no single moment, nor is a recording's list until a command is chosen. */
 const isAboutMoment = $derived(
   views.shown === 'requests' && session.shown.isReplay && !phone.current

@@ -1,4 +1,5 @@
 <script lang="ts">
+import { hasTrace } from '../trace/open';
 import { getPage } from './page.svelte';
 
 /** Opens files, texts and links that are dropped or pasted anywhere on the page. */
@@ -23,7 +24,8 @@ function paste(event: ClipboardEvent): void {
   const file = event.clipboardData?.files[0];
   const text = event.clipboardData?.getData('text/plain') ?? '';
   if (file) void scenarios.openFile(file);
-  else if (/#s\d+=|^[ \t]*flotilla\s*=/m.test(text)) void scenarios.openText(text);
+  else if (/#[sr]\d+=|^[ \t]*flotilla\s*=/m.test(text) || hasTrace(text))
+    void scenarios.openText(text);
   else return;
   event.preventDefault();
 }
@@ -42,7 +44,7 @@ function paste(event: ClipboardEvent): void {
 />
 
 {#if dragging}
-  <div class="drop" aria-hidden="true">Drop a scenario or a recording to open it</div>
+  <div class="drop" aria-hidden="true">Drop a scenario, a recording or a trace to open it</div>
 {/if}
 
 <style>

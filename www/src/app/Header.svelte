@@ -21,7 +21,9 @@ const title = $derived(phone.current ? (lessons.name ?? page.title) : page.title
 const alerts = $derived(session.shown.nodes.reduce((sum, node) => sum + node.alerts.length, 0));
 /** The first that applies. The bug of a lesson stays hidden until its question is answered. */
 const status = $derived.by(() => {
-  if (session.shown.violations.length > 0) return { says: 'Check failed', look: 'bad' };
+  const { trace, violations } = session.shown;
+  if (violations.length > 0 || trace?.failure) return { says: 'Check failed', look: 'bad' };
+  if (trace?.checks.every(({ off }) => off)) return { says: 'No check can run', look: 'warn' };
   if (unmetExpectations(session).length > 0) return { says: 'Expectation not met', look: 'bad' };
   if ((session.shown.scenario?.mutants.length ?? 0) > 0 && !lessons.hidesBug) {
     return { says: 'Known bug is on', look: 'bad' };

@@ -45,15 +45,15 @@ $effect(() => {
   <p aria-live="polite">{spoken}</p>
   <p>
     {formatTime(shown.time)}, {playback.playing ? 'playing' : 'paused'}.
-    {leadersText(shown.nodes)}
+    {leadersText(shown.nodes, shown.nameOf)}
   </p>
   <ul aria-label="Servers">
     {#each shown.nodes as node (node.id)}
-      <li>{nodeText(node, shown.time, shown.stage)}</li>
+      <li>{nodeText(node, shown.time, shown.stage, shown.nameOf(node.id))}</li>
     {/each}
   </ul>
   <ul aria-label="Network">
-    {#each cutsText(shown.cuts) as cut (cut)}
+    {#each cutsText(shown.cuts, shown.nameOf) as cut (cut)}
       <li>{cut}</li>
     {/each}
     <li>{messagesText(shown.messages)}</li>

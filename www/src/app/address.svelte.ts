@@ -156,8 +156,8 @@ export class Address {
     if (shown.recording && (shown.recording.isLive || !shown.isReplay)) return;
     this.#left.delete(run);
     if (shown.opened === this.#firstOpened && !changed && lesson === undefined) return;
-    // A recording can have hundreds of megabytes, so only the last one is kept.
-    for (const [other, { source }] of shown.recording ? this.#left : [])
+    // A recording or a trace can have many megabytes, so only the last one is kept.
+    for (const [other, { source }] of session.recordingSource ? this.#left : [])
       if (typeof source !== 'string') this.#left.delete(other);
     const source = session.recordingSource ?? session.toml();
     this.#left.set(run, { source, time, step, changed, origin, lesson });

@@ -24,7 +24,7 @@ import { Zoom } from '../session/zoom.svelte';
 import { Scenarios } from '../share/scenarios.svelte';
 import { Story } from '../stories/story.svelte';
 import { Incidents } from '../summary/incidents.svelte';
-import { Panel } from './panel-state.svelte';
+import { Panel, type PanelId } from './panel-state.svelte';
 import { Presenting } from './presenting.svelte';
 import { Steps } from './steps';
 import { Views } from './views.svelte';
@@ -71,7 +71,7 @@ export class Page {
   readonly steps = new Steps(this.session, this.panel, this.recovery, this.story, this.lessons);
   readonly keys = new Keys(this.session, this.panel, this.lessons, this.story);
   readonly rules = new OwnRules(this.session, this.panel);
-  readonly views = new Views();
+  readonly views = new Views(this.session.shown);
   readonly incidents: Incidents = new Incidents(this);
   readonly compare: Compare = new Compare(this);
   readonly tool = new FaultTool(this.session, this.recovery);
@@ -145,6 +145,13 @@ export class Page {
       });
     });
     $effect(() => {
+      if (session.shown.trace === undefined) return;
+      untrack(() => {
+        this.tool.cancel();
+        views.show(views.shown);
+      });
+    });
+    $effect(() => {
       // A new step has a text to read, in the panel's place.
       void lessons.isOver;
       if (lessons.step === undefined) return;
@@ -190,6 +197,12 @@ export class Page {
     if (!(await this.scenarios.openNewCluster(servers))) return;
     this.panel.close();
     this.views.show('cluster');
+  }
+
+  /** For a panel that works on a simulation. */
+  async openOnSimulation(id: PanelId): Promise<void> {
+    if (this.session.shown.trace) await this.openNewCluster(3);
+    this.panel.open(id);
   }
 
   /** Opens a built-in scenario with its story, or else its description. */

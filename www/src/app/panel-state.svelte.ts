@@ -50,6 +50,18 @@ export type Section = (typeof SECTIONS)[number];
 /** What they tell is over once another run is open. */
 const OF_ONE_RUN: readonly PanelId[] = ['why', 'about', 'story', 'key', 'events', 'messages'];
 
+const OF_TRACES: readonly PanelId[] = [
+  'card',
+  'about',
+  'story',
+  'why',
+  'events',
+  'checks',
+  'messages',
+  'share',
+  'logs',
+  'home',
+];
 const WIDE: readonly (PanelId | undefined)[] = ['branches', 'edit', 'failure', 'rule'];
 
 export class Panel {
@@ -60,9 +72,13 @@ export class Panel {
   entry: number | undefined = $state();
   /** What a client's card shows, once the reader has chosen. */
   clientTab: 'request' | 'command' | 'workload' | undefined = $state();
-  readonly shown = $derived(this.#open.at(-1));
+  /** The others need a simulation, and wait while a trace is open. */
+  readonly #usable = $derived.by(() =>
+    this.#session.shown.trace ? this.#open.filter((id) => OF_TRACES.includes(id)) : this.#open,
+  );
+  readonly shown = $derived(this.#usable.at(-1));
   readonly isWide = $derived(this.section !== undefined || WIDE.includes(this.shown));
-  readonly hasEarlier = $derived(this.#open.length > 1 || this.section !== undefined);
+  readonly hasEarlier = $derived(this.#usable.length > 1 || this.section !== undefined);
   /** The last input was a key: then an opened panel gets the focus. */
   byKey = false;
   readonly #session: Session;

@@ -1,4 +1,6 @@
 /** What the stage shows. The address contains it: `?view=sequence` */
+import type { ShownRun } from '../session/shown-run.svelte';
+
 export const VIEWS = [
   { id: 'cluster', name: 'Cluster' },
   { id: 'sequence', name: 'Sequence' },
@@ -10,6 +12,8 @@ export const VIEWS = [
 const COMPARE = { id: 'compare', name: 'Compare' } as const;
 type View = (typeof VIEWS)[number] | typeof COMPARE;
 type ViewId = View['id'];
+
+const OF_TRACES = VIEWS.filter(({ id }) => id === 'cluster' || id === 'sequence');
 
 const PARAMETER = 'view';
 /** Names in old links. */
@@ -30,12 +34,15 @@ export class Views {
   now = $state(false);
 
   offersCompare = $state(false);
-  readonly offered: readonly View[] = $derived(
-    this.offersCompare || this.#shown === 'compare' ? [...VIEWS, COMPARE] : VIEWS,
-  );
+  readonly offered: readonly View[] = $derived.by(() => {
+    if (this.run.trace) return OF_TRACES;
+    return this.offersCompare || this.#shown === 'compare' ? [...VIEWS, COMPARE] : VIEWS;
+  });
+
+  constructor(private readonly run: Pick<ShownRun, 'trace'>) {}
 
   get shown(): ViewId {
-    return this.#shown;
+    return this.offered.some(({ id }) => id === this.#shown) ? this.#shown : 'cluster';
   }
 
   /** Shows the view of the last visit, unless the address contains one. */
@@ -59,7 +66,7 @@ export class Views {
   }
 
   next(): void {
-    const at = this.offered.findIndex((view) => view.id === this.#shown);
+    const at = this.offered.findIndex((view) => view.id === this.shown);
     this.show(this.offered[at + 1]?.id ?? 'cluster');
   }
 }

@@ -1,6 +1,7 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
 import RecordedClient from '../summary/RecordedClient.svelte';
+import TraceServerCard from '../trace/TraceServerCard.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import ClientCard from './ClientCard.svelte';
 import LinkCard from './LinkCard.svelte';
@@ -19,7 +20,9 @@ const client = $derived(
 );
 </script>
 
-{#if shown.selectedNode}
+{#if shown.selectedNode && shown.trace}
+  <TraceServerCard node={shown.selectedNode} trace={shown.trace} />
+{:else if shown.selectedNode}
   <ServerCard node={shown.selectedNode} />
 {:else if client && shown.isReplay}
   <RecordedClient id={client.id} />

@@ -55,7 +55,7 @@ $effect(() => {
 });
 </script>
 
-{#if entries.length === 0}
+{#if entries.length === 0 && !page.session.shown.trace}
   <p class="soft">
     {node.status === 'up'
       ? 'The log is empty. Send a request to add an entry.'

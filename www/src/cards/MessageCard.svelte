@@ -16,10 +16,16 @@ const faults = MESSAGE_FAULTS.filter((fault) => fault.choices === undefined);
 
 <PanelHeader
   title={view ? KIND_NAMES[view.kind] : 'Message'}
-  about={view ? `${view.from} to ${view.to}` : ''}
+  about={view ? `${session.shown.nameOf(view.from)} to ${session.shown.nameOf(view.to)}` : ''}
 />
 <PanelBody label="Message">
-  {#if detail && view}
+  {#if detail && session.shown.trace}
+    <p data-sentence>{detail.sentence}</p>
+    {#each detail.fields as { name, value } (name)}
+      <h3>{name}</h3>
+      <pre>{value}</pre>
+    {/each}
+  {:else if detail && view}
     <p data-sentence>{detail.sentence}</p>
     <div class="row">
       {#each faults as fault (fault.id)}

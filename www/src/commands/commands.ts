@@ -174,7 +174,7 @@ export const COMMANDS: readonly Command[] = [
     name: 'Open file',
     icon: FolderOpen,
     key: 'Ctrl O',
-    keywords: 'paste link drop scenario text',
+    keywords: 'paste link drop scenario text trace',
     run: ({ scenarios }) => scenarios.chooseFile(),
   },
   {
@@ -576,8 +576,23 @@ const OF_SIMULATIONS: readonly string[] = [
   'spread',
 ];
 
+/** All that works for a trace. */
+const OF_TRACES: readonly string[] = [
+  ...[...newClusterCommands, ...seekCommands].map(({ id }) => id),
+  ...['find', 'open', 'save', 'share', 'home', 'start-over', 'reopen', 'reconciliation'],
+  ...['story', 'next-step', 'play', 'back', 'forward', 'back-20', 'forward-20', 'start', 'end'],
+  ...['next-on-server', 'previous-on-server', 'skip-idle', 'slower', 'faster', 'fastest'],
+  ...['zoom-in', 'zoom-out', 'show-all', 'why', 'events', 'checks', 'messages', 'logs'],
+  ...['view-cluster', 'view-sequence', 'next-view', 'present', 'theme', 'help'],
+];
+
+/** In a recording, the key of a command that is not offered says what to do instead. */
+export const hasKey = (page: Page, id: string): boolean =>
+  !page.session.shown.trace || isOffered(page, id);
+
 /** Menus and Find anything leave out what can't work in this run. */
 export function isOffered({ session }: Page, id: string): boolean {
+  if (session.shown.trace) return OF_TRACES.includes(id);
   if (session.shown.exercise && ['compare-settings', 'edit'].includes(id)) return false;
   if (OF_RECORDINGS.includes(id)) return session.shown.isReplay;
   if (OF_REAL_SERVERS.includes(id) && session.actions.actOnCluster) return true;

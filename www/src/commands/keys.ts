@@ -1,6 +1,6 @@
 /** From a key to its command. */
 import type { Page } from '../app/page.svelte';
-import { COMMANDS } from './commands';
+import { COMMANDS, hasKey } from './commands';
 
 const NAMES: Readonly<Record<string, string>> = {
   ' ': 'Space',
@@ -63,7 +63,7 @@ function action(event: KeyboardEvent, page: Page): (() => unknown) | undefined {
   if (digit > 0 && !event.ctrlKey && !event.metaKey) return choose(digit, event.shiftKey, page);
   const pressed = keyOf(event);
   const found = COMMANDS.find((command) => command.key === pressed);
-  if (found === undefined) return undefined;
+  if (found === undefined || !hasKey(page, found.id)) return undefined;
   const focused = found.id === 'why' ? focusedEvent(event) : undefined;
   return () => (focused === undefined ? found.run(page) : page.why(focused));
 }

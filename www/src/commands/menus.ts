@@ -70,7 +70,10 @@ export const runMenu = (page: Page): MenuEntry[] => [
     ? [{ text: aboutRecording(page.session.shown.recording) }]
     : [
         { text: page.session.shown.scenario?.about ?? '' },
-        { ...item(page, 'reseed'), before: `Seed ${page.session.shown.scenario?.seed ?? ''}` },
+        ...items(page, 'reseed').map((one) => ({
+          ...one,
+          before: `Seed ${page.session.shown.scenario?.seed ?? ''}`,
+        })),
       ]),
   'line',
   ...items(page, 'settings', 'compare-settings', 'branches', 'edit', 'open', 'save'),
@@ -241,7 +244,9 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
       : { run: () => tool.useOnServer(one, node, '') }),
   });
   const faults = SERVER_FAULTS.filter(({ id }) => isOffered(page, id) && (up || id !== 'kill'));
-  const first = [{ heading: `n${node.id}` }, ...faults.map(fault)];
+  const first = [{ heading: session.shown.nameOf(node.id) }, ...faults.map(fault)];
+  if (session.shown.trace)
+    return [...first, { name: 'Show its state', run: () => session.select({ node: node.id }) }];
   if (session.shown.isReplay) return [...first, ...simulationItems(page)];
   return [
     ...first,
@@ -262,6 +267,8 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
 
 export function messageMenu(page: Page, message: MessageView): MenuEntry[] {
   const { session } = page;
+  if (session.shown.trace)
+    return [{ name: 'Show its body', run: () => page.openMessage(message.id) }];
   if (session.shown.isReplay) return simulationItems(page);
   return MESSAGE_FAULTS.map((fault) => ({
     name: fault.name,
@@ -320,12 +327,14 @@ export function clientMenu(
 }
 
 /** What the sequence shows. */
-function sequenceItems({ diagram }: Page): Item[] {
+function sequenceItems({ diagram, session }: Page): Item[] {
+  const { trace } = session.shown;
+  const groups = KIND_GROUPS.filter(({ name }) => !trace || !['Clients', 'Model'].includes(name));
   const { hiddenGroups, hiddenLanes, view, traces, table } = diagram;
   return [
     {
       name: 'Messages',
-      entries: KIND_GROUPS.map(({ name }) => ({
+      entries: groups.map(({ name }) => ({
         name,
         checked: !hiddenGroups.has(name),
         run: () => diagram.showGroup(name, hiddenGroups.has(name)),
@@ -340,7 +349,7 @@ function sequenceItems({ diagram }: Page): Item[] {
       })),
     },
     {
-      name: 'Disk writes and applied entries',
+      name: trace ? 'Idle steps' : 'Disk writes and applied entries',
       checked: traces,
       run: () => {
         diagram.traces = !traces;
@@ -368,16 +377,19 @@ export const sequenceMenu = (page: Page): MenuEntry[] => {
   ];
 };
 
-export const stageMenu = (page: Page): MenuEntry[] => [
-  ...(page.session.shown.isReplay
-    ? simulationItems(page)
+export const stageMenu = (page: Page): MenuEntry[] =>
+  page.session.shown.trace
+    ? items(page, 'events', 'messages')
     : [
-        ...items(page, 'partition', 'heal'),
-        'line' as const,
-        ...items(page, 'align', 'spread'),
-        'line' as const,
-        ...items(page, 'add-server', 'sites'),
-      ]),
-  'line',
-  item(page, 'messages'),
-];
+        ...(page.session.shown.isReplay
+          ? simulationItems(page)
+          : [
+              ...items(page, 'partition', 'heal'),
+              'line' as const,
+              ...items(page, 'align', 'spread'),
+              'line' as const,
+              ...items(page, 'add-server', 'sites'),
+            ]),
+        'line',
+        item(page, 'messages'),
+      ];

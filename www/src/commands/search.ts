@@ -18,7 +18,7 @@ import { withRedisCommand } from '../prompt/search';
 import { SCENARIO_KEYWORDS } from '../stories/keywords';
 import type { Icon } from '../ui/icon';
 import { clusterResults } from './cluster';
-import { COMMANDS, command, isOffered, takeBackName } from './commands';
+import { COMMANDS, command, hasKey, isOffered, takeBackName } from './commands';
 import { faultName, SERVER_FAULTS } from './faults';
 
 export interface SearchResult {
@@ -106,7 +106,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
   }));
   return [
     {
-      name: `Select n${node.id}`,
+      name: `Select ${session.shown.nameOf(node.id)}`,
       icon: Circle,
       key: String(node.id),
       keywords: `server card state vote lease ${leads}`,
@@ -114,7 +114,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
     },
     ...faults,
     ...(session.shown.isReplay ? [] : orders),
-    ...sections,
+    ...(session.shown.trace ? [] : sections),
   ];
 }
 
@@ -222,15 +222,21 @@ function allResults(page: Page): SearchResult[] {
     ...commands,
     ...session.shown.nodes.flatMap((node) => serverResults(page, node)),
     ...clients,
-    model,
+    ...(session.shown.trace ? [] : [model]),
     ...lessonResults,
     ...builtIn,
     ...(session.shown.isReplay ? [] : clusterResults(page)),
     ...exercises,
+    {
+      name: 'Test your own Raft: an example',
+      icon: Bug,
+      keywords: 'trace test-raft program language',
+      run: () => scenarios.openExampleTrace(),
+    },
     ...events,
     ...takeBack,
     ...settings,
-    ...bugs,
+    ...(session.shown.trace ? [] : bugs),
   ];
 }
 
@@ -261,13 +267,17 @@ export function search(page: Page, text: string): SearchResult[] {
         const { run, ...rest } = command(id);
         return { ...rest, run: () => run(page) };
       });
-    const first = page.session.shown.isReplay
-      ? ['view-summary', 'view-requests', 'what-if']
-      : ['crash', 'partition', 'reseed'];
-    const usual = [...first, 'home', 'failure', 'help'].map((id) => {
-      const { run, ...rest } = command(id);
-      return { ...rest, run: () => run(page) };
-    });
+    const first = page.session.shown.trace
+      ? ['story', 'view-sequence', 'checks']
+      : page.session.shown.isReplay
+        ? ['view-summary', 'view-requests', 'what-if']
+        : ['crash', 'partition', 'reseed'];
+    const usual = [...first, 'home', 'failure', 'help']
+      .filter((id) => hasKey(page, id))
+      .map((id) => {
+        const { run, ...rest } = command(id);
+        return { ...rest, run: () => run(page) };
+      });
     const seen = new Set<string>();
     return [...own, ...again, ...usual]
       .filter(({ name }) => !seen.has(name) && seen.add(name))

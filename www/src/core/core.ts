@@ -11,6 +11,7 @@ import init, {
   completeText,
   coverage,
   freshSeed,
+  type MessageKind as KnownKind,
   modes,
   mutants,
   Playground,
@@ -21,6 +22,7 @@ import init, {
   ruleInfos,
   scenarios,
   scenarioText,
+  TracePlayground,
   textWithStep,
   withAction,
 } from '../wasm/flotilla_web.js';
@@ -35,7 +37,10 @@ export {
   shrink,
 } from '../wasm/flotilla_web.js';
 export { CorePanic, guard } from './panic';
-export { Playground };
+export { Playground, TracePlayground };
+
+/** A message of a trace need not name its kind. */
+export type MessageKind = KnownKind | 'other';
 
 /** Functions that need no run. */
 export const LIBRARY = {

@@ -20,3 +20,9 @@ export function cutTo(text: string, room: number, size: number): string {
   }
   return `${kept.trimEnd()}…`;
 }
+
+const reversed = (text: string): string => [...text].reverse().join('');
+
+/** Keeps the end, in which names like `127.0.0.1:9001` differ. */
+export const cutName = (name: string, room: number, size: number): string =>
+  reversed(cutTo(reversed(name), room, size));

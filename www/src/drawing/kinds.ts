@@ -11,6 +11,7 @@ const TRIANGLE = 'm0-9 9 15h-18z';
 const SMALL_TRIANGLE = 'm0-6 6 10h-12z';
 const CIRCLE = 'm-7.5 0a7.5 7.5 0 1 0 15 0a7.5 7.5 0 1 0-15 0z';
 const OCTAGON = 'm-8-3.5 4.5-4.5h7l4.5 4.5v7l-4.5 4.5h-7l-4.5-4.5z';
+const HEXAGON = 'm-9 0 4.5-8h9l4.5 8-4.5 8h-9z';
 const CROWN = 'm-9 7h18l2.5-14-6 6-5.5-9-5.5 9-6-6z';
 
 /**
@@ -37,6 +38,7 @@ export const MESSAGE_SHAPES: Record<MessageKind, { path: string; answer: boolean
   advice: { path: OCTAGON, answer: true },
   status: { path: SMALL_TRIANGLE, answer: false },
   statusResponse: { path: SMALL_TRIANGLE, answer: true },
+  other: { path: HEXAGON, answer: false },
 };
 
 /** What a leader sends regularly, and the answers. They have no label: there are too many. */

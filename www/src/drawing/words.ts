@@ -119,6 +119,7 @@ export const KIND_NAMES: Record<MessageKind, string> = {
   advice: 'Model answer',
   status: 'Status request',
   statusResponse: 'Status response',
+  other: 'Message',
 };
 
 /** What each kind of message says. */
@@ -142,6 +143,7 @@ export const KIND_MEANINGS: Record<MessageKind, string> = {
   advice: 'A score for each key',
   status: 'What time is it, and is your data the same as mine?',
   statusResponse: 'My clock, my settings, and a digest of my data',
+  other: 'In a trace, a message without a kind',
 };
 
 export const WEIGHTS: { id: Weight; name: string }[] = [
@@ -178,8 +180,13 @@ export const roleWithTerm = (node: NodeView, time: number, stage?: StageView): s
     : roleText(node, time, stage);
 
 /** For screen readers: what the colors and shapes of a server show. */
-export function nodeText(node: NodeView, time: number, stage?: StageView): string {
-  const name = `n${node.id}, ${roleWithTerm(node, time, stage)}`;
+export function nodeText(
+  node: NodeView,
+  time: number,
+  stage?: StageView,
+  server = `n${node.id}`,
+): string {
+  const name = `${server}, ${roleWithTerm(node, time, stage)}`;
   if (node.status === 'failed') return `${name} by an error: ${node.failure ?? 'unknown'}`;
   if (node.status !== 'up') return name;
   const term = node.role === 'leader' ? '' : ` in term ${node.term}`;
@@ -193,11 +200,13 @@ export function nodeText(node: NodeView, time: number, stage?: StageView): strin
   }`;
 }
 
+type NameOf = (server: number) => string;
+
 /** Includes an old leader that does not know yet that it was replaced. */
-export function leadersText(nodes: readonly NodeView[]): string {
+export function leadersText(nodes: readonly NodeView[], nameOf: NameOf): string {
   const leaders = nodes.filter((node) => node.status === 'up' && node.role === 'leader');
   if (leaders.length === 0) return 'There is no leader.';
-  return `${leaders.map((node) => `n${node.id} leads term ${node.term}`).join('. ')}.`;
+  return `${leaders.map((node) => `${nameOf(node.id)} leads term ${node.term}`).join('. ')}.`;
 }
 
 /**
@@ -210,12 +219,12 @@ export function lastCommitted(nodes: readonly NodeView[]): number {
   return Math.max(0, ...(leaders.length > 0 ? leaders : running).map((node) => node.commit));
 }
 
-export function cutsText(cuts: readonly CutView[]): string[] {
+export function cutsText(cuts: readonly CutView[], nameOf: NameOf): string[] {
   const isCut = (from: number, to: number): boolean =>
     cuts.some((cut) => cut.from === from && cut.to === to);
   return cuts.flatMap(({ from, to }) => {
-    if (!isCut(to, from)) return [`Messages from n${from} to n${to} are cut.`];
-    return from < to ? [`The link between n${from} and n${to} is cut.`] : [];
+    if (!isCut(to, from)) return [`Messages from ${nameOf(from)} to ${nameOf(to)} are cut.`];
+    return from < to ? [`The link between ${nameOf(from)} and ${nameOf(to)} is cut.`] : [];
   });
 }
 

@@ -13,17 +13,24 @@ import type {
   RecordingView,
   ScenarioView,
   SettingsTable,
+  TracePlayground,
+  TraceView,
 } from '../core/core';
+
+/** The error for a method that `TracePlayground` lacks. */
+export const NOT_OF_TRACES = 'A trace only shows what a program did.';
+
+/** The methods of a simulation, and those that only a trace has. */
+type Run = Playground & Pick<TracePlayground, 'printed' | 'printedBy' | 'traceText'>;
 
 type AsFunction<F> = F extends (...args: infer _) => unknown ? F : never;
 type FunctionNames<T> = {
   [K in keyof T]: T[K] extends (...args: never[]) => unknown ? K : never;
 };
 
-/** A method of `Playground`. */
-export type Method = Exclude<FunctionNames<Playground>[keyof Playground] & string, 'free'>;
-export type Args<M extends Method> = Parameters<AsFunction<Playground[M]>>;
-export type Result<M extends Method> = ReturnType<AsFunction<Playground[M]>>;
+export type Method = Exclude<FunctionNames<Run>[keyof Run] & string, 'free'>;
+export type Args<M extends Method> = Parameters<AsFunction<Run[M]>>;
+export type Result<M extends Method> = ReturnType<AsFunction<Run[M]>>;
 
 /** A function of the core that needs no run. */
 export type LibraryFunction = keyof Library;
@@ -54,8 +61,8 @@ export interface UpdateOptions {
   newestOnly?: boolean;
 }
 
-/** The text of a scenario, or a recording of a real cluster. Of a live one, these are the first frames. */
-export type RunSource = string | { recording: Uint8Array; isLive: boolean };
+/** The text of a scenario, a trace, or a recording of a real cluster. Of a live one, these are the first frames. */
+export type RunSource = string | { trace: string } | { recording: Uint8Array; isLive: boolean };
 
 export type CoreRequest =
   | { do: 'library'; name: LibraryFunction; args: readonly unknown[] }
@@ -105,8 +112,9 @@ export interface RawUpdate<T = unknown> {
     scenario: ScenarioView;
     actionFacts: ActionFacts[];
     settings: SettingsTable[];
-    recording: RecordingView | undefined;
-    exercise: ExerciseView | undefined;
+    recording?: RecordingView | undefined;
+    exercise?: ExerciseView | undefined;
+    trace?: TraceView;
   };
 }
 

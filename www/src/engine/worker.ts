@@ -2,7 +2,7 @@
  * The worker that owns the core. It answers requests in the order in which they come. During a long
  * run it does not wait for the page to draw, but lets other messages in now and then.
  */
-import { CorePanic, guard, LIBRARY, load, Playground } from '../core/core';
+import { CorePanic, guard, LIBRARY, load, Playground, TracePlayground } from '../core/core';
 import { errorText } from '../core/error-text';
 import type {
   CoreAnswer,
@@ -12,8 +12,10 @@ import type {
   NumberedRequest,
   RawUpdate,
   RunControl,
+  RunSource,
   UpdateOptions,
 } from './protocol';
+import { NOT_OF_TRACES } from './protocol';
 
 /** Steps between two looks at the clock. */
 const STEPS_PER_CALL = 50;
@@ -26,7 +28,9 @@ const HIDDEN_AFTER = 1_000;
 
 type AnyFunction = (...args: readonly unknown[]) => unknown;
 
-let playground: Playground | undefined;
+type OpenRun = Playground | TracePlayground;
+
+let playground: OpenRun | undefined;
 /** The core's count of changes when the page got the scenario file. */
 let sentChanges: number | undefined;
 let sentConnections = '';
@@ -36,16 +40,19 @@ let currentRun: { options: UpdateOptions; drawn: boolean; halted: boolean } | un
 /** Continues it, after other messages were let in. */
 let resume: () => void = () => undefined;
 
+function open(source: RunSource): OpenRun {
+  if (typeof source === 'string') return new Playground(source);
+  return 'trace' in source
+    ? new TracePlayground(source.trace)
+    : Playground.fromRecording(source.recording, source.isLive);
+}
+
 function answer(request: Exclude<CoreRequest, { do: 'run' }>): unknown {
   switch (request.do) {
     case 'library':
       return (LIBRARY[request.name] as AnyFunction)(...request.args);
     case 'open': {
-      const { scenario } = request;
-      const next =
-        typeof scenario === 'string'
-          ? new Playground(scenario)
-          : Playground.fromRecording(scenario.recording, scenario.isLive);
+      const next = open(request.scenario);
       playground?.free();
       playground = next;
       sentChanges = undefined;
@@ -112,35 +119,44 @@ function onControl(control: RunControl): void {
   resume();
 }
 
-function openPlayground(): Playground {
+function openPlayground(): OpenRun {
   if (playground === undefined) throw new Error('no scenario is open');
   return playground;
 }
 
-function call(on: Playground, method: Method, args: readonly unknown[]): unknown {
+function call(on: OpenRun, method: Method, args: readonly unknown[]): unknown {
+  const found: AnyFunction | undefined = Reflect.get(on, method);
+  if (found === undefined) throw new Error(NOT_OF_TRACES);
   // The core writes absence as null; its types say undefined.
-  return (on[method] as AnyFunction).apply(on, [...args]) ?? undefined;
+  return found.apply(on, [...args]) ?? undefined;
 }
 
-function update(on: Playground, result: unknown, options: UpdateOptions): RawUpdate {
+function update(on: OpenRun, result: unknown, options: UpdateOptions): RawUpdate {
   const { servers, message, server, newestOnly } = options;
   const next: RawUpdate = {
     result,
     update: on.update(servers, message, server, newestOnly),
     stage: on.stage(),
   };
-  const [logs, connections] = [on.changedLogs(), on.connections()];
+  const logs = on.changedLogs();
   if (logs !== undefined) next.logs = logs;
+  if (on instanceof TracePlayground) return next;
+  const connections = on.connections();
   if (connections !== sentConnections) next.connections = connections;
   sentConnections = connections;
   return next;
 }
 
 /** Adds the scenario file if it has changed. */
-function updateWithFile(on: Playground, result: unknown, options: UpdateOptions): RawUpdate {
+function updateWithFile(on: OpenRun, result: unknown, options: UpdateOptions): RawUpdate {
   const next = update(on, result, options);
-  if (on.changes() === sentChanges) return next;
-  sentChanges = on.changes();
+  const changes = on instanceof TracePlayground ? 0 : on.changes();
+  if (changes === sentChanges) return next;
+  sentChanges = changes;
+  if (on instanceof TracePlayground) {
+    const [scenario, trace] = [on.scenario(), on.trace()];
+    return { ...next, scenarioFile: { toml: '', scenario, actionFacts: [], settings: [], trace } };
+  }
   const toml = on.toml();
   const recording = on.recording() ?? undefined;
   const [scenario, settings, exercise] = [on.scenario(), on.settings(), on.exercise() ?? undefined];

@@ -200,7 +200,7 @@ const openedForScenarios = page.allScenarios;
         () => openExample(session),
       )}
       {@render card('failure', 'Find a failure', 'Search thousands of random runs.', () =>
-        panel.open('failure'),
+        page.openOnSimulation('failure'),
       )}
     </div>
     {#if page.allScenarios}
@@ -233,13 +233,17 @@ const openedForScenarios = page.allScenarios;
           onclick={() => {
             page.rules.shown = name;
             panel.close();
-            panel.open('rule');
+            void page.openOnSimulation('rule');
           }}
         >
           <b>{title}</b>
           <span class="about">{about}</span>
         </button>
       {/each}
+      <button class="card" onclick={() => scenarios.openExampleTrace()}>
+        <b>Test your own Raft</b>
+        <span class="about"> With <code>test-raft</code>, in any language. Watch one fail. </span>
+      </button>
     </div>
   </section>
 </div>

@@ -106,9 +106,12 @@ $effect(() => {
   };
 });
 const hidden = $derived(session.shown.history.past.length > past.length);
-const rest = ({ caption, place }: EventView): string =>
-  caption.startsWith(place) ? caption.slice(place.length) : ` ${caption}`;
-const named = ({ caption, place }: EventView): string => (caption.startsWith(place) ? place : '');
+function named({ caption, place }: EventView): string {
+  const name = session.shown.nameOf(place);
+  return caption.startsWith(name) ? name : '';
+}
+const rest = (event: EventView): string =>
+  named(event) ? event.caption.slice(named(event).length) : ` ${event.caption}`;
 
 function onkeydown(event: KeyboardEvent): void {
   const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];

@@ -1,7 +1,7 @@
 <script lang="ts">
 import { Dialog } from 'bits-ui';
 import { getPage } from '../app/page.svelte';
-import { COMMANDS } from '../commands/commands';
+import { COMMANDS, hasKey } from '../commands/commands';
 import type { MessageKind } from '../core/core';
 import { MESSAGE_SHAPES } from '../drawing/kinds';
 import { KIND_MEANINGS, KIND_NAMES } from '../drawing/words';
@@ -9,11 +9,14 @@ import { phone } from '../ui/phone';
 
 /** Keys and shapes: all keys of the table of commands, and what the drawing shows. */
 const page = getPage();
-const kinds = Object.keys(MESSAGE_SHAPES) as MessageKind[];
+const { trace } = page.session.shown;
+const kinds = (Object.keys(MESSAGE_SHAPES) as MessageKind[]).filter(
+  (kind) => trace || kind !== 'other',
+);
 const keys = [
-  ...COMMANDS.flatMap(({ key, name }) => (key ? [{ key, name }] : [])),
+  ...COMMANDS.flatMap(({ id, key, name }) => (key && hasKey(page, id) ? [{ key, name }] : [])),
   { key: '1 to 9', name: 'Select a server' },
-  { key: 'Shift 1 to 9', name: 'Select a client' },
+  ...(trace ? [] : [{ key: 'Shift 1 to 9', name: 'Select a client' }]),
   { key: 'Esc', name: 'Cancel, or close what is open' },
 ];
 </script>

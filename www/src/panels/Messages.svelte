@@ -15,8 +15,12 @@ const ROWS = 60;
     {#each session.shown.messages.slice(0, ROWS) as message (message.id)}
       <li>
         <button onclick={() => page.openMessage(message.id)}>
-          <b>{message.from} to {message.to}</b>
-          <span class="what">{KIND_NAMES[message.kind]} {shorten(message.label, 18)}</span>
+          <b>{session.shown.nameOf(message.from)} to {session.shown.nameOf(message.to)}</b>
+          <span class="what"
+            >{session.shown.trace
+              ? message.label
+              : `${KIND_NAMES[message.kind]} ${shorten(message.label, 18)}`}</span
+          >
           <span class="soft small num">{formatTime(message.arrivesAt)}</span>
         </button>
       </li>

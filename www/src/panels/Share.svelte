@@ -7,6 +7,7 @@ import { copy, save, saveToml, stem } from '../share/files';
 import { frameCode } from '../share/frame';
 import { findPicture, toPng } from '../share/picture';
 import { traceJsonLines } from '../share/trace';
+import { saveTrace } from '../trace/open';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import SaveAsTest from './SaveAsTest.svelte';
@@ -78,7 +79,18 @@ async function open(): Promise<void> {
 
 <PanelHeader title="Share" />
 <PanelBody label="Share">
-  {#if session.shown.recording}
+  {#if session.shown.trace}
+    {@render row(
+      'link',
+      'Link',
+      'The link contains the whole trace, with all that the program printed. Nothing is uploaded.',
+      'Copy link',
+      () => scenarios.share(),
+    )}
+    {@render row('file', 'Trace file', 'The trace as lines of JSON.', 'Save trace', () =>
+      saveTrace(session).then(() => 'Saved'),
+    )}
+  {:else if session.shown.recording}
     <p class="soft">To share a recording, pass on its file. It holds keys and values.</p>
   {:else}
     {@render row(
@@ -133,16 +145,18 @@ async function open(): Promise<void> {
     'Save picture',
     picture,
   )}
-  {@render row(
-    'events',
-    'Event log',
-    'Every event with its causes, as lines of JSON.',
-    'Save log',
-    events,
-  )}
+  {#if !session.shown.trace}
+    {@render row(
+      'events',
+      'Event log',
+      'Every event with its causes, as lines of JSON.',
+      'Save log',
+      events,
+    )}
+  {/if}
   <section aria-label="Open">
     <h2>Open</h2>
-    <p class="soft">Drop a file anywhere on the page, or paste a link or a scenario.</p>
+    <p class="soft">Drop a file anywhere on the page, or paste a link, a scenario or a trace.</p>
     <textarea
       rows="2"
       spellcheck="false"

@@ -8,6 +8,7 @@ import { hasKind } from '../core/event-kinds';
 import { formatTime, ruleText } from '../drawing/words';
 import { ACTION_WAITS } from '../session/actions.svelte';
 import { firstEventOf } from '../session/focus.svelte';
+import Printed from '../trace/Printed.svelte';
 import EntryCell from '../ui/EntryCell.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
@@ -120,6 +121,9 @@ function takeBack(id: number): void {
           <p class="detail"><Words text={detail} /></p>
         {/if}
         <p><Words text={event.reason ?? ''} /> {@render rule()}</p>
+      {/if}
+      {#if shown.trace}
+        <div class="undo"><Printed step={event.step} /></div>
       {/if}
       {#if action}
         {@const { id } = action}

@@ -10,8 +10,8 @@ import Home from '../learn/Home.svelte';
 import WriteRule from '../rules/WriteRule.svelte';
 import StorySteps from '../stories/StorySteps.svelte';
 import About from './About.svelte';
+import AnyChecks from './AnyChecks.svelte';
 import Branches from './Branches.svelte';
-import Checks from './Checks.svelte';
 import Events from './Events.svelte';
 import FindFailure from './FindFailure.svelte';
 import KnownBugs from './KnownBugs.svelte';
@@ -32,7 +32,7 @@ export const PANELS: Record<PanelId, Component> = {
   why: Why,
   recovery: RecoverySteps,
   events: Events,
-  checks: Checks,
+  checks: AnyChecks,
   messages: Messages,
   settings: Settings,
   branches: Branches,

@@ -1,7 +1,7 @@
 /** Changes the run by hand: adds actions, moves them and takes them back. */
 
 import type { Action, ActionView } from '../core/core';
-import type { Args } from '../engine/protocol';
+import { type Args, NOT_OF_TRACES } from '../engine/protocol';
 import type { Branches } from './branches.svelte';
 import { type CommandQueue, withoutProxies } from './command-queue.svelte';
 import type { Feedback } from './feedback.svelte';
@@ -38,7 +38,9 @@ export class Actions {
   async #actOnce(action: Action): Promise<boolean> {
     if (this.shown.isReplay && action.do !== 'simulate') {
       if (this.actOnCluster) return this.actOnCluster(action);
-      this.feedback.notice = 'This is a recording. Continue as a simulation to change something.';
+      this.feedback.notice = this.shown.trace
+        ? NOT_OF_TRACES
+        : 'This is a recording. Continue as a simulation to change something.';
       return false;
     }
     const copy = withoutProxies(action);

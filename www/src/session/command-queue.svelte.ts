@@ -10,6 +10,7 @@ import type {
   Method,
   Result,
 } from '../engine/protocol';
+import { NOT_OF_TRACES } from '../engine/protocol';
 import type { Problem } from './feedback.svelte';
 import { type OrReplaced, REPLACED } from './replaced';
 import type { ShownRun } from './shown-run.svelte';
@@ -65,7 +66,7 @@ export class CommandQueue {
 
   /**
    * Reads something from the core, after all earlier commands. If another run replaces this one
-   * meanwhile, the result is `REPLACED`.
+   * meanwhile, or if it is a trace that has no answer, the result is `REPLACED`.
    */
   async ask<M extends Method>(method: M, ...args: Args<M>): Promise<OrReplaced<Result<M>>> {
     const copy = withoutProxies(args);
@@ -75,7 +76,8 @@ export class CommandQueue {
       const result = await this.#engine.ask(method, ...copy);
       if (run === this.shown.run) return result;
     } catch (error) {
-      if (run === this.shown.run && !(error instanceof CoreStopped)) throw error;
+      const hasNoAnswer = error instanceof CoreStopped || errorText(error) === NOT_OF_TRACES;
+      if (run === this.shown.run && !hasNoAnswer) throw error;
     }
     return REPLACED;
   }

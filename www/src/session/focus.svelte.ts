@@ -106,7 +106,8 @@ export class Focus {
     const answer = await this.session.queue.ask('why', askedEvent, MAX_CAUSES);
     if (answer === REPLACED) return;
     const faults = answer ? await this.#faultsOf(answer) : [];
-    const question = answer && (await this.session.queue.ask('question', askedEvent));
+    const hasQuestion = answer && !this.session.shown.trace;
+    const question = hasQuestion ? await this.session.queue.ask('question', askedEvent) : undefined;
     if (question === REPLACED || this.askedEvent !== askedEvent) return;
     this.question = question;
     this.answer = answer && this.session.shown.recording ? sinceFault(answer, faults) : answer;

@@ -104,7 +104,7 @@ export class Playback {
     if (this.underway) this.reached = searchedTo ?? time;
     if (!hasFailed || this.underway || this.playsTo !== undefined) return;
     this.playing = false;
-    this.feedback.notice = `Check failed: ${violations.at(-1)?.check}`;
+    this.feedback.notice = `Check failed: ${this.shown.trace?.failure?.title ?? violations.at(-1)?.check}`;
   }
 
   async #showAgain(): Promise<void> {
@@ -334,7 +334,8 @@ export class Playback {
     };
     // Skipping idle time ends at the next message, however slow the machine is.
     const isRecorded =
-      this.shown.recording !== undefined && this.shown.recording.simulatedFrom == null;
+      this.shown.trace !== undefined ||
+      (this.shown.recording !== undefined && this.shown.recording.simulatedFrom == null);
     const follows = isRecorded && this.shown.recording?.isLive === true;
     const idle =
       this.hurry &&

@@ -1,4 +1,4 @@
-/** The answer to a question about a run that is gone: another has opened, or the core has stopped. */
+/** The answer to a question about a run that is gone: another has opened, or the core has stopped. A trace gives it for what it doesn't know. */
 export const REPLACED: unique symbol = Symbol('replaced');
 export type OrReplaced<T> = T | typeof REPLACED;
 

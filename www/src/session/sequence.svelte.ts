@@ -47,7 +47,8 @@ export class SequenceDiagram extends VisiblePart {
     const hidden = new Set<number>();
     lanes.forEach((name, lane) => {
       const usual = name === 'model' ? !this.#isModelUsed() : this.#isExtraClient(name);
-      if (this.#laneChoices.get(name) ?? usual) hidden.add(lane);
+      const isServer = lane < (this.view?.servers ?? 0);
+      if (this.#laneChoices.get(name) ?? (usual && !isServer)) hidden.add(lane);
     });
     return hidden;
   });

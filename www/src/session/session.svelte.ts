@@ -73,7 +73,9 @@ export class Session {
   /** Its file has what was done by hand before it was opened again. */
   #openedChanged = $state(false);
 
-  /** The recording that was opened. */
+  /** It was opened at a moment of its own, such as that of a link. */
+  hasOwnMoment = false;
+  /** The recording or the trace that was opened. */
   recordingSource: RunSource | undefined;
   /** The scenario file with the action that made the core panic. */
   #crashedToml: string | undefined;
@@ -166,6 +168,7 @@ export class Session {
       this.actions.actOnCluster = undefined;
       this.shown.opened += 1;
       this.#openedChanged = at?.changed ?? false;
+      this.hasOwnMoment = at?.time !== undefined;
       this.#crashedToml = undefined;
 
       await this.#showNewRun(first, selected);
@@ -209,6 +212,7 @@ export class Session {
 
   /** @throws Error if no scenario file or link can describe this run. */
   checkIsScenario(): void {
+    if (this.shown.trace) throw new Error('This run is a trace. Pass on its file instead.');
     if (this.shown.recording)
       throw new Error('This run needs its recording. Pass on that file instead.');
   }

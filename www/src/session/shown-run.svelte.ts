@@ -22,6 +22,7 @@ import type {
   ServiceView,
   SettingsTable,
   StageView,
+  TraceView,
   ViolationView,
 } from '../core/core';
 import { setCalendar } from '../drawing/time-of-day';
@@ -55,6 +56,8 @@ export class ShownRun {
   settings: readonly SettingsTable[] = $state.raw([]);
   /** Undefined unless the run began as the recording of a real cluster. */
   recording: RecordingView | undefined = $state.raw();
+  /** Undefined unless the run is the trace of a user's own Raft. */
+  trace: TraceView | undefined = $state.raw();
   exercise: ExerciseView | undefined = $state.raw();
   time = $state(0);
   step = $state(0);
@@ -88,10 +91,11 @@ export class ShownRun {
   details: readonly NodeDetail[] = $state.raw([]);
   message: MessageDetail | undefined = $state.raw();
   selected: Selected = $state.raw();
-  /** The moment shown is what a real cluster did. */
+  /** The moment shown is what a real cluster or another Raft did, and can't be changed. */
   readonly isReplay = $derived(
-    this.recording !== undefined &&
-      this.time < (this.recording.simulatedFrom ?? Number.POSITIVE_INFINITY),
+    this.trace !== undefined ||
+      (this.recording !== undefined &&
+        this.time < (this.recording.simulatedFrom ?? Number.POSITIVE_INFINITY)),
   );
   /** The last command led to a single step, not through time. */
   atStep = $state(false);
@@ -110,6 +114,12 @@ export class ShownRun {
       ),
   );
   #detailsAt = 0;
+
+  /** Of a server, by its number or by an address such as `n1`. Only a trace has names that differ from these. */
+  nameOf = (place: number | string): string => {
+    const address = typeof place === 'number' ? `n${place}` : place;
+    return this.trace?.names[Number(address.slice(1)) - 1] ?? address;
+  };
 
   /** What the faults need to know of a server. */
   placeOf(node: NodeView): FaultContext {
@@ -148,6 +158,7 @@ export class ShownRun {
     if (scenarioFile !== undefined) {
       setCalendar(scenarioFile.recording?.began);
       this.recording = scenarioFile.recording;
+      this.trace = scenarioFile.trace;
       this.toml = scenarioFile.toml;
       this.scenario = scenarioFile.scenario;
       this.actionFacts = new Map(scenarioFile.actionFacts.map((facts) => [facts.id, facts]));
@@ -166,7 +177,7 @@ export class ShownRun {
     this.nodes = mergeById(this.nodes, frame.nodes, servers);
     this.logs = logs ?? this.logs;
     this.clients = mergeById(this.clients, frame.clients);
-    this.connections = connections ?? this.connections;
+    this.connections = this.trace ? undefined : (connections ?? this.connections);
     this.service = frame.service;
     this.found = frame.hits;
     this.messages = updateMessages(this.messages, frame);

@@ -30,9 +30,10 @@ export class Zoom {
   /** The timeline keeps this length while the pointer is on it, so that marks don't move away. */
   #heldLength = $state(0);
 
-  /** Nothing happens after the end of a recorded file. */
+  /** Nothing happens after the end of a recorded file or a trace. */
   readonly #recordedLength = $derived.by(() => {
-    const { recording, endTime } = this.session.shown;
+    const { recording, trace, endTime } = this.session.shown;
+    if (trace) return endTime;
     return recording && !recording.isLive && recording.simulatedFrom == null ? endTime : undefined;
   });
   readonly whole: Span = $derived.by(() => ({

@@ -2,11 +2,11 @@
 import { checkFileSize, checkSavable, MAX_SCENARIO_BYTES } from './size';
 
 /** A name of a scenario as the stem of a file. */
-export const stem = (name: string): string =>
+export const stem = (name: string, otherwise = 'scenario'): string =>
   name
     .toLowerCase()
     .replaceAll(/[^a-z0-9]+/g, '-')
-    .replaceAll(/^-|-$/g, '') || 'scenario';
+    .replaceAll(/^-|-$/g, '') || otherwise;
 
 /** Offers a file for download. */
 export function save(name: string, content: Blob): void {
@@ -30,11 +30,11 @@ async function isScenario(file: File): Promise<boolean> {
   return /flotilla["']?\s*=/.test(await file.slice(0, MAX_SCENARIO_BYTES).text());
 }
 
-/** Reads a file that is no recording. @throws Error when it is no scenario, too large, or not text. */
+/** Reads a file that is no recording and no trace. @throws Error when it is no scenario, too large, or not text. */
 export async function readFile(file: File): Promise<string> {
   if (!(await isScenario(file))) {
     throw new Error(
-      'This file is neither a scenario nor a recording. Choose one that ends in .toml or .flotilla.',
+      'This file is no scenario, recording or trace. Choose one that ends in .toml, .flotilla or .jsonl.',
     );
   }
   checkFileSize(file.name, file.size);

@@ -2,7 +2,8 @@
  * A run as the fragment of a link: `#s1=<scenario, deflated, base64url>&t=<µs>&n=<step>`. In a lesson,
  * `&l=<its place as JSON, deflated with the scenario as dictionary, base64url>` follows. In a comparison,
  * `&c=<the settings of B as JSON, deflated, base64url>` does.
- * The number after `s` is the version of this format; the scenario has a version of its own.
+ * The trace of a user's own Raft is `#r1=<trace, deflated, base64url>&t=<µs>`.
+ * The number after `s` or `r` is the version of this format; the scenario has a version of its own.
  */
 import {
   type DeflateOptions,
@@ -14,7 +15,7 @@ import {
 } from 'fflate';
 import type { SettingChange } from '../core/core';
 import { type LessonPlace, parsePlace } from '../lessons/place';
-import { checkSavable, kib, MAX_SCENARIO_BYTES } from './size';
+import { checkSavable, kib, MAX_SCENARIO_BYTES, MAX_TRACE_BYTES } from './size';
 
 /** A scenario file and the moment to open it at. */
 interface SharedRun {
@@ -30,6 +31,8 @@ interface SharedRun {
 /** Of the fragment, in characters. */
 const MAX_LINK_LENGTH = 64 << 10;
 
+/** No longer trace fits into a link, and deflating it would take seconds. In characters. */
+const MAX_LINKED_TRACE = 8 << 20;
 const VERSION = 1;
 const DAMAGED = 'The link is damaged. Copy it again, up to its end.';
 
@@ -52,15 +55,34 @@ export function toFragment(shared: SharedRun): string {
   return fragment;
 }
 
-/** Returns undefined for an empty fragment. Throws an error that says what is wrong with the link. */
-export function fromFragment(fragment: string): SharedRun | undefined {
-  if (fragment.length < 2) return undefined;
+export const isOfTrace = (fragment: string): boolean => /^#r\d+=/.test(fragment);
+
+/** Throws if `fromTraceFragment` would not read it. */
+export function toTraceFragment(trace: string, time: number | undefined): string {
+  const tooLong = new Error('This trace is too long for a link. Pass on its file instead.');
+  if (trace.length > MAX_LINKED_TRACE) throw tooLong;
+  const fragment = `#r${VERSION}=${pack(trace)}${time === undefined ? '' : `&t=${time}`}`;
+  if (fragment.length > MAX_LINK_LENGTH) throw tooLong;
+  return fragment;
+}
+
+/** Throws an error that says what is wrong with the link. */
+export function fromTraceFragment(fragment: string): { trace: string; time: number | undefined } {
+  const [text, parameters] = split(fragment);
+  return {
+    trace: inflate(decodeBase64(text), {}, [MAX_TRACE_BYTES, 'a trace']),
+    time: parseWholeNumber('t', parameters.get('t')),
+  };
+}
+
+/** Into its packed text and what follows. */
+function split(fragment: string): [string, URLSearchParams] {
   if (fragment.length > MAX_LINK_LENGTH) {
     throw new Error(
       `the link is too long: ${kib(fragment.length)} where at most ${kib(MAX_LINK_LENGTH)} are read`,
     );
   }
-  const found = /^#s(\d{1,9})=([^&]*)((?:&.*)?)$/s.exec(fragment);
+  const found = /^#[sr](\d{1,9})=([^&]*)((?:&.*)?)$/s.exec(fragment);
   if (found === null) {
     throw new Error(
       `the link holds no session: it must begin with #s${VERSION}=, but begins with ${fragment.slice(0, 24)}`,
@@ -72,7 +94,13 @@ export function fromFragment(fragment: string): SharedRun | undefined {
       `the link is of version ${version}; this page reads version ${VERSION}. A newer Flotilla may have made it: reload the page, or open the link where it was made`,
     );
   }
-  const parameters = new URLSearchParams(rest);
+  return [text, new URLSearchParams(rest)];
+}
+
+/** Returns undefined for an empty fragment. Throws an error that says what is wrong with the link. */
+export function fromFragment(fragment: string): SharedRun | undefined {
+  if (fragment.length < 2) return undefined;
+  const [text, parameters] = split(fragment);
   const toml = inflate(decodeBase64(text));
   return {
     toml,
@@ -125,6 +153,10 @@ function parseWholeNumber(name: string, text: string | null): number | undefined
 
 function deflate(text: string, options: DeflateOptions = {}): string {
   checkSavable(text);
+  return pack(text, options);
+}
+
+function pack(text: string, options: DeflateOptions = {}): string {
   const bytes = deflateSync(strToU8(text), { level: 9, ...options });
   let binary = '';
   for (const byte of bytes) binary += String.fromCharCode(byte);
@@ -147,13 +179,17 @@ function decodeBase64(text: string): Uint8Array {
 }
 
 /** Inflates piece by piece, so that a small link cannot become a huge text. */
-function inflate(packed: Uint8Array, options: InflateStreamOptions = {}): string {
+function inflate(
+  packed: Uint8Array,
+  options: InflateStreamOptions = {},
+  [maxBytes, what] = [MAX_SCENARIO_BYTES, 'a scenario'],
+): string {
   const parts: Uint8Array[] = [];
   let size = 0;
   let complete = false;
   const stream = new Inflate(options, (part, last) => {
     size += part.length;
-    if (size > MAX_SCENARIO_BYTES) throw new TooLarge();
+    if (size > maxBytes) throw new TooLarge();
     parts.push(part.slice());
     complete = last;
   });
@@ -165,7 +201,7 @@ function inflate(packed: Uint8Array, options: InflateStreamOptions = {}): string
   } catch (error) {
     if (error instanceof TooLarge) {
       throw new Error(
-        `the link unfolds to more than ${kib(MAX_SCENARIO_BYTES)}, the most that a scenario may have`,
+        `the link unfolds to more than ${kib(maxBytes)}, the most that ${what} may have`,
       );
     }
     throw new Error(DAMAGED);

@@ -5,6 +5,7 @@ import { errorText } from '../core/error-text';
 import type { RunSource } from '../engine/protocol';
 import example from '../recordings/leader-killed.flotilla?url';
 import type { Session } from '../session/session.svelte';
+import { readTrace } from '../trace/open';
 import { readFile } from './files';
 
 /** As in the core, which would refuse a larger file only after it was read. */
@@ -50,7 +51,7 @@ async function read(file: Blob): Promise<{ recording: Uint8Array; isLive: false 
 }
 
 /**
- * Opens a scenario or a recording, and returns whether it could. A recording is replayed to its end, so that the
+ * Opens a scenario, a trace or a recording, and returns whether it could. A recording is replayed to its end, so that the
  * summary and the timeline have all of it.
  */
 export async function openAnyFile(
@@ -58,9 +59,11 @@ export async function openAnyFile(
   file: File | Promise<File>,
   title: string,
 ): Promise<boolean> {
-  const source = Promise.resolve(file).then(
-    async (file): Promise<RunSource> => ((await isRecording(file)) ? read(file) : readFile(file)),
-  );
+  const source = Promise.resolve(file).then(async (file): Promise<RunSource> => {
+    if (await isRecording(file)) return read(file);
+    const trace = await readTrace(file);
+    return trace === undefined ? readFile(file) : { trace };
+  });
   if (!(await session.open(source, undefined, undefined, title))) return false;
   if (session.shown.recording) await session.playback.goTo(session.shown.endTime);
   return true;

@@ -7,8 +7,17 @@ import { exerciseText } from '../exercises/exercise-text';
 import { lessonEntry } from '../lessons/catalogue';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';
+import example from '../trace/example.jsonl?raw';
+import { hasTrace, saveTrace, traceFragment } from '../trace/open';
 import { copy, saveToml, stem } from './files';
-import { fromFragment, isInLesson, isOfComparison, toFragment } from './link';
+import {
+  fromFragment,
+  fromTraceFragment,
+  isInLesson,
+  isOfComparison,
+  isOfTrace,
+  toFragment,
+} from './link';
 import { atNewestLevel, HEADER } from './newest-level';
 import { liveToken, openAnyFile, openLive } from './recordings';
 import { RunStorage, type SavedRun } from './saved-run';
@@ -61,9 +70,9 @@ export class Scenarios {
     this.#continuedAt = undefined;
   }
 
-  /** The run of the last visit, if there is one. It lacks a lesson or a comparison, so a link to one goes first. */
+  /** The run of the last visit, if there is one. It is no lesson, comparison or trace, so a link to one goes first. */
   async find(): Promise<SavedRun | undefined> {
-    return isInLesson(location.hash) || isOfComparison(location.hash) || liveToken(location.hash)
+    return [isInLesson, isOfComparison, isOfTrace, liveToken].some((is) => is(location.hash))
       ? undefined
       : this.#storage.find(location.hash);
   }
@@ -95,7 +104,7 @@ export class Scenarios {
   async startOver(): Promise<void> {
     this.dismiss();
     if (await this.openLink()) return;
-    if (this.#session.shown.recording) return this.#session.playback.goTo(0);
+    if (this.#session.recordingSource) return this.#session.playback.goTo(0);
     const { origin = '' } = this.#session;
     if (this.builtIn.some(({ id }) => id === origin)) await this.openBuiltIn(origin);
     else if (isExercise(origin)) await this.openExercise(origin);
@@ -154,6 +163,11 @@ count = 2
     if (token !== undefined) return openLive(this.#session, token);
     let opened = false;
     await this.#showErrors("Can't open this link", async () => {
+      if (isOfTrace(fragment)) {
+        const { trace, time } = fromTraceFragment(fragment);
+        opened = await this.#openTrace(trace, time);
+        return;
+      }
       const found = fromFragment(fragment);
       if (found === undefined) return;
       const { toml, lesson, time = 0, step = 0 } = found;
@@ -182,7 +196,22 @@ count = 2
   }
 
   async openFile(file: File): Promise<void> {
-    if (await openAnyFile(this.#session, file, `Can't open ${file.name}`)) this.#clearAddress();
+    if (await openAnyFile(this.#session, file, `Can't open ${file.name}`))
+      await this.#renewAddress();
+  }
+
+  #openTrace(trace: string, time?: number): Promise<boolean> {
+    return this.#session.open(
+      { trace },
+      { time, step: undefined },
+      undefined,
+      "Can't open this trace",
+    );
+  }
+
+  /** A failure that `test-raft` has found in its starter. */
+  async openExampleTrace(): Promise<void> {
+    await this.openText(example);
   }
 
   async openExercise(id: string): Promise<void> {
@@ -190,12 +219,12 @@ count = 2
     if (await this.#session.open(exerciseText(id), undefined, id, title)) this.#clearAddress();
   }
 
-  /** Opens a link, or the text of a scenario. */
+  /** Opens a link, or the text of a scenario or a trace. */
   async openText(text: string): Promise<boolean> {
-    const link = /#s\d+=\S*/.exec(text)?.[0];
-    if (link !== undefined) {
-      const opened = await this.openLink(link);
-      if (opened) this.#clearAddress();
+    const link = /#[sr]\d+=\S*/.exec(text)?.[0];
+    if (link !== undefined || hasTrace(text)) {
+      const opened = await (hasTrace(text) ? this.#openTrace(text) : this.openLink(link));
+      if (opened) await this.#renewAddress();
       return opened;
     }
     let opened = false;
@@ -209,6 +238,9 @@ count = 2
 
   /** A link to this moment in the current view and lesson; with `embed`, to the small form of the page. */
   link(embed = false): string {
+    // A frame has its trace from the address.
+    if (this.#session.shown.trace && isOfTrace(location.hash))
+      return this.#addressOf(location.hash, embed);
     this.#session.checkIsScenario();
     const { time, step } = this.#session.shown;
     const lesson = embed ? undefined : this.#lessons.place;
@@ -218,6 +250,10 @@ count = 2
         ? { ...compared, time: undefined, step: undefined, lesson: undefined }
         : { toml: this.#session.toml(), time, step, lesson },
     );
+    return this.#addressOf(fragment, embed);
+  }
+
+  #addressOf(fragment: string, embed = false): string {
     const query = new URLSearchParams(location.search);
     for (const name of ['embed', 'theme', 'home', 'scenario', 'exercise']) query.delete(name);
     if (embed) query.delete('lesson');
@@ -228,13 +264,15 @@ count = 2
 
   /** Copies a link to this moment, and returns how that went. Throws if the run is too large. */
   async share(): Promise<string> {
-    const link = this.link();
+    const { trace, time } = this.#session.shown;
+    const link = trace ? this.#addressOf(await traceFragment(this.#session, time)) : this.link();
     history.replaceState(history.state, '', link);
     return (await copy(link)) ? 'Link copied' : 'The link is in the address bar';
   }
 
   save(): Promise<void> {
     return this.#showErrors("Can't save this run", async () => {
+      if (this.#session.shown.trace) return saveTrace(this.#session);
       this.#session.checkIsScenario();
       saveToml(this.stem, await this.#session.finalToml());
     });
@@ -251,7 +289,7 @@ count = 2
     if (
       session.shown.scenario === undefined ||
       session.panic ||
-      session.shown.recording ||
+      session.recordingSource ||
       session.playback.target !== undefined
     ) {
       return undefined;
@@ -265,6 +303,15 @@ count = 2
     const waiting = pending.map((action) => JSON.stringify(action)).join('');
     if (tooLargeToSave(toml + waiting)) return undefined;
     return { toml, time, step, changed, pending, origin, fragment: location.hash, view };
+  }
+
+  /** The browser does not save a trace. So that a reload opens it again, the address gets its link, if it fits. */
+  async #renewAddress(): Promise<void> {
+    this.#clearAddress();
+    const { shown } = this.#session;
+    const { trace } = shown;
+    const fragment = trace && (await traceFragment(this.#session).catch(() => undefined));
+    if (fragment && trace === shown.trace) history.replaceState(history.state, '', fragment);
   }
 
   /** The address no longer describes the open run. */

@@ -2,6 +2,8 @@
 
 /** `bounds::TEXT` of the core. */
 export const MAX_SCENARIO_BYTES = 256 << 10;
+/** As in the core, which would refuse a larger one only after it was read. */
+export const MAX_TRACE_BYTES = 32 << 20;
 
 export const kib = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
 

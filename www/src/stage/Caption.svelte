@@ -92,7 +92,7 @@ const summary = $derived.by(() => {
   if (catchUp) return catchUp.sentence;
   const commit = lastCommitted(shown.nodes);
   const committed = commit > 0 ? ` Entry ${commit} is committed.` : '';
-  return `${leadersText(shown.nodes)}${committed}`;
+  return `${leadersText(shown.nodes, shown.nameOf)}${committed}`;
 });
 /** A recovery whose steps are offered: at its event, and while it keeps a vote on hold. */
 const offered = $derived.by(() => {
@@ -117,7 +117,10 @@ const subject = $derived(
     ? shown.stage?.subjects.find(({ time, kind }) => time === event?.time && kind === event.kind)
     : undefined,
 );
-const actor = $derived(/^[nc]\d+/.exec(sentence)?.[0] ?? '');
+const actor = $derived.by(() => {
+  const name = shown.trace ? shown.nameOf(event?.place ?? '') : /^[nc]\d+/.exec(sentence)?.[0];
+  return name && sentence.startsWith(name) ? name : '';
+});
 const rest = $derived(withoutPadding(sentence.slice(actor.length)));
 
 function compare(id: number): void {
@@ -187,7 +190,7 @@ function compare(id: number): void {
   <p role="status" data-tip={page.notice.tip}>{page.notice.text}</p>
   <button class="quiet" onclick={page.notice.run}>{page.notice.button}</button>
   {@render notice()}
-{:else if event && shown.time > STARTED_AT}
+{:else if event && (shown.time > STARTED_AT || shown.trace)}
   <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
   <!-- biome-ignore lint/a11y/useKeyWithClickEvents: the key E does the same -->
   <p

@@ -128,7 +128,7 @@ const toggleCut = ({ from, to, cut }: Direction): void => {
   {:else if link.key === selected}
     <polyline class="selected" points={link.line} />
   {/if}
-  {#if !link.isInPipe}
+  {#if !link.isInPipe && !session.shown.trace}
     <!-- The card of a server has the same as buttons, for keyboards. -->
     <g class="reach" data-link={link.key}>
       <line x1={link.a.x} y1={link.a.y} x2={link.b.x} y2={link.b.y} />

@@ -15,6 +15,7 @@ import { KIND_NAMES } from '../drawing/words';
 
 interface Props {
   message: MessageView;
+  nameOf: (address: string) => string;
   route: Route;
   time: number;
   selected: boolean;
@@ -22,7 +23,7 @@ interface Props {
   readable: Label | undefined;
   stage: StageLayout;
 }
-let { message, route, time, selected, readable, stage }: Props = $props();
+let { message, nameOf, route, time, selected, readable, stage }: Props = $props();
 
 const look = $derived(MESSAGE_SHAPES[message.kind]);
 const progress = $derived(flightProgress(time, message.sentAt, message.arrivesAt));
@@ -45,7 +46,7 @@ const color = $derived(termClass(message.term ?? 0));
   class:lost
   transform="translate({at.x} {at.y})"
   role="button"
-  aria-label="{KIND_NAMES[message.kind]} from {message.from} to {message.to}"
+  aria-label="{KIND_NAMES[message.kind]} from {nameOf(message.from)} to {nameOf(message.to)}"
   data-message={message.id}
   data-kind={message.kind}
 >

@@ -1,6 +1,7 @@
 <script lang="ts">
 import type { DiskView, NodeView, StageServer, StageView } from '../core/core';
 import { diskFault } from '../drawing/disk';
+import { cutName, widthOf } from '../drawing/fit';
 import { badgeOf, CROWN, crownScale, type Point, termClass } from '../drawing/geometry';
 import { nodeText, roleText } from '../drawing/words';
 import { press } from '../ui/press';
@@ -8,6 +9,9 @@ import FaultBadge from './FaultBadge.svelte';
 
 interface Props {
   node: NodeView;
+  name: string;
+  /** In a trace, the fields that its steps have. It has no timers. */
+  reported: readonly string[] | undefined;
   disk: DiskView | undefined;
   machine: StageServer | undefined;
   /** What a lesson says about it. */
@@ -28,6 +32,8 @@ interface Props {
 }
 let {
   node,
+  name,
+  reported,
   disk,
   machine,
   note,
@@ -55,7 +61,13 @@ const crown = $derived(crownScale(radius));
 const badge = $derived(badgeOf(radius));
 const thick = $derived(votes ? 9 : 6);
 /** A long word for its state has two lines in a small circle. */
-const role = $derived(recovering ? 'recovering' : roleText(node, time, stage));
+const role = $derived(
+  recovering
+    ? 'recovering'
+    : up && reported?.includes('role') === false
+      ? ''
+      : roleText(node, time, stage),
+);
 const roleLines = $derived(
   role.length > 9 && radius < 50 && !votes ? role.replace(/ |(?<=-)/, '\n').split('\n') : [role],
 );
@@ -65,8 +77,13 @@ const share = (part: number, whole: number): number =>
 const timer = $derived(up && voter && !leads ? node.timer : undefined);
 /** In steps of about a pixel: finer ones would draw the server anew in each frame. */
 const left = $derived(
-  timer ? Math.round(share(timer.firesAt - time, timer.firesAt - timer.setAt) * 300) / 300 : 0,
+  timer
+    ? Math.round(share(timer.firesAt - time, timer.firesAt - timer.setAt) * 300) / 300
+    : Number(reported !== undefined),
 );
+/** A long name is smaller, and then cut. */
+const nameRoom = $derived(radius * 1.6);
+const nameSize = $derived(Math.max(12, Math.min(radius * 0.47, nameRoom / widthOf(name, 1.05))));
 const lease = $derived(
   leads && selected && node.lease ? share(node.lease.until - time, node.lease.length) : 0,
 );
@@ -95,7 +112,7 @@ const faults = $derived.by(() => {
 });
 const label = $derived(
   [
-    nodeText(node, time, stage),
+    nodeText(node, time, stage, name),
     ...faults.map(({ part, word }) => `${part} ${word}`),
     machine?.isThrottled ? 'throttled' : [],
     machine?.catchUp?.text ?? [],
@@ -161,12 +178,8 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
       transform="rotate(-90)"
     />
   {/if}
-  <text
-    class="name"
-    y={votes ? -radius * 0.12 : (big ? 1 : 0) - raised}
-    font-size={Math.max(12, radius * 0.47)}
-  >
-    n{node.id}
+  <text class="name" y={votes ? -radius * 0.12 : (big ? 1 : 0) - raised} font-size={nameSize}>
+    {reported ? cutName(name, nameRoom, nameSize) : name}
   </text>
   {#if radius > MIN_ROLE_RADIUS[votes ? 'candidate' : role.length > 9 ? 'long' : 'short']}
     <text
@@ -191,7 +204,7 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
       <path class="refused" d="M{dot.x - 2.2} {y - 2.2}l4.4 4.4m0-4.4l-4.4 4.4" />
     {/if}
   {/each}
-  {#if up}
+  {#if up && reported?.includes('term') !== false}
     <g transform="translate(0 {radius + 1}) scale({badge.scale})">
       <rect class="badge" x={-badge.width / 2} y="-10" width={badge.width} height="20" rx="10" />
       <text class="term" y="4.3">{big ? 'term ' : ''}{node.term}</text>

@@ -44,6 +44,7 @@ import { cutOnRoute, dividingLine, partitionGroups, placeGroupLabels } from '../
 import { type Group, groupsOf, pipeBetween, pipeOfLink } from '../drawing/sites';
 import Marks from '../learn/Marks.svelte';
 import { Gesture } from '../session/gesture.svelte';
+import PrintedOnStage from '../trace/PrintedOnStage.svelte';
 import { pointIn } from '../ui/scale.svelte';
 import CatchUp from './CatchUp.svelte';
 import Client from './Client.svelte';
@@ -126,7 +127,9 @@ const groupsText = $derived(JSON.stringify(groupsOf(network?.sites ?? [], server
 const groups: readonly Group[] = $derived(JSON.parse(groupsText));
 const hasSites = $derived(groups.length > 0);
 const arranged = $derived(
-  arrangeStage({ ...area, notes: hasNotes, model: hasModel }, serverCount, clientCount, groups),
+  shown.trace
+    ? layoutStage(area, serverCount, 0)
+    : arrangeStage({ ...area, notes: hasNotes, model: hasModel }, serverCount, clientCount, groups),
 );
 const partition = $derived(partitionGroups(shown.nodes, shown.cuts, shown.time));
 /** They are new objects with each frame, and the search for places takes longer than one. */
@@ -199,7 +202,8 @@ function place(address: string): Place | undefined {
 
 function findRoute(from: string, to: string): Route | undefined {
   const [a, b] = [place(from), place(to)];
-  if (a === undefined || b === undefined) return undefined;
+  // In a trace, a server can send to itself.
+  if (a === undefined || b === undefined || from === to) return undefined;
   if (from.startsWith('n') && to.startsWith('n')) {
     const pipe = bends(Number(from.slice(1)), Number(to.slice(1)));
     const route = pipe ? routeThrough(a, b, pipe) : straightRoute(a, b);
@@ -347,6 +351,7 @@ function onpointerdown(event: PointerEvent): void {
       openMenu(event);
     }, LONG_PRESS);
   }
+  if (shown.trace) return;
   const { message, node, client } = targetOf(event);
   if (message) {
     const route = routeOf(message);
@@ -402,7 +407,7 @@ function menuFor(event: MouseEvent): Omit<OpenMenu, 'at'> | undefined {
   const shownClient = shown.clients.find(({ id }) => id === client);
   const menu = (label: string, entries: readonly MenuEntry[]) => ({ label, entries });
   if (message) return menu('Message', messageMenu(page, message));
-  if (server) return menu(`n${server.id}`, serverMenu(page, server));
+  if (server) return menu(shown.nameOf(server.id), serverMenu(page, server));
   if (shownClient) return menu(`c${shownClient.id}`, clientMenu(page, shownClient));
   if (link) return menu(linkName(link), linkMenu(page, link));
   return menu('Cluster', stageMenu(page));
@@ -526,6 +531,8 @@ function onkeydown(event: KeyboardEvent): void {
         {#if here}
           <Server
             {node}
+            name={shown.nameOf(node.id)}
+            reported={shown.trace?.fields}
             disk={shown.details.find(({ id }) => id === node.id)?.disk}
             machine={shown.stage?.servers[at]}
             note={note?.text}
@@ -563,7 +570,7 @@ function onkeydown(event: KeyboardEvent): void {
           />
         {/if}
       {/each}
-      {#if stage.caches.length === 0 && (story.isShown || lessons.key)}
+      {#if stage.caches.length === 0 && !shown.trace && (story.isShown || lessons.key)}
         <KeyLine keys={keys.shown} caches={shown.stage?.caches ?? []} {stage} />
       {/if}
       {#if conflict && stage.clientSize === 'card'}
@@ -621,6 +628,7 @@ function onkeydown(event: KeyboardEvent): void {
         {#if route}
           <Message
             {message}
+            nameOf={shown.nameOf}
             {route}
             time={shown.time}
             selected={message.id === selectedMessage}
@@ -658,6 +666,9 @@ function onkeydown(event: KeyboardEvent): void {
         messages={placedMessages}
         marked={[selectedMessage, hovered?.id]}
       />
+    {/if}
+    {#if shown.trace && !session.playback.moving}
+      <PrintedOnStage {stage} hasRoomBelow={narrow && inset.bottom === 0} />
     {/if}
     {#if marks.length > 0}
       <Marks selectors={marks} />

@@ -1,10 +1,11 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
+import TraceStep from '../trace/TraceStep.svelte';
 import Choices from '../ui/Choices.svelte';
 import Prose from '../ui/Prose.svelte';
 
 /** The question and the text of a story's current step. */
-const { story } = getPage();
+const { story, session } = getPage();
 const isChanged = $derived(story.view?.run === 'changed');
 </script>
 
@@ -14,6 +15,10 @@ const isChanged = $derived(story.view?.run === 'changed');
       ? 'After your change, this step never comes.'
       : 'This step never comes. Check its event and its time in the file.'}
   </p>
+{:else if story.current && session.shown.trace}
+  {#if story.isReached}
+    <TraceStep current={story.current} />
+  {/if}
 {:else if story.current}
   {@const { ask, choices = [], right, text } = story.current.step}
   {#if ask}

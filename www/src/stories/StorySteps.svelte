@@ -12,7 +12,9 @@ const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : un
 /** In `STORY_ORDER`, or -1. By its name, so that a link to the story counts, too. */
 const order = $derived.by(() => {
   const own = scenarios.builtIn.find(({ name }) => name === session.shown.scenario?.name);
-  return story.incident === undefined ? STORY_ORDER.indexOf(own?.id ?? '') : -1;
+  return story.incident === undefined && !session.shown.trace
+    ? STORY_ORDER.indexOf(own?.id ?? '')
+    : -1;
 });
 const next = $derived(scenarios.builtIn.find(({ id }) => id === STORY_ORDER[order + 1]));
 /** Small screens have one row for all buttons, and the way back from a "What if" has a long name. */
@@ -27,7 +29,10 @@ function done(): void {
 </script>
 
 <Steps
-  title={story.incident ?? session.shown.scenario?.name ?? ''}
+  title={story.incident ??
+    session.shown.trace?.failure?.title ??
+    session.shown.scenario?.name ??
+    ''}
   label="Steps of the story"
   list={story}
   backLabel={run === 'whatIf' ? 'Back to the story' : 'Back'}

@@ -98,7 +98,8 @@ export class Story implements StepList {
     if (this.view === undefined || (hasMoved && this.panel.shown !== undefined)) return;
     this.panel.close();
     this.panel.open('story');
-    // A link has a moment of its own.
+    // A link has a moment of its own. In a trace, the way there has no `target`.
+    if (session.shown.trace && session.hasOwnMoment) return;
     if (!hasMoved && !this.steps[0]?.step.ask) await this.show(0);
   }
 

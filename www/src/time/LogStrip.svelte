@@ -3,6 +3,7 @@ import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
 import { getPage } from '../app/page.svelte';
 import type { BarView, LogRowKind, NodeView, LogRow as Row, StageEntry } from '../core/core';
+import { cutName, widthOf } from '../drawing/fit';
 import { USUAL_SERVERS } from '../drawing/geometry';
 import {
   commandAxis,
@@ -33,6 +34,7 @@ const ROW_NAMES: Record<LogRowKind, string> = {
 /** In pixels: the ruler above the rows, and a line of text below one. */
 const RULER = 18;
 const TEXT_LINE = 15;
+const NAME_SIZE = 14;
 /** The column of notes, beside cells with and without commands. */
 const NOTES = { short: 290, long: 394 };
 
@@ -40,8 +42,15 @@ let width = $state(0);
 /** Names, and the notes at the right, have columns only where there is room. */
 const narrow = $derived(width < 660);
 const hasNotes = $derived(width > 1000);
+/** The servers of a trace can have long names. */
+const nameWidth = $derived(
+  Math.min(
+    narrow ? 60 : 72,
+    Math.max(18, ...(session.shown.trace?.names ?? []).map((name) => widthOf(name, NAME_SIZE))),
+  ),
+);
 /** On wide screens, the entries are as wide as the timeline. */
-const left = $derived(narrow ? 28 : 140);
+const left = $derived(narrow ? nameWidth + 10 : 140);
 let hovered: number | undefined = $state();
 
 const count = $derived(session.shown.nodes.length);
@@ -168,7 +177,7 @@ const ruler = $derived.by(() => {
     .filter(({ term }, at) => term !== shown[at - 1]?.term)
     .map(({ first, term }) => ({
       x: axis.end(Math.max(first - 1, axis.older)),
-      text: `term ${term}${leaders.has(term) ? `, n${leaders.get(term)} ${term === session.shown.leader?.term ? 'leads' : 'led'}` : ''}`,
+      text: `term ${term}${leaders.has(term) ? `, ${session.shown.nameOf(leaders.get(term) ?? 0)} ${term === session.shown.leader?.term ? 'leads' : 'led'}` : ''}`,
     }));
   const cluster = `this cluster: ${session.shown.logs?.cluster}`;
   const [first, ...later] = terms;
@@ -209,7 +218,7 @@ function label({ node, rows }: (typeof servers)[number]): string {
   const texts = rows.map(({ row }) =>
     [ROW_NAMES[row.kind], ...row.bars.map((bar) => bar.label), row.note].filter(Boolean).join(', '),
   );
-  return `Log of n${node.id}: ${texts.join('; ')}`;
+  return `Log of ${session.shown.nameOf(node.id)}: ${texts.join('; ')}`;
 }
 function entryText(id: number, index: number): string {
   const entry = session.shown.details
@@ -247,7 +256,7 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
     <defs>
       <Hatch id={hatch} />
     </defs>
-    {#each ruler as { x, text } (text)}
+    {#each ruler as { x, text } (x)}
       <text class="soft small" {x} y="11">{text}</text>
     {/each}
     {#if explains && hasNotes}
@@ -277,7 +286,7 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
           <g transform="translate(0 {y})" data-row={row.kind}>
             {#if place === 0}
               <text class="name" class:small={compact} y={baseline}>
-                n{node.id}
+                {cutName(session.shown.nameOf(node.id), Math.max(28, nameWidth), NAME_SIZE)}
                 {#if name && !narrow}
                   <tspan class="soft {state.tone}" dx="3">{name}</tspan>
                 {/if}

@@ -2,6 +2,7 @@
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
+import Download from '@lucide/svelte/icons/download';
 import GitBranch from '@lucide/svelte/icons/git-branch';
 import Zap from '@lucide/svelte/icons/zap';
 import { getPage } from '../app/page.svelte';
@@ -68,7 +69,12 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
       </span>
       <ChevronDown />
     </button>
-    {#if shown.isReplay && !session.actions.actOnCluster}
+    {#if shown.trace}
+      <button class="quiet" data-break onclick={() => page.scenarios.save()}>
+        <Download />
+        Save trace
+      </button>
+    {:else if shown.isReplay && !session.actions.actOnCluster}
       <button
         class="quiet"
         data-break

@@ -5,6 +5,7 @@ import { MediaQuery } from 'svelte/reactivity';
 import { getPage } from '../app/page.svelte';
 import { sequenceMenu } from '../commands/menus';
 import type { WindowView } from '../core/core';
+import { cutName } from '../drawing/fit';
 import { type Hit, hitTest, layoutDiagram, type Point } from '../drawing/sequence';
 import { drawDiagram, type Palette, readPalette } from '../drawing/sequence-canvas';
 import { timeAt } from '../drawing/time-axis';
@@ -121,7 +122,7 @@ function pick(of: WindowView, found: Hit, point: Point): void {
     const { arrows } = of;
     const step = arrows.endedStep[place] ?? 0;
     if (step > 0) focus.select(firstEventOf(step), arrows.endedAt[place] ?? 0);
-    else session.select({ message: arrows.id[place] ?? 0 });
+    if (step === 0 || shown.trace) session.select({ message: arrows.id[place] ?? 0 });
   }
 }
 
@@ -130,9 +131,9 @@ const openMenu = (at: HTMLElement | Point): void => {
 };
 
 /** A server, a client or the model. */
-function select(name: string): void {
+function select(name: string, lane: number): void {
   const id = Number(name.slice(1));
-  const node = name.startsWith('n') && shown.nodes.find((known) => known.id === id);
+  const node = lane < (view?.servers ?? 0) && shown.nodes[lane];
   if (node) page.clickServer(node);
   else session.select(name === 'model' ? { model: true } : { client: id });
 }
@@ -141,7 +142,7 @@ function select(name: string): void {
 const laneNames = $derived(
   (view?.lanes ?? []).flatMap((name, lane) => {
     const across = layout.lanes[lane];
-    return across === undefined ? [] : [{ name, across }];
+    return across === undefined ? [] : [{ name, lane, across }];
   }),
 );
 /** What the menu's button says. */
@@ -165,7 +166,13 @@ const summary = $derived(
     <ChevronDown />
   </button>
   {#if diagram.table && view}
-    <SequenceTable {view} span={diagram.span} hidden={diagram.hiddenLanes} {focus} />
+    <SequenceTable
+      {view}
+      span={diagram.span}
+      hidden={diagram.hiddenLanes}
+      {focus}
+      isTrace={shown.trace !== undefined}
+    />
   {/if}
   <!-- Its keys zoom and pan; everything that can be pressed in it is in the table too. -->
   <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
@@ -208,7 +215,7 @@ const summary = $derived(
         openMenu({ x: event.clientX, y: event.clientY });
       }}
     ></canvas>
-    {#each laneNames as { name, across } (name)}
+    {#each laneNames as { name, lane, across } (name)}
       <button
         class="lane"
         class:vertical
@@ -216,9 +223,9 @@ const summary = $derived(
         style:top="{vertical ? 2 : across}px"
         data-lane={name}
         data-picture
-        onclick={() => select(name)}
+        onclick={() => select(name, lane)}
       >
-        {name}
+        {cutName(name, 60, 16)}
       </button>
     {/each}
     {#if hovered && view}

@@ -9,8 +9,10 @@ interface Props {
   span: Span;
   hidden: ReadonlySet<number>;
   focus: Focus;
+  /** The label of a trace's message has its number. */
+  isTrace: boolean;
 }
-let { view, span, hidden, focus }: Props = $props();
+let { view, span, hidden, focus, isTrace }: Props = $props();
 
 /** To see more rows, the reader zooms in. */
 const MAX_ROWS = 200;
@@ -35,13 +37,14 @@ const rows = $derived.by(() => {
     const [sentAt, endedAt] = [arrows.sentAt[at] ?? 0, arrows.endedAt[at] ?? 0];
     if (hidden.has(from) || hidden.has(to) || sentAt > span.to || endedAt < span.from) return;
     const step = arrows.endedStep[at] ?? 0;
-    const kind = view.kinds[arrows.kind[at] ?? 0] ?? 'request';
+    const kind = view.kinds[arrows.kind[at] ?? 0] ?? 'other';
     const count = arrows.count[at] ?? 1;
+    const name = isTrace ? (arrows.label[at] ?? KIND_NAMES[kind]) : `${KIND_NAMES[kind]} #${id}`;
     all.push({
       time: sentAt,
       event: step > 0 ? firstEventOf(step) : undefined,
       eventTime: endedAt,
-      what: count > 1 ? `${count} × ${KIND_NAMES[kind]}` : `${KIND_NAMES[kind]} #${id}`,
+      what: count > 1 ? `${count} × ${KIND_NAMES[kind]}` : name,
       where: `${view.lanes[from]} to ${view.lanes[to]}`,
       end: `${ENDS[arrows.fate[at] ?? 0]} ${formatTime(endedAt)}`,
     });

@@ -30,7 +30,7 @@ const tip: Tip = $derived('arrow' in hovered ? arrowTip(hovered.arrow) : markTip
 
 function arrowTip(place: number): Tip {
   const { arrows } = view;
-  const kind = view.kinds[arrows.kind[place] ?? 0] ?? 'request';
+  const kind = view.kinds[arrows.kind[place] ?? 0] ?? 'other';
   const [from, to] = [view.lanes[arrows.from[place] ?? 0], view.lanes[arrows.to[place] ?? 0]];
   const [sentAt, endedAt] = [arrows.sentAt[place] ?? 0, arrows.endedAt[place] ?? 0];
   const count = arrows.count[place] ?? 1;

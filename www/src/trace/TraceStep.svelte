@@ -1,0 +1,24 @@
+<script lang="ts">
+import { getPage } from '../app/page.svelte';
+import type { StoryStepView } from '../core/core';
+import { flat, phone } from '../ui/phone';
+import Printed from './Printed.svelte';
+
+/** A step in the story of a trace's failure. The last one says what is wrong. Its texts are no markup. */
+let { current }: { current: StoryStepView } = $props();
+const { session, story, views } = getPage();
+const failure = $derived(session.shown.trace?.failure);
+/** Otherwise the stage has them. */
+const hasNotes = $derived(phone.current || flat.current || views.shown !== 'cluster');
+</script>
+
+{#if story.isOver && failure}
+  <p>{current.step.text}</p>
+  {#if failure.rule}
+    <p>{failure.rule}</p>
+    <p class="soft">{failure.source}</p>
+  {/if}
+{/if}
+{#if hasNotes && current.event}
+  <Printed step={current.event.step} />
+{/if}
