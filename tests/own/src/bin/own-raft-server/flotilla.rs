@@ -51,11 +51,7 @@ pub struct Host {
 }
 
 fn id(name: &str) -> NodeId {
-    NodeId(
-        name[1..]
-            .parse()
-            .expect("servers are called n1, n2 and so on"),
-    )
+    NodeId(crate::number(name))
 }
 
 fn command(entry: &Entry) -> Value {

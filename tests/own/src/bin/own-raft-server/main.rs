@@ -1,12 +1,14 @@
 //! One server for `flotilla-tools test-raft`. Its arguments choose what it is:
 //!
 //! - `flotilla`: the crate `flotilla-raft`, with pre-vote, empty entries and snapshots.
+//! - `raft-rs`: the crate `raft`, which also has ticks.
 //! - none: the Raft of figure 2, with snapshots.
 //! - names of [`Mistake`]s and [`Quirk`]s: that Raft with them.
 
 mod flotilla;
 mod mistakes;
 mod quirks;
+mod raft_rs;
 mod textbook;
 
 use mistakes::Mistake;
@@ -50,14 +52,19 @@ trait Server {
     fn step(&mut self, input: &Input) -> Value;
 }
 
+fn number(name: &str) -> u32 {
+    let number = name[1..].parse();
+    number.expect("servers are called n1, n2 and so on")
+}
+
 fn main() -> io::Result<()> {
-    let (mut is_flotilla, mut mistakes, mut quirks) =
-        (false, Vec::<Mistake>::new(), Vec::<Quirk>::new());
+    let (mut library, mut mistakes, mut quirks) =
+        (None, Vec::<Mistake>::new(), Vec::<Quirk>::new());
     for name in std::env::args().skip(1) {
         match (name.parse(), name.parse()) {
             (Ok(mistake), _) => mistakes.push(mistake),
             (_, Ok(quirk)) => quirks.push(quirk),
-            _ if name == "flotilla" => is_flotilla = true,
+            _ if name == "flotilla" || name == "raft-rs" => library = Some(name),
             _ if name == "waits" => quirks::wait(),
             _ => panic!("there is no mistake or quirk {name}"),
         }
@@ -67,9 +74,10 @@ fn main() -> io::Result<()> {
         let mut input: Input = serde_json::from_str(&line?)?;
         quirks.iter().for_each(|quirk| quirk.before(&mut input));
         if input.action == Action::Start {
-            server = Some(match is_flotilla {
-                true => Box::new(flotilla::Host::new(&input)),
-                false => Box::new(textbook::Raft::new(&input, &mistakes)),
+            server = Some(match library.as_deref() {
+                Some("flotilla") => Box::new(flotilla::Host::new(&input)),
+                Some(_) => Box::new(raft_rs::Host::new(&input).expect("it stored this itself")),
+                None => Box::new(textbook::Raft::new(&input, &mistakes)),
             });
         }
         let mut answer = server

@@ -1,5 +1,6 @@
-//! The crate `raft` as a server for `flotilla-tools test-raft`, with ticks, pre-vote, empty entries and snapshots.
+//! A host for the crate `raft`, with ticks, pre-vote, empty entries and snapshots.
 
+use crate::{Action, Input, Server};
 use protobuf::Message as _;
 use raft::eraftpb::{ConfState, Entry, HardState, Message, MessageType, Snapshot};
 use raft::storage::MemStorage;
@@ -7,7 +8,6 @@ use raft::{Config, GetEntriesContext, RawNode, SnapshotStatus, StateRole, Storag
 use serde_json::{Value, json};
 use slog::{Discard, Logger, o};
 use std::error::Error;
-use std::io::{self, Write};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
@@ -17,8 +17,10 @@ const SNAPSHOT_INTERVAL: u64 = 6;
 
 /// A snapshot's last index and term.
 type Base = (u64, u64);
+/// Term, vote, commit index, base, and each entry's term and command.
+type Stored = (u64, u64, u64, Base, Vec<(u64, Option<String>)>);
 
-struct Server {
+pub struct Host {
     node: RawNode<MemStorage>,
     members: ConfState,
     base: Base,
@@ -29,8 +31,8 @@ struct Server {
     apply: Vec<Value>,
 }
 
-fn id(name: &Value) -> Result<u64> {
-    Ok(name.as_str().ok_or("no name")?[1..].parse()?)
+fn id(name: &str) -> u64 {
+    crate::number(name).into()
 }
 
 fn command(entry: &Entry) -> Value {
@@ -56,12 +58,16 @@ fn fill(
     Ok(())
 }
 
-impl Server {
-    fn start(input: &Value, now: u64) -> Result<Server> {
-        let names = input["nodes"].as_array().ok_or("no nodes")?;
-        let members = ConfState::from((names.iter().map(id).collect::<Result<Vec<_>>>()?, vec![]));
-        let stored: Option<(u64, u64, u64, Base, Vec<(u64, Option<String>)>)> =
-            serde_json::from_value(input["stored"].clone())?;
+impl Server for Host {
+    fn step(&mut self, input: &Input) -> Value {
+        self.try_step(input).expect("the crate takes each input")
+    }
+}
+
+impl Host {
+    pub fn new(input: &Input) -> Result<Host> {
+        let members = ConfState::from((input.nodes.iter().map(|name| id(name)), []));
+        let stored: Option<Stored> = serde_json::from_value(input.stored.clone())?;
         let (term, vote, commit, base, log) = stored.unwrap_or_default();
         let entry = |(index, (term, command)): (u64, (u64, Option<String>))| Entry {
             index,
@@ -84,7 +90,7 @@ impl Server {
             },
         )?;
         let config = Config {
-            id: id(&input["node"])?,
+            id: id(&input.node),
             election_tick: ELECTION_TICKS,
             heartbeat_tick: 5,
             applied: base.0,
@@ -93,24 +99,23 @@ impl Server {
             check_quorum: true,
             ..Config::default()
         };
-        Ok(Server {
+        Ok(Host {
             node: RawNode::new(&config, storage, &Logger::root(Discard, o!()))?,
             members,
             base,
             applied: base.0,
-            ticked_at: now,
+            ticked_at: input.now,
             election_ticks: ELECTION_TICKS,
             send: Vec::new(),
             apply: vec![json!([base.0])],
         })
     }
 
-    fn step(&mut self, input: &Value, now: u64) -> Result<Value> {
-        while self.ticked_at + TICK_MILLIS <= now {
+    fn try_step(&mut self, input: &Input) -> Result<Value> {
+        while self.ticked_at + TICK_MILLIS <= input.now {
             // The crate draws its timeout from the system's randomness, which no seed repeats.
             if self.node.raft.election_elapsed == 0 {
-                let random = input["random"].as_f64().ok_or("no random")?;
-                self.election_ticks = (ELECTION_TICKS as f64 * (1.0 + random)) as usize;
+                self.election_ticks = (ELECTION_TICKS as f64 * (1.0 + input.random)) as usize;
             }
             self.node
                 .raft
@@ -119,10 +124,10 @@ impl Server {
             self.ticked_at += TICK_MILLIS;
         }
         // Both are refused if no leader is known.
-        if let Some(command) = input["command"].as_str() {
-            drop(self.node.propose(Vec::new(), command.into()));
-        } else if input["do"] == "receive" {
-            let bytes: Vec<u8> = serde_json::from_value(input["body"]["bytes"].clone())?;
+        if input.action == Action::Propose {
+            drop(self.node.propose(Vec::new(), input.command.clone().into()));
+        } else if input.action == Action::Receive {
+            let bytes: Vec<u8> = serde_json::from_value(input.body["bytes"].clone())?;
             drop(self.node.step(Message::parse_from_bytes(&bytes)?));
         }
         while self.node.has_ready() {
@@ -199,8 +204,6 @@ impl Server {
         // The crate sends to its followers in the order of a hash table.
         self.send.sort_by_key(|sent| sent["to"].to_string());
         Ok(json!({
-            "done": true,
-            "reusable": true,
             "send": std::mem::take(&mut self.send),
             "apply": std::mem::take(&mut self.apply),
             "store": [stored.term, stored.vote, stored.commit, self.base, log],
@@ -218,18 +221,4 @@ impl Server {
             "match": Value::from_iter(raft.prs().iter().map(|(id, progress)| (format!("n{id}"), progress.matched))),
         }))
     }
-}
-
-fn main() -> Result<()> {
-    let mut server = None;
-    for line in io::stdin().lines() {
-        let input: Value = serde_json::from_str(&line?)?;
-        let now = input["now"].as_u64().ok_or("no time")?;
-        if input["do"] == "start" {
-            server = Some(Server::start(&input, now)?);
-        }
-        let answer = server.as_mut().ok_or("no start")?.step(&input, now)?;
-        io::stdout().write_all(format!("{answer}\n").as_bytes())?;
-    }
-    Ok(())
 }
