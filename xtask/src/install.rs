@@ -3,7 +3,7 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use xshell::{Cmd, Shell, cmd};
 
 use crate::site::NPM;
@@ -163,11 +163,12 @@ pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
 
 /// What `tests/own` runs under `test-raft`. It needs the Python of [`redis_clients`].
 pub(crate) fn other_rafts(sh: &Shell) -> Result<()> {
-    if !from_conda_forge(sh, "go=1.26", &sh.current_dir().join(TOOLS).join("go")) {
-        eprintln!(
-            "note: Go could not be installed with micromamba, so the system's must be 1.25 or later"
-        );
-    }
+    let go = sh.current_dir().join(TOOLS).join("go");
+    let has_go = system::has_go(sh) || from_conda_forge(sh, "go=1.26", &go);
+    ensure!(
+        has_go,
+        "micromamba can't install Go. Get 1.25 or later from go.dev"
+    );
     for release in ["0.3.15", "0.3.17"] {
         let folder = format!("{TOOLS}/pysyncobj-{release}");
         if !sh.path_exists(&folder) {

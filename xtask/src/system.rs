@@ -58,6 +58,20 @@ pub(crate) const PYTHON: Need = Need {
     },
 };
 
+/// For the adapter of `test-raft --new go-6.5840`. The Go of Debian 12 and of Ubuntu 24.04 is too old.
+pub(crate) const GO: Need = Need {
+    name: "Go 1.25 or later, or micromamba to install it with",
+    packages: &[],
+    ubuntu_has_them: false,
+    elsewhere: "get it from go.dev",
+    is_there: |sh| has_go(sh) || on_path(&["micromamba"]).is_some(),
+};
+
+pub(crate) fn has_go(sh: &Shell) -> bool {
+    let version = cmd!(sh, "go env GOVERSION").ignore_stderr().read();
+    version.is_ok_and(|text| is_at_least(text.trim_start_matches("go"), [1, 25]))
+}
+
 pub(crate) const REDIS: Need = Need {
     name: "redis-server, redis-cli and redis-benchmark",
     packages: &["redis-server", "redis-tools"],

@@ -74,7 +74,7 @@ const SLOW_STAGES: [&str; 3] = ["wasm-browser", "wasm-size", "page-e2e"];
 const BACKGROUND_STAGES: [&[&str]; 2] = [&["wasm-node"], &["wasm-size", "page-check"]];
 
 /// The system's programs, each with the stages that need it.
-const NEEDS: [(&Need, &[&str]); 6] = [
+const NEEDS: [(&Need, &[&str]); 7] = [
     (
         &system::C_COMPILER,
         &["clippy", "doc", "native", "external", "sweep", "page-e2e"],
@@ -90,6 +90,7 @@ const NEEDS: [(&Need, &[&str]); 6] = [
         ],
     ),
     (&system::PYTHON, &["external"]),
+    (&system::GO, &["external"]),
     (&system::REDIS, &["external"]),
     (&system::CHROMIUM, &["wasm-browser", "page-e2e"]),
     (&system::FIREFOX, &["page-e2e"]),
