@@ -73,7 +73,7 @@ type server struct {
 	epoch time.Time
 
 	mu      sync.Mutex
-	calls   int
+	calls   map[string]int
 	waiting map[string]chan []byte
 	outbox  []message
 	applied [][]any
@@ -122,6 +122,7 @@ func start(in input) *server {
 		stored:    in.Stored,
 		startedAt: in.Now,
 		epoch:     time.Now().Add(-time.Duration(in.Now) * time.Millisecond),
+		calls:     map[string]int{},
 		waiting:   map[string]chan []byte{},
 	}
 	s.persister.Save(in.Stored.State, in.Stored.Snapshot)
@@ -130,13 +131,17 @@ func start(in input) *server {
 		send := func(method string, args, reply any) bool { return s.call(name, method, args, reply) }
 		peers = append(peers, &labrpc.ClientEnd{Send: send})
 	}
-	// By reflection, because ApplyMsg has been in different packages over the years.
+	// By reflection, because ApplyMsg and Persister have been in different packages over the years.
 	construct := reflect.ValueOf(raft.Make)
+	persister := reflect.ValueOf(s.persister)
+	if construct.Type().In(2) != persister.Type() {
+		persister = reflect.ValueOf(raft.WrapPersister(s.persister))
+	}
 	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, construct.Type().In(3).Elem()), 0)
 	made := make(chan struct{})
 	go s.apply(applyCh, made)
 	me := slices.Index(in.Nodes, in.Node)
-	arguments := []reflect.Value{reflect.ValueOf(peers), reflect.ValueOf(me), reflect.ValueOf(s.persister), applyCh}
+	arguments := []reflect.Value{reflect.ValueOf(peers), reflect.ValueOf(me), persister, applyCh}
 	s.raft = construct.Call(arguments)[0].Interface().(raftapi.Raft)
 	close(made)
 	return s
@@ -149,32 +154,44 @@ func (s *server) apply(applyCh reflect.Value, made chan struct{}) {
 		if !isOpen {
 			return
 		}
-		var applied []any
-		if msg.FieldByName("CommandValid").Bool() {
-			applied = []any{msg.FieldByName("CommandIndex").Interface(), msg.FieldByName("Command").Interface()}
+		if valid := msg.FieldByName("CommandValid"); !valid.IsValid() || valid.Bool() {
+			index, _ := number(field(msg, []string{"CommandIndex", "Index"}))
+			s.report(index, command(msg.FieldByName("Command")))
+			if index > 0 && index%snapshotInterval == 0 {
+				<-made
+				if compacting, ok := s.raft.(compacting); ok {
+					compacting.Snapshot(index, fmt.Appendf(nil, "up to entry %d", index))
+				}
+			}
 		} else if valid := msg.FieldByName("SnapshotValid"); valid.IsValid() && valid.Bool() {
-			applied = []any{msg.FieldByName("SnapshotIndex").Interface()}
-		} else {
-			continue
-		}
-		s.mu.Lock()
-		s.applied = append(s.applied, applied)
-		s.mu.Unlock()
-		if index := applied[0].(int); len(applied) == 2 && index%snapshotInterval == 0 {
 			<-made
-			if compacting, ok := s.raft.(compacting); ok {
-				compacting.Snapshot(index, fmt.Appendf(nil, "up to entry %d", index))
+			index, _ := number(msg.FieldByName("SnapshotIndex"))
+			term, _ := number(msg.FieldByName("SnapshotTerm"))
+			// In 2021 and 2022, the service asked Raft before it installed a snapshot.
+			asked, ok := s.raft.(interface{ CondInstallSnapshot(int, int, []byte) bool })
+			if !ok || asked.CondInstallSnapshot(term, index, msg.FieldByName("Snapshot").Bytes()) {
+				s.report(index)
 			}
 		}
+	}
+}
+
+// report notes an applied entry, or a snapshot if there is no command. Some Rafts apply the unused entry 0.
+func (s *server) report(index int, command ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if index > 0 {
+		s.applied = append(s.applied, append([]any{index}, command...))
 	}
 }
 
 func (s *server) call(to, method string, args, reply any) bool {
 	replies := make(chan []byte, 1)
 	s.mu.Lock()
-	s.calls++
+	// Each receiver has its own count, because the goroutines for them run in any order.
+	s.calls[to]++
 	// With the time, so that a reply from before a crash finds no call.
-	call := fmt.Sprintf("%d.%d", s.startedAt, s.calls)
+	call := fmt.Sprintf("%s.%d.%d", to, s.startedAt, s.calls[to])
 	s.waiting[call] = replies
 	s.mu.Unlock()
 	s.send(to, body{Type: method[strings.LastIndex(method, ".")+1:], Call: call}, args)
@@ -234,11 +251,14 @@ func (s *server) answer() map[string]any {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	slices.SortStableFunc(s.outbox, func(a, b message) int { return strings.Compare(a.To, b.To) })
+	if log, ok := answer["log"].([][]any); ok && answer["base"] == nil {
+		renumber(s.applied, log)
+	}
 	answer["done"], answer["network"] = true, "no-copies"
 	answer["send"], answer["apply"] = s.outbox, s.applied
 	s.outbox, s.applied = nil, nil
 	now := stored{s.persister.ReadRaftState(), s.persister.ReadSnapshot()}
-	if !reflect.DeepEqual(now, s.stored) {
+	if !bytes.Equal(now.State, s.stored.State) || !bytes.Equal(now.Snapshot, s.stored.Snapshot) {
 		answer["store"], s.stored = now, now
 	}
 	return answer

@@ -16,7 +16,7 @@ var (
 	matchNames   = []string{"matchIndex", "matchIdx"}
 	roleNames    = []string{"state", "role"}
 	termNames    = []string{"term"}
-	commandNames = []string{"command", "cmd"}
+	commandNames = []string{"command", "cmd", "entry"}
 )
 
 // compacting is a Raft that gets asked for snapshots. Only you know where your log begins after one,
@@ -26,7 +26,8 @@ var (
 //		return rf.lastIncludedIndex, rf.lastIncludedTerm, rf.log[1:]
 //	}
 //
-// It needs no lock: it is called while all goroutines wait.
+// It needs no lock: it is called while all goroutines wait. Don't add it if your CommandIndex differs
+// from the index in the log.
 type compacting interface {
 	LogAfterSnapshot() (index, term int, entries any)
 	Snapshot(index int, snapshot []byte)
@@ -57,9 +58,13 @@ func (s *server) state() map[string]any {
 	}
 	if match := field(raft, matchNames); leads && match.Kind() == reflect.Slice && match.Len() == len(s.names) {
 		matched := map[string]int{}
+		base, _ := state["base"].([2]int)
 		for i, name := range s.names {
-			index, _ := number(match.Index(i))
-			matched[name] = max(index, 0)
+			matched[name] = 0
+			// Some leaders begin with the snapshot's index, which is harmless because it is committed.
+			if index, _ := number(match.Index(i)); index > base[0] {
+				matched[name] = index
+			}
 		}
 		state["match"] = matched
 	}
@@ -72,7 +77,7 @@ func (s *server) addLog(state map[string]any, raft reflect.Value) bool {
 		index, term, all := compacting.LogAfterSnapshot()
 		log, ok := entries(reflect.ValueOf(all))
 		if ok {
-			state["base"], state["log"] = []int{index, max(term, 0)}, log
+			state["base"], state["log"] = [2]int{index, max(term, 0)}, log
 		}
 		return ok
 	}
@@ -89,19 +94,41 @@ func entries(log reflect.Value) (all [][]any, ok bool) {
 	if log.Kind() != reflect.Slice {
 		return nil, false
 	}
+	// In JSON, nil would mean that the log is unchanged.
+	all = [][]any{}
 	for i := range log.Len() {
 		term, hasTerm := number(field(log.Index(i), termNames))
-		command := field(log.Index(i), commandNames)
-		if !hasTerm || command.Kind() != reflect.Interface {
+		given := field(log.Index(i), commandNames)
+		if !hasTerm || given.Kind() != reflect.Interface {
 			return nil, false
 		}
-		entry := []any{max(term, 0), nil}
-		if command.Elem().Kind() == reflect.String {
-			entry[1] = command.Elem().String()
-		}
-		all = append(all, entry)
+		all = append(all, []any{max(term, 0), command(given)})
 	}
 	return all, true
+}
+
+// command is nil for an entry that Raft has added itself, because only strings are proposed.
+func command(given reflect.Value) any {
+	if given.Elem().Kind() == reflect.String {
+		return given.Elem().String()
+	}
+	return nil
+}
+
+// renumber gives applied commands their indexes in the log, if the Raft hides its empty entries from
+// the service and counts only commands.
+func renumber(applied, log [][]any) {
+	var indexes []int
+	for i, entry := range log {
+		if entry[1] != nil {
+			indexes = append(indexes, i+1)
+		}
+	}
+	for _, one := range applied {
+		if n := one[0].(int) - 1; len(one) == 2 && n < len(indexes) && log[indexes[n]-1][1] == one[1] {
+			one[0] = indexes[n]
+		}
+	}
 }
 
 // field ignores case, and also looks into embedded structs. The result is invalid if there is none.

@@ -21,17 +21,14 @@ func (p *Persister) Save(state, snapshot []byte) {
 func (p *Persister) read(field *[]byte) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return bytes.Clone(*field)
+	// As in the lab, the result is never nil.
+	return append([]byte{}, *field...)
 }
 
 func (p *Persister) ReadRaftState() []byte { return p.read(&p.state) }
 func (p *Persister) ReadSnapshot() []byte  { return p.read(&p.snapshot) }
 func (p *Persister) RaftStateSize() int    { return len(p.ReadRaftState()) }
 func (p *Persister) SnapshotSize() int     { return len(p.ReadSnapshot()) }
-
-// The lab had these two before it had Save.
-func (p *Persister) SaveRaftState(state []byte)                  { p.Save(state, p.ReadSnapshot()) }
-func (p *Persister) SaveStateAndSnapshot(state, snapshot []byte) { p.Save(state, snapshot) }
 
 // Annotate adds a note to the step.
 func Annotate(tag, title, details string) { fmt.Println(tag, title, details) }
