@@ -50,9 +50,11 @@ test("Home's example is a story that ends with the rule, and Back and a reload k
   await expect(currentStep(page)).toContainText('which is delayed');
   await page.keyboard.press('End');
   await expect(currentStep(page)).toContainText('A follower may remove only entries that conflict');
-  await expect(page.locator('[data-printed="3"]')).toContainText('my log now ends at 0');
+  await expect(page.locator('[data-printed="3"]')).toContainText('log ends at 0');
   await expect(page.locator('[data-log="3"]')).toContainText('1 removed');
   await accessible(page);
+  await panel(page).getByRole('button', { name: 'Copy command to repeat' }).click();
+  await expect(notice(page)).toContainText('--again failures/raft-7.jsonl -- python3 raft.py');
 
   const [name, last] = [(await title(page).textContent()) ?? '', await step(page)];
   await command(page, 'Scenario: The leader crashes');

@@ -295,6 +295,8 @@ fn delegate(package: &str, profile: &str, command: Option<String>, args: Argumen
         .args(["--package", package, "--"])
         .args(command)
         .args(args.finish())
+        // For the commands that the program tells its user to run next.
+        .env("FLOTILLA_XTASK", "1")
         .status()?;
     exit(status.code().unwrap_or(1))
 }

@@ -16,6 +16,8 @@ pub struct Header {
     /// What `test-raft --again` needs. A trace with a plan has all checks but those of `without`,
     /// because it may end before a field first appears.
     pub plan: Option<Json>,
+    /// The command that repeats the run.
+    pub repeat: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -64,6 +64,7 @@ impl Header {
             quoted(check.id())
         });
         out.maybe("plan", self.plan.as_ref().map(Json::text));
+        out.maybe("repeat", self.repeat.as_deref().map(quoted));
         out.finish()
     }
 }

@@ -24,7 +24,7 @@ pub struct TestRaftArgs {
     /// Check a trace that a test has printed, and run no program; `-` reads standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["program", "again", "runs", "seconds", "seed", "jobs"])]
     pub trace: Option<PathBuf>,
-    /// Leave out a check or a fault, like `progress` or `crash`; repeat for several
+    /// Leave out a check or a fault, like `progress` or `crash`. Repeat it for several. A wrong name lists them all
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = Omitted::named)]
     pub without: Vec<Omitted>,
     /// Begin no run after this time [default: 60, or no limit with --runs]
@@ -67,6 +67,14 @@ impl TestRaftArgs {
                 .map(|word| quoted(&word.to_string_lossy())),
         )
         .join(" ")
+    }
+}
+
+/// How the user runs this command.
+pub fn own_name() -> &'static str {
+    match std::env::var_os("FLOTILLA_XTASK") {
+        Some(_) => "cargo xtask test-raft",
+        None => "flotilla-tools test-raft",
     }
 }
 

@@ -1,5 +1,6 @@
 //! `--new`: writes the files of `tools/starters`.
 
+use super::args::own_name;
 use anstream::println;
 use anyhow::{Context, Result, ensure};
 use clap::ValueEnum;
@@ -34,15 +35,17 @@ impl Starter {
     }
 
     fn advice(self) -> String {
+        let command = own_name();
         match self {
             Starter::Python => format!(
-                "Wrote raft.py, a small Raft with one mistake. Find it with\n  flotilla-tools test-raft -- {} raft.py",
+                "Wrote raft.py, a small Raft with one mistake. Find it with\n  {command} -- {} raft.py",
                 if cfg!(windows) { "python" } else { "python3" }
             ),
             Starter::Go => format!(
                 "Wrote raft-6.5840, an adapter that needs Go 1.25 or later.\n\
-                 Copy your raft.go, and the files that it needs such as util.go, into raft-6.5840/raft. Then run\n  \
-                 cd raft-6.5840\n  go build -o server{0} .\n  flotilla-tools test-raft -- ./server{0}",
+                 Copy your raft.go, and the files that it needs such as util.go, into raft-6.5840/raft.\n\
+                 Its imports must be like \"6.5840/labrpc\". Then run\n  \
+                 cd raft-6.5840\n  go build -o server{0} .\n  {command} -- ./server{0}",
                 std::env::consts::EXE_SUFFIX
             ),
         }

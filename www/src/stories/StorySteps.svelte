@@ -1,5 +1,6 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
+import { copy } from '../share/files';
 import { flat, phone } from '../ui/phone';
 import Steps from '../ui/Steps.svelte';
 import { STORY_ORDER } from './catalogue';
@@ -21,6 +22,13 @@ const next = $derived(scenarios.builtIn.find(({ id }) => id === STORY_ORDER[orde
 const isCrowded = $derived(
   run === 'whatIf' || ((phone.current || flat.current) && (whatIf || run === 'changed')),
 );
+
+const repeat = $derived(session.shown.trace?.failure?.repeat);
+
+/** The notice shows it, because it comes from a foreign file. */
+async function copyCommand(command: string): Promise<void> {
+  session.feedback.notice = `${(await copy(command)) ? 'Copied' : 'Run'}: ${command}`;
+}
 
 function done(): void {
   if (story.incident !== undefined) views.show('summary');
@@ -61,6 +69,8 @@ function done(): void {
           {story.asks ? 'Skip' : 'Next'}
         </button>
       {/if}
+    {:else if repeat}
+      <button class="quiet" onclick={() => copyCommand(repeat)}>Copy command to repeat</button>
     {:else if order < 0}
       <button class="quiet" onclick={done}>Done</button>
     {:else if next === undefined}

@@ -36,6 +36,8 @@ border! {
         pub sentence: String,
         pub rule: Option<&'static str>,
         pub source: Option<&'static str>,
+        /// The command that repeats the run.
+        pub repeat: Option<String>,
     }
 
     /// The notes of a step.

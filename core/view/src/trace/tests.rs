@@ -142,6 +142,29 @@ fn a_check_that_is_off_says_why_and_a_story_ends_with_the_verdict() {
 }
 
 #[test]
+fn only_a_plain_command_is_offered_to_repeat_a_run() {
+    let is_offered = |command: &str| {
+        let header = json!({ "raft_trace": 1, "nodes": ["a"], "repeat": command });
+        let session = open(&format!("{header}\n{}", json!({ "at": 1, "failed": "x" })));
+        (session.view().failure).is_some_and(|it| it.repeat.as_deref() == Some(command))
+    };
+    let plain = r"cargo xtask test-raft --again failures\raft-7.jsonl -- ./server";
+    assert!(is_offered(plain));
+    for more in [
+        "; x",
+        "\nx",
+        " $(x)",
+        " | x",
+        " %x%",
+        " \u{202e}",
+        &" ".repeat(200),
+    ] {
+        assert!(!is_offered(&format!("{plain}{more}")), "{more}");
+    }
+    assert!(!is_offered(&format!("x {plain}")));
+}
+
+#[test]
 fn a_frame_has_the_fields_of_a_simulation_but_those_of_its_model_and_its_searches() {
     let scenario = "flotilla = 1\nname = \"x\"\nend = \"1s\"\nnodes = 1\n";
     let simulated = json!(Session::parse(scenario).expect("a scenario").frame());

@@ -9,6 +9,7 @@ use flotilla_trace::internal::{Check, Field, Trace, shorten};
 use flotilla_types::words;
 
 const MAX_NAME_CHARS: usize = 120;
+const MAX_COMMAND_CHARS: usize = 200;
 
 pub(super) fn scenario(run: &Run) -> ScenarioView {
     let name = run.trace.header().name.as_deref();
@@ -48,8 +49,18 @@ pub(super) fn view(run: &Run) -> TraceView {
             sentence: failure.sentence.clone(),
             rule: failure.rule.map(|rule| rule.says),
             source: failure.rule.map(|rule| rule.source),
+            repeat: (run.trace.header().repeat.clone()).filter(|it| is_plain_repeat(it)),
         }),
     }
+}
+
+/// The user pastes it into a terminal. So it must be short enough to read, and a shell must take it as plain words.
+fn is_plain_repeat(command: &str) -> bool {
+    let rest = ["flotilla-tools", "cargo xtask"].map(|name| command.strip_prefix(name));
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || " +-./:=\\_".contains(c);
+    (rest.iter().flatten()).any(|rest| rest.starts_with(" test-raft --again "))
+        && command.len() <= MAX_COMMAND_CHARS
+        && command.chars().all(is_plain)
 }
 
 fn why_off(trace: &Trace, check: Check) -> String {
