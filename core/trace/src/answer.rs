@@ -12,6 +12,9 @@ pub const SHARED_FIELDS: [&str; 9] = [
     "send", "apply", "term", "role", "vote", "commit", "log", "base", "match",
 ];
 
+/// They are for the runner. A step of a trace may have them, so that a harness can print a whole answer.
+pub const RUNNER_FIELDS: [&str; 5] = ["done", "store", "wake", "reusable", "network"];
+
 /// What a program expects of its network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Network {
@@ -64,8 +67,7 @@ impl Answer {
     }
 
     fn of(object: &Object, nodes: &[String]) -> Result<Answer, String> {
-        let own = ["done", "store", "wake", "reusable", "network"];
-        object.only(&[&SHARED_FIELDS, &own])?;
+        object.only(&[&SHARED_FIELDS, &RUNNER_FIELDS])?;
         let network = object.choice("network", &Network::ALL, Network::name)?;
         Ok(Answer {
             send: sends(object, nodes)?,
@@ -82,7 +84,11 @@ impl Answer {
 
 pub fn server(name: &str, field: &str, nodes: &[String]) -> Result<usize, String> {
     nodes.iter().position(|node| node == name).ok_or_else(|| {
-        let error = json::unknown("server", name, nodes.iter().map(String::as_str));
+        let error = json::unknown_among(
+            "server",
+            name,
+            &Vec::from_iter(nodes.iter().map(String::as_str)),
+        );
         format!("in `{field}`, {error}")
     })
 }

@@ -135,7 +135,7 @@ checks! {
         "A majority has every committed entry.";
     CommittedIsSafe: "committed-is-safe", "Committed is safe", [Log, Commit],
         "No server that lacks a committed entry could win an election.";
-    MatchIsTrue: "match-is-true", "The match index is true", [Term, Role, Log, Match],
+    MatchedIsStored: "matched-is-stored", "Matched is stored", [Term, Role, Log, Match],
         "A follower has the entry that its leader's match index names.";
 }
 

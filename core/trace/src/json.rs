@@ -138,7 +138,7 @@ pub fn unknown<'k>(what: &str, given: &str, known: impl Iterator<Item = &'k str>
     format!("there is no {what} \"{shown}\". Did you mean \"{similar}\"?")
 }
 
-fn unknown_among(what: &str, given: &str, known: &[&str]) -> String {
+pub fn unknown_among(what: &str, given: &str, known: &[&str]) -> String {
     format!(
         "{} All are: {}",
         unknown(what, given, known.iter().copied()),

@@ -1,6 +1,6 @@
 //! Finds a trace in a text, which may be the whole output of a test.
 
-use crate::answer::{self, SHARED_FIELDS};
+use crate::answer::{self, RUNNER_FIELDS, SHARED_FIELDS};
 use crate::check::{Check, Field, Fields};
 use crate::json::{self, Object, WHOLE, Whole};
 use crate::line::{Event, Fault, FaultKind, Header, Input, Line, Step, Verdict};
@@ -79,7 +79,7 @@ fn header(object: &Object) -> Result<Header, String> {
             "this Flotilla reads traces of version 1, not {version}"
         ));
     }
-    object.only(&[&["raft_trace", "nodes", "name", "without", "plan"]])?;
+    object.only(&[&["raft_trace", "nodes", "name", "without", "plan", "repeat"]])?;
     let nodes: Vec<&RawValue> = object.need("nodes", "a list of names")?;
     if !(1..=MAX_SERVERS).contains(&nodes.len()) {
         let count = nodes.len();
@@ -109,6 +109,7 @@ fn header(object: &Object) -> Result<Header, String> {
         name: object.get("name", "a string")?,
         without,
         plan: object.get("plan", "any JSON")?,
+        repeat: object.get("repeat", "a string")?,
     })
 }
 
@@ -125,6 +126,7 @@ fn event(object: &Object, nodes: &[String]) -> Result<Event, String> {
     object.only(&[
         &SHARED_FIELDS,
         &["at", "node", "do", "id", "command", "notes"],
+        &RUNNER_FIELDS,
     ])?;
     Ok(Event::Step(Step {
         node: node.ok_or("`node` is missing: it must be a server's name")?,

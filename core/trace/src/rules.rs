@@ -14,7 +14,7 @@ macro_rules! rules {
 }
 
 rules! {
-    STORE: "A server stores its term, its vote and its log before it answers.",
+    STORE: "A server stores its term, its vote and its log before it answers, and reads them at its start.",
         "figure 2: persistent state";
     TERM_GROWS: "A server adopts only a higher term, and rejects messages of a lower one.",
         "section 5.1";
@@ -36,6 +36,8 @@ rules! {
         "figure 2: AppendEntries, steps 1 and 3";
     KEEP_AFTER_SNAPSHOT: "A follower that has the last entry of a snapshot keeps the entries after it, and ignores a snapshot that is older than its state.",
         "figure 13";
+    SNAPSHOT_TERM: "A snapshot keeps the index and the term of the last entry that it replaces.",
+        "section 7";
     COMMIT_BY_MAJORITY: "A leader commits an entry only when a majority has stored it.",
         "figure 2: rules for leaders";
     COMMIT_OWN_TERM: "A leader commits by counting servers only for entries of its own term. Earlier entries are committed with them.",

@@ -7,7 +7,7 @@ use crate::json::shorten;
 use crate::line::{Event, Input, Verdict};
 use crate::rules::{self, Rule};
 use crate::trace::Trace;
-use flotilla_types::Index;
+use flotilla_types::{Index, Position};
 use std::collections::BTreeMap;
 
 /// The values of `failed` for a program that can't be run to the end.
@@ -69,7 +69,7 @@ impl Trace {
     fn violated(&self, violation: Violation, line: usize) -> Failure {
         let Violation { check, entry, .. } = violation;
         let topics: &[Topic] = match check {
-            Check::MatchIsTrue => &[Topic::Log, Topic::Match],
+            Check::MatchedIsStored => &[Topic::Log, Topic::Match],
             Check::AppliedInOrder | Check::AppliedWasProposed => &[Topic::Log, Topic::Apply],
             _ if violation.rule == rules::APPLY_COMMITTED => &[Topic::Log, Topic::Apply],
             _ if entry.is_some() => &[Topic::Log, Topic::Commit],
@@ -82,6 +82,10 @@ impl Trace {
             }
             None => lines.extend(self.votes_before(line)),
         }
+        let mut story = self.story(lines, (line, Some(line)), topics);
+        if let (Check::CommittedIsDurable | Check::MatchedIsStored, Some(index)) = (check, entry) {
+            story.extend(self.answer_without(line, index));
+        }
         Failure {
             id: check.id().into(),
             check: Some(check),
@@ -91,7 +95,7 @@ impl Trace {
             line,
             step: Some(line),
             entry,
-            story: self.story(lines, (line, Some(line)), topics),
+            story: in_steps(story),
         }
     }
 
@@ -130,7 +134,7 @@ impl Trace {
             line,
             step,
             entry: None,
-            story: self.story(Vec::new(), (line, step), &[Topic::Term, Topic::Log]),
+            story: in_steps(self.story(Vec::new(), (line, step), &[Topic::Term, Topic::Log])),
         }
     }
 
@@ -151,6 +155,23 @@ impl Trace {
                 &self.after(step.node, line).log,
             );
             !old.is_same(new) && index > new.base.index && old.get(index) != new.get(index)
+        })
+    }
+
+    /// The step whose message makes a leader count an entry at `end`, if its server lacked that entry.
+    fn answer_without(&self, end: usize, index: Index) -> Option<(usize, String)> {
+        let message = self.received_in(end)?;
+        let leader = Some(self.after(message.to, end)).filter(|server| server.leads())?;
+        let term = leader.log.term_at(index)?;
+        let follower = self.after(message.from, message.sent);
+        (!follower.log.has(Position { index, term })).then(|| {
+            let matters = |topic| matches!(topic, Topic::Input | Topic::Log);
+            let (does, answer) = (
+                self.caption_about(message.sent, matters),
+                self.label(message),
+            );
+            let text = format!("{does}. It lacks entry {index} when it sends {answer}");
+            (message.sent, text)
         })
     }
 
@@ -189,7 +210,7 @@ impl Trace {
         mut lines: Vec<usize>,
         (end, last): (usize, Option<usize>),
         topics: &[Topic],
-    ) -> Vec<StoryStep> {
+    ) -> BTreeMap<usize, String> {
         let step = |line: usize| self.lines()[line].step();
         let restarts = |line| step(line).is_some_and(|step| self.before(step.node, line).is_down);
         let elects = |line| {
@@ -224,8 +245,10 @@ impl Trace {
             story.insert(line, text);
         }
         story
-            .into_iter()
-            .map(|(line, text)| StoryStep { line, text })
-            .collect()
     }
+}
+
+fn in_steps(story: BTreeMap<usize, String>) -> Vec<StoryStep> {
+    let step = |(line, text)| StoryStep { line, text };
+    story.into_iter().map(step).collect()
 }

@@ -2,7 +2,7 @@
 
 mod failure;
 
-use super::args::{TestRaftArgs, quoted};
+use super::args::{TestRaftArgs, own_name, quoted};
 use super::run::Run;
 use super::search::REPEATS;
 use super::survey::Survey;
@@ -19,6 +19,8 @@ use std::time::Duration;
 
 /// A longer link would push the story out of a terminal's window.
 const MAX_PRINTED_LINK: usize = 2_500;
+/// A server with several timers may serve one in each step.
+const USUAL_PAST_WAKES: u64 = 20;
 
 #[derive(Default)]
 pub struct Outcome {
@@ -82,6 +84,14 @@ impl<'a> Report<'a> {
         if !survey.traits.stores {
             self.say("No server is restarted, because the program uses neither `store` nor its `folder`.");
         }
+        if survey.traits.past_wakes > USUAL_PAST_WAKES {
+            self.say("`wake` is often in the past, so the server is called every millisecond. It is a time on the clock of `now`, not a delay.");
+        }
+        if survey.traits.has_entry_zero {
+            self.say(
+                "`log` begins with an entry of term 0. If that is an unused entry 0, leave it out.",
+            );
+        }
     }
 
     pub fn difference(&self, [one, other]: &[String; 2]) {
@@ -101,7 +111,8 @@ impl<'a> Report<'a> {
         };
         self.say(&format!(
             "The program is not repeatable: two runs with one seed first differ here.\n  {}\n  {}\n\
-             Take time and randomness only from `now` and `random`, and reset everything at `start`. The search goes on.",
+             Take time and randomness only from `now` and `random`, and reset everything at `start`. With goroutines, some differences remain.\n\
+             The search goes on, and a failure is true anyway.",
             shown(one), shown(other)
         ));
     }
@@ -152,11 +163,16 @@ impl<'a> Report<'a> {
             ),
             None => ("without faults".into(), "raft-calm.jsonl".into()),
         };
-        let trace = trace_of(
-            &shrunk.run,
-            survey.checks(),
-            format!("{}, {run}", args.program_text()),
-        )?;
+        let (path, program) = (args.out.join(file), args.program_text());
+        let without = String::from_iter(
+            args.without
+                .iter()
+                .map(|one| format!(" --without {}", one.name())),
+        );
+        let again = quoted(&path.to_string_lossy());
+        let repeat = format!("{} --again {again}{without} -- {program}", own_name());
+        let name = format!("{program}, {run}");
+        let trace = trace_of(&shrunk.run, survey.checks(), name, repeat.clone())?;
         let failure = trace
             .failure()
             .context("the run fails, but its trace does not")?;
@@ -166,7 +182,6 @@ impl<'a> Report<'a> {
             failure::text(&trace, &failure)
         ));
 
-        let path = args.out.join(file);
         let written =
             fs::create_dir_all(&args.out).and_then(|()| fs::write(&path, trace.to_string()));
         written.with_context(|| {
@@ -176,18 +191,8 @@ impl<'a> Report<'a> {
             )
         })?;
         let link = link::trace_link(&args.page, &trace.to_string()).ok();
-        let without = String::from_iter(
-            args.without
-                .iter()
-                .map(|one| format!(" --without {}", one.name())),
-        );
-        let again = format!(
-            "--again {}{without} -- {}",
-            quoted(&path.to_string_lossy()),
-            args.program_text()
-        );
         self.say(&format!(
-            "Repeat: flotilla-tools test-raft {again}\n{}",
+            "Repeat: {repeat}\n{}",
             watch(args, &path, link.as_deref())
         ));
 
@@ -259,7 +264,7 @@ pub fn no_answer(run: &Run) -> String {
     printable(&text)
 }
 
-fn trace_of(run: &Run, checks: &[Check], name: String) -> Result<Trace> {
+fn trace_of(run: &Run, checks: &[Check], name: String, repeat: String) -> Result<Trace> {
     let mut trace = Trace::new(Header {
         nodes: run.plan.nodes(),
         name: Some(name),
@@ -268,6 +273,7 @@ fn trace_of(run: &Run, checks: &[Check], name: String) -> Result<Trace> {
             .filter(|check| !checks.contains(check))
             .collect(),
         plan: Some(serde_json::from_str(&serde_json::to_string(&run.plan)?)?),
+        repeat: Some(repeat),
     });
     for line in &run.lines {
         trace.push(line.clone()).map_err(anyhow::Error::msg)?;

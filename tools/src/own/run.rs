@@ -19,6 +19,10 @@ pub struct Traits {
     pub has_answered: bool,
     pub fields: Fields,
     pub stores: bool,
+    /// The answers to `wake` that name a time in the past.
+    pub past_wakes: u64,
+    /// Whether its log begins with an entry of term 0 that is not committed.
+    pub has_entry_zero: bool,
     pub network: trace::Network,
 }
 

@@ -33,6 +33,8 @@ pub struct Logs {
     /// Each with the term of the entry before it.
     entries: BTreeMap<(Index, Term), (Seen, Option<Term>)>,
     committed: BTreeMap<Index, Seen>,
+    /// The last entry of each snapshot. One that is committed and replaced in one step is known only here.
+    snapshots: BTreeMap<Index, Seen>,
     /// The last entry that was first committed in each term.
     committed_in: BTreeMap<Term, Index>,
     /// How far each server's log has been compared with `committed`.
@@ -49,6 +51,7 @@ impl Logs {
         Logs {
             entries: BTreeMap::new(),
             committed: BTreeMap::new(),
+            snapshots: BTreeMap::new(),
             committed_in: BTreeMap::new(),
             compared: vec![Index::ZERO; servers],
             losses: vec![None; servers],
@@ -65,6 +68,7 @@ impl Logs {
             *compared = Index(index.0 - 1).min(*compared);
         }
         self.matching(now)?;
+        self.snapshot(now)?;
         self.commit(now)?;
         self.completeness(now)?;
         if removed.is_some() || now.after.log.base.index < now.before.log.base.index {
@@ -137,6 +141,35 @@ impl Logs {
             });
         }
         Ok(())
+    }
+
+    fn snapshot(&mut self, now: &Moment) -> Result<(), Violation> {
+        let Position { index, term } = now.after.log.base;
+        let is_new = index > Index::ZERO && now.after.log.base != now.before.log.base;
+        if !is_new || !now.checks(Check::StateMachineSafety) {
+            return Ok(());
+        }
+        let command = None;
+        let own = || seen(now, &Entry { term, command });
+        let first_snapshot = &*self.snapshots.entry(index).or_insert_with(own);
+        let first = self.committed.get(&index).unwrap_or(first_snapshot);
+        if first.entry.term == term {
+            return Ok(());
+        }
+        Err(Violation {
+            check: Check::StateMachineSafety,
+            title: "A snapshot has the wrong term",
+            sentence: format!(
+                "the snapshot of {} ends with entry {index} of term {}, but {} has committed it with term {}.",
+                now.name(),
+                term.0,
+                now.names[first.node],
+                first.entry.term.0
+            ),
+            rule: rules::SNAPSHOT_TERM,
+            entry: Some(index),
+            earlier: Some(first.line),
+        })
     }
 
     fn commit(&mut self, now: &Moment) -> Result<(), Violation> {
@@ -284,7 +317,7 @@ impl Logs {
     }
 
     fn matches(&self, now: &Moment) -> Result<(), Violation> {
-        if !now.checks(Check::MatchIsTrue) {
+        if !now.checks(Check::MatchedIsStored) {
             return Ok(());
         }
         let leaders = now
@@ -308,7 +341,7 @@ impl Logs {
                     continue;
                 }
                 return Err(Violation {
-                    check: Check::MatchIsTrue,
+                    check: Check::MatchedIsStored,
                     title: "A leader counts an entry that is not stored",
                     sentence: format!(
                         "{name} counts entry {index} as stored on {0}, but {0} lacks it. So {name} could commit it without a majority.",
@@ -368,11 +401,15 @@ fn append_only(now: &Moment, removed: Index) -> Result<(), Violation> {
     if !keeps_leading || !now.checks(Check::LeaderAppendOnly) {
         return Ok(());
     }
+    let hint = match removed == Index(1) && now.after.commit >= removed {
+        true => " If it has taken a snapshot, report that as `base`.",
+        false => "",
+    };
     Err(Violation {
         check: Check::LeaderAppendOnly,
         title: "A leader removes an entry",
         sentence: format!(
-            "{} removes entry {removed} while it leads term {}.",
+            "{} removes entry {removed} while it leads term {}.{hint}",
             now.name(),
             now.after.term.0
         ),

@@ -116,6 +116,12 @@ fn logs_match() {
 fn a_leader_only_appends() {
     let sentence = "Leader Append-Only: n1 removes entry 1 while it leads term 1.";
     fails(&[LEADS, "n1 'log':[]"], sentence, rules::APPEND_ONLY);
+    let sentence = format!("{sentence} If it has taken a snapshot, report that as `base`.");
+    fails(
+        &[LEADS, FOLLOWS, COMMITS, "n1 'log':[]"],
+        &sentence,
+        rules::APPEND_ONLY,
+    );
     passes(&[LEADS, "n1 'term':2,'role':'follower','log':[]"]);
     passes(&[LEADS, FOLLOWS, COMMITS, "n1 'base':[1,1],'log':[]"]);
 }
@@ -196,6 +202,19 @@ fn one_index_has_one_committed_entry() {
     fails(&lines, sentence, rules::FOLLOWER_COMMIT);
 }
 
+#[test]
+fn a_snapshot_ends_with_the_committed_entry() {
+    let sentence = "State Machine Safety: the snapshot of n3 ends with entry 1 of term 2, but n1 has committed it with term 1.";
+    let lines = [LEADS, FOLLOWS, COMMITS, "n3 'base':[1,2],'apply':[[1]]"];
+    fails(&lines, sentence, rules::SNAPSHOT_TERM);
+    fails(
+        &["n1 'base':[1,1]", lines[3]],
+        sentence,
+        rules::SNAPSHOT_TERM,
+    );
+    passes(&[LEADS, FOLLOWS, COMMITS, "n3 'base':[1,1],'apply':[[1]]"]);
+}
+
 /// Figure 8 of the Raft paper.
 #[test]
 fn no_server_could_be_elected_without_a_committed_entry() {
@@ -220,7 +239,7 @@ fn no_server_could_be_elected_without_a_committed_entry() {
 #[test]
 fn a_follower_has_what_its_leader_counts() {
     let counts = "n1 'match':{'n1':9,'n2':1,'n3':0}";
-    let sentence = "The match index is true: n1 counts entry 1 as stored on n2, but n2 lacks it. So n1 could commit it without a majority.";
+    let sentence = "Matched is stored: n1 counts entry 1 as stored on n2, but n2 lacks it. So n1 could commit it without a majority.";
     fails(&[LEADS, counts], sentence, rules::MATCH);
     fails(
         &[LEADS, FOLLOWS, counts, "n2 'log':[]"],
@@ -311,6 +330,19 @@ fn a_story_has_the_lines_that_matter() {
     assert_eq!(
         trace.caption(4),
         "n2 gets message #10 from n1, moves to term 1, and adds entry 1 of term 1"
+    );
+}
+
+#[test]
+fn a_story_has_the_follower_that_answers_without_the_entry() {
+    let trace = trace(&[
+        &format!("{LEADS},'send':[{{'id':1,'to':'n2','kind':'append'}}]"),
+        "n2 'do':'receive','id':1,'send':[{'id':2,'to':'n1','kind':'appendResponse'}]",
+        "n1 'do':'receive','id':2,'commit':1",
+    ]);
+    assert_eq!(
+        trace.failure().expect("it fails").story[1].text,
+        "n2 gets append #1 from n1. It lacks entry 1 when it sends append response #2"
     );
 }
 

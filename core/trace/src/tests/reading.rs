@@ -79,7 +79,7 @@ fn an_error_names_the_line_and_what_would_be_right() {
         ),
         (
             &["n4 'term':1"],
-            r#"line 2: in `node`, there is no server "n4". Did you mean "n1"?"#,
+            r#"line 2: in `node`, there is no server "n4". Did you mean "n1"? All are: n1, n2, n3"#,
         ),
         (
             &["n1 'role':'Leader'"],

@@ -34,6 +34,17 @@ fn a_wrong_answer_gets_its_line_and_the_nearest_name() {
 }
 
 #[test]
+fn a_likely_misreading_of_the_protocol_gets_a_hint() {
+    for (quirk, hint) in [
+        ("wakes-in-the-past", "not a delay"),
+        ("entry-zero", "unused entry 0"),
+    ] {
+        let ended = Folder::new().run("--runs 0 --without leader-stays", &[SERVER, quirk]);
+        assert!(ended.text.contains(hint), "{}", ended.text);
+    }
+}
+
+#[test]
 fn a_program_that_does_not_start_is_unusable() {
     Folder::new()
         .run("", &["./no such program"])

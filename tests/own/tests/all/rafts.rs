@@ -61,7 +61,7 @@ fn a_failure_is_told_in_a_few_lines_and_passes_after_a_mend() {
           191 ms  n3 votes for n2 in term 1
           240 ms  n2 crashes
           266 ms  n2 restarts, and has no vote
-        Rule: A server stores its term, its vote and its log before it answers. (Raft paper, figure 2: persistent state)
+        Rule: A server stores its term, its vote and its log before it answers, and reads them at its start. (Raft paper, figure 2: persistent state)
 
     "#]].assert_eq(story);
     let again = "--again failures/raft-1.jsonl --runs 2";
@@ -97,15 +97,15 @@ mistakes! {
     counts_voter_twice: 241, "election-safety";
     follows_old_leader: 23, "state-machine-safety";
     heartbeat_keeps_timer: 1, "leader-stays";
-    heartbeat_skips_check: 1, "match-is-true";
-    ignores_previous_term: 17, "match-is-true";
-    always_removes: 7, "match-is-true";
+    heartbeat_skips_check: 1, "matched-is-stored";
+    ignores_previous_term: 17, "matched-is-stored";
+    always_removes: 7, "matched-is-stored";
     keeps_after_conflict: 12, "log-matching";
     commits_beyond_append: 62, "state-machine-safety";
     commits_older_term: 166, "committed-is-safe";
     commits_with_minority: 1, "committed-is-durable";
     match_from_own_log: 1, "committed-is-durable";
-    match_not_reset: 104, "match-is-true";
+    match_not_reset: 104, "matched-is-stored";
     never_goes_back: 1, "progress";
     installs_old_snapshot: 165, "applied-in-order";
 }

@@ -38,14 +38,16 @@ pub fn text(trace: &Trace, failure: &Failure) -> String {
 /// The message that the step got, and what it printed.
 fn details(trace: &Trace, failure: &Failure, line: usize) -> String {
     let mut text = String::new();
-    if let Some(message) = trace.received_in(line)
-        && let Some(body) = trace.content(message).body.as_ref().map(Json::text)
-    {
-        text += &format!(
-            "\nThe body of {}: {}",
-            trace.label(message),
-            shorten(body, MAX_CHARS)
-        );
+    let received = trace.received_in(line);
+    // Without progress, that is often a refusal.
+    let answer = (trace.messages().iter())
+        .find(|own| own.sent == line && received.is_some_and(|got| got.from == own.to))
+        .filter(|_| failure.check == Some(Check::Progress));
+    for message in received.into_iter().chain(answer) {
+        if let Some(body) = trace.content(message).body.as_ref().map(Json::text) {
+            let (label, body) = (trace.label(message), shorten(body, MAX_CHARS));
+            text += &format!("\nThe body of {label}: {body}");
+        }
     }
     if let Some(step) = trace.lines()[line].step() {
         let heading = format!("In that step, {} printed:", trace.header().nodes[step.node]);

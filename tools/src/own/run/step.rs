@@ -8,6 +8,7 @@ use anyhow::anyhow;
 use flotilla_core::trace::internal::{
     self as trace, Answer, EXITS, HANGS, Input, Json, NEVER_STOPS, Sent, Step, Verdict, shorten,
 };
+use flotilla_core::types::{Index, Instant, Term};
 use serde_json::json;
 
 const SECONDS_FOR_START: u32 = 30;
@@ -148,10 +149,17 @@ impl Running<'_, '_> {
         traits.fields = traits.fields.union(answer.fields);
         traits.stores |= answer.store.is_some();
         if step.input == Input::Start {
+            let trace::Change { log, commit, .. } = &answer.change;
+            let first = log.as_ref().and_then(|log| log.first());
+            traits.has_entry_zero = first.is_some_and(|entry| entry.term == Term::ZERO)
+                && commit.is_none_or(|commit| commit == Index::ZERO);
             traits.network = answer.network;
             self.cluster.set_reusable(node, answer.reusable);
         }
         let host = &mut self.hosts[node];
+        let is_past = |wake: Instant| wake.0 / 1_000 < self.now + host.clock_ahead;
+        traits.past_wakes +=
+            u64::from(step.input == Input::Wake && answer.wake.is_some_and(is_past));
         if answer.store.is_some() {
             host.stored.clone_from(&answer.store);
         }
@@ -235,7 +243,8 @@ fn explain(silence: Silence, seconds: u32, notes: &[String]) -> (&'static str, S
         },
         Silence::Exited(None) => (EXITS, "closes its output.".into()),
         Silence::Hung => {
-            let hint = match notes.iter().any(|note| note.contains("done")) {
+            let may_be_answer = |note: &String| note.contains("done") || note.starts_with('{');
+            let hint = match notes.iter().any(may_be_answer) {
                 true => {
                     " An answer is a line of JSON with nothing before it, and has \"done\":true."
                 }

@@ -24,6 +24,9 @@ pub enum Quirk {
     ExitsAtRestart,
     /// At its first command, it starts a process that waits. Both note their ids in the folder `pids`.
     Hangs,
+    WakesInThePast,
+    /// Its first answer has an unused entry 0.
+    EntryZero,
     MistypesField,
     MistypesServer,
     WrongType,
@@ -80,6 +83,8 @@ impl Quirk {
             }
             Quirk::SingleUse => drop(fields.remove("reusable")),
             Quirk::Ordered => answer["network"] = json!("ordered"),
+            Quirk::WakesInThePast => answer["wake"] = json!(50),
+            Quirk::EntryZero if input.action == Action::Start => answer["log"] = json!([[0, null]]),
             Quirk::MistypesField => answer["comit"] = json!(0),
             Quirk::MistypesServer => answer["send"] = json!([{ "to": "N2" }]),
             Quirk::WrongType => answer["term"] = json!("1"),
