@@ -1,8 +1,10 @@
 //! The trace of a user's own Raft, which the page opens from a link.
 
 use flotilla_core::trace::internal::Trace;
+use flotilla_core::view::internal::TraceSession;
+use flotilla_core::view::{Look, WindowQuery};
 
-/// No text makes the reader, the checks or a sentence panic, and a trace reads back what it writes.
+/// No text makes the reader, the checks, a sentence or a view panic, and a trace reads back what it writes.
 pub fn trace(bytes: &[u8]) {
     let Ok(trace) = Trace::read(&String::from_utf8_lossy(bytes)) else {
         return;
@@ -24,4 +26,32 @@ pub fn trace(bytes: &[u8]) {
         (again.lines().len(), events(&again)),
         (lines, events(&trace))
     );
+    look_at_each_step(&trace.to_string());
+}
+
+/// Asks what the page asks.
+fn look_at_each_step(text: &str) {
+    let mut session = TraceSession::read(text).expect("it is a trace");
+    let look = Look {
+        server: Some(1),
+        message: Some(0),
+        ..Look::default()
+    };
+    drop((session.view(), session.story()));
+    while session.step_forward() {
+        let frame = session.update(&look).frame;
+        for event in session.step_events(frame.step) {
+            assert!(session.why(event.id, 10).is_some());
+        }
+        drop((session.stage(), session.printed_by(1)));
+        session.changed_logs();
+    }
+    let to = session.update(&look).frame.end_time;
+    drop(session.window(&WindowQuery {
+        from: 0,
+        to,
+        limit: 100,
+        without: Vec::new(),
+        traces: true,
+    }));
 }
