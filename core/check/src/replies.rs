@@ -58,13 +58,13 @@ pub fn is_command(operation: &Operation) -> bool {
     }
 }
 
-/// `None` for a stale read, and for what a server reads for itself, such as the versions for WATCH.
+/// `None` for a stale read, and for what a server asks for itself, such as the versions for WATCH or a change of settings.
 fn reply(answered: &Answered) -> Option<(Index, &Answer)> {
     let is_stale =
         matches!(*answered.operation, Operation::Redis { path, .. } if path == ReadPath::Stale);
     match &answered.result {
         OperationResult::Applied { index, answer }
-            if !is_stale && !matches!(answer, Answer::Found(_)) =>
+            if !is_stale && !matches!(answer, Answer::Found(_) | Answer::Configured) =>
         {
             Some((Index(*index), answer))
         }
