@@ -1,6 +1,7 @@
 /** Links that earlier versions made still open the same moment. Never change the recorded links. */
 import { readFile } from 'node:fs/promises';
 import { expect, open, seed, step, test, time, title } from './cluster';
+import { Tab } from './tab';
 
 interface Golden {
   what: string;
@@ -65,6 +66,7 @@ const released = (path: string): URL => new URL(`../../tests/released/${path}`, 
 for (const [release, summary] of [
   ['0.2.0', 'lacks connections'],
   ['0.3.0', '83 commands from 6 connections'],
+  ['0.4.0', '218 commands from 4 connections'],
 ] as const) {
   const moments: Moment[] = JSON.parse(await readFile(released(`${release}/links.json`), 'utf8'));
   for (const { what, link, lesson, ...moment } of moments) {
@@ -93,3 +95,21 @@ for (const [release, summary] of [
     await expect(page.locator('[data-node]')).toHaveCount(3);
   });
 }
+
+test('a link of 0.4.0 to a comparison has the same runs', async ({ page }) => {
+  const comparison = JSON.parse(await readFile(released('0.4.0/comparison.json'), 'utf8'));
+  await Tab.show(page, `./${comparison.link}`);
+  const waits = page.getByRole('listitem', { name: 'Longest wait' });
+  for (const name of comparison.longest_waits)
+    await expect(waits.getByRole('button', { name })).toBeVisible();
+});
+
+test('a link of 0.4.0 to a trace ends with the same failure', async ({ page }) => {
+  const { failure } = JSON.parse(await readFile(released('0.4.0/traces/failure.json'), 'utf8'));
+  await open(page, new URL(failure.link).hash);
+  await expect(title(page)).toHaveText('python3 raft.py, run 7');
+  const current = page.locator('[aria-current="step"]');
+  await expect(current).toContainText('n2 leads term 1');
+  await page.keyboard.press('End');
+  await expect(current).toContainText('n2 counts entry 1 as stored on n3');
+});

@@ -23,6 +23,12 @@ fn open(name: &str) -> Session {
     Session::parse(&read(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
+fn of_each_release(list: &str) -> String {
+    ["0.3.0", "0.4.0"]
+        .map(|version| read(&format!("{version}/{list}")))
+        .concat()
+}
+
 /// In these lists, each line has the name of a scenario file, and then what is expected of it.
 fn rows(list: &str) -> impl Iterator<Item = (&str, &str)> {
     list.lines()
@@ -31,7 +37,7 @@ fn rows(list: &str) -> impl Iterator<Item = (&str, &str)> {
 
 #[test]
 fn every_scenario_does_what_it_expects_and_has_the_same_fingerprint() {
-    for (name, fingerprint) in rows(&read("0.3.0/fingerprints.txt")) {
+    for (name, fingerprint) in rows(&of_each_release("fingerprints.txt")) {
         let scenario =
             Scenario::parse(&read(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_ne!(scenario.expect, Expect::default(), "{name} expects nothing");
@@ -43,7 +49,7 @@ fn every_scenario_does_what_it_expects_and_has_the_same_fingerprint() {
 
 #[test]
 fn every_step_of_a_story_has_the_same_moment() {
-    for (name, expected) in rows(&read("0.3.0/stories.txt")) {
+    for (name, expected) in rows(&of_each_release("stories.txt")) {
         let mut session = open(name);
         let mut steps = session.story().expect("it has a story").steps;
         session.open_what_if();
@@ -57,12 +63,13 @@ fn every_step_of_a_story_has_the_same_moment() {
 
 #[test]
 fn only_the_right_answer_meets_the_goals_of_its_exercise() {
-    for version in ["0.2.0", "0.3.0"] {
+    for version in ["0.2.0", "0.3.0", "0.4.0"] {
         for (name, is_solved) in [("exercise", false), ("right", true), ("wrong", false)] {
             let name = format!("{version}/exercise/{name}.toml");
             let mut session = open(&name);
             assert!(session.exercise().is_some(), "{name} has no exercise");
-            session.run_until(Instant(5_000_000), u64::MAX);
+            let end = session.frame().end_time;
+            session.run_until(Instant(end), u64::MAX);
             let goals = session.goals();
             assert_eq!(
                 goals.iter().all(|goal| goal.met),
@@ -75,7 +82,7 @@ fn only_the_right_answer_meets_the_goals_of_its_exercise() {
 
 #[test]
 fn every_checkpoint_is_decoded_and_encoded_to_the_same_bytes() {
-    for version in ["0.2.0", "0.3.0"] {
+    for version in ["0.2.0", "0.3.0", "0.4.0"] {
         let file = fs::read(path(&format!("{version}/cluster.flotilla"))).expect(version);
         let (_, mut offset) = header(&file).expect(version);
         let mut checkpoints = 0;

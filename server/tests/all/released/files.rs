@@ -12,7 +12,7 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-const RELEASES: [&str; 2] = ["0.2.0", "0.3.0"];
+const RELEASES: [&str; 3] = ["0.2.0", "0.3.0", "0.4.0"];
 
 #[test]
 fn every_entry_has_the_same_answer_work_and_digests() -> Result<()> {
@@ -141,6 +141,8 @@ fn the_recordings_have_the_same_effects() -> Result<()> {
         ("0.2.0", "n1.recording", "318 steps"),
         ("0.3.0", "cluster.flotilla", "1280 steps"),
         ("0.3.0", "n1.recording", "123 steps"),
+        ("0.4.0", "cluster.flotilla", "1287 steps"),
+        ("0.4.0", "n1.recording", "269 steps"),
     ] {
         let said = output(program().arg("replay").arg(release(version).join(name)))?;
         ensure!(

@@ -58,6 +58,7 @@ fn no_file_was_edited() -> Result<()> {
         ("0.1.0", 0xe8b9_8a06),
         ("0.2.0", 0x3724_fad5),
         ("0.3.0", 0xafe6_1efb),
+        ("0.4.0", 0x49b7_868c),
     ] {
         let sum = checksum(&release(version), 0)?;
         ensure!(
@@ -70,7 +71,7 @@ fn no_file_was_edited() -> Result<()> {
 
 #[test]
 fn every_setting_gets_its_value() -> Result<()> {
-    for version in ["0.1.0", "0.2.0", "0.3.0"] {
+    for version in ["0.1.0", "0.2.0", "0.3.0", "0.4.0"] {
         settings_of(&release(version).join("server.toml")).context(version)?;
     }
     Ok(())

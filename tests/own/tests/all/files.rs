@@ -1,11 +1,22 @@
 //! The files that `test-raft` writes and reads, and the manual.
 
 use crate::SERVER;
-use crate::common::Folder;
+use crate::common::{Folder, released};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use flate2::read::DeflateDecoder;
 use std::{fs, io};
+
+#[test]
+fn each_released_trace_has_the_same_verdict() {
+    let folder = Folder::new();
+    for name in ["crash", "every-field", "failure", "harness", "passes"] {
+        let trace = released::path(&format!("traces/{name}.jsonl"));
+        fs::copy(trace, folder.path(name)).expect("it is there");
+        let found = folder.json(&format!("--trace {name}"), &[]);
+        released::compare(&format!("traces/{name}.json"), &found);
+    }
+}
 
 #[test]
 fn a_failure_can_be_checked_repeated_and_opened() {

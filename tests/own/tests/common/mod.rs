@@ -1,5 +1,7 @@
 //! Runs `test-raft` in a folder of its own.
 
+pub mod released;
+
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Command;

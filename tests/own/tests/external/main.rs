@@ -3,7 +3,7 @@
 #[path = "../common/mod.rs"]
 mod common;
 
-use common::Folder;
+use common::{Folder, released};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -50,6 +50,16 @@ fn the_python_starter_fails_until_it_is_mended() {
         .run(&again, &program)
         .says(0, &["That run passes now."]);
     folder.survives(10, &program);
+}
+
+#[test]
+fn a_released_program_repeats_its_released_failure() {
+    let folder = Folder::new();
+    for (from, name) in [("test-raft", "raft.py"), ("traces", "failure.jsonl")] {
+        fs::copy(released::path(from).join(name), folder.path(name)).expect("it is there");
+    }
+    let found = folder.json("--again failure.jsonl --runs 1", &["python3", "raft.py"]);
+    released::compare("test-raft/again.json", &found);
 }
 
 #[test]

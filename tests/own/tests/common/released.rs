@@ -1,0 +1,35 @@
+//! What release 0.4.0 printed with `--json`.
+
+use serde_json::Value;
+use std::fs;
+use std::mem::discriminant;
+use std::path::{Path, PathBuf};
+
+/// Their values may change: they are words for people, a time, and the way in which a trace is packed.
+const FREE: [&str; 6] = ["sentence", "rule", "source", "story", "seconds", "link"];
+
+pub fn path(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../released/0.4.0")
+        .join(name)
+}
+
+/// `found` must have all that the file has, and may have further fields.
+pub fn compare(name: &str, found: &Value) {
+    let text = fs::read_to_string(path(name)).expect(name);
+    compare_at(name, &serde_json::from_str(&text).expect(name), found);
+}
+
+fn compare_at(place: &str, released: &Value, found: &Value) {
+    let Some(fields) = released.as_object().filter(|fields| !fields.is_empty()) else {
+        return assert_eq!(found, released, "{place}");
+    };
+    for (name, released) in fields {
+        let place = format!("{place}, {name}");
+        let found = found.get(name).expect(&place);
+        match FREE.contains(&name.as_str()) {
+            true => assert_eq!(discriminant(found), discriminant(released), "{place}"),
+            false => compare_at(&place, released, found),
+        }
+    }
+}
