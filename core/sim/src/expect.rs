@@ -7,6 +7,7 @@ use super::world::World;
 use flotilla_cache::Entry;
 use flotilla_raft::Role;
 use flotilla_replica::Replica;
+use flotilla_types::words::count_in_digits;
 use flotilla_types::{NodeId, SmallSet};
 use serde::Serialize;
 
@@ -84,7 +85,7 @@ impl Results {
             let found = counts
                 .iter()
                 .map(|(node, count)| format!("{node}: {count}"));
-            let what = format!("{} on every running member", count(keys, "key"));
+            let what = format!("{} on every running member", count_in_digits(keys, "key"));
             self.add(what, met, join(found));
         }
     }
@@ -92,12 +93,12 @@ impl Results {
     fn check_reads(&mut self, expect: &Expect, world: &World) {
         if let Some(reads) = expect.reads_absent {
             let found = count_answers(world, |answers| answers.not_found);
-            let what = format!("{} that found nothing", count(reads, "read"));
+            let what = format!("{} that found nothing", count_in_digits(reads, "read"));
             self.add(what, found == reads, found);
         }
         if let Some(reads) = expect.reads_found {
             let found = count_answers(world, |answers| answers.found);
-            let what = format!("{} that found a value", count(reads, "read"));
+            let what = format!("{} that found a value", count_in_digits(reads, "read"));
             self.add(what, found == reads, found);
         }
         if let Some(min) = expect.hit_percent_at_least {
@@ -148,18 +149,18 @@ impl Results {
             self.add(what, installed > 0, format!("{installed} installed"));
         }
         let terms = world.elections();
-        let found = count(terms, "term");
+        let found = count_in_digits(terms, "term");
         if let Some(min) = expect.elections {
-            let what = format!("at least {} with a leader", count(min, "term"));
+            let what = format!("at least {} with a leader", count_in_digits(min, "term"));
             self.add(what, terms >= min, found.clone());
         }
         if let Some(max) = expect.elections_at_most {
-            let what = format!("at most {} with a leader", count(max, "term"));
+            let what = format!("at most {} with a leader", count_in_digits(max, "term"));
             self.add(what, terms <= max, found);
         }
         if let Some(reads) = expect.lease_reads {
             let found = world.lease_reads();
-            let what = format!("{} answered by lease", count(reads, "read"));
+            let what = format!("{} answered by lease", count_in_digits(reads, "read"));
             self.add(what, found == reads, found);
         }
         if !expect.voters.is_empty() {
@@ -185,11 +186,6 @@ impl Results {
             self.add(what, !raised.is_empty(), found);
         }
     }
-}
-
-/// `1 read`, `2 reads`.
-fn count(number: u64, noun: &str) -> String {
-    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
 /// Whether the leader counts exactly these voters and no change is in progress.

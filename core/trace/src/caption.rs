@@ -4,7 +4,7 @@ use crate::json::{Object, shorten};
 use crate::line::{Applied, Command, Event, Fault, FaultKind, Input, KINDS, Step};
 use crate::state::Server;
 use crate::trace::{Message, Trace};
-use flotilla_types::words::{self, entries};
+use flotilla_types::words::{self, entries, list};
 use flotilla_types::{Index, Instant};
 
 /// In bytes. A larger body is not searched for its `type`, because any number of lines can receive one message.
@@ -20,15 +20,6 @@ pub enum Topic {
     Commit,
     Match,
     Apply,
-}
-
-/// `n1, n2 and n3`.
-pub fn list(items: &[impl AsRef<str>]) -> String {
-    match Vec::from_iter(items.iter().map(AsRef::as_ref)).split_last() {
-        None => "none".into(),
-        Some((only, [])) => (*only).into(),
-        Some((last, others)) => format!("{} and {last}", others.join(", ")),
-    }
 }
 
 pub fn command(command: &Option<Command>) -> String {
@@ -283,11 +274,6 @@ fn applied(all: &[Applied]) -> Option<String> {
             all.len(),
             last.index()
         ),
-        _ => format!(
-            "applies entries {}",
-            list(&Vec::from_iter(
-                all.iter().map(|one| one.index().to_string())
-            ))
-        ),
+        _ => format!("applies entries {}", list(all.iter().map(Applied::index))),
     })
 }

@@ -1,14 +1,15 @@
 //! Numbers, entries and errors as parts of sentences, for the page, the server and `inspect`.
 
-use crate::{Index, NodeId, Position};
+use crate::{Index, Position};
 use core::fmt::Display;
 
 /// `n1, n2 and n3`.
-pub fn list(nodes: &[NodeId]) -> String {
-    match Vec::from_iter(nodes.iter().map(NodeId::to_string)).split_last() {
+pub fn list(items: impl IntoIterator<Item = impl Display>) -> String {
+    let mut items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
+    match items.pop() {
         None => "none".into(),
-        Some((only, [])) => only.clone(),
-        Some((last, others)) => format!("{} and {last}", others.join(", ")),
+        Some(last) if items.is_empty() => last,
+        Some(last) => format!("{} and {last}", items.join(", ")),
     }
 }
 
@@ -28,6 +29,11 @@ pub fn count(n: u64, one: &str, many: &str) -> String {
         1 => format!("one {one}"),
         n => format!("{} {many}", number(n)),
     }
+}
+
+/// `0 reads`, `1 read`, `2 reads`.
+pub fn count_in_digits(n: u64, noun: &str) -> String {
+    format!("{n} {noun}{}", if n == 1 { "" } else { "s" })
 }
 
 /// `entry 13`, `entries 13 and 14`, `entries 13 to 15`.

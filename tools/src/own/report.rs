@@ -10,6 +10,7 @@ use crate::link;
 use anstream::println;
 use anyhow::{Context, Result, ensure};
 use flotilla_core::trace::internal::{Check, Event, Failure, Fields, Header, Trace, shorten};
+use flotilla_core::types::words::count_in_digits;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -143,7 +144,7 @@ impl<'a> Report<'a> {
                 if outcome.passes_now {
                     format!("{} more", outcome.runs)
                 } else {
-                    count(outcome.runs as usize, "run")
+                    count_in_digits(outcome.runs, "run")
                 },
                 outcome.took.as_secs()
             )),
@@ -232,8 +233,8 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
         println!("{json}");
     } else {
         let (lines, servers) = (
-            count(trace.lines().len(), "line"),
-            count(trace.header().nodes.len(), "server"),
+            count_in_digits(trace.lines().len() as u64, "line"),
+            count_in_digits(trace.header().nodes.len() as u64, "server"),
         );
         let tell = |failure: &Failure| failure::text(&trace, failure);
         let verdict = failure
@@ -291,13 +292,13 @@ fn shrinking(shrunk: &Shrunk) -> String {
         let (faults, left) = (plan.faults(), plan.actions.len());
         let parts = format!(
             "{} and {}",
-            count(faults, "fault"),
-            count(left - faults, "command")
+            count_in_digits(faults as u64, "fault"),
+            count_in_digits((left - faults) as u64, "command")
         );
         text += &match left < shrunk.actions_before {
             true => format!(
                 " Shrunk from {} to {left}: {parts}.",
-                count(shrunk.actions_before, "action")
+                count_in_digits(shrunk.actions_before as u64, "action")
             ),
             false => format!(" It has {parts}."),
         };
@@ -355,10 +356,6 @@ fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
         None if file.as_os_str() == "-" => format!("{serve}, and drop the trace on {}", args.page),
         None => format!("{serve}, and drop {} on {}", file.display(), args.page),
     }
-}
-
-fn count(number: usize, noun: &str) -> String {
-    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
 /// A trace's text must not control the terminal.

@@ -5,12 +5,12 @@
 //! may note the leader as its vote.
 
 use super::{Moment, Violation};
-use crate::caption::list;
 use crate::check::Check;
 use crate::line::Input;
 use crate::rules;
 use crate::state::Server;
 use flotilla_types::Term;
+use flotilla_types::words::list;
 use std::collections::BTreeMap;
 
 /// With the line in which it was first seen.

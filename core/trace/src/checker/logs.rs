@@ -4,11 +4,12 @@
 //! committed entry. A commit index may fall, as figure 2 allows: what was committed once stays so.
 
 use super::{Moment, Violation};
-use crate::caption::{command, list};
+use crate::caption::command;
 use crate::check::Check;
 use crate::line::Entry;
 use crate::rules::{self, Rule};
 use crate::state::{Log, Server};
+use flotilla_types::words::list;
 use flotilla_types::{Index, Position, Term};
 use std::collections::BTreeMap;
 

@@ -28,14 +28,13 @@ pub(crate) mod server;
 pub(crate) mod world;
 
 use super::model::{Rule, Weight};
-use core::fmt::Display;
 use flotilla_cache::Execution;
 use flotilla_raft::CommitReason;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::ClientEvent;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
-pub(crate) use flotilla_types::words::{count, ends, entries, entry, number, sentence};
+pub(crate) use flotilla_types::words::{count, ends, entries, entry, list, number, sentence};
 use flotilla_types::{Duration, Index, Instant};
 
 /// The longest caption: it is read at a glance, while the run goes on.
@@ -193,16 +192,6 @@ pub(crate) fn ends_at(last: Index) -> String {
     match last {
         Index::ZERO => "is empty".into(),
         _ => format!("ends at {last}"),
-    }
-}
-
-/// `n1, n2 and n3`.
-pub(crate) fn list(items: impl IntoIterator<Item = impl Display>) -> String {
-    let mut items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
-    match items.pop() {
-        None => "none".into(),
-        Some(last) if items.is_empty() => last,
-        Some(last) => format!("{} and {last}", items.join(", ")),
     }
 }
 

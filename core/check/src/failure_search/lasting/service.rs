@@ -74,7 +74,7 @@ impl Service {
         waiting.find_map(|(client, server, began, joined)| {
             let due = began.max(since.max(joined) + recovery) + self.allowed;
             (now > due).then(|| {
-                let majority = flotilla_types::words::list(&Vec::from_iter(health.majority.keys().copied()));
+                let majority = flotilla_types::words::list(health.majority.keys());
                 format!("{client} at {server} has waited since {began}, and {majority} are healthy. Its answer was due at {due}")
             })
         })
