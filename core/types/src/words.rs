@@ -36,6 +36,23 @@ pub fn count_in_digits(n: u64, noun: &str) -> String {
     format!("{n} {noun}{}", if n == 1 { "" } else { "s" })
 }
 
+/// A number of tenths of a unit: `4 s`, `48.8 KiB`.
+pub fn tenths(tenths: u64, unit: &str) -> String {
+    match tenths % 10 {
+        0 => format!("{} {unit}", tenths / 10),
+        digit => format!("{}.{digit} {unit}", tenths / 10),
+    }
+}
+
+/// A size in the largest of `units` that it reaches, rounded to a tenth. The first unit is the byte, and each
+/// further one is 1,024 times as large.
+pub fn size_in(bytes: u64, units: &[&str]) -> String {
+    let step = (bytes.max(1).ilog2() as usize / 10).min(units.len() - 1);
+    let unit = 1_u64 << (10 * step);
+    let rest = (bytes % unit * 10 + unit / 2) / unit;
+    tenths(bytes / unit * 10 + rest, units[step])
+}
+
 /// `entry 13`, `entries 13 and 14`, `entries 13 to 15`.
 pub fn entries(first: Index, last: Index) -> String {
     match last.since(first) {
@@ -69,4 +86,25 @@ pub fn sentence(error: impl Display) -> String {
         _ => text,
     };
     format!("{}.", rest.trim_end_matches('.'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::size_in;
+
+    #[test]
+    fn a_size_is_rounded_to_a_tenth_of_its_unit() {
+        for (bytes, text) in [
+            (0, "0 bytes"),
+            (1_023, "1023 bytes"),
+            (1_024, "1 KiB"),
+            (1_279, "1.2 KiB"),
+            (1_280, "1.3 KiB"),
+            (2_047, "2 KiB"),
+            (1 << 30, "1024 MiB"),
+            (u64::MAX, "17592186044416 MiB"),
+        ] {
+            assert_eq!(size_in(bytes, &["bytes", "KiB", "MiB"]), text);
+        }
+    }
 }

@@ -1,5 +1,6 @@
 //! Sizes and times in messages.
 
+use flotilla_types::words::size_in;
 use flotilla_types::{CalendarTime, Duration};
 
 /// The last second of the year 9999.
@@ -29,8 +30,5 @@ pub fn span(time: Duration) -> String {
 
 /// `512 bytes`, `1.5 GiB`.
 pub fn size(bytes: u64) -> String {
-    let step = (bytes.checked_ilog2().unwrap_or(0) / 10).min(4);
-    let tenths = (bytes as f64 * 10.0 / (1_u64 << (10 * step)) as f64).round();
-    let unit = ["bytes", "KiB", "MiB", "GiB", "TiB"][step as usize];
-    format!("{} {unit}", tenths / 10.0)
+    size_in(bytes, &["bytes", "KiB", "MiB", "GiB", "TiB"])
 }

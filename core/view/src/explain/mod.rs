@@ -34,6 +34,7 @@ use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::ClientEvent;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_types::words::tenths;
 pub(crate) use flotilla_types::words::{count, ends, entries, entry, list, number, sentence};
 use flotilla_types::{Duration, Index, Instant};
 
@@ -152,10 +153,7 @@ fn dissertation(section: &str) -> String {
 
 /// A span for a reason: `12.3 ms`.
 pub(crate) fn ms(us: u64) -> String {
-    match us % 1_000 / 100 {
-        0 => format!("{} ms", us / 1_000),
-        tenths => format!("{}.{tenths} ms", us / 1_000),
-    }
+    tenths(us / 100, "ms")
 }
 
 /// A span for a caption: `12 ms`, `2.1 s`.
@@ -163,10 +161,7 @@ pub(crate) fn span(span: Duration) -> String {
     match span.as_micros() {
         us @ ..1_000 => format!("{us} µs"),
         us @ ..1_000_000 => format!("{} ms", us / 1_000),
-        us => match us % 1_000_000 / 100_000 {
-            0 => format!("{} s", us / 1_000_000),
-            tenths => format!("{}.{tenths} s", us / 1_000_000),
-        },
+        us => tenths(us / 100_000, "s"),
     }
 }
 

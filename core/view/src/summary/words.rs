@@ -7,7 +7,7 @@ use super::text::{code, phrases, without_code};
 use crate::explain::{list, ms};
 use crate::model::{Affected, IncidentView, Phrase};
 use flotilla_sim::World;
-use flotilla_types::words::number;
+use flotilla_types::words::{number, size_in};
 use flotilla_types::{Duration, Instant, Level};
 
 /// `1 command`, `48,210 commands`.
@@ -30,13 +30,9 @@ pub(super) fn span(time: Duration) -> String {
 
 /// `512 bytes`, `48.8 KiB`, `4 MiB`.
 pub(crate) fn size(bytes: u64) -> String {
-    let units = [(1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
-    let Some((unit, name)) = units.into_iter().find(|it| bytes >= it.0) else {
-        return counted(bytes as usize, "byte", "bytes");
-    };
-    match bytes.saturating_mul(10).saturating_add(unit / 2) / unit {
-        tenths if tenths % 10 == 0 => format!("{} {name}", tenths / 10),
-        tenths => format!("{}.{} {name}", tenths / 10, tenths % 10),
+    match bytes {
+        ..1_024 => counted(bytes as usize, "byte", "bytes"),
+        _ => size_in(bytes, &["bytes", "KiB", "MiB", "GiB"]),
     }
 }
 
