@@ -90,7 +90,7 @@ pub struct SweepArgs {
     /// Only this kind of faults; repeat for several
     #[arg(long, value_name = "MODE", value_parser = RunMode::named)]
     pub mode: Vec<RunMode>,
-    /// The highest level of all clusters. Without it, two of three seeds have the newest, and the others 2
+    /// The highest level of all clusters. Without it, two of three seeds have the newest, and the others an older one
     #[arg(long, value_parser = crate::pool::read_level)]
     pub level: Option<Level>,
     /// Also the runs in this file, which has a mode, a seed and maybe a level in each line; repeat for several

@@ -3,7 +3,7 @@
 import { accessibleInBothThemes, command, drop, expect, fits, open, test, title } from './cluster';
 
 const FULL_CACHE = `flotilla = 4
-release = "0.4.0"
+release = "0.5.0"
 name = "Full cache"
 seed = 11
 nodes = 3

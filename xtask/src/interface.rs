@@ -3,7 +3,7 @@
 //!
 //! `cargo-semver-checks` compares names, variants, fields, traits and the numbers of parameters. It
 //! compares no types and no values, and does not follow a re-export into another crate. So the programs of
-//! the newest release are also compiled with today's core.
+//! a release are also compiled with today's core.
 
 use std::fs;
 use std::path::Path;
@@ -34,6 +34,9 @@ const PACKAGES: [&str; 14] = [
 
 /// The packages of `server`, `tools` and `web`.
 const PROGRAMS: [&str; 3] = ["flotilla", "flotilla-tools", "flotilla-web"];
+
+/// The last release whose [`PROGRAMS`] use only what is promised. Later ones use the modules `internal`.
+const RELEASE_OF_PROGRAMS: &Release = &RELEASES[2];
 
 /// Without `only`, it compares with each release whose Rust types are promised: all but the first.
 pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
@@ -80,11 +83,7 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
         );
         eprintln!("\nAll libraries keep the interface of release {name}.");
     }
-    let [.., newest] = &RELEASES;
-    match is_chosen(&newest) {
-        true => check_programs(sh, newest, &target),
-        false => Ok(()),
-    }
+    check_programs(sh, RELEASE_OF_PROGRAMS, &target)
 }
 
 /// Writes rustdoc's JSON for the libraries of a workspace into the folder `to`.

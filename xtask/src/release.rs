@@ -11,7 +11,7 @@ pub(crate) struct Release {
 }
 
 /// Oldest first.
-pub(crate) const RELEASES: [Release; 3] = [
+pub(crate) const RELEASES: [Release; 4] = [
     Release {
         name: "0.1.0",
         commit: "ef3943701106cf6f17bba79b3d8a5855ace9a0e2",
@@ -26,6 +26,11 @@ pub(crate) const RELEASES: [Release; 3] = [
         name: "0.3.0",
         commit: "30fb405e4e90ff05c7bc3bbc711581d2f7d6afa6",
         level: 3,
+    },
+    Release {
+        name: "0.4.0",
+        commit: "03bbce77a945a7d1d7ae2e4f7d874673eb260ae3",
+        level: 4,
     },
 ];
 

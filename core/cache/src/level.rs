@@ -242,15 +242,20 @@ mod tests {
     #[test]
     fn a_snapshot_stores_its_level_and_one_of_an_unknown_level_is_refused() {
         let mut cache = Cache::new(Config::default());
-        for (level, format) in [(Level::TWO, 6), (Level::THREE, 7), (Level::FOUR, 8)] {
+        for (level, format) in [
+            (Level::TWO, 6),
+            (Level::THREE, 7),
+            (Level::FOUR, 8),
+            (Level::FIVE, 9),
+        ] {
             cache.apply_entry(Index(level.number().into()), &founding(level));
             let snapshot = cache.snapshot();
             assert_eq!(snapshot[..2], [format, 0]);
             let restored = Cache::restore(Config::default(), &snapshot);
             assert_eq!(restored.map(|cache| cache.level()), Ok(level));
         }
-        let newer = [&[9, 0], &cache.snapshot()[2..]].concat();
+        let newer = [&[10, 0], &cache.snapshot()[2..]].concat();
         let restored = Cache::restore(Config::default(), &newer);
-        assert_eq!(restored, Err(RestoreError::Format { given: 9 }));
+        assert_eq!(restored, Err(RestoreError::Format { given: 10 }));
     }
 }

@@ -16,8 +16,10 @@ impl Level {
     pub const THREE: Level = Level(3);
     /// The policy `volatile-lru`, and reads that evict nothing. Servers of release 0.3.0 can't be members.
     pub const FOUR: Level = Level(4);
+    /// What release 0.5.0 adds. Servers of release 0.4.0 can't be members.
+    pub const FIVE: Level = Level(5);
     /// The highest that this version can use.
-    pub const NEWEST: Level = Level::FOUR;
+    pub const NEWEST: Level = Level::FIVE;
 
     /// `None` if this version does not know the level.
     #[must_use]
@@ -30,7 +32,7 @@ impl Level {
     }
 
     #[must_use]
-    pub fn number(self) -> u8 {
+    pub const fn number(self) -> u8 {
         self.0
     }
 }

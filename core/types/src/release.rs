@@ -10,8 +10,9 @@ use core::fmt;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Release {
     V0_3,
-    #[default]
     V0_4,
+    #[default]
+    V0_5,
 }
 
 /// All that a later release does differently. Each is one branch in the code.
@@ -54,8 +55,6 @@ pub enum FormerBehavior {
     LateWritesApply,
     /// A Redis client is told that its write was refused, although another copy of it may be applied.
     RefusalsEndWrites,
-    /// A server tells a leader that it can't use level 4.
-    NoLevelFour,
     /// A server without a leader names no master to clients of Sentinel.
     NamesNoMaster,
     /// Simulated clients of Sentinel use only the clients' port.
@@ -63,8 +62,8 @@ pub enum FormerBehavior {
 }
 
 impl Release {
-    pub const ALL: [Release; 2] = [Release::V0_3, Release::V0_4];
-    pub const NEWEST: Release = Release::V0_4;
+    pub const ALL: [Release; 3] = [Release::V0_3, Release::V0_4, Release::V0_5];
+    pub const NEWEST: Release = Release::V0_5;
 
     #[must_use]
     #[inline]
@@ -87,7 +86,6 @@ impl Release {
             | FormerBehavior::NamesNoMaster
             | FormerBehavior::NoSentinelPort
             | FormerBehavior::NoScripts
-            | FormerBehavior::NoLevelFour
             | FormerBehavior::ClientsBeginAtFirstServer
             | FormerBehavior::UncorrectedAlerts
             | FormerBehavior::FingerprintOfReleasedEvents => Release::V0_3,
@@ -101,16 +99,25 @@ impl Release {
         match self {
             Release::V0_3 => "0.3.0",
             Release::V0_4 => "0.4.0",
+            Release::V0_5 => "0.5.0",
+        }
+    }
+
+    /// Its servers refuse to rise above this level.
+    #[must_use]
+    pub fn highest_level(self) -> Level {
+        match self {
+            Release::V0_3 => Level::THREE,
+            Release::V0_4 => Level::FOUR,
+            Release::V0_5 => Level::FIVE,
         }
     }
 
     /// The behavior of a scenario that names no release.
     #[must_use]
     pub fn first_with(level: Level) -> Release {
-        match level < Level::FOUR {
-            true => Release::V0_3,
-            false => Release::V0_4,
-        }
+        let has_it = |release: &Release| release.highest_level() >= level;
+        Release::ALL.into_iter().find(has_it).unwrap_or_default()
     }
 
     /// The behavior of the program that has this version. For a later one, the newest is the nearest.
@@ -119,6 +126,7 @@ impl Release {
         let mut numbers = version.split('.').map(|number| number.parse::<u32>().ok());
         match (numbers.next().flatten(), numbers.next().flatten()) {
             (Some(0), Some(..=3)) => Release::V0_3,
+            (Some(0), Some(4)) => Release::V0_4,
             _ => Release::NEWEST,
         }
     }
@@ -132,13 +140,23 @@ impl fmt::Display for Release {
 
 #[cfg(test)]
 mod tests {
-    use super::Release;
+    use super::{Level, Release};
 
     #[test]
     fn a_version_has_the_behavior_of_its_release() {
         let of = ["0.1.0", "0.3.0", "0.3.7", "0.4.0", "0.30.0", "1.0.0"].map(Release::of_version);
-        let (old, new) = (Release::V0_3, Release::V0_4);
-        assert_eq!(of, [old, old, old, new, new, new]);
+        let (old, new) = (Release::V0_3, Release::NEWEST);
+        assert_eq!(of, [old, old, old, Release::V0_4, new, new]);
         assert_eq!(Release::NEWEST.name(), env!("CARGO_PKG_VERSION"));
+    }
+
+    #[test]
+    fn a_level_has_the_behavior_of_the_release_that_began_it() {
+        let of = [Level::ONE, Level::THREE, Level::FOUR, Level::NEWEST].map(Release::first_with);
+        assert_eq!(
+            of,
+            [Release::V0_3, Release::V0_3, Release::V0_4, Release::NEWEST]
+        );
+        assert_eq!(Release::NEWEST.highest_level(), Level::NEWEST);
     }
 }

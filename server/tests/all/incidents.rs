@@ -93,7 +93,10 @@ fn commands_are_listed_as_they_were_sent_and_without_credentials() -> Result<()>
 fn the_first_command_of_a_server_is_listed_once() -> Result<()> {
     let (mut cluster, _place) = unstarted(1, &["record_size=16mb"])?;
     cluster.start_all()?;
-    cluster.wait_for_log(1, "the cluster has level 4")?;
+    cluster.wait_for_log(
+        1,
+        &format!("the cluster has level {}", flotilla_types::Level::NEWEST),
+    )?;
     ask(&cluster, 1, "GET color")?;
     let rows = find(&mut saved(&cluster, 1)?.0, "color");
     let hosts = rows.iter().map(|it| it.sender.split(':').next());

@@ -6,6 +6,7 @@ use flotilla_core::replica::internal::AlertKind;
 use flotilla_core::sim::internal::{Action, Scenario};
 use flotilla_core::sim::{Expect, Field, Verb};
 use flotilla_core::storage::cases::{self, Row};
+use flotilla_core::types::internal::Release;
 use flotilla_core::types::{Level, Setting, SettingKind};
 use std::sync::{Mutex, PoisonError};
 
@@ -247,6 +248,31 @@ fn every_alert_is_documented() {
         "<!-- End of the alerts. -->",
     );
     check("docs/operations.md", place, &table);
+}
+
+#[test]
+fn the_manual_and_the_help_name_the_newest_level() {
+    let (level, release) = (Level::NEWEST, Release::NEWEST);
+    let operations = include_str!("../../../docs/operations.md");
+    let levels = include_str!("../../../docs/levels.md");
+    let scenarios = include_str!("../../../docs/scenarios.md");
+    let setting = flotilla::settings::OWN.iter().find(|row| row.0 == "level");
+    let (_, help) = setting.expect("it is a setting");
+    for (text, before, expected) in [
+        (operations, "config set level ", format!("{level}\n")),
+        (levels, "the newest level, ", format!("{level},")),
+        (levels, &format!("\n| {level} | "), release.to_string()),
+        (scenarios, "flotilla = ", level.to_string()),
+        (scenarios, "release = ", format!("\"{release}\"")),
+        (help, "the newest level, ", format!("{level}.")),
+    ] {
+        let mut places = text.split(before).skip(1);
+        assert!(
+            text.contains(before) && places.all(|rest| rest.starts_with(&expected)),
+            "{before:?} must be followed by {expected:?} in {:?}",
+            text.lines().next()
+        );
+    }
 }
 
 #[test]

@@ -298,7 +298,7 @@ fn volatile_lru_holds_where_it_is_asked_for_at_level_4() {
             format!("{{ at = '{second}s', do = 'send', client = {node}, node = {node}, lines = ['CONFIG SET {command}'] }},")
         });
         let text = format!(
-            "flotilla = {level}\nrelease = '0.4.0'\nname = 'n'\nend = '9s'\nnodes = 3\n\
+            "flotilla = {level}\nrelease = '0.5.0'\nname = 'n'\nend = '9s'\nnodes = 3\n\
              actions = [{}]\nclients.count = 2\ncache.policy = 'volatile-lru'",
             String::from_iter(actions)
         );

@@ -54,12 +54,12 @@ fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
         );
         // Connections and orders need level 2.
         let lacks_one = mode.is_shipped() || mode.has_lasting_faults();
-        assert!(
-            levels.contains(&Level::THREE)
-                && levels.contains(&Level::TWO)
-                && (levels.contains(&Level::ONE) || lacks_one),
-            "{mode:?}"
-        );
+        for level in (1..Level::NEWEST.number()).filter_map(Level::new) {
+            assert!(
+                levels.contains(&level) || (level == Level::ONE && lacks_one),
+                "{mode:?}: {level}"
+            );
+        }
     }
 }
 
@@ -89,28 +89,20 @@ fn the_mode_upgrade_rises_from_each_level_and_runs_the_new_commands() {
                     }
                     _ => continue,
                 };
-                seen.insert(format!("{}: {what}", mode.name()));
+                seen.insert(what);
             }
         }
     }
-    let expected = [
-        "SWAPDB done",
-        "SWAPDB refused",
-        "from 1 to 4",
-        "from 2 to 4",
-        "from 3 to 4",
-        "from 4 to 4",
-    ];
-    assert_eq!(
-        Vec::from_iter(seen),
-        expected.map(|what| format!("upgrade: {what}"))
-    );
+    let newest = Level::NEWEST.number();
+    let raises = (1..=newest).map(|began| format!("from {began} to {newest}"));
+    let expected = raises.chain(["SWAPDB done".into(), "SWAPDB refused".into()]);
+    assert_eq!(seen, BTreeSet::from_iter(expected));
 }
 
 /// The sweep makes this run, which is in `tests/seeds/failed.txt`.
 #[test]
 fn in_one_stored_run_every_test_for_an_idle_cluster_meets_a_keep_alive() {
-    let run = CheckedRun::in_mode(RunMode::Calm, 77_000_471, Mutants::default());
+    let run = CheckedRun::at_level(RunMode::Calm, 77_000_471, Level::TWO, Mutants::default());
     let keep_alive = run.world().current_scenario().clients.keep_alive;
     assert_eq!(IDLE_TEST_INTERVAL.0 % keep_alive.0, 0);
 }

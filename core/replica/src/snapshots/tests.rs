@@ -48,7 +48,8 @@ fn snapshots_wait_for_a_stalled_log_and_go_on_after_it() {
 #[test]
 fn only_in_release_0_3_0_snapshots_pile_up_below_level_3() {
     for (level, then) in [(Level::ONE, 10), (Level::TWO, 10), (Level::THREE, 2)] {
-        let taken = Release::ALL.map(|it| snapshots_taken(&leader_with_stalled_log(level, it)));
+        let taken = [Release::V0_3, Release::NEWEST]
+            .map(|it| snapshots_taken(&leader_with_stalled_log(level, it)));
         assert_eq!(taken, [then, 2], "{level}");
     }
 }

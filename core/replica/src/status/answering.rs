@@ -5,7 +5,6 @@ use crate::io::Effects;
 use crate::server::Replica;
 use crate::time::Source;
 use flotilla_raft::Message;
-use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Instant, Level, NodeId, Term};
 
 impl Replica {
@@ -32,10 +31,7 @@ impl Replica {
             }
             self.comparison.want(&self.shared, index);
         }
-        let highest = match self.shared.release.has(FormerBehavior::NoLevelFour) {
-            true => Level::THREE,
-            false => Level::NEWEST,
-        };
+        let highest = self.shared.release.highest_level();
         let answer = Answer {
             asked: question.asked,
             highest_level: highest.min(question.level.unwrap_or(Level::TWO)),

@@ -229,7 +229,7 @@ fn raised_after(seconds: u64, head: &str, actions: &str, tables: &str) -> Vec<St
     world.nodes().iter().flat_map(of_node).collect()
 }
 
-const NEW: &str = "release = '0.4.0'\nnodes = 3";
+const NEW: &str = "release = '0.5.0'\nnodes = 3";
 
 #[test]
 fn the_leader_reports_a_wrong_calendar_until_it_is_right() {
@@ -255,7 +255,7 @@ fn a_server_that_was_down_during_its_removal_learns_of_it_from_the_others() {
 #[test]
 fn a_list_for_the_bootstrap_that_lacks_a_member_is_reported_by_all() {
     let actions = "{ at = '1s', do = 'change_membership', voters = [1, 2] }";
-    let head = "release = '0.4.0'\nnodes = 2\nvoters = 1";
+    let head = "release = '0.5.0'\nnodes = 2\nvoters = 1";
     assert_eq!(raised_after(4, head, actions, ""), [""; 0]);
     let raised = raised_after(4, &format!("{head}\nbootstrap = true"), actions, "");
     assert_eq!(raised, ["n1 bootstrap-unsafe n1", "n2 bootstrap-unsafe n1"]);
@@ -344,7 +344,7 @@ fn claims_no_leader_is_possible(steps: &[Step]) -> [bool; 2] {
 
 #[test]
 fn a_wiped_server_does_not_take_a_restored_vote_for_one_on_hold() {
-    for (release, is_claimed) in [("0.3.0", true), ("0.4.0", false)] {
+    for (release, is_claimed) in [("0.3.0", true), ("0.5.0", false)] {
         let mut world = of_release(release, 3);
         wipe(&mut world, NodeId(3));
         act(
@@ -366,7 +366,7 @@ fn a_wiped_server_does_not_take_a_restored_vote_for_one_on_hold() {
 
 #[test]
 fn nor_does_a_server_that_missed_the_restorations_and_cannot_reach_the_leader() {
-    for (release, is_claimed) in [("0.3.0", true), ("0.4.0", false)] {
+    for (release, is_claimed) in [("0.3.0", true), ("0.5.0", false)] {
         let mut world = of_release(release, 5);
         let leader = leader(&world);
         let others: Vec<NodeId> = (1..=5).map(NodeId).filter(|it| *it != leader).collect();
@@ -392,7 +392,7 @@ fn nor_does_a_server_that_missed_the_restorations_and_cannot_reach_the_leader() 
 
 #[test]
 fn the_last_server_with_data_says_that_no_leader_can_be_elected() {
-    let mut world = of_release("0.4.0", 3);
+    let mut world = of_release("0.5.0", 3);
     act(&mut world, Action::crash(NodeId(3)));
     wipe(&mut world, NodeId(2));
     wipe(&mut world, NodeId(3));

@@ -10,6 +10,8 @@ use flotilla_types::Level;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Host {
     pub only_sentinel: bool,
+    /// That of the run's release.
+    pub highest_level: Level,
 }
 
 const LEVEL: &str = "level";
@@ -19,18 +21,17 @@ fn needs_server() -> Error {
     Error::new("this command needs the real server. Start one with \"flotilla dev\"")
 }
 
-fn change(name: &str, value: String) -> Result<Operation, Error> {
+fn change(name: &str, value: String, highest_level: Level) -> Result<Operation, Error> {
     if let Some(name) = name.strip_prefix(TABLE) {
         let changes = vec![(name.into(), value)];
         flotilla_cache::Config::default().with(&changes)?;
         return Ok(Operation::Configure(changes));
     }
     let level = value.parse().ok().and_then(Level::new);
-    match level.filter(|level| name == LEVEL && *level > Level::ONE) {
+    match level.filter(|level| name == LEVEL && (Level::TWO..=highest_level).contains(level)) {
         Some(level) => Ok(flotilla_cache::internal::Raise(level).into()),
         None => Err(Error::new(format_args!(
-            "a simulated server can set `{LEVEL}` to a number from 2 to {}, and the settings that `CONFIG GET {TABLE}*` lists",
-            Level::NEWEST
+            "a simulated server can set `{LEVEL}` to a number from 2 to {highest_level}, and the settings that `CONFIG GET {TABLE}*` lists"
         ))),
     }
 }
@@ -48,7 +49,8 @@ impl ConnectionHost for Host {
                 Ok(Handled::Settings(patterns.to_vec()))
             }
             (ServerCommand::Config, [verb, name, value]) if is(verb, b"SET") => {
-                change(&quoted(name).to_ascii_lowercase(), quoted(value)).map(Handled::Configure)
+                let name = quoted(name).to_ascii_lowercase();
+                change(&name, quoted(value), self.highest_level).map(Handled::Configure)
             }
             _ => Err(needs_server()),
         }

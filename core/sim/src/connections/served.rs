@@ -368,7 +368,11 @@ impl Served {
                 .programs
                 .get(&number)
                 .is_some_and(Program::uses_sentinel_port);
-            serving.connections.open(id, Host { only_sentinel });
+            let host = Host {
+                only_sentinel,
+                highest_level: self.release.highest_level(),
+            };
+            serving.connections.open(id, host);
             let server = serving.server;
             traffic.push(match only_sentinel {
                 true => Traffic::OpenedSentinel { server },

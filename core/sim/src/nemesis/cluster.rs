@@ -100,8 +100,8 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
 fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     if mode == RunMode::Upgrade {
         let levels = match level > Level::TWO {
-            true => [Level::ONE, Level::TWO, Level::THREE, level],
-            false => [Level::ONE; 4],
+            true => Vec::from_iter((1..=level.number()).filter_map(Level::new)),
+            false => vec![Level::ONE],
         };
         scenario.server.level = pick(rng, &levels).unwrap_or_default();
     } else if rng.chance(700_000) || level > Level::TWO || commands::are_sent(mode, scenario.seed) {

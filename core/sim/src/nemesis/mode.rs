@@ -337,13 +337,14 @@ impl RunMode {
         )
     }
 
-    /// The highest level of the runs with this seed. Two of three seeds have the newest.
+    /// The highest level of the runs with this seed. Two of three seeds have the newest, and the others have the
+    /// levels from 2 on in turn.
     #[doc(hidden)]
     #[must_use]
     pub fn level_of(seed: u64) -> Level {
-        match seed % 6 {
-            2 => Level::TWO,
-            5 => Level::THREE,
+        let older = Vec::from_iter((2..Level::NEWEST.number()).filter_map(Level::new));
+        match seed % 3 {
+            2 => older[(seed / 3 % older.len() as u64) as usize],
             _ => Level::NEWEST,
         }
     }

@@ -14,7 +14,7 @@ use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, Settings, S
 use std::slice;
 
 /// The newest version of the format. The version of a file is the level at which its cluster starts.
-pub const VERSION: i64 = 4;
+pub const VERSION: i64 = Level::NEWEST.number() as i64;
 
 /// Each error says what is wrong, where, and what is accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -228,14 +228,13 @@ impl Scenario {
     }
 }
 
-/// A file without one is from before release 0.4.0.
 fn read_release(file: Row<'_>, level: Level) -> Result<Release, FieldError> {
     let given: String = file.field("release", Some(Release::first_with(level).name().into()))?;
     let known = Release::ALL
         .into_iter()
         .find(|release| release.name() == given);
     known.ok_or_else(|| {
-        let (given, known) = (shorten(&given), Release::ALL.map(Release::name).join(" and "));
+        let (given, known) = (shorten(&given), Release::ALL.map(Release::name).join(", "));
         let message = format!("`release` is \"{given}\", but this build knows {known}: a later one needs a newer Flotilla");
         FieldError::new("release", message)
     })

@@ -166,7 +166,7 @@ fn syntax_errors_show_their_place() {
         ],
         &expect![[r#"
             nothing
-                the scenario has no version, so add the line `flotilla = 4`
+                the scenario has no version, so add the line `flotilla = 5`
             a cut file
                 can't read the scenario: line 2, column 16: invalid basic string, expected `"`
                   | name = "cut off
@@ -204,14 +204,14 @@ fn other_versions_are_refused() {
     check(
         &[
             ("no version", "name = \"no version\"".into()),
-            ("a later one", "flotilla = 5\nunknown = true".into()),
+            ("a later one", "flotilla = 99\nunknown = true".into()),
             ("a text", "flotilla = \"one\"".into()),
         ],
         &expect![[r#"
             no version
-                the scenario has no version, so add the line `flotilla = 4`
+                the scenario has no version, so add the line `flotilla = 5`
             a later one
-                the scenario has version 5, but this build reads versions 1 to 4: use a newer Flotilla
+                the scenario has version 99, but this build reads versions 1 to 5: use a newer Flotilla
             a text
                 can't read the scenario: line 1, column 1: `flotilla` is "one", but must be a whole number
                   | flotilla = "one"
@@ -1009,7 +1009,7 @@ fn a_file_keeps_its_release_when_it_is_written_again() {
         .expect_err("it is unknown")
         .to_string();
     assert!(
-        error.contains("line 2") && error.contains("knows 0.3.0 and 0.4.0"),
+        error.contains("line 2") && error.contains("knows 0.3.0, 0.4.0"),
         "{error}"
     );
 }

@@ -15,7 +15,7 @@ fn played(actions: &[(u64, &str)], tables: &str) -> Session {
         .iter()
         .map(|(ms, what)| format!("{{ at = '{ms}ms', do = {what} }},"));
     let text = format!(
-        "flotilla = 4\nrelease = '0.4.0'\nname = 'x'\nseed = 11\nnodes = 3\nend = '4s'\nactions = [{}]\n\
+        "flotilla = 4\nrelease = '0.5.0'\nname = 'x'\nseed = 11\nnodes = 3\nend = '4s'\nactions = [{}]\n\
         [clients]\ncount = 2\n{tables}",
         String::from_iter(rows)
     );

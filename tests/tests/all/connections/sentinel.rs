@@ -164,7 +164,7 @@ fn clients_of_sentinel_pass_the_checks_of_random_runs() {
     let clients = [1, 1, 2, 2, 3].map(|client| application("discovery", client, 3, "7s"));
     let clients = clients.concat() + &application("messages", 2, 3, "7s");
     let text = format!(
-        "flotilla = 3\nrelease = '0.4.0'\nname = 'n'\nend = '30s'\nnodes = 3\nclients.count = 3\nnetwork.latency = '1ms'
+        "flotilla = 3\nrelease = '0.5.0'\nname = 'n'\nend = '30s'\nnodes = 3\nclients.count = 3\nnetwork.latency = '1ms'
         actions = [{{ at = '500ms', do = 'transfer_leadership', to = 1 }}, {clients}
             {{ at = '2s', do = 'isolate', node = 1 }}, {{ at = '6s', do = 'heal' }}]"
 );

@@ -90,7 +90,7 @@ fn a_cluster_without_a_healthy_majority_owes_nothing() {
         let [one, other]: [String; 2] = faults;
         let text = format!(
             "flotilla = 3
-            release = '0.4.0'
+            release = '0.5.0'
             name = 'no majority'
             end = '20s'
             nodes = 3

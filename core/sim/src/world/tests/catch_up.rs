@@ -15,7 +15,7 @@ const N3: NodeId = NodeId(3);
 fn scenario(actions: &str) -> Scenario {
     let text = format!(
         r#"flotilla = 3
-        release = "0.4.0"
+        release = "0.5.0"
         name = "catch-up"
         end = "40s"
         nodes = 3

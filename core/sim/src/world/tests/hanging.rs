@@ -7,7 +7,7 @@ use flotilla_replica::internal::{AlertKind, Event};
 use flotilla_replica::{ClientId, NotReady};
 use flotilla_types::{Duration, Index, NodeId};
 
-const MENDED: &str = "release = '0.4.0'";
+const MENDED: &str = "release = '0.5.0'";
 const ALL: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
 /// The world at 1 s, and its leader.
@@ -90,7 +90,7 @@ fn a_leader_whose_disk_hangs_hands_over_at_every_level_and_recovers_with_its_dis
 
 #[test]
 fn in_an_old_file_and_with_the_known_bug_it_stays() {
-    for settings in ["", "release = '0.4.0'\nmutants = ['hanging-leader-stays']"] {
+    for settings in ["", "release = '0.5.0'\nmutants = ['hanging-leader-stays']"] {
         let (mut world, node) = elected(3, settings);
         world.add_action(at(1_000, Action::HangDisk { node }));
         write(&mut world, [1_001]);

@@ -11,7 +11,7 @@ use std::sync::Arc;
 fn after(order: &str) -> (String, Option<String>) {
     let text = format!(
         r#"flotilla = 3
-        release = "0.4.0"
+        release = "0.5.0"
         name = "orders"
         end = "4s"
         nodes = 5

@@ -357,5 +357,5 @@ fn a_follower_refuses_a_stale_read_that_needs_a_higher_level() {
         {}
         world.clients()[0].current().is_none()
     };
-    assert_eq!(["0.3.0", "0.4.0"].map(is_answered), [false, true]);
+    assert_eq!(["0.3.0", "0.5.0"].map(is_answered), [false, true]);
 }

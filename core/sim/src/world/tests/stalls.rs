@@ -8,7 +8,7 @@ use flotilla_types::{Duration, NodeId};
 const N1: NodeId = NodeId(1);
 
 fn parse(actions: &str) -> Result<Scenario, impl std::fmt::Display + std::fmt::Debug + use<>> {
-    let head = "flotilla = 3\nrelease = '0.4.0'\nname = 'x'\nend = '9s'\nnodes = 3";
+    let head = "flotilla = 3\nrelease = '0.5.0'\nname = 'x'\nend = '9s'\nnodes = 3";
     Scenario::parse(&format!("{head}\nactions = [{actions}]"))
 }
 

@@ -7,7 +7,7 @@ use flotilla_replica::ClientId;
 use flotilla_replica::internal::AlertKind;
 use flotilla_types::{Duration, NodeId};
 
-const MENDED: &str = "release = '0.4.0'";
+const MENDED: &str = "release = '0.5.0'";
 
 /// From 1 s on, all run for 75 ms and stand for 250, each `apart` ms after the one before. Also returns the leader at 3 s.
 fn throttled(head: &str, (level, seed, apart): (u8, u64, u64)) -> (World, NodeId) {
@@ -62,7 +62,7 @@ fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
 
 #[test]
 fn an_old_file_and_the_known_bug_elect_none() {
-    for head in ["", "release = '0.4.0'\nmutants = ['late-timer-restarts']"] {
+    for head in ["", "release = '0.5.0'\nmutants = ['late-timer-restarts']"] {
         let (mut world, leader) = throttled(head, (3, 1, 0));
         world.add_action(at(3_000, Action::crash(leader)));
         run(&mut world, Duration::secs(8));

@@ -30,7 +30,7 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
     );
     let mut scenario = Scenario::parse(&format!(
         r#"flotilla = 3
-        release = "0.4.0"
+        release = "0.5.0"
         name = "catch-up"
         end = "600min"
         nodes = 3
