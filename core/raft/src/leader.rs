@@ -130,7 +130,9 @@ impl Raft {
                 ProgressState::Snapshot(_) => {
                     raft.send_snapshot_pieces(now, (follower, link), &mut paced_until, out)
                 }
-                _ => raft.send_entries(follower, link, out),
+                ProgressState::Probe { .. } | ProgressState::Replicate { .. } => {
+                    raft.send_entries(follower, link, out)
+                }
             }
         });
         if let Role::Leader(leader) = &mut self.role {
@@ -281,7 +283,9 @@ impl Raft {
             ProgressState::Snapshot(_) => {
                 raft.send_snapshot_heartbeat(now, follower, paced_until, out)
             }
-            _ => raft.send_heartbeat(follower, Some(link), out),
+            ProgressState::Probe { .. } | ProgressState::Replicate { .. } => {
+                raft.send_heartbeat(follower, Some(link), out)
+            }
         });
     }
 

@@ -77,27 +77,37 @@ impl Message {
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
-            Message::StatusRequest(_)
-            | Message::StatusResponse(_)
-            | Message::AppendResponse(AppendResponse {
-                outcome: AppendOutcome::Storing,
-                ..
-            }) => Level::TWO,
-            _ => Level::ONE,
+            Message::StatusRequest(_) | Message::StatusResponse(_) => Level::TWO,
+            Message::AppendResponse(response) => match response.outcome {
+                AppendOutcome::Storing => Level::TWO,
+                AppendOutcome::Accepted { .. } | AppendOutcome::Rejected(_) => Level::ONE,
+            },
+            Message::PreVoteRequest(_)
+            | Message::PreVoteResponse(_)
+            | Message::VoteRequest(_)
+            | Message::VoteResponse(_)
+            | Message::AppendRequest(_)
+            | Message::SnapshotRequest(_)
+            | Message::SnapshotResponse(_)
+            | Message::ReadIndexRequest(_)
+            | Message::ReadIndexResponse(_)
+            | Message::TimeoutNow(_) => Level::ONE,
         }
     }
 
     /// Whether it is an acknowledgement that includes the earlier one, which then need not be sent.
     #[must_use]
     pub fn includes(&self, earlier: &Message) -> bool {
-        let accepted = |message: &Message| match message {
-            Message::AppendResponse(response) => match response.outcome {
+        let accepted = |message: &Message| {
+            let Message::AppendResponse(response) = message else {
+                return None;
+            };
+            match response.outcome {
                 AppendOutcome::Accepted { matched } => {
                     Some((response.term, response.round, matched))
                 }
                 AppendOutcome::Rejected(_) | AppendOutcome::Storing => None,
-            },
-            _ => None,
+            }
         };
         let (Some(later), Some((term, round, matched))) = (accepted(self), accepted(earlier))
         else {

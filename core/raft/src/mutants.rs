@@ -170,25 +170,24 @@ impl Raft {
     /// Changes a message that waited for the disk, as it leaves.
     pub(super) fn with_mutants_applied(
         &self,
-        (to, message): (NodeId, Message),
+        (to, mut message): (NodeId, Message),
         out: &mut Output,
     ) -> (NodeId, Message) {
         let mutant = KnownBug::StaleDiskAcknowledgement;
-        match (message, self.leader()) {
-            // The entries on disk may be another leader's by now.
-            (Message::AppendResponse(response), Some(leader))
-                if leader != self.id && self.has_mutant(mutant) =>
-            {
-                let term = self.term;
-                if response.term < term {
-                    let term = response.term;
-                    out.report_bug(mutant, BugEffect::OldAnswerSent { leader, term });
-                }
-                let response = AppendResponse { term, ..response };
-                (leader, Message::AppendResponse(response))
+        // The entries on disk may be another leader's by now.
+        if self.has_mutant(mutant)
+            && let Message::AppendResponse(response) = &mut message
+            && let Some(leader) = self.leader()
+            && leader != self.id
+        {
+            if response.term < self.term {
+                let term = response.term;
+                out.report_bug(mutant, BugEffect::OldAnswerSent { leader, term });
             }
-            (message, _) => (to, message),
+            response.term = self.term;
+            return (leader, message);
         }
+        (to, message)
     }
 
     /// Whether the candidate won. The known bug counts the votes of removed servers, too.
