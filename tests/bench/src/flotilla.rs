@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use flotilla_core::raft::internal::Output;
 use flotilla_core::raft::{Config, EventLevel, Membership, Message, Raft, Restored, Role};
-use flotilla_core::types::{Index, Instant, NodeId};
+use flotilla_core::types::{Index, Instant, Level, NodeId};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -24,7 +24,9 @@ pub(crate) fn run(level: EventLevel, servers: u64, window: u64, proposals: u64) 
             bootstrap,
             ..Restored::default()
         };
-        Raft::new(*id, setup, restored, Instant::ZERO)
+        let mut server = Raft::new(*id, setup, restored, Instant::ZERO);
+        server.set_level(Level::NEWEST);
+        server
     };
     let servers = ids.iter().map(start).collect();
     let (mail, mut out) = (VecDeque::new(), Output::default());
