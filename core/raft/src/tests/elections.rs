@@ -1,11 +1,11 @@
 //! Votes and pre-votes: which ones a server gives, and which ones count.
 
-use super::{Cluster, N1, N2, N3, at, default_config, paper_config};
+use super::{Cluster, N1, N2, N3, at, default_config, paper_config, start};
 use crate::internal::Event;
 use crate::{
     CampaignReason, CampaignType, Config, Membership, Message, Persist, PreVoteRequest,
-    PreVoteResponse, Raft, ReadId, ReadOutcome, ReadVia, Restored, Role, VoteRefusal, VoteRequest,
-    VoteResponse,
+    PreVoteResponse, ReadId, ReadOutcome, ReadVia, Restored, Role, TimeoutNow, VoteRefusal,
+    VoteRequest, VoteResponse,
 };
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position, Term};
 use std::sync::Arc;
@@ -134,6 +134,7 @@ fn a_single_server_leads_once_its_vote_is_durable_however_long_that_takes() {
     }
     assert!(matches!(cluster.server(N1).role(), Role::Candidate(_)));
     assert_eq!(cluster.server(N1).election_timer(), None);
+    assert_eq!(cluster.server(N1).deadline(), None);
     cluster.with(N1, |server, now, out| server.handle_durable(now, 1, out));
     assert!(matches!(cluster.server(N1).role(), Role::Leader(_)));
     assert_eq!(cluster.server(N1).term(), Term(1));
@@ -144,10 +145,12 @@ fn a_durable_vote_of_an_earlier_term_is_not_the_vote_of_the_candidate() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     cluster.fast_disks = false;
     cluster.wake(N1);
-    cluster.wake(N1);
-    assert_eq!(cluster.server(N1).term(), Term(2));
+    // No timer ends while the vote is being stored, but a leader can ask for the next election.
+    let request = Message::TimeoutNow(TimeoutNow { term: Term(2) });
+    receive(&mut cluster, N1, N2, request);
+    assert_eq!(cluster.server(N1).term(), Term(3));
     let own = |event: &Event| matches!(event, Event::VoteCounted { from: N1, .. });
-    for (record, counts) in [(1, false), (2, true)] {
+    for (record, counts) in [(1, false), (2, false), (3, true)] {
         cluster.with(N1, |server, now, out| {
             server.handle_durable(now, record, out)
         });
@@ -180,7 +183,7 @@ fn joint_consensus_elects_a_leader_only_with_both_majorities() {
         ..Restored::default()
     };
     let mut cluster = Cluster::new(&[&[]]);
-    *cluster.server(N1) = Raft::new(N1, (Arc::new(paper_config()), 7), restored, Instant::ZERO);
+    *cluster.server(N1) = start(N1, (Arc::new(paper_config()), 7), restored, Instant::ZERO);
     cluster.wake(N1);
     for (voter, leads) in [(stranger, false), (N2, false), (N3, false), (n4, true)] {
         let yes = VoteResponse {
@@ -259,10 +262,11 @@ fn leader(cluster: &mut Cluster) -> Option<NodeId> {
 
 #[test]
 fn servers_that_ask_at_the_same_time_split_the_vote_unless_ties_are_broken() {
-    let table: [(&[u64], bool, Level, Option<NodeId>); 4] = [
+    let table: [(&[u64], bool, Level, Option<NodeId>); 5] = [
         (&[1], true, Level::NEWEST, Some(N1)),
         (&[1, 1], true, Level::NEWEST, Some(N2)),
         (&[1], false, Level::NEWEST, None),
+        (&[1], true, Level::TWO, Some(N1)),
         (&[1], true, Level::ONE, None),
     ];
     for (log_of_n2, break_ties, level, expected) in table {

@@ -1,11 +1,11 @@
 //! Leases, stickiness to a leader, and check-quorum.
 
-use super::{Cluster, N1, N2, N3, N4, N5, default_config};
+use super::{Cluster, N1, N2, N3, N4, N5, default_config, start};
 use crate::internal::Event;
 use crate::lease::Lease;
 use crate::{
     CampaignType, ClockJump, Config, Contact, FollowReason, LeaseRefusal, Membership, Message,
-    Raft, ReadId, ReadOutcome, ReadVia, Restored, Role, StickinessReason, VoteRefusal, VoteRequest,
+    ReadId, ReadOutcome, ReadVia, Restored, Role, StickinessReason, VoteRefusal, VoteRequest,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 use std::sync::Arc;
@@ -241,7 +241,7 @@ fn a_restarted_voter_waits_before_it_votes() {
         ..Restored::default()
     };
     let now = cluster.now;
-    *cluster.server(N2) = Raft::new(N2, (Arc::new(default_config()), 1), restored, now);
+    *cluster.server(N2) = start(N2, (Arc::new(default_config()), 1), restored, now);
     asked_for_vote(&mut cluster, N2, CampaignType::Election);
     assert_eq!(cluster.server(N2).vote(), None);
     cluster.now = now + default_config().election_timeout_min;

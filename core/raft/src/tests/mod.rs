@@ -3,18 +3,20 @@
 use crate::internal::{Event, Output};
 use crate::{Config, Entry, Membership, Message, Payload, Raft, Restored, Role, Snapshot};
 use bytes::Bytes;
-use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
+use flotilla_types::{Duration, Index, Instant, KnownBug, Level, Mutants, NodeId, Position, Term};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 mod clocks;
 mod elections;
+mod flow_control;
 mod leases;
 mod membership;
 mod raft;
 mod reads;
 mod rejoin;
 mod replication;
+mod slow_disk;
 mod snapshots;
 mod transfer;
 
@@ -63,6 +65,13 @@ fn snapshot(covers: Position, data: Bytes) -> Snapshot {
     Snapshot::new(covers, Arc::new(Membership::of_voters(&[N1, N2, N3])), data)
 }
 
+/// Like [`Raft::new`], but at the level of a new cluster.
+fn start(id: NodeId, setup: (Arc<Config>, u64), restored: Restored, now: Instant) -> Raft {
+    let mut server = Raft::new(id, setup, restored, now);
+    server.set_level(Level::NEWEST);
+    server
+}
+
 /// Servers, their outputs, and the messages between them.
 struct Cluster {
     servers: Vec<Raft>,
@@ -97,7 +106,7 @@ impl Cluster {
                 entries: entries(terms),
                 ..Restored::default()
             };
-            Raft::new(*id, (Arc::clone(&config), 7), restored, Instant::ZERO)
+            start(*id, (Arc::clone(&config), 7), restored, Instant::ZERO)
         };
         Cluster {
             servers: voters.iter().zip(logs).map(server).collect(),

@@ -2,8 +2,8 @@
 
 use super::{Cluster, N1, N2, N3, paper_config};
 use crate::internal::Event;
-use crate::{ReadId, ReadOutcome, ReadVia, Role};
-use flotilla_types::{Address, Duration, Incarnation, Index, NodeId, Term};
+use crate::{Message, ReadId, ReadIndexResponse, ReadOutcome, ReadTag, ReadVia, Role};
+use flotilla_types::{Address, Duration, Incarnation, Index, Level, NodeId, Term};
 
 fn read(cluster: &mut Cluster, node: NodeId, read: u64) {
     cluster.with(node, |server, now, out| {
@@ -163,4 +163,48 @@ fn a_read_is_confirmed_by_its_own_round_even_if_a_heartbeat_follows() {
         cluster.output(N1).reads,
         [(ReadId(1), ReadOutcome::At(Index(1)))]
     );
+}
+
+/// N1, the leader of term 2, names `index` for a read of N2. Returns N2's commit index.
+fn commit_after_read_index(cluster: &mut Cluster, index: u64) -> u64 {
+    cluster.with(N2, |server, now, out| {
+        let response = ReadIndexResponse {
+            term: Term(2),
+            read: ReadTag {
+                run: server.run,
+                number: 1,
+            },
+            index: Some(Index(index)),
+        };
+        server.handle_message(now, N1, Message::ReadIndexResponse(response), out);
+    });
+    cluster.server(N2).commit().0
+}
+
+#[test]
+fn a_read_index_commits_only_entries_that_are_known_to_be_the_leaders() {
+    let table: [(&[u64], Option<Index>, u64); 4] = [
+        (&[1, 2, 2], None, 2),
+        (&[1, 1, 1], None, 0),
+        (&[1], None, 0),
+        (&[1, 2, 2], Some(Index(1)), 0),
+    ];
+    for (log, foreign_from, commit) in table {
+        let mut cluster = Cluster::new(&[&[1, 2, 2], log]);
+        cluster.server(N2).set_foreign_from(foreign_from);
+        assert_eq!(
+            commit_after_read_index(&mut cluster, 2),
+            commit,
+            "{log:?} {foreign_from:?}"
+        );
+    }
+}
+
+#[test]
+fn at_level_one_a_read_index_commits_nothing() {
+    for (level, commit) in [(Level::ONE, 0), (Level::TWO, 1)] {
+        let mut cluster = Cluster::new(&[&[2], &[2]]);
+        cluster.server(N2).set_level(level);
+        assert_eq!(commit_after_read_index(&mut cluster, 1), commit);
+    }
 }

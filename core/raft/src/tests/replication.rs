@@ -1,10 +1,10 @@
 //! How logs become equal, and when an entry is committed.
 
-use super::{Cluster, N1, N2, N3, at, entries, paper_config, snapshot};
+use super::{Cluster, N1, N2, N3, at, entries, paper_config, snapshot, start};
 use crate::internal::{BugEffect, Event};
 use crate::{
     AppendOutcome, AppendRequest, AppendResponse, CommittedConflict, Config, Membership, Message,
-    Raft, Restored, Role,
+    Restored, Role,
 };
 use bytes::Bytes;
 use flotilla_types::{Index, KnownBug, NodeId, Term};
@@ -249,7 +249,7 @@ fn a_leader_does_not_ask_a_follower_that_lost_its_log_in_a_loop() {
         ..Restored::default()
     };
     let now = cluster.now;
-    *cluster.server(N2) = Raft::new(N2, (Arc::new(paper_config()), 1), empty, now);
+    *cluster.server(N2) = start(N2, (Arc::new(paper_config()), 1), empty, now);
     cluster.wake(N1);
     cluster.deliver();
     assert!(cluster.server(N2).log().is_empty());
@@ -418,8 +418,9 @@ fn the_answers_that_wait_for_a_hanging_disk_are_bounded() {
     cluster.elect(N1);
     cluster.fast_disks = false;
     cluster.propose(N1, "never stored");
+    let append = cluster.messages.pop_front().expect("the append for N2");
     for _ in 0..=crate::durability::MAX_WAITING {
-        cluster.wake(N1);
+        cluster.messages.push_back(append.clone());
         cluster.deliver();
     }
     let waiting = cluster.server(N2).waiting_messages().count();
