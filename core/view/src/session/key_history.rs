@@ -12,7 +12,7 @@ use crate::journal::{AppliedEntry, Record, What};
 use crate::key::Key;
 use crate::model::{AppliedBy, KeyHistory, KeyHistoryRow, KeyName, Tone};
 use crate::stage::caches::newest;
-use crate::summary::size;
+use crate::summary::rounded_size;
 use flotilla_cache::Operation;
 use flotilla_sim::{Answered, Node};
 use flotilla_types::Instant;
@@ -110,7 +110,7 @@ impl Session {
         let clock = world.node(replica.raft().id()).clock();
         let now = replica.log_time(clock.at(self.timeline.cursor()));
         let kind = match entry.size().saturating_sub(key.bytes.len() as u64) {
-            bytes @ LARGE_VALUE.. => format!("{} of {}", entry.type_name(), size(bytes)),
+            bytes @ LARGE_VALUE.. => format!("{} of {}", entry.type_name(), rounded_size(bytes)),
             _ => entry.type_name().into(),
         };
         match (kind, entry.expires) {

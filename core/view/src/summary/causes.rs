@@ -5,9 +5,9 @@ use super::full_cache::{Change, Filling, Relief};
 use super::incidents::Incident;
 use super::links::Transfer;
 use super::text::{code, reply_text};
-use super::words::{counted, size, span};
+use super::words::{counted, rounded_size, rounded_span};
 use super::{Summary, ranked};
-use crate::explain::{list, span as told_span};
+use crate::explain::{list, span};
 use crate::journal::End;
 use crate::model::Affected;
 use flotilla_sim::World;
@@ -49,7 +49,7 @@ fn ended(end: Option<End>) -> String {
 }
 
 fn carried(transfer: Transfer) -> String {
-    let (bytes, took) = (size(transfer.bytes), span(transfer.took));
+    let (bytes, took) = (rounded_size(transfer.bytes), rounded_span(transfer.took));
     let rate = match transfer.rate() {
         Bandwidth(bits @ 1_000_000..10_000_000) if bits % 1_000_000 > 0 => {
             format!("{}.{} Mbit/s", bits / 1_000_000, bits / 100_000 % 10)
@@ -70,7 +70,9 @@ impl Summary {
             true => format!("The leader {all}"),
             false => all.clone(),
         };
-        let lasted = fault.until.map(|until| span(until.since(fault.from)));
+        let lasted = fault
+            .until
+            .map(|until| rounded_span(until.since(fault.from)));
         let during = lasted
             .as_ref()
             .map_or("Until the end".into(), |it| format!("For {it}"));
@@ -119,7 +121,7 @@ impl Summary {
                 format!("{who} was slow"),
                 format!(
                     "{during}, it needed {} for each message.",
-                    span(fault.longest)
+                    rounded_span(fault.longest)
                 ),
             ),
             Kind::FullLink => {
@@ -179,11 +181,11 @@ impl Summary {
 
     /// The times are rounded as in the events of the syncs.
     fn syncs(&self, fault: &Fault, (name, is_in_title): (&str, bool), during: &str) -> String {
-        let mut longest = told_span(fault.longest);
+        let mut longest = span(fault.longest);
         if !is_in_title {
             longest += &format!(" on {name}");
         }
-        let hung = told_span(fault.until.unwrap_or(self.now).since(fault.from));
+        let hung = span(fault.until.unwrap_or(self.now).since(fault.from));
         let what = match (fault.kind, fault.until, fault.end) {
             (Kind::SlowDisk, ..) if fault.count == 1 => format!("One sync took {longest}."),
             (Kind::SlowDisk, ..) => format!("{during}, syncs took up to {longest}."),
@@ -207,12 +209,12 @@ impl Summary {
 
     fn catch_up(&self, fault: &Fault, name: &str, world: &World) -> Cause {
         let lacked = match fault.kind {
-            Kind::Snapshot => format!("a snapshot of {}", size(fault.count)),
+            Kind::Snapshot => format!("a snapshot of {}", rounded_size(fault.count)),
             _ => counted(fault.count as usize, "entry", "entries"),
         };
         let length = fault.until.unwrap_or(self.now).since(fault.from);
         let end = match fault.until {
-            Some(_) => format!("It caught up after {}.", span(length)),
+            Some(_) => format!("It caught up after {}.", rounded_span(length)),
             None => "It is still behind at the end.".into(),
         };
         let limit = world
@@ -233,7 +235,7 @@ impl Summary {
                 format!(
                     "With {}, that needs {}. ",
                     code(&format!("snapshot_bytes_per_second = {limit}")),
-                    span(least)
+                    rounded_span(least)
                 ),
             ),
             None => ("", String::new()),
@@ -252,7 +254,7 @@ impl Summary {
             name if command.queued.is_empty() => name,
             _ => "transaction".into(),
         };
-        let bytes = size(command.largest_size());
+        let bytes = rounded_size(command.largest_size());
         let title = format!("A large {what} of {bytes} delayed the cluster");
         let largest = command
             .queued
@@ -280,7 +282,10 @@ impl Summary {
         }
         let lasted = incident.fault.shared_time(incident.fault.from, self.now);
         text += &match command.ended {
-            Some(_) => format!(" The servers were done with it after {}.", span(lasted)),
+            Some(_) => format!(
+                " The servers were done with it after {}.",
+                rounded_span(lasted)
+            ),
             None => " It has no reply at the end.".into(),
         };
         (title, text)
@@ -317,19 +322,19 @@ impl Summary {
         let set = filling.limit_set.map_or(String::new(), |it| {
             format!(
                 " That limit was set {} before{}.",
-                span(fault.from.since(it.time)),
+                rounded_span(fault.from.since(it.time)),
                 self.by(it)
             )
         });
         let limit = format!(
             "Its limit was {} ({}), and {} was its policy.{set}",
-            size(filling.limit.1),
+            rounded_size(filling.limit.1),
             code(filling.limit.0),
             code(filling.policy.name()),
         );
         let first = incident.own(Affected::Failed).next();
         if let Some(id) = first.filter(|_| filling.had_room) {
-            let held = size(filling.held);
+            let held = rounded_size(filling.held);
             return format!(
                 "{} did not fit, although the cache held only {held}. {limit}",
                 self.with_sender(id)
@@ -338,7 +343,7 @@ impl Summary {
         let end = match (fault.until, self.relief(filling)) {
             (Some(until), Some(how)) => format!(
                 "That ended after {}, when {how}.",
-                span(until.since(fault.from))
+                rounded_span(until.since(fault.from))
             ),
             _ if filling.evicted > 0 || self.now <= filling.last + STILL_FULL => {
                 "It is still full at the end.".into()
@@ -355,7 +360,7 @@ impl Summary {
     }
 
     fn filler(&self, filling: &Filling) -> String {
-        let held = size(filling.held);
+        let held = rounded_size(filling.held);
         match filling.writer {
             Some(it) if 4 * it.bytes >= filling.held => {
                 let like = match it.commands {
@@ -387,7 +392,7 @@ impl Summary {
     }
 
     fn long_step(&self, fault: &Fault, server: &str) -> Cause {
-        let took = span(Duration(fault.count));
+        let took = rounded_span(Duration(fault.count));
         let named = list(
             fault
                 .suspects
@@ -420,7 +425,7 @@ impl Summary {
                 "{} handed over leadership to {} after {}.",
                 list(it.former),
                 it.leader,
-                span(it.time.since(fault.from))
+                rounded_span(it.time.since(fault.from))
             ),
             Some(it)
                 if fault.led
@@ -429,14 +434,14 @@ impl Summary {
             {
                 format!(
                     "There was no leader for {}, and then {} was elected.",
-                    span(it.time.since(fault.from)),
+                    rounded_span(it.time.since(fault.from)),
                     it.leader
                 )
             }
             Some(it) => format!(
                 "{} was elected after {}.",
                 it.leader,
-                span(it.time.since(fault.from))
+                rounded_span(it.time.since(fault.from))
             ),
             None if fault.server.is_some() && incident.has_lost_majority(self.faults.voters) => {
                 "No majority was left.".into()

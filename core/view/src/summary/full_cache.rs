@@ -1,6 +1,7 @@
 //! The times in which the cache was full: its limit, who filled it, and what made room.
 
 use super::faults::{Fault, Kind};
+use super::words::rounded_size;
 use crate::journal::commands::{Command, Commands};
 use crate::journal::{Record, What};
 use crate::stage::caches::newest;
@@ -104,14 +105,13 @@ impl Limits {
     }
 
     fn change_since(self, former: Limits) -> String {
-        let size = super::words::size;
         match self.maxmemory {
             _ if self.policy != former.policy => format!("the policy was set to {}", self.policy),
             own if own == former.maxmemory => {
-                format!("capacity_bytes was set to {}", size(self.capacity))
+                format!("capacity_bytes was set to {}", rounded_size(self.capacity))
             }
             0 => "maxmemory was set to 0".into(),
-            own => format!("maxmemory was set to {}", size(own)),
+            own => format!("maxmemory was set to {}", rounded_size(own)),
         }
     }
 }

@@ -37,7 +37,7 @@ use flotilla_types::{Duration, Instant};
 use full_cache::FullCaches;
 use incidents::Incident;
 pub(crate) use incidents::has_failed;
-pub(crate) use words::size;
+pub(crate) use words::rounded_size;
 
 /// A request of a real cluster is not in the network for longer.
 const IN_FLIGHT: Duration = Duration::secs(1);

@@ -5,9 +5,9 @@ use super::faults::{Fault, Kind};
 use super::full_cache::Filling;
 use super::incidents::Incident;
 use super::text::without_code;
-use super::words::{counted, size, span};
+use super::words::{counted, rounded_size, rounded_span};
 use super::{Summary, ranked};
-use crate::explain::{list, span as told_span};
+use crate::explain::{list, span};
 use crate::model::{Affected, IncidentStep};
 use flotilla_types::{Duration, Instant, NodeId};
 
@@ -74,7 +74,7 @@ impl Summary {
     }
 
     fn add_filling(&self, steps: &mut Steps, fault: &Fault, filling: &Filling) {
-        let (name, limit) = (filling.limit.0, size(filling.limit.1));
+        let (name, limit) = (filling.limit.0, rounded_size(filling.limit.1));
         if let Some(change) = filling.limit_set {
             let text = format!("From this entry on, {name} is {limit} on all servers.");
             steps.add(change.time, None, "The limit was set", &text);
@@ -84,7 +84,7 @@ impl Summary {
                 "{} is the first of {} with which it wrote {}.",
                 self.with_sender(writer.first),
                 counted(writer.commands, "command", "commands"),
-                size(writer.bytes)
+                rounded_size(writer.bytes)
             );
             let (time, server) = (
                 self.commands.all[writer.first].sent,
@@ -147,7 +147,11 @@ impl Summary {
                 Some(_) => "The longest wait ended",
                 None => "A command still waits",
             };
-            let text = format!("{} has waited for {}.", self.with_sender(id), span(took));
+            let text = format!(
+                "{} has waited for {}.",
+                self.with_sender(id),
+                rounded_span(took)
+            );
             steps.add(self.ended(id), self.server_of(id), title, &text);
         }
     }
@@ -197,7 +201,7 @@ fn add_election(steps: &mut Steps, incident: &Incident) {
         // The caption of that moment has the same number.
         let text = format!(
             "It had heard from no leader for {}, its election timeout.",
-            told_span(waited)
+            span(waited)
         );
         steps.add(
             time,

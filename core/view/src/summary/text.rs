@@ -1,7 +1,7 @@
 //! The commands and replies of clients as text. A long word is cut, and has its size.
 
 use super::Summary;
-use super::words::size;
+use super::words::rounded_size;
 use crate::model::Phrase;
 use bytes::Bytes;
 
@@ -37,7 +37,7 @@ fn word_text(word: &[u8], length: usize, letters: usize, quote: fn(String) -> St
     let is_cut = word.len() < length;
     let text = readable(word, is_cut);
     let shown = text.map_or_else(|| word.escape_ascii().to_string(), String::from);
-    let size = size(length as u64);
+    let size = rounded_size(length as u64);
     match text {
         _ if letters == usize::MAX || !is_cut && shown.chars().count() <= letters => quote(shown),
         Some(_) => format!("{} ({size})", quote(shortened(shown + "…", letters / 2))),

@@ -4,7 +4,7 @@ use super::Summary;
 use super::faults::{Fault, Kind};
 use super::incidents::{FAILED, Incident};
 use super::text::{code, phrases, without_code};
-use crate::explain::{list, ms};
+use crate::explain::{list, ms, span};
 use crate::model::{Affected, IncidentView, Phrase};
 use flotilla_sim::World;
 use flotilla_types::words::{number, size_in};
@@ -20,16 +20,16 @@ pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
 }
 
 /// Rounded as in the list of commands.
-pub(super) fn span(time: Duration) -> String {
+pub(super) fn rounded_span(time: Duration) -> String {
     match time.0 {
         us @ ..9_950 => ms(us.max(50) + 50),
-        us @ ..999_500 => crate::explain::span(Duration(us + 500)),
-        us => crate::explain::span(Duration(us.saturating_add(50_000))),
+        us @ ..999_500 => span(Duration(us + 500)),
+        us => span(Duration(us.saturating_add(50_000))),
     }
 }
 
 /// `512 bytes`, `48.8 KiB`, `4 MiB`.
-pub(crate) fn size(bytes: u64) -> String {
+pub(crate) fn rounded_size(bytes: u64) -> String {
     match bytes {
         ..1_024 => counted(bytes as usize, "byte", "bytes"),
         _ => size_in(bytes, &["bytes", "KiB", "MiB", "GiB"]),
@@ -48,7 +48,7 @@ fn link(text: String, how: Affected) -> Phrase {
 impl Summary {
     pub(super) fn title(&self, end: Instant) -> String {
         let time = match (end.0 + 500_000) / 1_000_000 {
-            0 | 1 => span(end.since(Instant::ZERO)),
+            0 | 1 => rounded_span(end.since(Instant::ZERO)),
             seconds @ ..120 => format!("these {seconds} seconds"),
             seconds => format!("these {} minutes", (seconds + 30) / 60),
         };
@@ -104,7 +104,7 @@ impl Summary {
             count => format!(" from {}", counted(count, "connection", "connections")),
         };
         let usual = median.map_or(String::new(), |it| {
-            format!(" Half took at most {}.", span(it))
+            format!(" Half took at most {}.", rounded_span(it))
         });
         format!(
             "{}{from}.{usual}",
@@ -140,7 +140,7 @@ impl Summary {
             lacks.push(format!(
                 "The replay differs from release {} after {}, so the rest is left out.",
                 recording.header().release,
-                span(self.now.since(Instant::ZERO))
+                rounded_span(self.now.since(Instant::ZERO))
             ));
         }
         lacks
@@ -179,10 +179,10 @@ impl Summary {
                 counted(waited, "command waited", "commands waited"),
                 if waited == 1 { "" } else { ", the longest" },
             );
-            let rest = format!("{longest} for {}.", span(incident.longest_wait()));
+            let rest = format!("{longest} for {}.", rounded_span(incident.longest_wait()));
             sentences.push([vec![link(count, Affected::Waited)], phrases(&rest)].concat());
         } else if is_all {
-            let patience = span(self.patience);
+            let patience = rounded_span(self.patience);
             sentences.push(phrases(&format!(
                 "No command waited more than {patience} for it."
             )));
