@@ -175,13 +175,12 @@ impl<V: Item> NumberMap<V> {
     }
 
     pub fn remove(&mut self, number: u64) -> Option<V> {
-        // A queue soon empties its first leaf.
-        let is_first = self.root.as_ref()?.first_from(0)?.number == number;
         let (mut removed, least) = (None, self.least_room());
-        self.root.as_mut()?.remove(number, &mut |values, at| {
+        let root = self.root.as_mut()?;
+        root.remove(number, true, &mut |values, at, is_first| {
             let values = write(values);
             removed = Some(values.remove(at));
-            // A few old keys may stay for long after their neighbors have left.
+            // A few old keys may stay for long after their neighbors have left. But a queue soon empties its first leaf.
             if !is_first && (1..=values.capacity() / 2).contains(&values.len()) {
                 values.shrink_to(least);
             }
@@ -297,7 +296,7 @@ impl<V: Item + fmt::Debug> fmt::Debug for NumberMap<V> {
 
 #[cfg(test)]
 mod tests {
-    use super::{NumberMap, WIDTH};
+    use super::{NumberMap, WIDTH, read};
     use crate::Rng;
     use std::collections::BTreeMap;
 
@@ -356,6 +355,21 @@ mod tests {
                     }
                 }
             }
+        }
+    }
+
+    #[test]
+    fn a_half_empty_leaf_shrinks_unless_the_map_loses_its_first_number() {
+        let width = WIDTH as u64;
+        for (from, capacity) in [(0, WIDTH), (1, WIDTH / 2), (width, WIDTH / 2)] {
+            let mut map = NumberMap::from_iter((0..3 * width).map(|number| (number, 0_u8)));
+            let kept = from + width / 2;
+            for number in from..kept {
+                map.remove(number);
+            }
+            let leaf = map.root.as_ref().and_then(|root| root.get(kept));
+            let (values, _) = leaf.expect("the number is there");
+            assert_eq!(read::<u8>(values).capacity(), capacity, "from {from}");
         }
     }
 

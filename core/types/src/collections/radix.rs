@@ -173,15 +173,22 @@ impl Node {
         self.below = Below::Children(children);
     }
 
-    /// If the number is there, `take` must remove the value at the given place.
-    pub(super) fn remove(&mut self, number: u64, take: &mut dyn FnMut(&mut Values, usize)) {
+    /// If the number is there, `take` must remove the value at the given place. It is also told whether that is
+    /// the first value of the map. `is_first` says that no number of the map comes before this node.
+    pub(super) fn remove(
+        &mut self,
+        number: u64,
+        is_first: bool,
+        take: &mut dyn FnMut(&mut Values, usize, bool),
+    ) {
         let Some(at) = self.place_of(number) else {
             return;
         };
+        let is_first = is_first && at == 0;
         let bit = self.bit(number);
         match &mut self.below {
             Below::Children(children) => {
-                children.make_mut()[at].remove(number, take);
+                children.make_mut()[at].remove(number, is_first, take);
                 if children[at].digits == 0 {
                     remove_and_shrink(children, at);
                     self.digits ^= bit;
@@ -191,7 +198,7 @@ impl Node {
                 }
             }
             Below::Values(values) => {
-                take(values, at);
+                take(values, at, is_first);
                 self.digits ^= bit;
             }
         }
