@@ -120,8 +120,7 @@ impl<'a> Keyspace<'a> {
     #[doc(hidden)]
     #[must_use]
     pub fn eviction_policy(&self) -> EvictionPolicy {
-        let refusing = self.state().limits.refusing;
-        refusing.unwrap_or(self.config.policy.into())
+        self.state().settings(self.config).policy()
     }
 
     /// Remembers that the command has reached a limit, so that its error can name the setting.
