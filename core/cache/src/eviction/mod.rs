@@ -328,8 +328,8 @@ impl Eviction {
     ) {
         for entry in self.next_victims(entries, usize::MAX) {
             let (size, _) = entries.known(entry);
-            let position = new.insert(entry, entries.key_hash(entry), size);
-            let position = new.note_expiry(entry, (size, position), has_expiry(entries, entry));
+            let key_hash = entries.key_hash(entry);
+            let position = new.insert_by_expiry(entry, key_hash, size, has_expiry(entries, entry));
             entries.set_position(entry, position);
         }
         *self = new;

@@ -26,6 +26,11 @@ impl Queue {
         place
     }
 
+    /// Leaves the next place empty.
+    pub(super) fn skip_place(&mut self) {
+        self.next += 1;
+    }
+
     /// Restores an entry at its former place; false if that is impossible.
     pub(super) fn restore(&mut self, place: u64, entry: EntryId, size: u64) -> bool {
         self.bytes += size;

@@ -87,6 +87,24 @@ impl Eviction {
         self.replace(Eviction::volatile_lru(self.capacity), entries, has_expiry);
     }
 
+    /// Like [`Eviction::insert`], for an entry that may have an expiry.
+    pub(crate) fn insert_by_expiry(
+        &mut self,
+        entry: EntryId,
+        key_hash: u64,
+        size: u64,
+        has_expiry: bool,
+    ) -> Position {
+        match &mut self.active {
+            ActivePolicy::VolatileLru(active) if has_expiry => {
+                // Snapshots and digests hold the places, and there every new entry uses up one of this queue.
+                active.queue(PERSISTENT).skip_place();
+                active.push(EXPIRING, entry, size)
+            }
+            _ => self.insert(entry, key_hash, size),
+        }
+    }
+
     /// After a write, returns the position of the entry.
     pub(crate) fn note_expiry(
         &mut self,
@@ -108,6 +126,27 @@ impl Eviction {
         match &self.active {
             ActivePolicy::VolatileLru(active) => Some(active.queues[usize::from(EXPIRING)].iter()),
             _ => None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{EntryId, Eviction};
+
+    #[test]
+    fn a_new_entry_with_an_expiry_leaves_the_same_state_as_one_that_gets_it_afterwards() {
+        let mut at_once = Eviction::volatile_lru(100);
+        let mut afterwards = at_once.clone();
+        for (id, has_expiry) in [(1, true), (2, false), (3, true)] {
+            let entry = EntryId(id);
+            let position = afterwards.insert(entry, id, 10);
+            let position = afterwards.note_expiry(entry, (10, position), has_expiry);
+            assert_eq!(
+                at_once.insert_by_expiry(entry, id, 10, has_expiry),
+                position
+            );
+            assert_eq!(at_once, afterwards);
         }
     }
 }

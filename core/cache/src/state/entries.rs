@@ -138,10 +138,9 @@ impl State {
             }
             self.entries_created += 1;
             let id = EntryId(self.entries_created);
-            let position = self.eviction.insert(id, key_hash(place.key), given);
-            let position = self
-                .eviction
-                .note_expiry(id, (given, position), expires.is_some());
+            let position =
+                self.eviction
+                    .insert_by_expiry(id, key_hash(place.key), given, expires.is_some());
             let mut entry = Entry::new(place.database, place.key, content, position);
             entry.collection = collection;
             let is_new = self.store.insert(id, entry);
