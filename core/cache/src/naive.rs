@@ -6,8 +6,8 @@ use crate::PolicyKind;
 use crate::internal::{LogCommand, RemovalReason, Removed, StampedCommand};
 use crate::session::encoded_size;
 use crate::{
-    Answer, Apply, Condition, Config, Description, Expiry, Found, Operation, Query, Refusal,
-    TimeToLive, VersionedValue,
+    Answer, Apply, ClusterSettings, Condition, Config, Description, Expiry, Found, Operation,
+    Query, Refusal, TimeToLive, VersionedValue,
 };
 use bytes::Bytes;
 use flotilla_types::internal::Convert;
@@ -17,9 +17,7 @@ use std::collections::VecDeque;
 
 #[derive(Clone, Debug)]
 pub struct NaiveCache {
-    config: Config,
-    added: crate::AddedConfig,
-    later_policy: Option<crate::policy::EvictionPolicy>,
+    settings: ClusterSettings,
     time: LogTime,
     keys: SmallMap<Bytes, VersionedValue>,
     sessions: SmallMap<u64, NaiveSession>,
@@ -77,9 +75,7 @@ impl NaiveCache {
     #[must_use]
     pub fn new(config: Config) -> NaiveCache {
         NaiveCache {
-            config,
-            added: crate::AddedConfig::default(),
-            later_policy: None,
+            settings: config.into(),
             calendar: None,
             level: Level::ONE,
             time: LogTime::ZERO,
@@ -121,10 +117,10 @@ impl NaiveCache {
         self.time = self.time.max(stamped.time);
         let time = self.time;
         self.remove_expired();
-        let timeout = self.config.session_timeout;
+        let timeout = self.settings.config.session_timeout;
         self.sessions
             .retain(|_, session| session.active.0 + timeout > time);
-        if self.calendar.is_some() && self.config.maxmemory > 0 {
+        if self.calendar.is_some() && self.settings.config.maxmemory > 0 {
             return Err(Incomparable::Unknown);
         }
         let mut evicted = Evicted::new();
@@ -144,7 +140,7 @@ impl NaiveCache {
         }
         let answer = self.execute_command(index, &stamped.command, &mut evicted)?;
         match evicted.front() {
-            Some(_) if self.config.maxmemory > 0 && self.calendar.is_some() => {
+            Some(_) if self.settings.config.maxmemory > 0 && self.calendar.is_some() => {
                 Err(Incomparable::Unknown)
             }
             Some(key) => {
@@ -164,7 +160,7 @@ impl NaiveCache {
         let time = self.time;
         Ok(match command {
             LogCommand::OpenSession => {
-                while self.sessions.len() as u64 >= self.config.sessions {
+                while self.sessions.len() as u64 >= self.settings.config.sessions {
                     let silent = self
                         .sessions
                         .iter()
@@ -208,9 +204,14 @@ impl NaiveCache {
                 if let Some(refusal) = Config::configure_refusal(change) {
                     return Ok(Answer::Refused(refusal));
                 }
-                self.later_policy = self.later_policy.filter(|_| change.policy.is_none());
-                self.config.policy = change.policy.unwrap_or(self.config.policy);
-                self.config.capacity_bytes = change.capacity.unwrap_or(self.config.capacity_bytes);
+                if let Some(policy) = change.policy {
+                    self.settings.config.policy = policy;
+                    self.settings.later_policy = None;
+                }
+                if let Some(capacity) = change.capacity {
+                    self.settings.config.capacity_bytes = capacity;
+                    self.settings.has_auto_capacity = false;
+                }
                 if self.make_room((&Bytes::new(), 0), evicted).is_err() {
                     return Err(Incomparable::wrong(TOO_FULL));
                 }
@@ -238,24 +239,13 @@ impl NaiveCache {
         })
     }
 
-    fn settings(&self) -> crate::ClusterSettings {
-        crate::ClusterSettings {
-            added: self.added.clone(),
-            later_policy: self.later_policy,
-            ..self.config.clone().into()
-        }
-    }
-
     fn change_settings(
         &mut self,
         changes: &[(String, String)],
         evicted: &mut Evicted,
     ) -> Result<Answer, Stop> {
-        match self.settings().with(self.level, changes) {
-            Ok(settings) => {
-                self.later_policy = settings.later_policy;
-                (self.config, self.added) = (settings.config, settings.added);
-            }
+        match self.settings.with(self.level, changes) {
+            Ok(settings) => self.settings = settings,
             Err(refusal) => return Ok(Answer::Refused(refusal)),
         }
         self.make_room((&Bytes::new(), 0), evicted)?;
@@ -265,7 +255,10 @@ impl NaiveCache {
     fn expires_at(&self, at: CalendarTime) -> Result<Option<LogTime>, Stop> {
         let (epoch, ahead) = self.calendar.unwrap_or_default();
         let expires = at.0.saturating_add(ahead).saturating_sub(epoch);
-        let (given, limit) = (expires.saturating_sub(self.time.0), self.config.ttl_max.0);
+        let (given, limit) = (
+            expires.saturating_sub(self.time.0),
+            self.settings.config.ttl_max.0,
+        );
         if given > limit {
             let refusal = Refusal::TimeToLiveTooLong { given, limit };
             return Err(Stop::NotDone(Answer::Refused(refusal)));
@@ -313,7 +306,7 @@ impl NaiveCache {
             operation,
         } = apply;
         let refuse = |refusal| Ok(Answer::Refused(refusal));
-        let (window, time) = (self.config.answers, self.time);
+        let (window, time) = (self.settings.config.answers, self.time);
         let Some(known) = self.sessions.get_mut(&session.0) else {
             return refuse(Refusal::SessionExpired { session: *session });
         };
@@ -339,12 +332,12 @@ impl NaiveCache {
         }
         let (bytes, limit) = (
             known.answers.values().map(encoded_size).sum(),
-            self.config.answer_bytes,
+            self.settings.config.answer_bytes,
         );
         if bytes > limit && sequence.0 > forgotten + 1 {
             return refuse(Refusal::AnswersTooLarge { bytes, limit });
         }
-        let answer = match self.config.rejection(operation) {
+        let answer = match self.settings.config.rejection(operation) {
             Some(answer) => Ok(answer),
             None => self.execute(index, operation, evicted),
         };
@@ -374,7 +367,7 @@ impl NaiveCache {
                 .get(key)
                 .map_or(0, |cached| size(key, &cached.value));
             let more = given.saturating_sub(before);
-            if self.bytes() + more <= self.config.capacity_bytes {
+            if self.bytes() + more <= self.settings.config.capacity_bytes {
                 return Ok(());
             }
             if self.refuses() {
@@ -392,12 +385,12 @@ impl NaiveCache {
     }
 
     fn refuses(&self) -> bool {
-        self.calendar.is_some() && self.config.policy.refuses()
+        self.calendar.is_some() && self.settings.config.policy.refuses()
     }
 
     /// What a policy that refuses may evict for a write to `key`.
     fn evictable(&self, key: &Bytes) -> impl Iterator<Item = (&Bytes, &VersionedValue)> {
-        let evicts = self.config.policy == PolicyKind::VolatileTtl;
+        let evicts = self.settings.config.policy == PolicyKind::VolatileTtl;
         self.keys
             .iter()
             .filter(move |(known, cached)| evicts && *known != key && cached.expires.is_some())
@@ -409,7 +402,10 @@ impl NaiveCache {
         cached: VersionedValue,
         evicted: &mut Evicted,
     ) -> Result<Answer, Stop> {
-        let (given, capacity) = (size(key, &cached.value), self.config.capacity_bytes);
+        let (given, capacity) = (
+            size(key, &cached.value),
+            self.settings.config.capacity_bytes,
+        );
         if given > capacity {
             let refusal = Refusal::LargerThanCache { given, capacity };
             return Err(Stop::NotDone(Answer::Refused(refusal)));
@@ -504,7 +500,7 @@ impl NaiveCache {
                 let expires = before.as_ref().and_then(|cached| cached.expires);
                 let mut whole = before.map_or(Vec::new(), |cached| cached.value.to_vec());
                 whole.extend(value);
-                let (given, limit) = (whole.len() as u64, self.config.value_bytes);
+                let (given, limit) = (whole.len() as u64, self.settings.config.value_bytes);
                 if given > limit {
                     return refuse(Refusal::ValueTooLong { given, limit });
                 }
@@ -568,7 +564,7 @@ impl NaiveCache {
     ) -> Result<Answer, Stop> {
         let before = self.keys.clone();
         let mut answers = Vec::new();
-        let (mut found, limit) = (0, self.config.found_bytes);
+        let (mut found, limit) = (0, self.settings.config.found_bytes);
         for (operation, at) in operations.iter().zip(0..) {
             let mut done = self.execute(index, operation, evicted);
             if let Ok(Answer::Found(what)) = &done {
@@ -599,11 +595,11 @@ impl NaiveCache {
     ) -> Result<Answer, Stop> {
         let (mut answers, mut found) = (Vec::new(), 0);
         for operation in operations {
-            if found >= self.config.found_bytes {
+            if found >= self.settings.config.found_bytes {
                 break;
             }
             let before = evicted.len();
-            let answer = match self.config.rejection(operation) {
+            let answer = match self.settings.config.rejection(operation) {
                 Some(answer) => answer,
                 None => match self.execute(index, operation, evicted) {
                     Ok(answer) | Err(Stop::NotDone(answer)) => answer,
@@ -630,7 +626,7 @@ impl NaiveCache {
     }
 
     fn find(&self, query: &Query, now: LogTime) -> Result<Found, Stop> {
-        let max_bytes = self.config.found_bytes;
+        let max_bytes = self.settings.config.found_bytes;
         Ok(match query {
             Query::Get { key } => Found::Value(self.keys.get(key).cloned()),
             Query::GetMany { keys } => {
@@ -689,7 +685,7 @@ impl NaiveCache {
             }
             Query::Settings => Found::Settings(
                 self.level.max(Level::TWO),
-                self.settings().in_force(self.level),
+                self.settings.in_force(self.level),
             ),
         })
     }
