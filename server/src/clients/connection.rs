@@ -4,7 +4,7 @@ mod last_words;
 mod output;
 mod read_ahead;
 
-pub use last_words::{LAST_WORDS, say_why};
+pub use last_words::close_with;
 pub use read_ahead::Input;
 
 use super::budget::Share;
@@ -16,7 +16,7 @@ use crate::security::tls::{Reader, Writer};
 use bytes::{Buf, Bytes, BytesMut};
 use flotilla_client::{Closing, ConnectionId, ConnectionOutput, ConnectionState, Sent};
 use flotilla_redis::Error;
-use last_words::LAST_INPUT;
+use last_words::{LAST_INPUT, LAST_WORDS};
 use output::Output;
 use read_ahead::ReadAhead;
 use std::collections::VecDeque;
@@ -184,7 +184,7 @@ impl Connection {
         };
         drop(self);
         match rest {
-            Some(rest) => last_words::close_with(socket, &rest, error).await,
+            Some(rest) => close_with(socket, &rest, error).await,
             None => Ok(()),
         }
     }

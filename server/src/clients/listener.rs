@@ -1,11 +1,12 @@
 //! Accepts Redis clients, as many as `maxclients` allows at both ports together.
 
-use super::connection::{Connection, Input, LAST_WORDS, STRANGER_TIME, say_why};
+use super::connection::{Connection, Input, STRANGER_TIME, close_with};
 use super::registry::{ClientPort, Registry, lock};
 use crate::accept;
 use crate::host::Event;
 use crate::security::tls::{self, Caller, Tls};
 use flotilla_client::ConnectionId;
+use flotilla_redis::Error;
 use std::io::{self, Read as _, Write as _};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -78,7 +79,7 @@ async fn serve(connection: Connection, socket: TcpStream, tls: Option<&Tls>) -> 
     socket.set_nodelay(true)?;
     if tls.is_some() && !timeout(STRANGER_TIME, tls::is_offered(&socket)).await?? {
         let socket = tls::plain(socket);
-        return timeout(LAST_WORDS, say_why(socket, b"", "this server needs TLS")).await?;
+        return close_with(socket, b"", Error::new("this server needs TLS")).await;
     }
     let (input, halves) = Input::split(socket);
     let halves = timeout(STRANGER_TIME, tls::accept(halves, tls, Caller::Client)).await??;

@@ -11,21 +11,12 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
 /// How long a client that is closed may take to read, or may pause while it sends.
-pub const LAST_WORDS: Duration = Duration::from_secs(1);
+pub(super) const LAST_WORDS: Duration = Duration::from_secs(1);
 /// How long it may go on sending.
 pub(super) const LAST_INPUT: Duration = Duration::from_secs(10);
 
-/// Sends an error to a client of which no command has begun.
-pub async fn say_why(socket: (Reader, Writer), rest: &[u8], why: &str) -> io::Result<()> {
-    close_with(socket, rest, Error::new(why)).await
-}
-
 /// Sends the rest of the present reply, and the error.
-pub(super) async fn close_with(
-    mut socket: (Reader, Writer),
-    rest: &[u8],
-    error: Error,
-) -> io::Result<()> {
+pub async fn close_with(mut socket: (Reader, Writer), rest: &[u8], error: Error) -> io::Result<()> {
     let words = [rest, &Value::from(error).encoded(Version::Resp2)].concat();
     timeout(LAST_WORDS, socket.1.write_all(&words)).await??;
     close(socket).await
