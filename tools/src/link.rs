@@ -46,14 +46,7 @@ fn joined(page: &str, fragment: &str) -> Result<String> {
     Ok(format!("{page}{fragment}"))
 }
 
-/// The link that opens a trace of `test-raft`.
-///
-/// # Errors
-/// It is too long for a link.
-pub fn trace_link(page: &str, trace: &str) -> Result<String> {
-    let fragment = format!("#r1={}", packed(trace)?);
-    if fragment.len() > MAX_CHARS {
-        bail!("the trace is too long for a link; open the file in the page instead");
-    }
-    Ok(format!("{page}{fragment}"))
+/// The link that opens a trace of `test-raft`. `None` if the trace is too long for a link.
+pub fn trace_link(page: &str, trace: &str) -> Option<String> {
+    joined(page, &format!("#r1={}", packed(trace).ok()?)).ok()
 }

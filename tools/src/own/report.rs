@@ -183,15 +183,15 @@ impl<'a> Report<'a> {
             failure::text(&trace, &failure)
         ));
 
-        let written =
-            fs::create_dir_all(&args.out).and_then(|()| fs::write(&path, trace.to_string()));
+        let text = trace.to_string();
+        let written = fs::create_dir_all(&args.out).and_then(|()| fs::write(&path, &text));
         written.with_context(|| {
             format!(
                 "can't write {}. Choose another folder with --out",
                 path.display()
             )
         })?;
-        let link = link::trace_link(&args.page, &trace.to_string()).ok();
+        let link = link::trace_link(&args.page, &text);
         self.say(&format!(
             "Repeat: {repeat}\n{}",
             watch(args, &path, link.as_deref())
@@ -222,7 +222,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
         "no check can run on {}. Its steps need `apply`, or `term` and `role`: see docs/own-raft.md",
         path.display()
     );
-    let link = link::trace_link(&args.page, &trace.to_string()).ok();
+    let link = link::trace_link(&args.page, &trace.to_string());
     if args.json {
         let mut json = summary(&on, trace.fields(), failure.is_some());
         json["failure"] = json!(
