@@ -1,9 +1,9 @@
 //! The command line of `test-raft`.
 
-use super::plan::Kind;
+use super::plan::fault_kinds;
 use super::starter::Starter;
 use clap::Args;
-use flotilla_core::trace::internal::Check;
+use flotilla_core::trace::internal::{Check, FaultKind};
 use flotilla_core::types::nearest;
 use std::ffi::OsString;
 use std::num::NonZeroUsize;
@@ -55,7 +55,7 @@ impl TestRaftArgs {
         self.without.contains(&Omitted::Check(check))
     }
 
-    pub fn omits_fault(&self, kind: Kind) -> bool {
+    pub fn omits_fault(&self, kind: FaultKind) -> bool {
         self.without.contains(&Omitted::Fault(kind))
     }
 
@@ -90,7 +90,7 @@ pub fn quoted(word: &str) -> String {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Omitted {
     Check(Check),
-    Fault(Kind),
+    Fault(FaultKind),
 }
 
 impl Omitted {
@@ -102,18 +102,15 @@ impl Omitted {
     }
 
     fn named(given: &str) -> Result<Omitted, String> {
-        let (checks, faults) = (
-            Check::ALL.map(Omitted::Check),
-            Kind::FAULTS.map(Omitted::Fault),
-        );
-        let all = || checks.into_iter().chain(faults);
+        let checks = Check::ALL.map(Omitted::Check);
+        let all = || checks.into_iter().chain(fault_kinds().map(Omitted::Fault));
         let name = given.trim().to_lowercase().replace([' ', '_'], "-");
         all().find(|one| one.name() == name).ok_or_else(|| {
             format!(
                 "did you mean `{}`?\nChecks: {}\nFaults: {}",
                 nearest(&name, all().map(Omitted::name)),
                 checks.map(Omitted::name).join(", "),
-                faults.map(Omitted::name).join(", "),
+                Vec::from_iter(fault_kinds().map(FaultKind::name)).join(", "),
             )
         })
     }

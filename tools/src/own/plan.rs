@@ -6,7 +6,8 @@
 use anyhow::{Result, ensure};
 use flotilla_core::trace::internal::{FaultKind, Field, Fields, MAX_SERVERS};
 use flotilla_core::types::Rng;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use std::sync::LazyLock;
 
 /// A calm run waits this long for a command to be applied, so no unit is longer.
 pub const MAX_UNIT: u64 = 60_000;
@@ -45,45 +46,46 @@ pub struct Action {
     pub span: Option<u64>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Command,
-    Crash,
-    Partition,
-    Cut,
-    Delay,
-    Copy,
-    Flaky,
-    Clock,
+    Fault(FaultKind),
+}
+
+/// The faults that a plan may have. The network heals without an action, at [`Plan::until`].
+pub fn fault_kinds() -> impl Iterator<Item = FaultKind> {
+    FaultKind::ALL
+        .into_iter()
+        .filter(|kind| *kind != FaultKind::Heal)
 }
 
 impl Kind {
-    pub const FAULTS: [Kind; 7] = [
-        Kind::Crash,
-        Kind::Partition,
-        Kind::Cut,
-        Kind::Delay,
-        Kind::Copy,
-        Kind::Flaky,
-        Kind::Clock,
-    ];
-
-    pub fn fault(self) -> Option<FaultKind> {
-        Some(match self {
-            Kind::Command => return None,
-            Kind::Crash => FaultKind::Crash,
-            Kind::Partition => FaultKind::Partition,
-            Kind::Cut => FaultKind::Cut,
-            Kind::Delay => FaultKind::Delay,
-            Kind::Copy => FaultKind::Copy,
-            Kind::Flaky => FaultKind::Flaky,
-            Kind::Clock => FaultKind::Clock,
-        })
+    fn all() -> impl Iterator<Item = Kind> {
+        [Kind::Command]
+            .into_iter()
+            .chain(fault_kinds().map(Kind::Fault))
     }
 
-    pub fn name(self) -> &'static str {
-        self.fault().map_or("command", FaultKind::name)
+    fn name(self) -> &'static str {
+        match self {
+            Kind::Command => "command",
+            Kind::Fault(kind) => kind.name(),
+        }
+    }
+}
+
+impl Serialize for Kind {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}
+
+impl<'de> Deserialize<'de> for Kind {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Kind, D::Error> {
+        static NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| Kind::all().map(Kind::name).collect());
+        let name = String::deserialize(deserializer)?;
+        let kind = Kind::all().find(|kind| kind.name() == name);
+        kind.ok_or_else(|| de::Error::unknown_variant(&name, &NAMES))
     }
 }
 
@@ -104,7 +106,7 @@ pub enum Trigger {
 #[derive(Clone, Debug)]
 pub struct Choices {
     pub unit: u64,
-    pub faults: Vec<Kind>,
+    pub faults: Vec<FaultKind>,
     pub fields: Fields,
     pub restarts: bool,
 }
@@ -150,7 +152,7 @@ impl Plan {
             until: unit * units,
         };
         let mut faults = choices.faults.clone();
-        faults.retain(|kind| *kind != Kind::Crash || choices.restarts);
+        faults.retain(|kind| *kind != FaultKind::Crash || choices.restarts);
         let (faults, triggers) = (draw.some(&faults), draw.some(&choices.triggers()));
         let triggered_percent = draw.one(&[20, 60, 90]);
 
@@ -167,14 +169,14 @@ impl Plan {
             let (kind, after) = (draw.one(&faults), is_triggered.then(|| draw.one(&triggers)));
             actions.push(draw.fault(kind, after));
         }
-        if choices.faults.contains(&Kind::Crash) && draw.rng.below(4) == 0 {
+        if choices.faults.contains(&FaultKind::Crash) && draw.rng.below(4) == 0 {
             let (at, on) = (
                 draw.rng.between(draw.until / 2, draw.until - 1),
                 draw.minority(),
             );
             actions.push(Action {
                 at,
-                kind: Kind::Crash,
+                kind: Kind::Fault(FaultKind::Crash),
                 after: None,
                 on,
                 span: None,
@@ -303,22 +305,40 @@ impl Draw {
         }
     }
 
-    fn fault(&mut self, kind: Kind, after: Option<Trigger>) -> Action {
+    fn fault(&mut self, kind: FaultKind, after: Option<Trigger>) -> Action {
         let on = match kind {
-            Kind::Crash if self.rng.below(8) == 0 => (0..self.servers).collect(),
-            Kind::Crash | Kind::Partition => self.minority(),
-            Kind::Cut | Kind::Delay | Kind::Copy if self.rng.below(2) == 0 => vec![0, self.other()],
-            Kind::Cut | Kind::Delay | Kind::Copy => vec![self.other(), 0],
-            Kind::Clock => vec![self.rng.below(self.servers as u64) as usize],
-            Kind::Flaky | Kind::Command => Vec::new(),
+            FaultKind::Crash if self.rng.below(8) == 0 => (0..self.servers).collect(),
+            FaultKind::Crash | FaultKind::Partition => self.minority(),
+            FaultKind::Cut | FaultKind::Delay | FaultKind::Copy if self.rng.below(2) == 0 => {
+                vec![0, self.other()]
+            }
+            FaultKind::Cut | FaultKind::Delay | FaultKind::Copy => vec![self.other(), 0],
+            FaultKind::Clock => vec![self.rng.below(self.servers as u64) as usize],
+            FaultKind::Flaky | FaultKind::Heal => Vec::new(),
         };
-        let span = Some(self.span() * if kind == Kind::Flaky { 2 } else { 1 });
+        let span = Some(self.span() * if kind == FaultKind::Flaky { 2 } else { 1 });
         Action {
             at: self.rng.below(self.until),
-            kind,
+            kind: Kind::Fault(kind),
             after,
             on,
             span,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Kind;
+
+    #[test]
+    fn a_plan_names_commands_and_faults_but_no_healing() -> serde_json::Result<()> {
+        let names = r#"["command","crash","partition","cut","delay","copy","flaky","clock"]"#;
+        let kinds: Vec<Kind> = serde_json::from_str(names)?;
+        assert_eq!(serde_json::to_string(&kinds)?, names);
+        let error = serde_json::from_str::<Kind>(r#""heal""#).expect_err("it is no action");
+        let expected = "unknown variant `heal`, expected one of `command`, `crash`, ";
+        assert!(error.to_string().starts_with(expected), "{error}");
+        Ok(())
     }
 }

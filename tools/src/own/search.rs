@@ -1,7 +1,7 @@
 //! The order of the work: runs without faults, one run twice, the search, and shrinking.
 
 use super::args::TestRaftArgs;
-use super::plan::{Choices, Plan};
+use super::plan::{Choices, Kind, Plan};
 use super::process::Program;
 use super::report::{Outcome, Report, Shrunk};
 use super::run::{Run, Setup};
@@ -75,7 +75,8 @@ fn plan_in(path: &Path, args: &TestRaftArgs) -> Result<Plan> {
     let mut plan = json
         .and_then(|json| Plan::read(json.text()))
         .with_context(context)?;
-    plan.actions.retain(|action| !args.omits_fault(action.kind));
+    plan.actions
+        .retain(|action| !matches!(action.kind, Kind::Fault(kind) if args.omits_fault(kind)));
     Ok(plan)
 }
 

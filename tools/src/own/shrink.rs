@@ -1,8 +1,9 @@
 //! Makes the plan of a failed run smaller, as long as it fails in the same way.
 
-use super::plan::{Action, Kind, Plan, Trigger};
+use super::plan::{Action, Kind, Plan, Trigger, fault_kinds};
 use super::run::{Run, Setup};
 use super::workers::Workers;
+use flotilla_core::trace::internal::FaultKind;
 use indicatif::ProgressBar;
 use std::time::{Duration, Instant};
 
@@ -125,10 +126,11 @@ fn without_later_actions(run: &Run) -> Vec<Plan> {
 
 /// A flaky network goes first, because its story says least.
 fn without_a_kind(plan: &Plan) -> Vec<Plan> {
-    let kinds = [Kind::Flaky]
+    let kinds = [FaultKind::Flaky]
         .into_iter()
-        .chain(Kind::FAULTS.into_iter().filter(|kind| *kind != Kind::Flaky));
+        .chain(fault_kinds().filter(|kind| *kind != FaultKind::Flaky));
     let plans = kinds
+        .map(Kind::Fault)
         .chain([Kind::Command])
         .map(|kind| without(plan, |place| plan.actions[place].kind == kind));
     changed(plan, plans)
@@ -136,7 +138,7 @@ fn without_a_kind(plan: &Plan) -> Vec<Plan> {
 
 /// Each has one late message instead of a flaky network.
 fn with_one_delay(plan: &Plan) -> Vec<Plan> {
-    let is_flaky = |action: &Action| action.kind == Kind::Flaky;
+    let is_flaky = |action: &Action| action.kind == Kind::Fault(FaultKind::Flaky);
     let (Some(place), Some(unit)) = (plan.actions.iter().position(is_flaky), plan.unit) else {
         return Vec::new();
     };
@@ -151,7 +153,7 @@ fn with_one_delay(plan: &Plan) -> Vec<Plan> {
             let mut simpler = plan.clone();
             simpler.actions[place] = Action {
                 at,
-                kind: Kind::Delay,
+                kind: Kind::Fault(FaultKind::Delay),
                 after,
                 on: on.into(),
                 span: Some(span),
@@ -173,7 +175,10 @@ fn with_fewer_servers(plan: &Plan) -> Vec<Plan> {
         }));
     }
     for (place, action) in plan.actions.iter().enumerate() {
-        let is_group = matches!(action.kind, Kind::Crash | Kind::Partition) && action.on.len() > 1;
+        let is_group = matches!(
+            action.kind,
+            Kind::Fault(FaultKind::Crash | FaultKind::Partition)
+        ) && action.on.len() > 1;
         for member in (0..action.on.len()).filter(|_| is_group) {
             let mut smaller = plan.clone();
             smaller.actions[place].on.remove(member);

@@ -1,12 +1,12 @@
 //! The runs before the search: what the program reports, how fast it is, and whether it repeats itself.
 
 use super::args::TestRaftArgs;
-use super::plan::{Choices, Kind, MAX_UNIT, Plan};
+use super::plan::{Choices, MAX_UNIT, Plan, fault_kinds};
 use super::report;
 use super::run::{Run, Setup, Traits};
 use super::workers::Workers;
 use anyhow::{Result, bail, ensure};
-use flotilla_core::trace::internal::{Check, Event, Field, HANGS, Line, Network};
+use flotilla_core::trace::internal::{Check, Event, FaultKind, Field, HANGS, Line, Network};
 
 const CALM_RUNS: u64 = 5;
 /// A server may start an election at once, but faults must outlast its timeouts.
@@ -57,7 +57,7 @@ impl Survey {
         let setup = Setup {
             checks: Some(Check::ALL.into_iter().filter(can_run).collect()),
             network: match traits.network {
-                Network::Any if args.omits_fault(Kind::Copy) => Network::NoCopies,
+                Network::Any if args.omits_fault(FaultKind::Copy) => Network::NoCopies,
                 network => network,
             },
             restarts: traits.stores,
@@ -75,8 +75,9 @@ impl Survey {
     }
 
     pub fn choices(&self, args: &TestRaftArgs) -> Choices {
-        let is_possible = |kind: &Kind| {
-            !args.omits_fault(*kind) && (*kind != Kind::Copy || self.setup.network == Network::Any)
+        let is_possible = |kind: &FaultKind| {
+            !args.omits_fault(*kind)
+                && (*kind != FaultKind::Copy || self.setup.network == Network::Any)
         };
         let unit = self
             .applied_after
@@ -84,7 +85,7 @@ impl Survey {
             .unwrap_or(ASSUMED_UNIT);
         Choices {
             unit: unit.clamp(LEAST_UNIT, MAX_UNIT),
-            faults: Kind::FAULTS.into_iter().filter(is_possible).collect(),
+            faults: fault_kinds().filter(is_possible).collect(),
             fields: self.traits.fields,
             restarts: self.setup.restarts,
         }

@@ -77,7 +77,7 @@ impl Running<'_, '_> {
                 on.push(node);
             }
         }
-        let Some(kind) = action.kind.fault() else {
+        let Kind::Fault(kind) = action.kind else {
             self.schedule(self.now, Event::Command(on));
             return Ok(());
         };
