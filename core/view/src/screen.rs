@@ -30,37 +30,32 @@ pub(super) fn node(node: &Node) -> NodeView {
     }
 }
 
-/// Its memory is gone. What it has on disk is shown as it would find it.
-fn down(node: &Node, failure: Option<String>) -> NodeView {
-    let nothing = StoredState::default();
-    let stored = node.device().stored().unwrap_or(&nothing);
-    let (last, covers) = (stored.last(), stored.snapshot.unwrap_or(Position::ZERO));
-    let hidden = stored.entries.len().saturating_sub(RECENT_TERMS as usize);
-    let recent = stored.entries[hidden..].iter();
+/// A server of which nothing is known.
+pub(super) fn empty_node(id: u32) -> NodeView {
     NodeView {
-        id: node.id().0,
-        status: match failure {
-            Some(_) => NodeStatus::Failed,
-            None if node.is_unrecorded() => NodeStatus::Unrecorded,
-            None => NodeStatus::Down,
-        },
-        failure,
+        id,
+        status: NodeStatus::Down,
+        failure: None,
         role: RoleKind::Follower,
         standing: Standing::NonMember,
         incarnation: 1,
         membership: MembershipView::default(),
-        clock: clock(node.clock()),
-        term: stored.term.0,
-        voted_for: stored.vote.map(|node| node.0),
+        clock: ClockView {
+            drift_ppm: 0,
+            changed_at: 0,
+            ahead: 0,
+        },
+        term: 0,
+        voted_for: None,
         leader: None,
-        first: covers.index.next().0,
-        last: last.index.0,
-        last_term: last.term.0,
-        recent_terms: recent.map(|entry| entry.term.0).collect(),
-        durable: last.index.0,
-        commit: stored.commit.0,
+        first: 1,
+        last: 0,
+        last_term: 0,
+        recent_terms: Vec::new(),
+        durable: 0,
+        commit: 0,
         applied: 0,
-        snapshot: stored.snapshot.map(position),
+        snapshot: None,
         timer: None,
         votes: None,
         lease: None,
@@ -71,9 +66,38 @@ fn down(node: &Node, failure: Option<String>) -> NodeView {
         keys: 0,
         writes_pending: 0,
         paused: false,
-        slowness: node.input_queue().slowness(),
+        slowness: 1,
         waiting: 0,
         alerts: Vec::new(),
+    }
+}
+
+/// Its memory is gone. What it has on disk is shown as it would find it.
+fn down(node: &Node, failure: Option<String>) -> NodeView {
+    let nothing = StoredState::default();
+    let stored = node.device().stored().unwrap_or(&nothing);
+    let (last, covers) = (stored.last(), stored.snapshot.unwrap_or(Position::ZERO));
+    let hidden = stored.entries.len().saturating_sub(RECENT_TERMS as usize);
+    let recent = stored.entries[hidden..].iter();
+    NodeView {
+        status: match failure {
+            Some(_) => NodeStatus::Failed,
+            None if node.is_unrecorded() => NodeStatus::Unrecorded,
+            None => NodeStatus::Down,
+        },
+        failure,
+        clock: clock(node.clock()),
+        term: stored.term.0,
+        voted_for: stored.vote.map(|node| node.0),
+        first: covers.index.next().0,
+        last: last.index.0,
+        last_term: last.term.0,
+        recent_terms: recent.map(|entry| entry.term.0).collect(),
+        durable: last.index.0,
+        commit: stored.commit.0,
+        snapshot: stored.snapshot.map(position),
+        slowness: node.input_queue().slowness(),
+        ..empty_node(node.id().0)
     }
 }
 

@@ -4,10 +4,11 @@ use super::run::Run;
 use crate::logs::entries::{push, range_text};
 use crate::model::trace::TraceNodeDetail;
 use crate::model::{
-    BarView, ClockView, EntriesLook, EntriesView, EntryView, LinkValues, LogRow, LogsView,
-    MembershipView, NodeStatus, NodeView, PositionView, ProgressView, ServerLog, StageEntry,
-    StageNetwork, StageServer, StageView, Tone,
+    BarView, EntriesLook, EntriesView, EntryView, LinkValues, LogRow, LogsView, MembershipView,
+    NodeStatus, NodeView, PositionView, ProgressView, ServerLog, StageEntry, StageNetwork,
+    StageServer, StageView, Tone,
 };
+use crate::screen::empty_node;
 use flotilla_raft::Standing;
 use flotilla_replica::RoleKind;
 use flotilla_trace::internal::{Entry, Field, Log, Role, Server, shorten};
@@ -25,12 +26,10 @@ pub(super) fn node(run: &Run, node: usize, step: usize) -> NodeView {
     let (base, last) = (server.log.base, server.log.last());
     let others = server.matched.iter().filter(|(other, _)| *other != node);
     NodeView {
-        id: node as u32 + 1,
         status: match server.is_down {
             true => NodeStatus::Down,
             false => NodeStatus::Up,
         },
-        failure: None,
         role: match server.role {
             Some(Role::Follower) | None => RoleKind::Follower,
             Some(Role::PreCandidate) => RoleKind::PreCandidate,
@@ -38,24 +37,16 @@ pub(super) fn node(run: &Run, node: usize, step: usize) -> NodeView {
             Some(Role::Leader) => RoleKind::Leader,
         },
         standing: Standing::Voter,
-        incarnation: 1,
         membership: MembershipView {
             committed: true,
             voters: (1..=run.names().len() as u32).collect(),
             ..MembershipView::default()
         },
-        clock: ClockView {
-            drift_ppm: 0,
-            changed_at: 0,
-            ahead: 0,
-        },
         term: server.term.0,
         voted_for: server.vote.map(|vote| vote as u32 + 1),
-        leader: None,
         first: base.index.0 + 1,
         last: last.index.0,
         last_term: last.term.0,
-        recent_terms: Vec::new(),
         durable: last.index.0,
         commit: server.commit.0,
         applied: server.applied.0,
@@ -63,19 +54,8 @@ pub(super) fn node(run: &Run, node: usize, step: usize) -> NodeView {
             index: base.index.0,
             term: base.term.0,
         }),
-        timer: None,
-        votes: None,
-        lease: None,
-        stickiness: None,
-        handing_over_to: None,
-        shutting_down: false,
         progress: others.map(|(other, at)| progress(*other, *at)).collect(),
-        keys: 0,
-        writes_pending: 0,
-        paused: false,
-        slowness: 1,
-        waiting: 0,
-        alerts: Vec::new(),
+        ..empty_node(node as u32 + 1)
     }
 }
 
