@@ -24,6 +24,7 @@ import type {
   Update,
   UpdateOptions,
 } from './protocol';
+import { MethodMissing } from './protocol';
 import { freshWorker } from './start';
 
 /** Why an engine answers nothing any more. */
@@ -187,6 +188,7 @@ export class Engine {
     }
     this.#pending.delete(answer.id);
     if ('result' in answer) pending?.resolve(answer.result);
+    else if (answer.isMethodMissing) pending?.reject(new MethodMissing(answer.error));
     else pending?.reject(new Error(answer.error));
   }
 

@@ -17,8 +17,11 @@ import type {
   TraceView,
 } from '../core/core';
 
-/** The error for a method that `TracePlayground` lacks. */
+/** Why a trace refuses what only a simulation can do. */
 export const NOT_OF_TRACES = 'A trace only shows what a program did.';
+
+/** The error for a method that `TracePlayground` lacks. */
+export class MethodMissing extends Error {}
 
 /** The methods of a simulation, and those that only a trace has. */
 type Run = Playground & Pick<TracePlayground, 'printed' | 'printedBy' | 'traceText'>;
@@ -128,5 +131,8 @@ export type CoreAnswer =
   | { id: number; result: unknown }
   /** A `run` request is not done yet. */
   | { id: number; progress: RawUpdate }
-  /** With `stopped`, the core panicked and can't be used any more. */
-  | { id: number; error: string; stopped: boolean };
+  /**
+   * An error loses its class between threads. With `stopped`, the core panicked and can't be used any
+   * more. With `isMethodMissing`, the error was a `MethodMissing`.
+   */
+  | { id: number; error: string; stopped: boolean; isMethodMissing: boolean };

@@ -15,7 +15,7 @@ import type {
   RunSource,
   UpdateOptions,
 } from './protocol';
-import { NOT_OF_TRACES } from './protocol';
+import { MethodMissing, NOT_OF_TRACES } from './protocol';
 
 /** Steps between two looks at the clock. */
 const STEPS_PER_CALL = 50;
@@ -126,7 +126,7 @@ function openPlayground(): OpenRun {
 
 function call(on: OpenRun, method: Method, args: readonly unknown[]): unknown {
   const found: AnyFunction | undefined = Reflect.get(on, method);
-  if (found === undefined) throw new Error(NOT_OF_TRACES);
+  if (found === undefined) throw new MethodMissing(NOT_OF_TRACES);
   // The core writes absence as null; its types say undefined.
   return found.apply(on, [...args]) ?? undefined;
 }
@@ -187,8 +187,12 @@ self.onmessage = async ({ data }: MessageEvent<CoreModule | NumberedRequest | Ru
     await loaded;
     send({ id, result: data.do === 'run' ? await run(id, data) : guard(() => answer(data)) });
   } catch (error) {
-    const text = errorText(error);
-    send({ id, error: text, stopped: error instanceof CorePanic });
+    send({
+      id,
+      error: errorText(error),
+      stopped: error instanceof CorePanic,
+      isMethodMissing: error instanceof MethodMissing,
+    });
   }
 };
 // If the core does not load, the answers to requests say so.

@@ -10,7 +10,7 @@ import type {
   Method,
   Result,
 } from '../engine/protocol';
-import { NOT_OF_TRACES } from '../engine/protocol';
+import { MethodMissing } from '../engine/protocol';
 import type { Problem } from './feedback.svelte';
 import { type OrReplaced, REPLACED } from './replaced';
 import type { ShownRun } from './shown-run.svelte';
@@ -76,7 +76,7 @@ export class CommandQueue {
       const result = await this.#engine.ask(method, ...copy);
       if (run === this.shown.run) return result;
     } catch (error) {
-      const hasNoAnswer = error instanceof CoreStopped || errorText(error) === NOT_OF_TRACES;
+      const hasNoAnswer = error instanceof CoreStopped || error instanceof MethodMissing;
       if (run === this.shown.run && !hasNoAnswer) throw error;
     }
     return REPLACED;
