@@ -157,9 +157,9 @@ export class Address {
     this.#left.delete(run);
     if (shown.opened === this.#firstOpened && !changed && lesson === undefined) return;
     // A recording or a trace can have many megabytes, so only the last one is kept.
-    for (const [other, { source }] of session.recordingSource ? this.#left : [])
+    for (const [other, { source }] of session.recordingOrTrace ? this.#left : [])
       if (typeof source !== 'string') this.#left.delete(other);
-    const source = session.recordingSource ?? session.toml();
+    const source = session.recordingOrTrace ?? session.toml();
     this.#left.set(run, { source, time, step, changed, origin, lesson });
     const [oldest = run] = this.#left.keys();
     if (this.#left.size > MAX_LEFT_RUNS) this.#left.delete(oldest);

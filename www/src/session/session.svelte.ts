@@ -76,7 +76,7 @@ export class Session {
   /** It was opened at a moment of its own, such as that of a link. */
   hasOwnMoment = false;
   /** The recording or the trace that was opened. */
-  recordingSource: RunSource | undefined;
+  recordingOrTrace: RunSource | undefined;
   /** The scenario file with the action that made the core panic. */
   #crashedToml: string | undefined;
   /** Resolves when that action is in the file. */
@@ -140,7 +140,7 @@ export class Session {
     const { time, step, toml } = this.shown;
     this.panic = undefined;
     this.queue.replaceStoppedCore();
-    if (await this.open(this.recordingSource ?? toml, { time, step }, this.origin)) {
+    if (await this.open(this.recordingOrTrace ?? toml, { time, step }, this.origin)) {
       this.feedback.notice = `This is ${formatTime(time)}, the last moment that was shown.`;
     }
   }
@@ -164,7 +164,7 @@ export class Session {
       const content = await loading;
       const first = await this.queue.engine.open(content, { servers: 0 });
       this.origin = origin ?? (typeof content === 'string' ? content : undefined);
-      this.recordingSource = typeof content === 'string' ? undefined : content;
+      this.recordingOrTrace = typeof content === 'string' ? undefined : content;
       this.actions.actOnCluster = undefined;
       this.shown.opened += 1;
       this.#openedChanged = at?.changed ?? false;

@@ -104,7 +104,7 @@ export class Scenarios {
   async startOver(): Promise<void> {
     this.dismiss();
     if (await this.openLink()) return;
-    if (this.#session.recordingSource) return this.#session.playback.goTo(0);
+    if (this.#session.recordingOrTrace) return this.#session.playback.goTo(0);
     const { origin = '' } = this.#session;
     if (this.builtIn.some(({ id }) => id === origin)) await this.openBuiltIn(origin);
     else if (isExercise(origin)) await this.openExercise(origin);
@@ -289,7 +289,7 @@ count = 2
     if (
       session.shown.scenario === undefined ||
       session.panic ||
-      session.recordingSource ||
+      session.recordingOrTrace ||
       session.playback.target !== undefined
     ) {
       return undefined;
