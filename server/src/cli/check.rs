@@ -227,9 +227,9 @@ impl Check<'_> {
         // A cluster that has data has its own level.
         if folder::has_data(&self.settings.dir) {
             self.warnings.extend(policies::substitutions(name));
-        } else if let Ok(policy) = policies::named(name) {
-            let running = policy.at(self.settings.core.level);
-            self.warnings.extend(policies::substitution(name, running));
+        } else {
+            let level = self.settings.core.level;
+            self.warnings.extend(policies::substitution_at(name, level));
         }
     }
 

@@ -26,7 +26,7 @@ static REPLICATED: LazyLock<Vec<String>> = LazyLock::new(|| {
     cache.chain([LEVEL.into()]).chain(of_redis).collect()
 });
 
-pub fn config(args: &[Bytes], registry: &Registry) -> Result<Handled, Error> {
+pub fn config(args: &[Bytes], registry: &Registry, level: Level) -> Result<Handled, Error> {
     match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
         (b"GET", patterns) if REPLICATED.iter().any(|name| is_asked(patterns, name)) => {
             Ok(Handled::Settings(patterns.to_vec()))
@@ -37,7 +37,7 @@ pub fn config(args: &[Bytes], registry: &Registry) -> Result<Handled, Error> {
                 set_own(pairs, registry)?;
                 Ok(Handled::Reply(Value::OK))
             }
-            (pairs @ [_, ..], []) => change(pairs, registry).map(Handled::Configure),
+            (pairs @ [_, ..], []) => change(pairs, registry, level).map(Handled::Configure),
             _ => Err(Error::arity("config|set")),
         },
         _ => Err(Error::subcommand("config", &args[0])),
@@ -113,14 +113,15 @@ pub fn reply(
     Value::fields(asked.map(|(name, value)| (name, Value::text(value))))
 }
 
-fn change(pairs: &[[Bytes; 2]], registry: &Registry) -> Result<Operation, Error> {
-    let (mut changes, mut substitutions) = (NamedSettings::new(), Vec::new());
+fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Operation, Error> {
+    let mut changes = NamedSettings::new();
+    let mut substitution = None;
     for [name, value] in pairs {
         let (name, value) = (quoted(name).to_ascii_lowercase(), quoted(value));
         let (name, value) = from_redis(&name, value);
         match name.strip_prefix(TABLE) {
             Some(POLICY) => {
-                substitutions = policies::substitutions(&value);
+                substitution = policies::substitution_at(&value, level);
                 let policy = policies::named(&value).map_or(value, |policy| policy.to_string());
                 changes.push((POLICY.into(), policy));
             }
@@ -130,7 +131,7 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry) -> Result<Operation, Error>
         }
     }
     Config::default().with(&changes)?;
-    for text in substitutions {
+    if let Some(text) = substitution {
         info!("CONFIG SET: {text}");
     }
     Ok(Operation::Configure(changes))

@@ -49,7 +49,12 @@ pub fn substitution(name: &str, running: EvictionPolicy) -> Option<String> {
     })
 }
 
-/// The same where the cluster's level is not known.
+/// The same for a cluster that is given `name` at this level.
+pub fn substitution_at(name: &str, level: Level) -> Option<String> {
+    substitution(name, named(name).ok()?.at(level))
+}
+
+/// The same for all levels, because `check` does not know that of a cluster with data.
 pub fn substitutions(name: &str) -> Vec<String> {
     let Ok(meant) = named(name) else {
         return Vec::new();

@@ -207,13 +207,16 @@ fn a_policy_that_runs_as_another_is_named_by_check_and_in_the_log() -> Result<()
         if level == 3 {
             ensure!(output(&mut cluster.command("check", 1))?.contains("below level 4"));
             for (line, running) in [
+                ("maxmemory-policy volatile-lfu", "volatile-ttl"),
                 ("level 4", "volatile-ttl"),
                 ("maxmemory-policy volatile-lfu", "volatile-lru"),
             ] {
                 assert_eq!(ask(&cluster, 1, &format!("CONFIG SET {line}"))?, "OK");
                 assert_eq!(in_force()?, format!("maxmemory-policy {running}"));
             }
-            cluster.wait_for_log(1, &format!("CONFIG SET: `volatile-lfu` {lru}"))?;
+            for said in [ttl, lru] {
+                cluster.wait_for_log(1, &format!("CONFIG SET: `volatile-lfu` {said}"))?;
+            }
         }
     }
     Ok(())

@@ -126,7 +126,7 @@ impl<H: ConnectionHost> Connection<H> {
                     self.check_in_time(shared)?;
                 }
                 self.needs_cluster &= !matches!(command, Flotilla | Monitor);
-                return self.run_in_host(number, command, args);
+                return self.run_in_host(number, command, args, shared.level);
             }
             ServerCommand::Discard if !is_open => return Err(Error::new("DISCARD without MULTI")),
             ServerCommand::Discard | ServerCommand::Unwatch => {
@@ -182,6 +182,7 @@ impl<H: ConnectionHost> Connection<H> {
         number: u64,
         command: ServerCommand,
         args: &[Bytes],
+        level: Level,
     ) -> Result<Begun, Error> {
         let mut caller = Caller {
             command: CommandNumber {
@@ -192,6 +193,7 @@ impl<H: ConnectionHost> Connection<H> {
             written: self.written,
             version: self.version,
             closes: false,
+            level,
         };
         let handled = self.host.run(command, args, &mut caller);
         self.version = caller.version;

@@ -65,6 +65,9 @@ pub struct Caller {
     pub version: Version,
     /// The host may set it. Then this command is the last one.
     pub closes: bool,
+    /// The cluster's level, as far as this server knows it.
+    #[doc(hidden)]
+    pub level: Level,
 }
 
 /// One command of one connection.
