@@ -2,6 +2,7 @@
 
 use crate::Session;
 use crate::model::{CheckedText, CompletionView, MarkedText};
+use crate::session::ScenarioFile;
 use core::ops::Range;
 use flotilla_sim::internal::{Scenario, editing};
 use flotilla_sim::{ScenarioError, StoryStep};
@@ -32,10 +33,9 @@ impl Offsets {
 #[must_use]
 pub fn check_text(text: &str) -> CheckedText {
     let offsets = Offsets::new(text);
-    match Session::parse(text) {
-        Ok(session) => {
-            let places =
-                editing::action_places(text, session.timeline().world().current_scenario());
+    match ScenarioFile::parse(text) {
+        Ok(file) => {
+            let places = editing::action_places(text, &file.scenario);
             let places = places
                 .into_iter()
                 .map(|(time, at)| (time.0, offsets.in_units(at)));

@@ -18,7 +18,8 @@ use super::model::{
     ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
 use super::{cache, export, messages, saved, series, settings};
-use flotilla_sim::internal::{Action, Scenario, Step, Story, Timeline, editing};
+use flotilla_sim::internal::editing::Comments;
+use flotilla_sim::internal::{Action, Scenario, Step, Story, Timeline};
 use flotilla_sim::{Exercise, MessageId, ScenarioError, World};
 use flotilla_types::{ConfigError, Index, Instant};
 use std::sync::Arc;
@@ -63,6 +64,34 @@ use search::Search;
 use stage::WantedKeys;
 use story::OpenStory;
 
+/// All that the text of a scenario says.
+pub(crate) struct ScenarioFile {
+    pub scenario: Scenario,
+    exercise: Option<Exercise>,
+    story: Option<Story>,
+}
+
+impl ScenarioFile {
+    pub(crate) fn parse(text: &str) -> Result<ScenarioFile, ScenarioError> {
+        let scenario = Scenario::parse(text)?;
+        let exercise = Exercise::read_from(text, &scenario)?;
+        let story = Story::parse(text, &scenario)?;
+        if story.is_some() && exercise.is_some() {
+            let accepted = "left out of an exercise, whose answers it would show";
+            return Err(ScenarioError::Impossible(ConfigError::new(
+                "the story",
+                "in a file with `[exercise]`",
+                accepted,
+            )));
+        }
+        Ok(ScenarioFile {
+            scenario,
+            exercise,
+            story,
+        })
+    }
+}
+
 #[derive(Debug)]
 pub struct Session {
     timeline: Timeline<RunObserver>,
@@ -75,8 +104,8 @@ pub struct Session {
     comparison: Option<Comparison>,
     exercise: Option<OpenExercise>,
     story: Option<OpenStory>,
-    /// The text that was opened, for its comments. Empty for an exercise, whose comments may have its answers.
-    source: Arc<str>,
+    /// The comments of the file that was opened. An exercise keeps none, because its comments may have its answers.
+    comments: Arc<Comments>,
     keys: WantedKeys,
     changes: u64,
 }
@@ -91,7 +120,7 @@ impl Session {
     /// Begins again. A recording, an exercise or a story stays.
     fn restart(&mut self, scenario: Scenario) {
         let (story, keys) = (self.story.take(), std::mem::take(&mut self.keys));
-        let (source, changes) = (Arc::clone(&self.source), self.changes + 1);
+        let (comments, changes) = (Arc::clone(&self.comments), self.changes + 1);
         *self = match self.timeline.world().recording() {
             Some(recording) => Session::of_world(World::of_recording(
                 Arc::new(scenario),
@@ -103,7 +132,7 @@ impl Session {
             is_restarted: true,
             ..it
         });
-        (self.keys, self.source, self.changes) = (keys, source, changes);
+        (self.keys, self.comments, self.changes) = (keys, comments, changes);
     }
 
     fn of_world(world: World) -> Session {
@@ -118,7 +147,7 @@ impl Session {
             comparison: None,
             exercise: None,
             story: None,
-            source: Arc::default(),
+            comments: Arc::default(),
             keys: WantedKeys::default(),
             changes: 0,
         }
@@ -127,22 +156,19 @@ impl Session {
     /// # Errors
     /// What is wrong in the text, where, and what would be right.
     pub fn parse(text: &str) -> Result<Session, ScenarioError> {
-        let scenario = Scenario::parse(text)?;
-        let exercise = Exercise::read_from(text, &scenario)?;
-        let exercise = exercise.map(|file| OpenExercise::new(file, &scenario));
-        let story = Story::parse(text, &scenario)?;
-        if story.is_some() && exercise.is_some() {
-            let accepted = "left out of an exercise, whose answers it would show";
-            return Err(ScenarioError::Impossible(ConfigError::new(
-                "the story",
-                "in a file with `[exercise]`",
-                accepted,
-            )));
-        }
-        let story = story.map(|file| OpenStory::new(file, &scenario));
-        Ok(Session {
+        let ScenarioFile {
+            scenario,
+            exercise,
             story,
-            source: if exercise.is_some() { "" } else { text }.into(),
+        } = ScenarioFile::parse(text)?;
+        let comments = match exercise {
+            Some(_) => Comments::default(),
+            None => Comments::of(text),
+        };
+        let exercise = exercise.map(|file| OpenExercise::new(file, &scenario));
+        Ok(Session {
+            story: story.map(|file| OpenStory::new(file, &scenario)),
+            comments: Arc::new(comments),
             ..Session::with_exercise(scenario, exercise)
         })
     }
@@ -403,7 +429,7 @@ impl Session {
 
     fn written_with(&self, tables: &str) -> String {
         let written = self.timeline.world().current_scenario().to_toml() + tables;
-        editing::with_comments(&self.source, &written)
+        self.comments.added_to(&written)
     }
 
     /// The run as a scenario that expects what is true at its end.

@@ -8,6 +8,7 @@ use super::Session;
 use super::story::OpenStory;
 use crate::explain::ms;
 use crate::model::BranchView;
+use flotilla_sim::internal::editing::Comments;
 use flotilla_sim::internal::{Branch, Cause, Scenario, Step, Story};
 use flotilla_sim::{Place, Recording, ScenarioError, World};
 use flotilla_types::{ConfigError, Instant};
@@ -25,7 +26,7 @@ pub(super) struct KeptBranch {
     pub(super) label: Label,
     pub(super) branch: Branch,
     origin: Arc<Origin>,
-    source: Arc<str>,
+    comments: Arc<Comments>,
     /// The moment shown when it was left, and its step.
     left: (Instant, u64),
     /// The latest moment simulated on it, and its step.
@@ -177,7 +178,7 @@ impl Session {
             label: self.branches.shown.clone(),
             branch: timeline.branch(),
             origin: Arc::clone(origin),
-            source: Arc::clone(&self.source),
+            comments: Arc::clone(&self.comments),
             left: (timeline.cursor(), timeline.world().steps()),
             head: (timeline.head(), timeline.head_step()),
             fingerprint: head.world().fingerprint(),
@@ -198,7 +199,7 @@ impl Session {
         } else {
             self.begin_again_on(&wanted);
         }
-        self.source = Arc::clone(&wanted.source);
+        self.comments = Arc::clone(&wanted.comments);
         self.branches.shown = wanted.label.clone();
         self.branches.keep(former);
         Ok(view(&wanted, true))
@@ -227,7 +228,7 @@ impl Session {
         }
         let scenario = Scenario::clone(opened.timeline.world().current_scenario());
         let former = self.branch_off(scenario, opened.origin(), name);
-        self.source = opened.source;
+        self.comments = opened.comments;
         Ok(former)
     }
 
@@ -290,7 +291,7 @@ impl Session {
                 ..std::mem::take(&mut self.branches)
             },
             story,
-            source: Arc::clone(&self.source),
+            comments: Arc::clone(&self.comments),
             keys: std::mem::take(&mut self.keys),
             changes: self.changes + 1,
             ..Session::of_world(world)

@@ -8,58 +8,81 @@ use flotilla_types::SmallMap;
 use toml_parser::Source;
 use toml_parser::lexer::TokenKind;
 
-/// `written` with the comments of `source`. Each stays with the field, table or action that it stood behind or
-/// above. If that is gone, as a setting with its default is, the comment's whole line stands above the next one.
-#[must_use]
-pub fn with_comments(source: &str, written: &str) -> String {
-    let tokens = Source::new(source).lex();
-    let comments = tokens.filter(|token| token.kind() == TokenKind::Comment);
-    let comments = Vec::from_iter(comments.map(|it| it.span().start()..it.span().end()));
-    if comments.is_empty() {
-        return written.into();
-    }
-    let mut lines = SmallMap::new();
-    for item in named_items(written) {
-        if let Some(indent) = indent_before(written, item.span.start) {
-            lines.insert(item.path, (indent, item.span));
+/// The comments of a file. A file that has none leaves nothing here.
+#[derive(Debug, Default)]
+pub struct Comments {
+    source: String,
+    spans: Vec<Range<usize>>,
+    items: Vec<Item>,
+}
+
+impl Comments {
+    #[must_use]
+    pub fn of(source: &str) -> Comments {
+        let tokens = Source::new(source).lex();
+        let comments = tokens.filter(|token| token.kind() == TokenKind::Comment);
+        let spans = Vec::from_iter(comments.map(|it| it.span().start()..it.span().end()));
+        if spans.is_empty() {
+            return Comments::default();
+        }
+        Comments {
+            source: source.into(),
+            spans,
+            items: named_items(source),
         }
     }
-    let mut kept = named_items(source);
-    kept.retain(|item| lines.contains_key(&item.path));
-    let mut added = Vec::from_iter(comments.into_iter().map(|span| {
-        let comment = source[span.clone()].trim_end();
-        let next = kept.partition_point(|item| item.span.start < span.start);
-        if let Some(item) = next.checked_sub(1).map(|last| &kept[last])
-            && is_behind(source, &item.span, span.start)
-        {
-            let line = &lines[&item.path].1;
-            // Only this list has a line for each of its rows.
-            let from = if item.path == "actions" {
-                line.start
-            } else {
-                line.end
+
+    /// `written` with these comments. Each stays with the field, table or action that it stood behind or
+    /// above. If that is gone, as a setting with its default is, the comment's whole line stands above the next one.
+    #[must_use]
+    pub fn added_to(&self, written: &str) -> String {
+        if self.spans.is_empty() {
+            return written.into();
+        }
+        let source = self.source.as_str();
+        let mut lines = SmallMap::new();
+        for item in named_items(written) {
+            if let Some(indent) = indent_before(written, item.span.start) {
+                lines.insert(item.path, (indent, item.span));
+            }
+        }
+        let mut kept = Vec::from_iter(&self.items);
+        kept.retain(|item| lines.contains_key(&item.path));
+        let mut added = Vec::from_iter(self.spans.iter().map(|span| {
+            let comment = source[span.clone()].trim_end();
+            let next = kept.partition_point(|item| item.span.start < span.start);
+            if let Some(item) = next.checked_sub(1).map(|last| kept[last])
+                && is_behind(source, &item.span, span.start)
+            {
+                let line = &lines[&item.path].1;
+                // Only this list has a line for each of its rows.
+                let from = if item.path == "actions" {
+                    line.start
+                } else {
+                    line.end
+                };
+                let end = written[from..]
+                    .find('\n')
+                    .map_or(written.len(), |length| from + length);
+                return (end, format!(" {comment}"));
+            }
+            let comment = match source[line_start(source, span.start)..span.start].trim() {
+                "" | "\u{feff}" => comment.into(),
+                gone => format!("# {gone} {comment}"),
             };
-            let end = written[from..]
-                .find('\n')
-                .map_or(written.len(), |length| from + length);
-            return (end, format!(" {comment}"));
+            match kept.get(next).map(|item| &lines[&item.path]) {
+                Some((indent, line)) => (line.start - indent.len(), format!("{indent}{comment}\n")),
+                None => (written.len(), format!("{comment}\n")),
+            }
+        }));
+        added.sort_by_key(|(place, _)| *place);
+        let (mut text, mut copied) = (String::new(), 0);
+        for (place, comment) in added {
+            text.extend([&written[copied..place], &comment]);
+            copied = place;
         }
-        let comment = match source[line_start(source, span.start)..span.start].trim() {
-            "" | "\u{feff}" => comment.into(),
-            gone => format!("# {gone} {comment}"),
-        };
-        match kept.get(next).map(|item| &lines[&item.path]) {
-            Some((indent, line)) => (line.start - indent.len(), format!("{indent}{comment}\n")),
-            None => (written.len(), format!("{comment}\n")),
-        }
-    }));
-    added.sort_by_key(|(place, _)| *place);
-    let (mut text, mut copied) = (String::new(), 0);
-    for (place, comment) in added {
-        text.extend([&written[copied..place], &comment]);
-        copied = place;
+        text + &written[copied..]
     }
-    text + &written[copied..]
 }
 
 /// An action is named by what it does, because its number changes with the actions before it.

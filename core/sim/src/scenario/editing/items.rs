@@ -9,6 +9,7 @@ use toml::de::{DeTable, DeValue};
 /// As in `steps.0.title`.
 const MAX_DEPTH: usize = 3;
 
+#[derive(Debug)]
 pub(super) struct Item {
     /// Such as `nodes`, `raft`, `raft.pre_vote` or `actions.0`.
     pub path: String,

@@ -19,7 +19,7 @@ mod items;
 #[cfg(test)]
 mod tests;
 
-pub use comments::with_comments;
+pub use comments::Comments;
 pub use complete::{Completion, complete};
 
 /// The part of the text that an error is about, and the error without its place.

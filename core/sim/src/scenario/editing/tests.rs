@@ -1,4 +1,4 @@
-use super::{action_places, complete, locate, with_comments};
+use super::{Comments, action_places, complete, locate};
 use crate::scenario::{Action, Scenario, Story};
 use expect_test::expect;
 use flotilla_types::{Instant, NodeId};
@@ -178,7 +178,7 @@ fn comments_stay_with_what_they_are_about() {
     let scenario = Scenario::parse(COMMENTED).expect("it is right");
     let changed = scenario.with_action(Instant(500_000), Action::Pause { node: NodeId(2) });
     let changed = changed.expect("n2 exists");
-    let text = with_comments(COMMENTED, &changed.to_toml());
+    let text = Comments::of(COMMENTED).added_to(&changed.to_toml());
     assert_eq!(Scenario::parse(&text), Ok(changed));
     expect![[r##"
         # For the review
@@ -233,7 +233,7 @@ proptest! {
         text.replace_range(at..COMMENTED.len().min(at + removed), &typed);
         prop_assert!(text.get(complete(&text, at + typed.len()).0).is_some());
         match Scenario::parse(&text) {
-            Ok(it) => prop_assert_eq!(Scenario::parse(&with_comments(&text, &it.to_toml())), Ok(it)),
+            Ok(it) => prop_assert_eq!(Scenario::parse(&Comments::of(&text).added_to(&it.to_toml())), Ok(it)),
             Err(error) => prop_assert!(text.get(locate(&text, &error).0).is_some()),
         }
     }
