@@ -6,7 +6,9 @@ use flotilla_core::raft::{
     Config, Entry, Membership, Message, Payload, Persist, Raft, ReadId, ReadOutcome, Restored,
     Snapshot,
 };
-use flotilla_core::types::{Address, Incarnation, Index, Instant, NodeId, Position, Rope, Term};
+use flotilla_core::types::{
+    Address, Incarnation, Index, Instant, Level, NodeId, Position, Rope, Term,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -141,7 +143,9 @@ impl Cluster {
                 .collect(),
             snapshot: disk.snapshot,
         };
-        machine.server = Some(Raft::new(id, (config, seed), restored, now));
+        let mut server = Raft::new(id, (config, seed), restored, now);
+        server.set_level(Level::NEWEST);
+        machine.server = Some(server);
     }
 
     pub fn machine(&mut self, id: NodeId) -> &mut Machine {

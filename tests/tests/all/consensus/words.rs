@@ -84,8 +84,8 @@ pub fn message(message: &Message) -> String {
         }
         Message::AppendResponse(m) => match &m.outcome {
             AppendOutcome::Accepted { matched } => format!("appended to {matched}"),
-            // The follower has the entry, so it rejects the request because of its term.
             AppendOutcome::Storing => "storing".into(),
+            // The follower has the entry, so it rejects the request because of its term.
             AppendOutcome::Rejected(conflict)
                 if conflict.conflicting.is_none() && conflict.previous.index <= conflict.last =>
             {
