@@ -38,9 +38,9 @@ pub(crate) const ALL: &[File] = menu![
         "snapshots-in-turn",
         "concurrent-writes",
     ],
-    "Partitions": ["minority-leader", "symmetric-partition", "one-way-partition"],
+    "Partitions": ["minority-leader", "symmetric-partition", "one-way-partition", "one-broken-link"],
     "Reads": ["four-ways-to-read", "lease-expiry"],
-    "The cache": ["exactly-once", "expiry", "cache-aside", "job-queue"],
+    "The cache": ["exactly-once", "expiry", "cache-aside", "full-cache-restarts", "job-queue"],
     "A model that advises": [
         "model-advises",
         "model-slow",

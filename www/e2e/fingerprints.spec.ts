@@ -3,8 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from '@playwright/test';
 import type { PageUpdate } from '../src/core/core';
-import { atNewestLevel, NEWEST_LEVEL } from '../src/share/newest-level';
-import { initSync, Playground, scenarios } from '../src/wasm/flotilla_web.js';
+import { initSync, Playground } from '../src/wasm/flotilla_web.js';
 
 const near = (path: string): URL => new URL(path, import.meta.url);
 
@@ -28,21 +27,4 @@ test('every scenario has its recorded fingerprint', () => {
   const recorded = lines.filter((line) => !line.startsWith('link '));
   const files = readdirSync(near('../../tests/scenarios'));
   expect(files.map(fingerprint).sort()).toEqual(recorded.sort());
-});
-
-test('all that the page offers has the newest level, and does there what it expects', () => {
-  expect(() => new Playground(`flotilla = ${NEWEST_LEVEL + 1}`)).toThrow('use a newer Flotilla');
-  for (const file of readdirSync(near('../src/exercises/files'))) {
-    const exercise = readFileSync(near(`../src/exercises/files/${file}`), 'utf8');
-    expect(exercise).toContain(`flotilla = ${NEWEST_LEVEL}\n`);
-  }
-  for (const { id } of scenarios()) {
-    const run = new Playground(atNewestLevel(text(`${id}.toml`)));
-    const frame = (): PageUpdate['frame'] => JSON.parse(run.update(0)).frame;
-    run.runUntil(frame().endTime, 1_000_000);
-    const { expectations, violations } = frame();
-    expect.soft(new Set(expectations.map(({ met }) => met)), id).toEqual(new Set([true]));
-    expect.soft(violations.length > 0, id).toBe(run.scenario().mutants.length > 0);
-    run.free();
-  }
 });

@@ -14,7 +14,6 @@ import { isQuestion, type Lesson, type Opening, type RunState } from '../src/les
 import { LessonState } from '../src/lessons/lesson-state';
 import { EMPTY_HISTORY, type History, updateHistory } from '../src/session/history';
 import { updateMessages } from '../src/session/messages';
-import { atNewestLevel } from '../src/share/newest-level';
 import { initSync, Playground } from '../src/wasm/flotilla_web.js';
 
 const near = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
@@ -47,9 +46,7 @@ class Run {
   ) {
     const folders = ['../src/lessons/stages/', '../../tests/scenarios/'];
     const files = folders.map((folder) => near(`${folder}${scenario}.toml`));
-    this.#core = new Playground(
-      atNewestLevel(readFileSync(files.find(existsSync) ?? scenario, 'utf8')),
-    );
+    this.#core = new Playground(readFileSync(files.find(existsSync) ?? scenario, 'utf8'));
     this.#core.runUntil(1_000, 10_000);
     this.state = this.#draw();
     if (at !== undefined) {

@@ -1,5 +1,6 @@
 //! What clients see on their connections to three simulated servers with the settings of real ones. n1 leads.
 
+mod cuts;
 mod sentinel;
 mod standstill;
 

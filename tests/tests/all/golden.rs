@@ -12,6 +12,7 @@ use flotilla_core::sim::{
     Address, ConnectionEvent, Expect, LossReason, MessageId, MessageKind, Place, Traffic, World,
 };
 use flotilla_core::storage::DiskError;
+use flotilla_core::types::internal::Release;
 use flotilla_core::types::{ClusterId, Duration, Index, Instant, Level, NodeId, Position, Term};
 use flotilla_core::view::internal::explain;
 use flotilla_core::view::{CAPTION_WORDS, Explanation, Session};
@@ -359,6 +360,32 @@ fn kinds() -> BTreeSet<String> {
         }
     }
     kinds
+}
+
+#[test]
+fn all_that_the_page_offers_names_the_newest_level_and_release() {
+    let header = format!(
+        "flotilla = {}\nrelease = \"{}\"",
+        Level::NEWEST,
+        Release::NEWEST
+    );
+    for folder in [
+        "tests/scenarios",
+        "www/src/lessons/stages",
+        "www/src/exercises/files",
+    ] {
+        let files = std::fs::read_dir(format!("{}/../{folder}", env!("CARGO_MANIFEST_DIR")));
+        for file in files.expect("the folder is part of the repository") {
+            let path = file.expect("readable").path();
+            let text = std::fs::read_to_string(&path).expect("readable");
+            assert!(text.contains(&header), "{} lacks\n{header}", path.display());
+        }
+    }
+    let of_new_files = include_str!("../../../www/src/share/newest-level.ts");
+    assert!(
+        of_new_files.replace("\\n", "\n").contains(&header),
+        "newest-level.ts lacks\n{header}"
+    );
 }
 
 #[test]

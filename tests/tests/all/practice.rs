@@ -37,6 +37,13 @@ fn pre_vote_or_check_quorum_keeps_the_leader_in_a_partial_partition() {
 }
 
 #[test]
+fn with_the_default_settings_one_broken_link_causes_no_election() {
+    let defaults = [("raft.pre_vote", "true"), ("raft.check_quorum", "true")];
+    let scenario = scenario("one-broken-link").with_settings(defaults);
+    assert_eq!(run(scenario.expect("valid")).0, 1);
+}
+
+#[test]
 fn only_one_client_gets_the_lock_if_answers_wait_for_the_commit() {
     let holders = |scenario| {
         let (_, answers) = run(scenario);

@@ -4,7 +4,6 @@
  */
 
 import type { Session } from '../session/session.svelte';
-import { atNewestLevel } from '../share/newest-level';
 import type { Lesson } from './lesson';
 import type { Moment } from './place';
 
@@ -21,7 +20,7 @@ export async function scenarioText(name: string): Promise<string> {
   const load =
     SCENARIOS[`./stages/${name}.toml`] ?? SCENARIOS[`../../../tests/scenarios/${name}.toml`];
   if (load === undefined) throw new Error(`There is no scenario ${name}.`);
-  return atNewestLevel(await load());
+  return load();
 }
 
 /** The step that opens the run of step `at`. */

@@ -18,7 +18,7 @@ import {
   isOfTrace,
   toFragment,
 } from './link';
-import { atNewestLevel, HEADER } from './newest-level';
+import { HEADER } from './newest-level';
 import { liveToken, openAnyFile, openLive } from './recordings';
 import { RunStorage, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size';
@@ -146,7 +146,7 @@ count = 2
 
   /** Returns whether it could be opened. */
   async openBuiltIn(id: string): Promise<boolean> {
-    const text = this.#session.queue.library('scenarioText', id).then(atNewestLevel);
+    const text = this.#session.queue.library('scenarioText', id);
     if (!(await this.#session.open(text, undefined, id))) return false;
     this.#clearAddress();
     const time = OPENS_AT[id];

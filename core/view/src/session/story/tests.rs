@@ -24,13 +24,7 @@ fn file(id: &str) -> String {
         "{}/../../tests/scenarios/{id}.toml",
         env!("CARGO_MANIFEST_DIR")
     );
-    // As the page opens it.
-    let text = std::fs::read_to_string(path).expect("a file");
-    text.replacen(
-        "flotilla = 2",
-        &format!("flotilla = {}", flotilla_types::Level::NEWEST),
-        1,
-    )
+    std::fs::read_to_string(path).expect("a file")
 }
 
 fn open(text: &str) -> Session {
