@@ -10,7 +10,7 @@ use super::{exercise, story};
 use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{AddedConfig, PolicyKind};
 use flotilla_types::internal::Release;
-use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet};
+use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet, words};
 use std::slice;
 
 /// The newest version of the format. The version of a file is the level at which its cluster starts.
@@ -234,7 +234,7 @@ fn read_release(file: Row<'_>, level: Level) -> Result<Release, FieldError> {
         .into_iter()
         .find(|release| release.name() == given);
     known.ok_or_else(|| {
-        let (given, known) = (shorten(&given), Release::ALL.map(Release::name).join(", "));
+        let (given, known) = (shorten(&given), words::list(Release::ALL));
         let message = format!("`release` is \"{given}\", but this build knows {known}: a later one needs a newer Flotilla");
         FieldError::new("release", message)
     })

@@ -1009,7 +1009,7 @@ fn a_file_keeps_its_release_when_it_is_written_again() {
         .expect_err("it is unknown")
         .to_string();
     assert!(
-        error.contains("line 2") && error.contains("knows 0.3.0, 0.4.0"),
+        error.contains("line 2") && error.contains("knows 0.3.0, 0.4.0 and"),
         "{error}"
     );
 }
