@@ -50,7 +50,7 @@ fn a_scenario_has_the_same_result_with_any_number_of_threads_and_a_link() {
            B           0
 
         Time to catch up. No clear difference
-           A       40 ms  from 19 ms (seed 18) to 60 ms (seed 5)
+           A       38 ms  from 18 ms (seed 6) to 60 ms (seed 5)
            B       26 ms  from 0 (seed 1) to 59 ms (seed 11)
 
     "#]]

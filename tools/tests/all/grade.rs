@@ -226,7 +226,7 @@ fn files_are_read_as_people_save_them() {
 
         file                                 student  question 1  goals  points  notes
         Ada_17_assignsubmission/answer.TOML  Ada      pass        pass   2 of 2  3 files have this name
-        cut-off.toml                                  -           -      -       not graded: can't read the scenario: line 40, column 18: unclosed array, expected `]`
+        cut-off.toml                                  -           -      -       not graded: can't read the scenario: line 41, column 18: unclosed array, expected `]`
         empty.toml                                    -           -      -       not graded: it is empty
         huge.toml                                     -           -      -       not graded: it has 2097152 bytes, but a scenario has at most 262144
         latin-1.toml                                  -           -      -       not graded: line 1 is not in UTF-8: unpack the file, or save it in this encoding

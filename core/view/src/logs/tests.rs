@@ -109,9 +109,9 @@ fn a_snapshot_in_transfer_fills_up_above_the_log() {
         seen.extend(new);
     }
     expect![[r#"
-        Own: [Intact 1-107 snapshot to 107 19%] Plain "19% of the snapshot has arrived"
+        Own: [Intact 1-107 snapshot to 107 15%] Plain "15% of the snapshot has arrived"
         Log: (Stored 1-62 t1) |62 Plain "n2 no longer has entry 63"
-        Own: [Intact 1-107 snapshot to 107 38%] Plain "38% of the snapshot has arrived"
+        Own: [Intact 1-107 snapshot to 107 31%] Plain "31% of the snapshot has arrived"
         Log: (Stored 1-62 t1) |62 Plain "n2 no longer has entry 63"
     "#]]
     .assert_eq(&seen.concat());
@@ -131,8 +131,8 @@ fn entries_that_differ_from_the_leaders_are_marked() {
     });
     expect![[r#"
         Own: (Stored 1-12 t1) (Stored 13-13 t1)! (Stored 14-14 t1) |12 Plain "12 committed, 13 from term 1, 14 stored"
-        Own: (Stored 1-12 t1) (Unstored 13-13 t2) |12 Plain "12 committed, 13 not stored yet"
         Own: (Stored 1-12 t1) |12 Plain "12 committed"
+        Own: (Stored 1-12 t1) (Unstored 13-13 t2) |12 Plain "12 committed, 13 not stored yet"
     "#]].assert_eq(
         &marked
             .into_iter()

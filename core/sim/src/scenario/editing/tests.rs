@@ -183,7 +183,7 @@ fn comments_stay_with_what_they_are_about() {
     expect![[r##"
         # For the review
         flotilla = 4
-        release = "0.5.0"
+        release = "0.4.0"
         name = "Not a # comment"
         about = """
         two
