@@ -8,6 +8,7 @@ mod interface;
 mod names;
 mod package;
 mod release;
+mod running;
 mod seed;
 mod site;
 mod system;

@@ -1,25 +1,19 @@
 //! `cargo xtask package`: packages the server with the built page, installs it from the packages, and tries
 //! it. Publishes nothing.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
-use std::sync::mpsc;
-use std::thread;
-use std::time::Duration;
+use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
+use crate::running::{Running, ask, free_port};
 use crate::{files, site};
 
 const SERVER: &str = "flotilla";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The build script of the server looks for the page there.
 const PAGE: &str = "server/page";
-/// How long the program may take to start or to answer on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     // Keeps the compiled dependencies for the next run.
@@ -94,36 +88,6 @@ fn install(sh: &Shell, names: &[String], target: &Path) -> Result<PathBuf> {
     Ok(sh.current_dir().join("bin").join(SERVER))
 }
 
-/// The servers of `flotilla dev` stop when it ends.
-struct Running(Child);
-
-impl Running {
-    /// Returns when the program has printed these words.
-    fn until(command: &mut Command, words: &'static str) -> Result<Running> {
-        let mut running = Running(command.stdout(Stdio::piped()).spawn()?);
-        let output = BufReader::new(running.0.stdout.take().context("it is piped")?);
-        let (ready, is_ready) = mpsc::channel();
-        thread::spawn(move || {
-            for line in output.lines().map_while(Result::ok) {
-                eprintln!("{line}");
-                if line.contains(words) {
-                    let _ = ready.send(());
-                }
-            }
-        });
-        let started = is_ready.recv_timeout(PATIENCE);
-        started.with_context(|| format!("{command:?} did not say \"{words}\""))?;
-        Ok(running)
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 /// Writes through the first server and reads through the last.
 fn try_dev(program: &Path, folder: &Path) -> Result<()> {
     let port = free_port()?;
@@ -141,24 +105,4 @@ fn try_play(program: &Path, index: &str) -> Result<()> {
     command.args(["play", "--no-open", "--port", &port.to_string()]);
     let _play = Running::until(&mut command, "The page is at")?;
     ask(port, "GET / HTTP/1.0\r\n\r\n", index)
-}
-
-/// Three servers use the ports from the first one on, and those 100 above.
-fn free_port() -> Result<u16> {
-    let is_free = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok();
-    let fits = |first: &u16| (0..3).chain(100..103).all(|place| is_free(first + place));
-    (30_000..32_000).find(fits).context("no port is free")
-}
-
-fn ask(port: u16, request: &str, expected: &str) -> Result<()> {
-    let mut socket = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
-    socket.set_read_timeout(Some(PATIENCE))?;
-    socket.write_all(request.as_bytes())?;
-    let mut reply = String::new();
-    socket.read_to_string(&mut reply)?;
-    ensure!(
-        reply.ends_with(expected),
-        "{request:?} got {reply:?} instead of {expected:?}"
-    );
-    Ok(())
 }
