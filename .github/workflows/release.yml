@@ -27,10 +27,10 @@ jobs:
           sudo apt-get update
           xargs sudo apt-get install --yes < "$RUNNER_TEMP/packages"
       # The tests get Redis 7.2 with it. Ubuntu has 7.0.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: cargo xtask test
       # The tests have built the page.
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: page
           path: dist
@@ -71,7 +71,7 @@ jobs:
           curl --proto '=https' --silent --show-error --fail https://sh.rustup.rs | sh -s -- -y --default-toolchain none
           echo "$HOME/.cargo/bin" >> "$GITHUB_PATH"
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: page
           path: dist
@@ -86,7 +86,7 @@ jobs:
           "$name/flotilla" --version
           "$name/flotilla-tools" --version
           tar -czf "$name.tar.gz" "$name"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.target }}
           path: flotilla-*.tar.gz
@@ -99,7 +99,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: "*-*"
           merge-multiple: true

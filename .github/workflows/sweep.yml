@@ -31,7 +31,7 @@ jobs:
           first=$((GITHUB_RUN_NUMBER * SEEDS))
           cargo run --locked --package flotilla-tools -- sweep --seeds "$first..$((first + SEEDS))" --shard ${{ matrix.shard }}/4
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: failures-${{ matrix.shard }}
           path: failures

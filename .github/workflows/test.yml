@@ -41,7 +41,7 @@ jobs:
           sudo apt-get update
           xargs sudo apt-get install --yes < "$RUNNER_TEMP/packages"
       # With it, the tests get Redis 7.2, nextest and wasm-pack without compiling them.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: cargo xtask test ${{ matrix.options }}
 
   interface:
@@ -101,8 +101,8 @@ jobs:
         with:
           cache: page
       - run: cargo xtask build
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: dist
       - id: deploy
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5
