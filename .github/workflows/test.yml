@@ -80,6 +80,57 @@ jobs:
             sleep 5
           done
 
+  # The commands of README's section "Install".
+  install:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 90
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # Cargo clones this clone, and needs its history for that.
+          fetch-depth: 0
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - name: Install both programs
+        run: |
+          url=$(node --print 'url.pathToFileURL(".").href')
+          cd "$RUNNER_TEMP"
+          cargo install --locked --git "$url" flotilla --features page
+          cargo install --locked --git "$url" flotilla-tools
+      - name: flotilla play serves the page
+        timeout-minutes: 5
+        run: |
+          flotilla play --no-open --port 7878 &
+          trap 'kill $!' EXIT
+          until curl --silent --fail --output /dev/null http://127.0.0.1:7878/; do
+            kill -0 $!
+            sleep 1
+          done
+      - name: flotilla dev takes a write
+        timeout-minutes: 5
+        run: |
+          flotilla dev > dev.log 2>&1 &
+          trap 'cat dev.log; kill $!' EXIT
+          until grep --quiet 'servers are ready' dev.log; do
+            kill -0 $!
+            sleep 1
+          done
+          # The runners have no redis-cli.
+          exec 3<> /dev/tcp/127.0.0.1/7001
+          printf 'SET color blue\r\nGET color\r\nQUIT\r\n' >&3
+          grep blue <&3
+      - name: A scenario has the fingerprint that it has on Linux
+        working-directory: tests/released
+        run: |
+          read -r scenario fingerprint < 0.3.0/fingerprints.txt
+          flotilla-tools run "$scenario" | grep "fingerprint $fingerprint"
+
   # Switch Pages on once: in the repository's Settings, under Pages, choose the source "GitHub Actions".
   publish:
     needs: test
