@@ -16,7 +16,7 @@ pub(crate) fn of(folder: &Path) -> io::Result<u64> {
         let is_hidden = name.split('/').any(|part| part.starts_with('.'));
         if !is_hidden && ENDINGS.iter().any(|ending| name.ends_with(ending)) {
             let bytes = name.bytes().chain(fs::read(folder.join(&name))?);
-            // On Windows, git adds a carriage return to each line.
+            // On Windows, an editor may add a carriage return to each line.
             for byte in bytes.filter(|byte| *byte != b'\r') {
                 hash = (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
             }
