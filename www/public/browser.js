@@ -43,9 +43,10 @@
   need(typeof Worker === 'function' && moduleWorkers(), 'module workers');
   need(Array.prototype.toSorted, 'ECMAScript 2023');
   need(window.CSS && CSS.supports && CSS.supports('color', 'light-dark(red, red)'), 'light-dark colors in CSS');
+  need(window.CSS && CSS.supports && CSS.supports('selector(:has(a))'), ':has() in CSS');
   if (missing.length === 0) return;
   refuse(
     "Flotilla can't run in this browser: it has no " + missing.join(', no ') +
-      '. Use Chrome or Edge 123, Firefox 120 or Safari 17.5, or a later version.'
+      '. Use Chrome or Edge 123, Firefox 121 or Safari 17.5, or a later version.'
   );
 })();
