@@ -103,7 +103,12 @@ fn build(copy: &Path) -> Result<PathBuf> {
         }
     }
     xtask.args(["xtask", "build"]).current_dir(copy);
-    xtask.env("CARGO_TARGET_DIR", copy.join("target"));
+    // Microsoft's linker opens no path of more than 259 characters, and those below `OUT_DIR` would be longer.
+    let target = tempfile::TempDir::with_prefix("flotilla-")?;
+    xtask.env("CARGO_TARGET_DIR", target.path());
+    if env::var_os("XTASK_TOOLS").is_none() {
+        xtask.env("XTASK_TOOLS", target.path());
+    }
     // Cargo would read the output as instructions.
     match xtask.stdout(io::stderr()).status()?.success() {
         true => Ok(copy.join("dist")),
