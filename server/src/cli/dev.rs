@@ -39,6 +39,8 @@ const PAGE_PORT: u16 = 200;
 /// Between the port of a server for clients and the one that is only a Sentinel.
 const SENTINEL_PORTS: u16 = 300;
 const RECORD_SIZE: &str = "256mb";
+/// The exit code of one of these servers after an error. On Windows, Task Manager ends a process with 1.
+pub(super) const SERVER_FAILED: u8 = if cfg!(windows) { 2 } else { 1 };
 
 #[derive(Clone, Debug)]
 pub struct Options {

@@ -293,6 +293,13 @@ pub fn main() -> ExitCode {
     #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     let cli = Cli::parse();
+    let failure = match cli.command {
+        Command::Serve {
+            until_input_closes: true,
+            ..
+        } => dev::SERVER_FAILED.into(),
+        _ => ExitCode::FAILURE,
+    };
     match run(cli.command, cli.verbose) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -310,7 +317,7 @@ pub fn main() -> ExitCode {
                 true => tracing::error!("{text}"),
                 false => drop(writeln!(io::stderr(), "error: {text}")),
             }
-            ExitCode::FAILURE
+            failure
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The process of one server of `flotilla dev`.
 
-use super::{DevError, stopped};
+use super::{DevError, SERVER_FAILED, stopped};
 use crate::cli::live::{Act, Happenings};
 use crate::cli::settings::{names, variable};
 use flotilla_replica::internal::recording::Record;
@@ -27,6 +27,8 @@ pub(super) struct Supervisor {
 pub(super) struct Server {
     process: Child,
     input: Option<ChildStdin>,
+    /// On Windows, a second pause would need a second resume.
+    is_paused: bool,
     /// The last line that it logs.
     last: JoinHandle<String>,
 }
@@ -65,6 +67,7 @@ impl Supervisor {
         Ok(Server {
             input: process.stdin.take(),
             process,
+            is_paused: false,
             last,
         })
     }
@@ -82,7 +85,7 @@ impl Supervisor {
             let how = loop {
                 tokio::select! {
                     ended = server.process.wait() => break ended.map_err(DevError::Process)?,
-                    Some(act) = acts.recv(), if !stays_down => stays_down = self.act(&mut server.process, act),
+                    Some(act) = acts.recv(), if !stays_down => stays_down = self.act(&mut server, act),
                     () = stopped(&mut stop) => {
                         set_paused(&server.process, false);
                         drop(server.input);
@@ -92,7 +95,7 @@ impl Supervisor {
                 }
             };
             self.happenings.note(node, Record::Killed);
-            if !stays_down && how.code().is_some_and(|code| code != 0) {
+            if !stays_down && how.code().is_some_and(is_failure) {
                 let last = server.last.await.unwrap_or_default();
                 let why = last.trim_start_matches("error: ").into();
                 return Err(DevError::Ended { node, how, why });
@@ -117,19 +120,31 @@ impl Supervisor {
     }
 
     /// Returns whether the process is killed.
-    fn act(&self, process: &mut Child, act: Act) -> bool {
+    fn act(&self, server: &mut Server, act: Act) -> bool {
+        let process = &mut server.process;
         match act {
             Act::Crash => return process.start_kill().is_ok(),
-            Act::Pause if set_paused(process, true) => {
+            Act::Pause if !server.is_paused && set_paused(process, true) => {
+                server.is_paused = true;
                 self.happenings.note(self.node, Record::Paused)
             }
             Act::Resume => {
                 self.happenings.note(self.node, Record::Resumed);
+                server.is_paused = false;
                 set_paused(process, false);
             }
             Act::Pause | Act::Restart => {}
         }
         false
+    }
+}
+
+/// On Unix, a killed process has no exit code. On Windows, it has the code that its killer chose.
+fn is_failure(code: i32) -> bool {
+    const PANICKED: i32 = 101;
+    match cfg!(windows) {
+        true => [SERVER_FAILED.into(), PANICKED].contains(&code),
+        false => code != 0,
     }
 }
 
@@ -151,9 +166,37 @@ fn set_paused(process: &Child, is_paused: bool) -> bool {
     })
 }
 
-#[cfg(not(unix))]
-fn set_paused(_: &Child, _: bool) -> bool {
-    false
+/// Returns whether the system did it.
+#[cfg(windows)]
+#[allow(unsafe_code, reason = "the standard library can't pause a process")]
+fn set_paused(process: &Child, is_paused: bool) -> bool {
+    use std::os::windows::io::RawHandle;
+    use std::sync::LazyLock;
+    use win32job::{ExtendedLimitInfo, Job};
+
+    #[link(name = "ntdll")]
+    unsafe extern "system" {
+        fn NtSuspendProcess(process: RawHandle) -> i32;
+        fn NtResumeProcess(process: RawHandle) -> i32;
+    }
+    /// A paused server can't notice that its input closes. In this job, it is killed when this process ends.
+    static JOB: LazyLock<Option<Job>> = LazyLock::new(|| {
+        Job::create_with_limit_info(ExtendedLimitInfo::new().limit_kill_on_job_close()).ok()
+    });
+
+    let Some(handle) = process.raw_handle() else {
+        return false;
+    };
+    if is_paused && let Some(job) = &*JOB {
+        let _ = job.assign_process(handle as isize);
+    }
+    let change = if is_paused {
+        NtSuspendProcess
+    } else {
+        NtResumeProcess
+    };
+    // SAFETY: the handle stays open while `process` is borrowed.
+    unsafe { change(handle) == 0 }
 }
 
 /// Returns the last line.
