@@ -4,7 +4,7 @@ use super::tree::Tree;
 use anyhow::{Context, Result, anyhow, bail};
 use flotilla_core::trace::internal::{Answer, shorten};
 use std::collections::VecDeque;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::io::{BufRead, BufReader, PipeReader, Read, Write};
 use std::process::{ChildStdin, Command, ExitStatus};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
@@ -77,7 +77,8 @@ impl Program {
                 thread::sleep(Duration::from_secs(1) / TICKS_PER_SECOND);
             }
         });
-        let words = words.to_vec();
+        let mut words = words.to_vec();
+        words[0] = find(&words[0]);
         Program { words, watched }
     }
 
@@ -103,6 +104,20 @@ impl Program {
             output,
         })
     }
+}
+
+/// `Command` adds only `.exe` to a name, but `npx` and `gradlew` are batch files. This looks for all extensions in
+/// `PATHEXT`, on the path and then in the current folder.
+#[cfg(windows)]
+fn find(program: &OsStr) -> OsString {
+    let here = std::path::Path::new(".").join(program);
+    let file = which::which(program).or_else(|_| which::which(here));
+    file.map_or_else(|_| program.into(), OsString::from)
+}
+
+#[cfg(unix)]
+fn find(program: &OsStr) -> OsString {
+    program.into()
 }
 
 pub struct Process {
