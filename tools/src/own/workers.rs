@@ -18,7 +18,7 @@ impl<'a> Workers<'a> {
     pub fn new(program: &'a Program, jobs: Option<NonZeroUsize>, folder: &Path) -> Workers<'a> {
         let jobs = jobs.or_else(|| thread::available_parallelism().ok());
         let cluster = |job: usize| Cluster::new(program, folder.join(job.to_string()));
-        let clusters = (0..jobs.map_or(1, NonZeroUsize::get))
+        let clusters = (0..jobs_that_fit(jobs.map_or(1, NonZeroUsize::get)))
             .map(cluster)
             .collect();
         Workers { clusters }
@@ -65,4 +65,30 @@ impl<'a> Workers<'a> {
             found.min_by_key(|(place, _)| *place)
         })
     }
+}
+
+/// Raises the limit of open files, which on macOS is only 256. If the system refuses, fewer jobs fit.
+#[cfg(unix)]
+fn jobs_that_fit(jobs: usize) -> usize {
+    use flotilla_core::trace::internal::MAX_SERVERS;
+    use rustix::process::{Resource, getrlimit, setrlimit};
+    /// Three pipes for each server, and the folders that a job reads or removes.
+    const FILES_PER_JOB: u64 = 3 * MAX_SERVERS as u64 + 5;
+
+    // The tool itself needs no more than another job.
+    let wanted = (jobs as u64)
+        .saturating_add(1)
+        .saturating_mul(FILES_PER_JOB);
+    let mut limit = getrlimit(Resource::Nofile);
+    if limit.current.is_some_and(|current| current < wanted) {
+        limit.current = Some(wanted.min(limit.maximum.unwrap_or(wanted)));
+        let _ = setrlimit(Resource::Nofile, limit);
+    }
+    let files = getrlimit(Resource::Nofile).current.unwrap_or(wanted);
+    (files.min(wanted) / FILES_PER_JOB).saturating_sub(1).max(1) as usize
+}
+
+#[cfg(windows)]
+fn jobs_that_fit(jobs: usize) -> usize {
+    jobs
 }

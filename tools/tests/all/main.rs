@@ -5,3 +5,5 @@ mod grade;
 mod inspect;
 mod summary;
 mod sweep;
+#[cfg(unix)]
+mod test_raft;
