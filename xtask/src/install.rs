@@ -113,13 +113,28 @@ pub(crate) fn newer_servers(sh: &Shell) {
 /// Needs micromamba. `package` is a program's name, with `=version` or without. Returns whether `folder` has it.
 fn from_conda_forge(sh: &Shell, package: &str, folder: &Path) -> bool {
     let program = package.split_once('=').map_or(package, |(name, _)| name);
-    let options = ["--yes", "--quiet", "--channel", "conda-forge"];
-    let create = cmd!(
-        sh,
-        "micromamba create {options...} --prefix {folder} {package}"
-    );
+    let create = conda_create(sh, package, folder);
     folder.join("bin").join(program).exists()
         || (on_path(&["micromamba"]).is_some() && create.run().is_ok())
+}
+
+fn conda_create<'a>(sh: &'a Shell, package: &str, folder: &Path) -> Cmd<'a> {
+    let options = ["--yes", "--quiet", "--channel", "conda-forge"];
+    cmd!(
+        sh,
+        "micromamba create {options...} --prefix {folder} {package}"
+    )
+}
+
+/// Returns the folder of `python.exe`.
+pub(crate) fn windows_python(sh: &Shell) -> Result<PathBuf> {
+    let folder = sh.current_dir().join(TOOLS).join("windows-python");
+    if !folder.join("python.exe").exists() {
+        let create = conda_create(sh, "python=3.12", &folder);
+        // Compiling its modules would run that Python.
+        create.args(["--platform", "win-64", "--no-pyc"]).run()?;
+    }
+    Ok(folder)
 }
 
 pub(crate) fn cargo_fuzz(sh: &Shell) -> Result<()> {

@@ -14,6 +14,7 @@ mod site;
 mod system;
 mod test;
 mod upgrade;
+mod windows;
 
 use std::env;
 use std::path::Path;
@@ -23,7 +24,7 @@ use anyhow::{Context, Result, bail, ensure};
 use pico_args::Arguments;
 use xshell::{Shell, cmd};
 
-use system::{C_COMPILER, CHROMIUM, ETCD, NODE, Need, REDIS};
+use system::{C_COMPILER, CHROMIUM, ETCD, MICROMAMBA, MINGW, NODE, Need, REDIS, WINE};
 
 const USAGE: &str = "\
 Usage: cargo xtask COMMAND
@@ -34,7 +35,7 @@ Usage: cargo xtask COMMAND
                     --port N is then the first server's
     --no-open       Print the address, open no browser
     --fast          Compile without optimizing: ready sooner, runs slower, checks assertions
-  test            Run the lints and tests; `upgrade`, `package`, `soak` and `fuzz` are apart
+  test            Run the lints and tests; `upgrade`, `package`, `windows`, `soak` and `fuzz` are apart
     --quick         Only the lints and the tests that need no browser and no build for publishing
     --only STAGE    Run only this stage; repeat it for more than one: fmt, clippy, doc, native,
                     external, sweep, wasm-node, wasm-browser, wasm-size, page-check, page-e2e
@@ -54,6 +55,7 @@ Usage: cargo xtask COMMAND
     --against NAME  Only with this release
   package         Package the server with the page, install it outside the checkout, and try
                   `flotilla dev` and `flotilla play`
+  windows         On Linux, build the server and the tools for Windows, and try them under Wine
   inspect DIR     Print what a server's data directory contains, without changing it
   check-history FILE
                   Say whether a history of any key-value store is linearizable
@@ -231,6 +233,10 @@ fn run() -> Result<()> {
         "package" => Box::new(|sh| {
             require(&[&C_COMPILER, &NODE])?;
             package::run(sh)
+        }),
+        "windows" => Box::new(|sh| {
+            require(&[&C_COMPILER, &MINGW, &WINE, &MICROMAMBA])?;
+            windows::run(sh)
         }),
         "bless" => Box::new(bless),
         "shots" => Box::new(|sh| {

@@ -7,7 +7,7 @@ use std::process::Command;
 use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
-use crate::running::{Running, ask, free_port};
+use crate::running::{Running, ask, ask_redis, free_port};
 use crate::{files, site};
 
 const SERVER: &str = "flotilla";
@@ -93,16 +93,18 @@ fn try_dev(program: &Path, folder: &Path) -> Result<()> {
     let port = free_port()?;
     let mut command = Command::new(program);
     command.args(["dev", "--port", &port.to_string()]);
-    let _dev = Running::until(command.current_dir(folder), "servers are ready")?;
-    // The server closes the connection after QUIT, which ends the reply.
-    ask(port, "SET color blue\r\nQUIT\r\n", "+OK\r\n+OK\r\n")?;
-    ask(port + 2, "GET color\r\nQUIT\r\n", "$4\r\nblue\r\n+OK\r\n")
+    command.current_dir(folder);
+    let dev = Running::start(command)?;
+    dev.wait_for("servers are ready")?;
+    ask_redis(port, "SET color blue", "+OK")?;
+    ask_redis(port + 2, "GET color", "$4\r\nblue")
 }
 
 fn try_play(program: &Path, index: &str) -> Result<()> {
     let port = free_port()?;
     let mut command = Command::new(program);
     command.args(["play", "--no-open", "--port", &port.to_string()]);
-    let _play = Running::until(&mut command, "The page is at")?;
+    let play = Running::start(command)?;
+    play.wait_for("The page is at")?;
     ask(port, "GET / HTTP/1.0\r\n\r\n", index)
 }

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 
@@ -13,40 +13,67 @@ use anyhow::{Context, Result, ensure};
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The servers of `flotilla dev` stop when it ends.
-pub(crate) struct Running(Child);
+pub(crate) struct Running {
+    process: Child,
+    lines: mpsc::Receiver<String>,
+}
 
 impl Running {
-    /// Returns when the program has printed these words.
-    pub(crate) fn until(command: &mut Command, words: &'static str) -> Result<Running> {
-        let mut running = Running(command.stdout(Stdio::piped()).spawn()?);
-        let output = BufReader::new(running.0.stdout.take().context("it is piped")?);
-        let (ready, is_ready) = mpsc::channel();
+    pub(crate) fn start(command: impl Into<Command>) -> Result<Running> {
+        let mut process = command.into().stdout(Stdio::piped()).spawn()?;
+        let output = BufReader::new(process.stdout.take().context("it is piped")?);
+        let (printed, lines) = mpsc::channel();
         thread::spawn(move || {
             for line in output.lines().map_while(Result::ok) {
                 eprintln!("{line}");
-                if line.contains(words) {
-                    let _ = ready.send(());
-                }
+                let _ = printed.send(line);
             }
         });
-        let started = is_ready.recv_timeout(PATIENCE);
-        started.with_context(|| format!("{command:?} did not say \"{words}\""))?;
-        Ok(running)
+        Ok(Running { process, lines })
+    }
+
+    /// Waits for the next line with these words, and returns what follows them.
+    pub(crate) fn wait_for(&self, words: &str) -> Result<String> {
+        let began = Instant::now();
+        loop {
+            let line = self
+                .lines
+                .recv_timeout(PATIENCE.saturating_sub(began.elapsed()));
+            let line = line.with_context(|| format!("the program did not say \"{words}\""))?;
+            if let Some((_, rest)) = line.split_once(words) {
+                return Ok(rest.to_owned());
+            }
+        }
     }
 }
 
 impl Drop for Running {
     fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        let _ = self.process.kill();
+        let _ = self.process.wait();
     }
+}
+
+pub(crate) fn wait_until(what: &str, is_true: impl Fn() -> bool) -> Result<()> {
+    let began = Instant::now();
+    while !is_true() {
+        ensure!(began.elapsed() < PATIENCE, "timed out waiting until {what}");
+        thread::sleep(Duration::from_millis(100));
+    }
+    Ok(())
 }
 
 /// Three servers use the ports from the first one on, and those 100 above.
 pub(crate) fn free_port() -> Result<u16> {
     let is_free = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok();
     let fits = |first: &u16| (0..3).chain(100..103).all(|place| is_free(first + place));
-    (30_000..32_000).find(fits).context("no port is free")
+    (23_000..24_000).find(fits).context("no port is free")
+}
+
+/// Sends one command of Redis. The server closes the connection after QUIT, which ends the reply.
+pub(crate) fn ask_redis(port: u16, command: &str, expected: &str) -> Result<()> {
+    let request = format!("{command}\r\nQUIT\r\n");
+    ask(port, &request, &format!("{expected}\r\n+OK\r\n"))
 }
 
 pub(crate) fn ask(port: u16, request: &str, expected: &str) -> Result<()> {

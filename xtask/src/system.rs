@@ -107,6 +107,33 @@ pub(crate) const FIREFOX: Need = Need {
     is_there: |_| firefox().is_ok(),
 };
 
+pub(crate) const MINGW_GCC: &str = "x86_64-w64-mingw32-gcc";
+
+pub(crate) const MINGW: Need = Need {
+    name: "a C compiler for Windows",
+    packages: &["gcc-mingw-w64-x86-64-win32"],
+    ubuntu_has_them: true,
+    elsewhere: "install MinGW-w64",
+    is_there: |_| on_path(&[MINGW_GCC]).is_some(),
+};
+
+pub(crate) const WINE: Need = Need {
+    name: "Wine",
+    packages: &["wine", "wine64"],
+    ubuntu_has_them: true,
+    elsewhere: "get it from winehq.org",
+    is_there: |_| on_path(&["wine"]).is_some(),
+};
+
+/// It installs a Python for Windows.
+pub(crate) const MICROMAMBA: Need = Need {
+    name: "micromamba",
+    packages: &[],
+    ubuntu_has_them: false,
+    elsewhere: "get it from mamba.readthedocs.io",
+    is_there: |_| on_path(&["micromamba"]).is_some(),
+};
+
 pub(crate) fn chromium() -> Result<PathBuf> {
     let names = ["chromium", "chromium-browser", "google-chrome"];
     find("CHROMIUM_PATH", &names).context("Chromium is missing")
