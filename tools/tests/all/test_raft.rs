@@ -5,7 +5,7 @@ use std::process::Command;
 #[test]
 fn many_jobs_run_with_few_open_files() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let server = r#"while read line; do echo '{"done":true,"reusable":true}'; done"#;
+    let server = r#"while read line; do echo '{"done":true,"reusable":true,"apply":[],"wake":1000000}'; done"#;
     // The tool may raise the first limit, but not the second.
     for limit in ["-S -n 32", "-n 32"] {
         let output = Command::new("sh")
