@@ -3,11 +3,15 @@
 //! Any message in flight may arrive next, so messages are reordered freely. They are lost freely
 //! too: a message that never arrives is lost. The budget limits duplicates. A crash and the restart
 //! are one action, because nothing reaches a server that is down. Only prologues take snapshots.
+//!
+//! Status messages are always lost. Raft ignores them, and these servers don't wait for them,
+//! because they have no calendar clocks.
 
 use super::digest::{self, Clocks};
 use super::disk::MemoryDisk;
 use super::rules::{self, CoverageMark, Flags, History, Rule, Rules};
 use super::server::{Asked, Disks, Server, StepOutput};
+use super::steps::{Step, Steps};
 use bytes::Bytes;
 use flotilla_core::cache::{Apply, Command, Operation, Query, Sequence, SessionId};
 use flotilla_core::raft::{MembershipChange, Message, Role};
@@ -35,6 +39,9 @@ pub struct Budget {
     pub changes: u8,
     pub transfers: u8,
     pub disk_losses: u8,
+    /// Of the disk that the prologue has lost. Such a model loses no further disk, because that
+    /// could use an incarnation twice.
+    pub disk_returns: u8,
 }
 
 /// A cluster to explore.
@@ -56,6 +63,7 @@ pub struct Cluster {
     /// Brings the cluster to the state where the exploration starts.
     pub prologue: fn(&Cluster, &mut State),
     pub marks: &'static [CoverageMark],
+    pub steps: Arc<Steps>,
 }
 
 #[derive(Clone)]
@@ -91,6 +99,8 @@ pub struct State {
     pub broken: Rules,
     pub now: Instant,
     pub voters_are_fixed: bool,
+    /// The server whose disk the prologue has lost, as it was before.
+    pub lost: Option<Arc<Server>>,
     /// Which of the model's coverage marks the last step reached. Part of the state, so that the
     /// explorer visits such a step even if it leads to a known state.
     pub seen: Flags,
@@ -107,6 +117,7 @@ pub enum Action {
     Crash(NodeId),
     CrashAfterWriting(NodeId, DiskQueue),
     LoseDisk(NodeId),
+    FindDisk,
     Propose(NodeId),
     Read(NodeId),
     TakeSnapshot(NodeId),
@@ -115,7 +126,7 @@ pub enum Action {
 }
 
 impl Parcel {
-    fn new(envelope: Envelope, clocks: Clocks) -> Parcel {
+    pub fn new(envelope: Envelope, clocks: Clocks) -> Parcel {
         let envelope = Envelope {
             message: digest::plain(envelope.message, clocks),
             ..envelope
@@ -139,7 +150,8 @@ impl State {
             broken: Rules::default(),
             now: Instant::ZERO,
             voters_are_fixed: cluster.change == MembershipChange::default()
-                && cluster.budget.disk_losses == 0,
+                && cluster.budget.disk_returns == 0,
+            lost: None,
             seen: Flags::default(),
         };
         for node in (1..=cluster.nodes).map(NodeId) {
@@ -169,6 +181,10 @@ impl State {
 
     pub fn lose_messages(&mut self) {
         self.network.clear();
+    }
+
+    pub fn lose_messages_of(&mut self, node: NodeId) {
+        self.network.retain(|parcel| parcel.envelope.from != node);
     }
 
     fn send(&mut self, parcel: Parcel) {
@@ -201,6 +217,10 @@ impl State {
         let (raft, term) = (server.replica.raft(), envelope.message.term());
         // A crash may lose a term that is not durable, and the same term may start again.
         if term > raft.term() || term > server.durable.hard_state.term {
+            return false;
+        }
+        // Any response can tell of a lost disk.
+        if envelope.from_incarnation != raft.incarnation_of(envelope.from) {
             return false;
         }
         match (&envelope.message, raft.role()) {
@@ -282,7 +302,9 @@ impl Cluster {
             (state.left.changes, Action::ChangeMembership(node)),
             (state.left.transfers, Action::TransferLeadership(node)),
         ];
-        let requests = requests.into_iter().filter(|(left, _)| leads && *left > 0);
+        // Until the first entry is committed, a request would wait for status messages.
+        let serves = leads && server.replica.founding().is_some();
+        let requests = requests.into_iter().filter(|(left, _)| serves && *left > 0);
         actions.extend(requests.map(|(_, action)| action));
     }
 
@@ -303,11 +325,15 @@ impl Cluster {
         allowed && deadline.is_some_and(come)
     }
 
-    /// Whether a pre-vote request is in flight that the server would answer differently later.
+    /// Whether a request is in flight that the server would answer differently later.
     fn stickiness_matters(&self, state: &State, node: NodeId) -> bool {
         let server = state.server(node);
         let asked = |parcel: &Parcel| {
-            let question = matches!(parcel.envelope.message, Message::PreVoteRequest(_));
+            let question = match parcel.envelope.message {
+                Message::PreVoteRequest(_) => true,
+                Message::VoteRequest(_) => self.config.raft.check_quorum,
+                _ => false,
+            };
             question && parcel.envelope.to == node
         };
         let leads = matches!(server.replica.raft().role(), Role::Leader(_));
@@ -333,40 +359,62 @@ impl Cluster {
 
 /// What each action does.
 impl Cluster {
-    /// Runs `work` on one server. If an assertion fails, the server keeps its old state.
+    /// Runs `work` on one server. `cause` tells it from all other work. If an assertion fails, the
+    /// server keeps its old state.
     fn change(
         &self,
         state: &State,
         node: NodeId,
-        work: impl FnOnce(&mut Server, &mut StepOutput),
+        cause: impl Hash,
+        work: impl Fn(&mut Server, &mut StepOutput),
     ) -> State {
         let mut next = state.clone();
         next.seen = Flags::default();
         let place = node.0 as usize - 1;
-        let mut server = Server::clone(&state.servers[place]);
-        if self.clocks == Clocks::Shared {
-            server.clock = state.now;
-        }
-        let mut output = StepOutput::default();
-        let result = catch_unwind(AssertUnwindSafe(|| work(&mut server, &mut output)));
-        if result.is_err() {
-            next.broken.insert(Rule::NoAssertionFails);
+        let before = &state.servers[place];
+        let key = (node, state.digests[place], state.now, cause);
+        let step = self.steps.take(before, key, || {
+            let mut server = Server::clone(before);
+            if self.clocks == Clocks::Shared {
+                server.clock = state.now;
+            }
+            let mut output = StepOutput::default();
+            if catch_unwind(AssertUnwindSafe(|| work(&mut server, &mut output))).is_err() {
+                server = Server::clone(before);
+                output.broken.insert(Rule::NoAssertionFails);
+            }
+            Step::new(server, output, self.clocks)
+        });
+        let Some(step) = step else {
+            next.broken.insert(Rule::DigestIsComplete);
             return next;
-        }
-        next.digests[place] = digest::of(&server, self.clocks);
-        next.servers[place] = Arc::new(server);
-        rules::check(&mut next, node, &state.servers[place], &output);
-        for envelope in output.messages {
-            next.send(Parcel::new(envelope, self.clocks));
+        };
+        next.digests[place] = step.digest;
+        next.servers[place] = Arc::clone(&step.server);
+        rules::check(&mut next, node, before, &step);
+        for parcel in &step.sent {
+            next.send(parcel.clone());
         }
         next.drop_ignored();
         next.seen.keep(self.marks.iter().map(|mark| *mark as u32));
         next
     }
 
-    fn input(&self, state: &State, node: NodeId, input: Input) -> State {
-        self.change(state, node, |server, output| {
-            server.step(input, self.disks, output)
+    fn deliver(&self, state: &State, parcel: &Parcel) -> State {
+        self.change(
+            state,
+            parcel.envelope.to,
+            parcel.digest,
+            |server, output| {
+                let envelope = Envelope::clone(&parcel.envelope);
+                server.step(Input::Message(envelope), self.disks, output);
+            },
+        )
+    }
+
+    fn operate(&self, state: &State, node: NodeId, command: OperatorCommand) -> State {
+        self.change(state, node, ("operator", &command), |server, output| {
+            server.step(Input::Operator(command.clone()), self.disks, output);
         })
     }
 
@@ -377,9 +425,9 @@ impl Cluster {
             id,
             body,
         };
-        self.change(state, node, |server, output| {
+        self.change(state, node, (&request, committed), |server, output| {
             server.asked.push(Asked { id, committed });
-            server.step(Input::Request(request), self.disks, output);
+            server.step(Input::Request(request.clone()), self.disks, output);
         })
     }
 
@@ -409,15 +457,15 @@ impl Cluster {
     }
 
     fn deadline(&self, state: &State, node: NodeId) -> State {
-        self.change(state, node, |server, output| {
-            let due = server.replica.deadline().unwrap_or(server.clock);
+        self.change(state, node, "deadline", |server, output| {
+            let due = server.replica.raft().deadline().unwrap_or(server.clock);
             server.clock = server.clock.max(due);
             server.step(Input::Deadline, self.disks, output);
         })
     }
 
     fn crash(&self, state: &State, node: NodeId, written: Option<DiskQueue>) -> State {
-        self.change(state, node, |server, output| {
+        self.change(state, node, ("crash", written), |server, output| {
             if let Some(lane) = written {
                 server.execute(lane);
             }
@@ -428,17 +476,26 @@ impl Cluster {
     }
 
     fn lose_disk(&self, state: &State, node: NodeId) -> State {
-        self.change(state, node, |server, output| {
+        self.change(state, node, "lost disk", |server, output| {
             *server = server.lose_disk(self.voters_known_to(node), self.disks, output);
             output.restarted = true;
         })
     }
 
+    fn find_disk(&self, state: &State) -> State {
+        let lost = state.lost.as_ref().expect("the prologue loses a disk");
+        let node = lost.replica.id();
+        self.change(state, node, "found disk", |server, output| {
+            *server = lost.crash(self.voters_known_to(node), self.disks, output);
+            output.restarted = true;
+        })
+    }
+
     pub fn after(&self, state: &State, action: &Action) -> State {
-        let operator = |node, command| self.input(state, node, Input::Operator(command));
+        let operator = |node, command| self.operate(state, node, command);
         let mut next = match action {
             Action::Deadline(node) => self.deadline(state, *node),
-            Action::StickinessEnds(node) => self.change(state, *node, |server, _| {
+            Action::StickinessEnds(node) => self.change(state, *node, "stickiness", |server, _| {
                 server.clock = server.replica.raft().stickiness().until;
             }),
             Action::TimePasses(now) => State {
@@ -446,20 +503,21 @@ impl Cluster {
                 seen: Flags::default(),
                 ..state.clone()
             },
-            Action::Deliver(parcel) | Action::DeliverACopy(parcel) => {
-                let envelope = Envelope::clone(&parcel.envelope);
-                let mut sent = state.clone();
-                if matches!(action, Action::Deliver(_)) {
-                    sent.remove(parcel);
-                }
-                self.input(&sent, parcel.envelope.to, Input::Message(envelope))
+            Action::Deliver(parcel) => {
+                let mut next = self.deliver(state, parcel);
+                next.remove(parcel);
+                next
             }
+            Action::DeliverACopy(parcel) => self.deliver(state, parcel),
             Action::Persist(node, lane) => {
-                self.change(state, *node, |server, output| server.persist(*lane, output))
+                self.change(state, *node, ("persist", lane), |server, output| {
+                    server.persist(*lane, output)
+                })
             }
             Action::Crash(node) => self.crash(state, *node, None),
             Action::CrashAfterWriting(node, lane) => self.crash(state, *node, Some(*lane)),
             Action::LoseDisk(node) => self.lose_disk(state, *node),
+            Action::FindDisk => self.find_disk(state),
             Action::Propose(node) => self.propose(state, *node),
             Action::Read(node) => self.read(state, *node),
             Action::TakeSnapshot(node) => operator(*node, OperatorCommand::TakeSnapshot),
@@ -485,6 +543,7 @@ impl Cluster {
             Action::DeliverACopy(_) => &mut left.duplicates,
             Action::Crash(_) | Action::CrashAfterWriting(..) => &mut left.crashes,
             Action::LoseDisk(_) => &mut left.disk_losses,
+            Action::FindDisk => &mut left.disk_returns,
             Action::Propose(_) => &mut left.proposals,
             Action::Read(_) => &mut left.reads,
             Action::ChangeMembership(_) => &mut left.changes,
@@ -506,6 +565,7 @@ impl Model for Cluster {
     fn init_states(&self) -> Vec<State> {
         let mut state = State::new(self);
         (self.prologue)(self, &mut state);
+        state.seen = Flags::default();
         state.left = self.budget;
         vec![state]
     }
@@ -517,6 +577,9 @@ impl Model for Cluster {
         if self.clocks == Clocks::Shared {
             actions.extend(self.next_instant(state).map(Action::TimePasses));
         }
+        if state.left.disk_returns > 0 {
+            actions.push(Action::FindDisk);
+        }
         for parcel in &state.network {
             actions.push(Action::Deliver(parcel.clone()));
             if state.left.duplicates > 0 {
@@ -526,7 +589,17 @@ impl Model for Cluster {
     }
 
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
-        Some(self.after(state, &action))
+        let mut next = self.after(state, &action);
+        // A step that changes no server and sends nothing new would only use up a message or some
+        // budget. All that can happen after it can also happen without it.
+        if next.digests == state.digests
+            && next.now == state.now
+            && next.network.iter().all(|sent| state.place(sent).is_ok())
+        {
+            next.network.clone_from(&state.network);
+            next.left = state.left;
+        }
+        Some(next)
     }
 
     fn properties(&self) -> Vec<Property<Cluster>> {

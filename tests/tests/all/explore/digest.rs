@@ -2,22 +2,30 @@
 //!
 //! The digest covers everything that decides what a server does next. It leaves out:
 //!
-//! - The numbers of records and writes. They only say which write a message waits for, and the
-//!   digest has that.
+//! - The numbers and bytes of records and writes. The digest has which write a message waits for,
+//!   and what a restart would find after each write.
 //! - The random number generator. It only draws election timeouts, and the explorer chooses which
 //!   timer ends first.
 //! - Instants, if servers have separate clocks ([`Clocks::Own`]). Time then matters in three ways
 //!   only: a deadline comes, at any moment that the explorer chooses; a server stops sticking to its
 //!   leader, which the digest has as a yes or no; and a part of a snapshot is sent again at the next
 //!   heartbeat. Rounds matter only to leases and reads, which are not explored there.
+//!   Without rounds, no round trip is measured, so the windows of flow control never change.
+//! - What follows from the rest, such as the level, the founding and whether a vote is being stored.
+//! - What only status messages use, and timers that last longer than any model.
+//!
+//! `steps.rs` fails a model in which two servers with equal digests take different steps.
 
 use super::server::Server;
 use flotilla_core::raft::{
     Candidate, Follower, HandOver, Leader, Message, PreCandidate, Progress, ProgressState, Role,
     SnapshotTransfer,
 };
-use flotilla_core::types::{Fingerprint, Instant};
+use flotilla_core::types::{Fingerprint, Instant, NodeId};
 use std::hash::{Hash, Hasher};
+
+/// No model has more servers.
+const MAX_NODES: u32 = 3;
 
 /// How the servers' clocks relate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,16 +44,20 @@ pub fn of(server: &Server, clocks: Clocks) -> u64 {
     raft.snapshot().map(|snapshot| snapshot.covers).hash(to);
     raft.incoming().hash(to);
     (raft.membership(), raft.durable_last()).hash(to);
-    let members = raft.membership().members();
-    let heard = members.iter().map(|node| raft.incarnation_of(*node));
+    let heard = (1..=MAX_NODES).map(|node| raft.incarnation_of(NodeId(node)));
     (raft.incarnation(), heard.collect::<Vec<_>>()).hash(to);
     (server.replica.applied(), server.replica.applied_digest()).hash(to);
+    server.replica.superseded().hash(to);
     let promise = raft.stickiness().until;
     let config = &server.replica.config().raft;
     if (config.pre_vote || config.check_quorum) && server.clock < promise {
         (true, (clocks == Clocks::Shared).then_some(promise)).hash(to);
     }
     role(raft.role(), clocks, to);
+    if clocks == Clocks::Shared {
+        let flow_control = postcard::to_stdvec(&raft.release_four());
+        flow_control.expect("checkpoints store it").hash(to);
+    }
     (&server.durable, &server.asked).hash(to);
     disk(server, clocks, to);
     to.finish()
@@ -73,7 +85,8 @@ pub fn plain(mut message: Message, clocks: Clocks) -> Message {
 fn disk(server: &Server, clocks: Clocks, to: &mut Fingerprint) {
     let newest_in_flight = server.writes.iter().map(|pending| pending.upto).max();
     for pending in &server.writes {
-        (pending.write.id.queue, &pending.write.ops).hash(to);
+        let lane = pending.write.id.queue;
+        (lane, server.durable_after(lane)).hash(to);
     }
     server.replica.writes_pending().hash(to);
     for (record, node, message) in server.replica.raft().waiting_messages() {

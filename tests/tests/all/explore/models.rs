@@ -1,4 +1,4 @@
-//! The clusters that are explored.
+//! The clusters that are explored. Those that lose disks are in `lost_disks.rs`.
 
 use super::cluster::{Budget, Cluster};
 use super::digest::Clocks;
@@ -7,13 +7,13 @@ use super::rules::CoverageMark;
 use super::server::Disks;
 use flotilla_core::raft::{self, MembershipChange};
 use flotilla_core::replica::{Config, LogTimeConfig};
-use flotilla_core::types::{Duration, Instant, NodeId, Term};
+use flotilla_core::types::{Duration, Instant, Level, NodeId, Term};
 use stateright::{Checker, HasDiscoveries, Model};
 use std::io::Write;
 use std::sync::Arc;
 
 /// Raft as in the paper: three servers, disks without delay, separate clocks.
-fn paper(name: &'static str) -> Cluster {
+pub fn paper(name: &'static str) -> Cluster {
     let raft = raft::Config {
         pre_vote: false,
         check_quorum: false,
@@ -24,6 +24,7 @@ fn paper(name: &'static str) -> Cluster {
         name,
         config: Arc::new(Config {
             raft,
+            level: Level::NEWEST,
             // No key expires here, and different timestamps would make different states.
             log_time: LogTimeConfig {
                 resolution: Duration::secs(86_400),
@@ -41,11 +42,22 @@ fn paper(name: &'static str) -> Cluster {
         change: MembershipChange::default(),
         prologue: prologue::nothing,
         marks: &[],
+        steps: Arc::default(),
     }
 }
 
+/// The same with the settings of real servers, except for the precision of timestamps.
+fn real(name: &'static str) -> Cluster {
+    with(paper(name), |config| {
+        *config = Config {
+            log_time: config.log_time.clone(),
+            ..Config::for_servers()
+        };
+    })
+}
+
 /// Explores all states, prints the figures, and fails with the shortest path to a broken rule.
-fn explore(cluster: Cluster) {
+pub fn explore(cluster: Cluster) {
     let (name, began) = (cluster.name, std::time::Instant::now());
     let checker = cluster.clone().checker();
     let checker = checker.finish_when(HasDiscoveries::AnyFailures);
@@ -149,6 +161,44 @@ fn slow_disks() {
         last_term: Term(1),
         marks: &[CoverageMark::LeaderElected, CoverageMark::WriteLost],
         ..paper("slow disks")
+    });
+}
+
+#[test]
+fn real_settings() {
+    explore(Cluster {
+        budget: Budget {
+            elections: 2,
+            proposals: 1,
+            ..Budget::default()
+        },
+        prologue: prologue::led,
+        marks: &[
+            CoverageMark::TieBroken,
+            CoverageMark::LeaderElected,
+            CoverageMark::ClientAnswered,
+        ],
+        ..real("real settings")
+    });
+}
+
+#[test]
+fn heartbeats_during_a_write() {
+    explore(Cluster {
+        budget: Budget {
+            heartbeats: 1,
+            proposals: 1,
+            crashes: 1,
+            ..Budget::default()
+        },
+        disks: Disks::Later,
+        prologue: prologue::led,
+        marks: &[
+            CoverageMark::AnsweredWhileStoring,
+            CoverageMark::WriteLost,
+            CoverageMark::ClientAnswered,
+        ],
+        ..paper("heartbeats during a write")
     });
 }
 
@@ -278,48 +328,5 @@ fn a_leader_hands_over() {
             CoverageMark::LeaderDeposed,
         ],
         ..paper("a leader hands over")
-    });
-}
-
-#[test]
-fn a_disk_is_lost() {
-    explore(Cluster {
-        budget: Budget {
-            elections: 1,
-            heartbeats: 1,
-            disk_losses: 1,
-            ..Budget::default()
-        },
-        prologue: prologue::third_has_the_committed_entry,
-        marks: &[CoverageMark::LeaderElected, CoverageMark::VoteRestored],
-        ..paper("a disk is lost")
-    });
-}
-
-#[test]
-fn a_vote_is_forgotten() {
-    explore(Cluster {
-        budget: Budget {
-            elections: 2,
-            disk_losses: 1,
-            ..Budget::default()
-        },
-        last_term: Term(1),
-        marks: &[CoverageMark::LeaderElected, CoverageMark::VoteRestored],
-        ..paper("a vote is forgotten")
-    });
-}
-
-#[test]
-fn two_disks_are_lost() {
-    explore(Cluster {
-        budget: Budget {
-            elections: 1,
-            disk_losses: 2,
-            ..Budget::default()
-        },
-        prologue: prologue::led,
-        marks: &[CoverageMark::VoteRestored, CoverageMark::TooManyVotesOnHold],
-        ..paper("two disks are lost")
     });
 }

@@ -7,8 +7,14 @@ use flotilla_core::types::NodeId;
 
 pub fn nothing(_: &Cluster, _: &mut State) {}
 
+/// Also finishes all writes.
 fn act(cluster: &Cluster, state: &mut State, action: Action) {
     *state = cluster.after(state, &action);
+    for node in (1..=cluster.nodes).map(NodeId) {
+        while let Some(pending) = state.server(node).writes.first() {
+            *state = cluster.after(state, &Action::Persist(node, pending.write.id.queue));
+        }
+    }
 }
 
 /// Delivers the messages that `wanted` accepts, and those that follow from them, until none is left.
@@ -92,4 +98,37 @@ pub fn third_has_the_committed_entry(cluster: &Cluster, state: &mut State) {
     act(cluster, state, Action::Propose(N1));
     deliver_among(cluster, state, &[N1, N3]);
     state.lose_messages();
+}
+
+/// The first server leads term 2, and doesn't know that the third has elected the second in term 3.
+/// In flight are the first's heartbeats, and the third's acknowledgement of the first entry of term 2.
+pub fn two_leaders(cluster: &Cluster, state: &mut State) {
+    led(cluster, state);
+    // This write stores that the first entry is committed.
+    act(cluster, state, Action::Propose(N1));
+    deliver(cluster, state, |_| true);
+    act(cluster, state, Action::Crash(N1));
+    elect(cluster, state, N1, &[N2, N3]);
+    deliver(cluster, state, |envelope| envelope.from == N1);
+    elect(cluster, state, N2, &[N3]);
+    state.lose_messages_of(N2);
+    act(cluster, state, Action::Deadline(N1));
+}
+
+/// The third server has lost its disk and caught up. The entry that puts its vote on hold is in
+/// flight from the first to the second.
+pub fn third_is_on_hold(cluster: &Cluster, state: &mut State) {
+    led(cluster, state);
+    state.lost = Some(state.server(N3).clone().into());
+    act(cluster, state, Action::LoseDisk(N3));
+    act(cluster, state, Action::Deadline(N1));
+    deliver_among(cluster, state, &[N1, N2]);
+    deliver_among(cluster, state, &[N1, N3]);
+}
+
+/// That entry is committed. The one that restores the vote is in flight to both followers.
+pub fn third_is_restored_soon(cluster: &Cluster, state: &mut State) {
+    third_is_on_hold(cluster, state);
+    deliver(cluster, state, |envelope| envelope.to == N2);
+    deliver(cluster, state, |envelope| envelope.to == N1);
 }

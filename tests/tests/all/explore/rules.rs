@@ -2,10 +2,13 @@
 
 use super::cluster::{Cluster, State};
 use super::server::{Durable, Server, StepOutput};
-use flotilla_core::raft::{self, CampaignReason, Log, Payload, Role, quorum::majority};
+use super::steps::Step;
+use flotilla_core::raft::{
+    self, AppendOutcome, CampaignReason, Log, Message, Payload, Role, VoteRefusal, quorum::majority,
+};
 use flotilla_core::replica::Outcome;
 use flotilla_core::replica::internal::Event;
-use flotilla_core::types::{Index, NodeId, Term};
+use flotilla_core::types::{Incarnation, Index, Level, NodeId, Term};
 use std::sync::Arc;
 
 /// A set of flags: the discriminants of an enum.
@@ -53,6 +56,9 @@ pub enum Rule {
     DurableBeforeSent,
     ReadsAreFresh,
     NoAssertionFails,
+    NoServerStops,
+    LevelIsNewest,
+    DigestIsComplete,
 }
 
 /// A situation that a model must reach: without it, a rule may hold only because nothing happened.
@@ -75,6 +81,13 @@ pub enum CoverageMark {
     WriteLost,
     VoteRestored,
     TooManyVotesOnHold,
+    JointCommitted,
+    Superseded,
+    TieBroken,
+    AnsweredWhileStoring,
+    VoteOnHoldRefused,
+    FormerIncarnationRefused,
+    ElectedByNewIncarnation,
 }
 
 type Condition = fn(&Cluster, &State) -> bool;
@@ -99,7 +112,7 @@ impl Rule {
             kept::<{ Rule::LogMatching as u32 }>,
         ),
         (
-            "a new leader has all committed entries",
+            "a leader has all entries that earlier terms have committed",
             kept::<{ Rule::LeaderCompleteness as u32 }>,
         ),
         (
@@ -129,6 +142,18 @@ impl Rule {
         (
             "no assertion of the core fails",
             kept::<{ Rule::NoAssertionFails as u32 }>,
+        ),
+        (
+            "no server stops with an error",
+            kept::<{ Rule::NoServerStops as u32 }>,
+        ),
+        (
+            "the first entry brings the newest level",
+            kept::<{ Rule::LevelIsNewest as u32 }>,
+        ),
+        (
+            "servers with equal digests take equal steps",
+            kept::<{ Rule::DigestIsComplete as u32 }>,
         ),
     ];
 }
@@ -225,6 +250,41 @@ impl CoverageMark {
             "so many votes are on hold that no leader can be elected",
             reached::<{ CoverageMark::TooManyVotesOnHold as u32 }>,
         ),
+        (
+            CoverageMark::JointCommitted,
+            "old and new voters commit together",
+            reached::<{ CoverageMark::JointCommitted as u32 }>,
+        ),
+        (
+            CoverageMark::Superseded,
+            "a server learns that its disk is outdated",
+            reached::<{ CoverageMark::Superseded as u32 }>,
+        ),
+        (
+            CoverageMark::TieBroken,
+            "one of two equal servers refuses the other its pre-vote",
+            reached::<{ CoverageMark::TieBroken as u32 }>,
+        ),
+        (
+            CoverageMark::AnsweredWhileStoring,
+            "a follower answers a heartbeat before its log is stored",
+            reached::<{ CoverageMark::AnsweredWhileStoring as u32 }>,
+        ),
+        (
+            CoverageMark::VoteOnHoldRefused,
+            "a server refuses its vote because that is on hold",
+            reached::<{ CoverageMark::VoteOnHoldRefused as u32 }>,
+        ),
+        (
+            CoverageMark::FormerIncarnationRefused,
+            "a message from before the loss of a disk is refused",
+            reached::<{ CoverageMark::FormerIncarnationRefused as u32 }>,
+        ),
+        (
+            CoverageMark::ElectedByNewIncarnation,
+            "a server that lost its disk helps to elect a leader",
+            reached::<{ CoverageMark::ElectedByNewIncarnation as u32 }>,
+        ),
     ];
 }
 
@@ -252,18 +312,37 @@ impl History {
 }
 
 /// Checks one step of one server.
-pub fn check(state: &mut State, node: NodeId, before: &Server, output: &StepOutput) {
+pub fn check(state: &mut State, node: NodeId, before: &Server, step: &Step) {
+    let output = &step.output;
+    let replica = &step.server.replica;
+    if replica.failure().is_some() {
+        state.broken.insert(Rule::NoServerStops);
+    }
+    if replica.superseded().is_some() {
+        state.seen.add(CoverageMark::Superseded as u32);
+    }
+    if replica.applied().index > Index::ZERO && replica.level() != Level::NEWEST {
+        state.broken.insert(Rule::LevelIsNewest);
+    }
     state.broken.0.join(output.broken.0);
     elected(state, node, output);
     if !output.restarted {
-        compare(state, before, node);
+        compare(state, before.replica.raft(), replica.raft());
     }
     if output.lost_a_write {
         state.seen.add(CoverageMark::WriteLost as u32);
     }
     logs_match(state, node);
-    commits(state, node);
+    commits(state, replica.raft());
+    leaders_are_complete(state);
     answers(state, output);
+    for parcel in &step.sent {
+        if let Message::AppendResponse(response) = &parcel.envelope.message
+            && response.outcome == AppendOutcome::Storing
+        {
+            state.seen.add(CoverageMark::AnsweredWhileStoring as u32);
+        }
+    }
     for event in &output.events {
         if let Some(mark) = mark(event) {
             state.seen.add(mark as u32);
@@ -273,20 +352,17 @@ pub fn check(state: &mut State, node: NodeId, before: &Server, output: &StepOutp
 
 fn elected(state: &mut State, node: NodeId, output: &StepOutput) {
     for event in &output.events {
-        let Event::Raft(raft::internal::Event::BecameLeader { term, .. }) = event else {
+        let Event::Raft(raft::internal::Event::BecameLeader { term, votes, .. }) = event else {
             continue;
         };
         let other = |(led, who): &(Term, NodeId)| led == term && *who != node;
         if state.history.leaders.iter().any(other) {
             state.broken.insert(Rule::ElectionSafety);
         }
-        let log = state.server(node).replica.raft().log().clone();
-        let lacks = |(entry, by): &(raft::Entry, Term)| {
-            let index = entry.position.index;
-            by < term && index > log.base().index && log.get(index) != Some(entry)
-        };
-        if state.history.committed.iter().any(lacks) {
-            state.broken.insert(Rule::LeaderCompleteness);
+        let membership = state.server(node).replica.raft().membership();
+        let is_new = |voter: &NodeId| membership.incarnation(*voter) > Incarnation::FIRST;
+        if votes.iter().any(is_new) {
+            state.seen.add(CoverageMark::ElectedByNewIncarnation as u32);
         }
         let history = Arc::make_mut(&mut state.history);
         history.leaders.push((*term, node));
@@ -295,17 +371,28 @@ fn elected(state: &mut State, node: NodeId, output: &StepOutput) {
     }
 }
 
-fn compare(state: &mut State, before: &Server, node: NodeId) {
-    let (old, new) = (
-        before.replica.raft(),
-        state.server(node).replica.raft().clone(),
-    );
+/// It holds after an election too: the leader of an earlier term may still commit.
+fn leaders_are_complete(state: &mut State) {
+    let rafts = state.servers.iter().map(|server| server.replica.raft());
+    for leader in rafts.filter(|raft| matches!(raft.role(), Role::Leader(_))) {
+        let log = leader.log();
+        let lacks = |(entry, by): &(raft::Entry, Term)| {
+            let index = entry.position.index;
+            *by < leader.term() && index > log.base().index && log.get(index) != Some(entry)
+        };
+        if state.history.committed.iter().any(lacks) {
+            state.broken.insert(Rule::LeaderCompleteness);
+        }
+    }
+}
+
+fn compare(state: &mut State, old: &raft::Raft, new: &raft::Raft) {
     let same_term = old.term() == new.term();
     if same_term && old.vote().is_some() && old.vote() != new.vote() {
         state.broken.insert(Rule::OneVotePerTerm);
     }
     let leads = |raft: &raft::Raft| matches!(raft.role(), Role::Leader(_));
-    if same_term && leads(old) && leads(&new) {
+    if same_term && leads(old) && leads(new) {
         let mut kept = old
             .log()
             .range(new.log().base().index, old.log().last().index);
@@ -313,7 +400,7 @@ fn compare(state: &mut State, before: &Server, node: NodeId) {
             state.broken.insert(Rule::LeaderAppendOnly);
         }
     }
-    if leads(old) && !leads(&new) {
+    if leads(old) && !leads(new) {
         state.seen.add(CoverageMark::LeaderDeposed as u32);
     }
     if new.commit() < old.commit() {
@@ -349,8 +436,7 @@ fn agree(a: &Log, b: &Log) -> bool {
     pairs.iter().all(|(a, b)| a == b)
 }
 
-fn commits(state: &mut State, node: NodeId) {
-    let raft = state.server(node).replica.raft().clone();
+fn commits(state: &mut State, raft: &raft::Raft) {
     let known = state.history.commit();
     for entry in raft.log().range(raft.log().base().index, raft.commit()) {
         let index = entry.position.index;
@@ -362,8 +448,10 @@ fn commits(state: &mut State, node: NodeId) {
         }
     }
     if state.history.commit() > known {
-        let client =
-            |(entry, _): &(raft::Entry, Term)| matches!(entry.payload, Payload::Command(_));
+        // The first entry is the command that founds the cluster.
+        let client = |(entry, _): &(raft::Entry, Term)| {
+            entry.position.index > Index(1) && matches!(entry.payload, Payload::Command(_))
+        };
         if state.history.committed[known.0 as usize..]
             .iter()
             .any(client)
@@ -371,7 +459,12 @@ fn commits(state: &mut State, node: NodeId) {
             state.seen.add(CoverageMark::EntryCommitted as u32);
         }
     }
-    if state.voters_are_fixed && !is_on_a_majority(state) {
+    let has_first_disk =
+        |server: &Arc<Server>| server.replica.raft().incarnation() == Incarnation::FIRST;
+    if state.voters_are_fixed
+        && state.servers.iter().all(has_first_disk)
+        && !is_on_a_majority(state)
+    {
         state.broken.insert(Rule::CommittedIsOnAMajority);
     }
 }
@@ -430,7 +523,21 @@ fn mark(event: &Event) -> Option<CoverageMark> {
         raft::internal::Event::LearnerCaughtUp { .. } => Some(CoverageMark::LearnerPromoted),
         raft::internal::Event::VoteRestored { .. } => Some(CoverageMark::VoteRestored),
         raft::internal::Event::TooManyVotesOnHold { .. } => Some(CoverageMark::TooManyVotesOnHold),
+        raft::internal::Event::MembershipCommitted { membership, .. } if membership.is_joint() => {
+            Some(CoverageMark::JointCommitted)
+        }
         raft::internal::Event::MembershipCommitted { .. } => Some(CoverageMark::ChangeCommitted),
+        raft::internal::Event::PreVoteRefused {
+            why: VoteRefusal::WinsTie,
+            ..
+        } => Some(CoverageMark::TieBroken),
+        raft::internal::Event::VoteRefused {
+            why: VoteRefusal::VoteOnHold { .. },
+            ..
+        } => Some(CoverageMark::VoteOnHoldRefused),
+        raft::internal::Event::FormerIncarnationRefused { .. } => {
+            Some(CoverageMark::FormerIncarnationRefused)
+        }
         _ => None,
     }
 }

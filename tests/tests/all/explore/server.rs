@@ -5,7 +5,7 @@ use super::rules::{Rule, Rules};
 use flotilla_core::raft::{AppendOutcome, Message};
 use flotilla_core::replica::internal::{Effects, Event, Input, Setup};
 use flotilla_core::replica::{
-    Config, DiskQueue, Envelope, Member, Outcome, Replica, Response, Write,
+    CacheOverrides, Config, DiskQueue, Envelope, Member, Outcome, Replica, Response, Write,
 };
 use flotilla_core::storage::{self, HardState, Identity, LogEntry};
 use flotilla_core::types::{ClusterId, Incarnation, Index, Instant, Mutants, NodeId, Position};
@@ -98,13 +98,12 @@ impl Server {
             snapshots_in_files: false,
         };
         let mut effects = Effects::default();
-        let replica = Replica::start_from(
-            Setup::new(Arc::clone(config), member, u64::from(node.0)),
-            &disk,
-            clock,
-            &mut effects,
-        )
-        .expect("a crash alone leaves nothing that a start refuses");
+        let setup = Setup {
+            overrides: CacheOverrides::for_servers(),
+            ..Setup::new(Arc::clone(config), member, u64::from(node.0))
+        };
+        let replica = Replica::start_from(setup, &disk, clock, &mut effects)
+            .expect("a crash alone leaves nothing that a start refuses");
         let mut server = Server {
             replica,
             clock,
@@ -163,6 +162,13 @@ impl Server {
             op.execute(&mut self.disk).expect("this disk never fails");
         }
         self.read_disk();
+    }
+
+    /// What a restart would find after the oldest write of a lane.
+    pub fn durable_after(&self, lane: DiskQueue) -> Arc<Durable> {
+        let mut server = self.clone();
+        server.execute(lane);
+        server.durable
     }
 
     fn finish_writes(&mut self, disks: Disks, output: &mut StepOutput) {
