@@ -8,9 +8,11 @@
 //!
 //! The leader restores the vote with two entries. The first names the new incarnation and keeps its
 //! vote on hold. The other voters commit it, so every later quorum knows. Then the server catches
-//! up like a learner, and the second entry restores its vote. The leader does this for one server
-//! at a time. So each quorum overlaps with the next, as if one server was added (dissertation,
-//! section 4.1), because the old incarnation can never be part of a quorum again.
+//! up like a learner, and the second entry restores its vote. Each quorum overlaps with the next,
+//! because both are majorities of the same voters.
+//!
+//! Safety needs each rule here, unless its comment says otherwise: without it, a model in
+//! `tests/tests/all/explore` finds two leaders of one term, or one that lacks a committed entry.
 
 use crate::internal::{BugEffect, Event, Output};
 use crate::{Conflict, Membership, Message, Progress, Raft, Role};
@@ -34,7 +36,8 @@ impl Membership {
         renewed.map_or(Incarnation::FIRST, |r| r.address.incarnation)
     }
 
-    /// Whether votes and acknowledgements of this incarnation count.
+    /// Whether votes and acknowledgements of this incarnation count. Safety doesn't need the test
+    /// for a voter, because quorums ask only voters. It keeps others from starting elections.
     #[must_use]
     pub fn counts(&self, address: Address) -> bool {
         let node = address.node;
@@ -78,7 +81,8 @@ impl Raft {
 
     /// The oldest incarnation of another server that this one accepts messages from. A leader
     /// accepts only the newest: what an older one acknowledged may be lost. The others also accept
-    /// the one that has the vote, which may return when its lost disk is found.
+    /// the one that has the vote, which may return when its lost disk is found. Safety doesn't need
+    /// that exception, but an election may need that vote.
     #[must_use]
     pub fn min_incarnation_of(&self, node: NodeId) -> Incarnation {
         match &self.role {
@@ -89,7 +93,8 @@ impl Raft {
         }
     }
 
-    /// The newest incarnation of another server that this one knows of.
+    /// The newest incarnation of another server that this one knows of. An older one than the log
+    /// names would be safe too, but its vote would seem to be on hold.
     #[must_use]
     pub fn incarnation_of(&self, node: NodeId) -> Incarnation {
         let heard = self
@@ -100,7 +105,9 @@ impl Raft {
         heard.map_or(named, |address| address.incarnation.max(named))
     }
 
-    /// Whether this server is a voter that may have lost data and has not caught up yet.
+    /// Whether this server is a voter that may have lost data and has not caught up yet. It then
+    /// refuses its vote. Safety doesn't need that, because a candidate counts the vote only if its
+    /// own log has restored it.
     #[must_use]
     pub fn is_vote_on_hold(&self) -> bool {
         let membership = self.membership();
@@ -138,7 +145,8 @@ impl Raft {
             .collect()
     }
 
-    /// Whether the other voters can't form a quorum, however long they wait.
+    /// Whether the other voters can't form a quorum, however long they wait. It only informs
+    /// operators, so safety doesn't need it.
     #[must_use]
     pub fn too_many_votes_on_hold(&self) -> bool {
         self.too_many_votes_on_hold_besides(&|_| false)
@@ -208,6 +216,9 @@ impl Raft {
     /// them, and it answers a request that left after the leader had the acknowledgement. Then the
     /// leader accepts only its next incarnation, which the follower learns from the leader's next
     /// message.
+    ///
+    /// Safety doesn't need this while servers notice their own losses. It limits the harm of an old
+    /// copy of a disk, which looks complete.
     pub(super) fn detect_lost_entries(
         &mut self,
         now: Instant,
@@ -242,7 +253,8 @@ impl Raft {
         true
     }
 
-    /// What an older incarnation acknowledged says nothing about the new one.
+    /// What an older incarnation acknowledged says nothing about the new one, which would never get
+    /// those entries again. Safety doesn't need this: they are committed before the vote is restored.
     fn reset_progress(&mut self, now: Instant, node: NodeId) {
         let next = self.log.last().index.next();
         let Role::Leader(leader) = &mut self.role else {
@@ -281,6 +293,10 @@ fn needs_own_vote(message: &Message) -> bool {
 /// The leader.
 impl Raft {
     /// The next membership on the way to count every vote again. The present one must be committed.
+    ///
+    /// Safety doesn't depend on the order of the servers, or on taking one at a time. Nor does it need
+    /// the wait until a server has caught up: whoever counts its vote has the entry that restored it,
+    /// and so all earlier ones. The wait makes sure that a restored voter can help to commit at once.
     pub(super) fn next_rejoin_step(&self, now: Instant, out: &mut Output) -> Option<Membership> {
         if self.knows_only_first_incarnations() {
             return None;
@@ -317,7 +333,8 @@ impl Raft {
         Some(membership.with_vote(address))
     }
 
-    /// Records the incarnations of servers that become voters.
+    /// Records the incarnations of servers that become voters. Safety doesn't need this, but their
+    /// votes would begin on hold, and the change might never find its quorum.
     pub(super) fn with_incarnations_of_new_voters(&self, next: Membership) -> Membership {
         let new_voters = next.voters.clone();
         new_voters
