@@ -295,7 +295,7 @@ impl Raft {
     /// The next membership on the way to count every vote again. The present one must be committed.
     ///
     /// Safety doesn't depend on the order of the servers, or on taking one at a time. Nor does it need
-    /// the wait until a server has caught up: whoever counts its vote has the entry that restored it,
+    /// the wait until a server has caught up: a server that counts its vote has the entry that restored it,
     /// and so all earlier ones. The wait makes sure that a restored voter can help to commit at once.
     pub(super) fn next_rejoin_step(&self, now: Instant, out: &mut Output) -> Option<Membership> {
         if self.knows_only_first_incarnations() {

@@ -218,3 +218,56 @@ fn a_lost_disk_is_found() {
         ..paper("a lost disk is found")
     });
 }
+
+#[test]
+fn a_message_is_repeated_in_an_election() {
+    explore(Cluster {
+        budget: Budget {
+            elections: 1,
+            duplicates: 1,
+            ..Budget::default()
+        },
+        prologue: prologue::third_is_restored_soon,
+        marks: &[CoverageMark::ElectedByNewIncarnation],
+        ..paper("a message is repeated in an election")
+    });
+}
+
+#[test]
+fn a_voter_leaves_during_an_election() {
+    explore(Cluster {
+        budget: Budget {
+            elections: 1,
+            changes: 1,
+            ..Budget::default()
+        },
+        change: MembershipChange {
+            voters: vec![NodeId(1), NodeId(3)],
+            learners: vec![],
+        },
+        prologue: prologue::third_is_restored_soon,
+        marks: &[
+            CoverageMark::ElectedByNewIncarnation,
+            CoverageMark::JointCommitted,
+        ],
+        ..paper("a voter leaves during an election")
+    });
+}
+
+#[test]
+fn a_second_slow_disk_is_lost() {
+    explore(Cluster {
+        budget: Budget {
+            elections: 1,
+            disk_losses: 1,
+            ..Budget::default()
+        },
+        disks: Disks::Later,
+        prologue: prologue::third_is_restored_soon,
+        marks: &[
+            CoverageMark::ElectedByNewIncarnation,
+            CoverageMark::TooManyVotesOnHold,
+        ],
+        ..paper("a second slow disk is lost")
+    });
+}
