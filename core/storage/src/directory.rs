@@ -383,6 +383,7 @@ fn check_name(file: &str) -> Result<(), DiskError> {
 
 /// Only its owner can read a file that this creates.
 fn private() -> OpenOptions {
+    #[cfg_attr(not(unix), allow(unused_mut))]
     let mut options = OpenOptions::new();
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
