@@ -135,6 +135,10 @@ fn rare() -> Vec<SimEvent> {
         }),
         raft(Raft::ReadsDelayed { term: Term(4) }),
         raft(Raft::SnapshotDamaged { covers }),
+        raft(Raft::SnapshotIgnored {
+            covers,
+            commit: Index(13),
+        }),
         raft(Raft::MembershipReverted {
             index: Index(12),
             membership: Arc::new(Membership::of_voters(&[first, second])),

@@ -145,8 +145,8 @@ fn other_versions_and_cut_snapshots_are_refused() {
     let good = cache.snapshot();
     let restore = |bytes: &[u8]| Cache::restore(cache.config().clone(), bytes);
     let mut newer = good.to_vec();
-    newer[0] = 9;
-    assert_eq!(restore(&newer), Err(RestoreError::Format { given: 9 }));
+    newer[0] = 99;
+    assert_eq!(restore(&newer), Err(RestoreError::Format { given: 99 }));
     for cut in 0..good.len() {
         let error = restore(&good[..cut]).expect_err("it was cut");
         let expected = matches!(error, RestoreError::CutShort { .. });
