@@ -50,8 +50,8 @@ Usage: cargo xtask COMMAND
   soak            Kill, pause and wipe real servers under load, and check every answer
   upgrade         Replace the servers of each earlier release one by one under load, and
                   check every answer. Also runs `interface`
-  interface       Compare the public Rust interface of the libraries with releases 0.2.0 and
-                  0.3.0, and compile the programs of 0.3.0 with today's core
+  interface       Compare the public Rust interface of the libraries with each release from
+                  0.2.0 on, and compile the programs of 0.3.0 with today's core
     --against NAME  Only with this release
   package         Package the server with the page, install it outside the checkout, and try
                   `flotilla dev` and `flotilla play`
