@@ -20,6 +20,10 @@ fn servers_are_named_as_they_announce_themselves_also_at_level_one() -> Result<(
         let others = client.text("SENTINEL SENTINELS jobs").ok()?;
         others.contains(&third).then_some(())
     })?;
+    for words in ["primaries", "PRIMARY jobs", "GET-PRIMARY-ADDR-BY-NAME jobs"] {
+        let reply = client.ask(&format!("SENTINEL {words}"))?;
+        ensure!(matches!(reply, Value::Array(_)), "{reply}");
+    }
     client.ask("HELLO 3")?;
     wait_for("a map", || {
         matches!(client.ask("SENTINEL MASTER jobs"), Ok(Value::Map(_))).then_some(())

@@ -219,13 +219,22 @@ impl Sentinel {
         args: &[Bytes],
         only_sentinel: bool,
     ) -> Result<(Value, Option<NodeId>), Error> {
+        let subcommand = args[0].to_ascii_uppercase();
+        // Valkey 8 has a second name for each of these.
+        let subcommand: &[u8] = match &subcommand[..] {
+            given if self.release < Release::V0_5 => given,
+            b"PRIMARIES" => b"MASTERS",
+            b"PRIMARY" => b"MASTER",
+            b"GET-PRIMARY-ADDR-BY-NAME" => b"GET-MASTER-ADDR-BY-NAME",
+            given => given,
+        };
         let mut substitute = None;
         let mut master = |sentinel: &mut Sentinel| {
             substitute = sentinel.substitute(now);
             let other = substitute.map(|member| &sentinel.announced[&member]);
             other.or(sentinel.master()).cloned()
         };
-        let reply = match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
+        let reply = match (subcommand, &args[1..]) {
             (b"MASTERS", []) => {
                 Value::from_iter(master(self).map(|it| self.master_record(&it, only_sentinel)))
             }
