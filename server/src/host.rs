@@ -12,7 +12,6 @@ mod orders;
 pub(crate) mod ports;
 pub(crate) mod serve;
 mod sockets;
-mod standstill;
 pub(crate) mod timed;
 
 use crate::clients::announce::SentinelReport;
@@ -24,7 +23,6 @@ use crate::host::disk::DiskThreads;
 use crate::host::model::ModelThread;
 pub use inbox::{Asker, Event, Events, FromSocket, Inbox, Inquiry, ToSocket, inbox};
 use operations::Operations;
-use standstill::Standstills;
 
 use crate::operators::log;
 
@@ -62,6 +60,9 @@ const SLOW_WRITE_PAUSE: Duration = Duration::secs(60);
 /// After so many bytes of replies, the sockets get their turn: they send them, and count the rest.
 const TURN_REPLY_BYTES: usize = 8 << 20;
 
+/// An idle loop wakes after this time, so a standstill may seem longer by this much.
+const LONGEST_SLEEP: Duration = Duration::millis(50);
+
 /// How long a server that has shut down waits for the other ones to answer its clients.
 const LAST_CALLS: Duration = Duration::secs(1);
 /// Enough for the connections to write what they have.
@@ -71,7 +72,6 @@ const LAST_REPLIES: time::Duration = time::Duration::from_millis(10);
 pub struct Threads {
     pub model: ModelThread,
     pub repeater: Repeater,
-    pub standstills: Standstills,
 }
 
 pub struct Host {
@@ -93,7 +93,8 @@ pub struct Host {
     /// The newest connection over which another server passes on requests. Their answers go back
     /// there. A server that restarts numbers its requests anew, and ignores answers to others.
     askers: BTreeMap<NodeId, (Connection, Link)>,
-
+    /// When the loop has last looked for a standstill.
+    ran_at: Instant,
     /// Once the replica has shut down: when this server ends at the latest.
     ends_by: Option<Instant>,
 }
@@ -124,6 +125,7 @@ impl Host {
             sentinel,
             peers: BTreeMap::new(),
             askers: BTreeMap::new(),
+            ran_at: clock.now(),
             ends_by: None,
         }
     }
@@ -177,7 +179,8 @@ impl Host {
     fn deadline(&self, replica: Option<Instant>) -> Instant {
         let due = replica.into_iter().chain(self.connections.deadline()).min();
         // The repeater must see that the loop runs.
-        let latest = self.core.now() + self.core.replica().config().raft.heartbeat_interval;
+        let interval = self.core.replica().config().raft.heartbeat_interval;
+        let latest = self.core.now() + interval.min(LONGEST_SLEEP);
         due.map_or(latest, |due| due.min(latest))
     }
 

@@ -1,8 +1,11 @@
-// Replaces a server's resolver, wall clock and syncs, through LD_PRELOAD. No lookup leaves the process.
+// Replaces a server's resolver, wall clock and disk, through LD_PRELOAD. No lookup leaves the process.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <netdb.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -53,4 +56,27 @@ int fsync(int file) {
 int fdatasync(int file) {
     wait_for_disk();
     return REAL(fdatasync)(file);
+}
+
+// While MOCK_BLOCKED names a symbolic link, no file whose path contains the link's text is opened or written.
+static void wait_for_file(const char *path) {
+    const char *link = getenv("MOCK_BLOCKED");
+    char part[256] = {0};
+    while (link && readlink(link, part, sizeof part - 1) > 0 && strstr(path, part)) usleep(10000);
+}
+
+int open64(const char *path, int flags, ...) {
+    va_list rest;
+    va_start(rest, flags);
+    int mode = flags & O_CREAT ? va_arg(rest, int) : 0;
+    va_end(rest);
+    wait_for_file(path);
+    return REAL(open64)(path, flags, mode);
+}
+
+ssize_t write(int file, const void *bytes, size_t count) {
+    char link[32], path[4096] = {0};
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    if (readlink(link, path, sizeof path - 1) > 0) wait_for_file(path);
+    return REAL(write)(file, bytes, count);
 }

@@ -3,7 +3,6 @@
 use super::folder;
 use super::operations::Operations;
 use super::ports::Port;
-use super::standstill::Standstills;
 use crate::accept;
 use crate::cli::check;
 use crate::cli::settings::ServerSettings;
@@ -295,7 +294,6 @@ async fn run(
     let threads = Threads {
         model: ModelThread::start(settings.model_url.clone(), inbox.clone())?,
         repeater: Repeater::start(Arc::clone(&network), interval)?,
-        standstills: Standstills::start(clock)?,
     };
     let monitor = Monitor::new(replica.replica(), clock.now());
     let mut operations =

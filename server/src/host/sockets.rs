@@ -29,10 +29,14 @@ impl Host {
         }
     }
 
+    /// Clients give up whether the process was paused, a call of the system blocked, or a step took long.
     pub(super) fn note_standstill(&mut self, now: Instant) {
-        let stood = self.threads.standstills.take(now);
+        let stood = now.since(std::mem::replace(&mut self.ran_at, now));
         if self.connections.on_standstill(stood) {
-            warn!("this process stood still for {}", span(stood));
+            warn!(
+                "this server stood still for {}: it was paused, blocked or in a long step",
+                span(stood)
+            );
             self.clients.backlogs.add_permits(1);
         }
         for id in self.connections.take_sockets_to_read() {
@@ -72,7 +76,7 @@ impl Host {
         }
         if late_writes > 0 {
             warn!(
-                "refused the writes of clients ({late_writes}) that may have given up while this process stood still"
+                "refused the writes of clients ({late_writes}) that may have given up while this server stood still"
             );
         }
         for (why, count) in cut_off {

@@ -7,6 +7,8 @@
 #![cfg(unix)]
 
 mod backup;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod blocked;
 #[cfg(target_os = "linux")]
 mod bounds;
 mod cases;

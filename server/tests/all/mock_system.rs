@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// Returns a shell's command that loads the mock. Further variables may follow.
-fn mock(place: &Path) -> Result<String> {
+pub fn mock(place: &Path) -> Result<String> {
     let library = place.join("mock.so");
     let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/mock_system.c");
     output(

@@ -1,4 +1,4 @@
-//! What connections do after their server's process has stood still.
+//! What connections do after their server has stood still: it was paused, blocked or in a long step.
 //!
 //! Meanwhile a client may have given up a write, repeated it at another server, and written something newer. The first
 //! copy still waits in a socket here, and would undo that. Behind it stands the end of the input. So the host reads
@@ -69,7 +69,7 @@ pub(super) fn is_order(args: &[Bytes]) -> bool {
 
 /// A host that calls none of these begins all commands, however long they have waited.
 impl<H: ConnectionHost> Connections<H> {
-    /// No thread of the process has run for this time. The host says so before the next [`Connections::advance`].
+    /// The host's loop has not turned for this time. The host says so before the next [`Connections::advance`].
     ///
     /// Returns whether that was long. Then the host accepts the connections that wait at its port, and reads
     /// [these sockets](Connections::take_sockets_to_read).

@@ -1,0 +1,52 @@
+//! Files that block a server's calls, while its log can be written.
+
+use crate::common::{ask, unstarted};
+use crate::mock_system::mock;
+use anyhow::Result;
+use flotilla_soak::cluster::{Cluster, wait_for};
+use std::time::Duration;
+use std::{fs, thread};
+use tempfile::TempDir;
+
+/// The servers get these flags, and run in the temporary folder.
+fn started(count: u16, flags: &str) -> Result<(Cluster, TempDir)> {
+    let (mut cluster, place) = unstarted(count, &["request_timeout=30s"])?;
+    let (mock, dir) = (mock(place.path())?, place.path().display());
+    let commands = format!("cd '{dir}'; {mock} MOCK_BLOCKED=blocked; set -- \"$@\" {flags}");
+    for node in cluster.nodes() {
+        cluster.start_after(node, &commands)?;
+    }
+    cluster.wait_until_whole()?;
+    Ok((cluster, place))
+}
+
+/// Blocks all files whose paths contain `part`.
+fn block(place: &TempDir, part: &str) -> Result<()> {
+    Ok(std::os::unix::fs::symlink(
+        part,
+        place.path().join("blocked"),
+    )?)
+}
+
+fn unblock(place: &TempDir) -> Result<()> {
+    Ok(fs::remove_file(place.path().join("blocked"))?)
+}
+
+#[test]
+fn a_loop_that_was_blocked_applies_no_write_that_its_client_has_given_up() -> Result<()> {
+    let (cluster, place) = started(1, "")?;
+    // The loop reads this file for INFO.
+    block(&place, "/proc/self/status")?;
+    let mut asking = cluster.client(1)?;
+    asking.send(&["INFO"])?;
+    wait_for("the loop to block", || {
+        cluster.info(1, "raft_role").is_none().then_some(())
+    })?;
+    cluster.client(1)?.send(&["SET", "order", "paid"])?;
+    // A shorter standstill does not count.
+    thread::sleep(Duration::from_secs(1));
+    unblock(&place)?;
+    cluster.wait_for_log(1, "refused the writes of clients")?;
+    assert_eq!(ask(&cluster, 1, "GET order")?, "(nil)");
+    Ok(())
+}
