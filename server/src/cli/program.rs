@@ -8,6 +8,7 @@ use super::settings::{Given, ServerSettings, SettingsError, described_defaults, 
 use super::signals::{ignore_hangup, stop_on_signal};
 use super::{export, import, inspect, operate, play, record, restore};
 use crate::host::{model, serve};
+use crate::operators::output::{self, Output};
 use crate::operators::record::Recording;
 use crate::security::certificates;
 use anyhow::{Context as _, Result, anyhow};
@@ -300,7 +301,9 @@ pub fn main() -> ExitCode {
         } => dev::SERVER_FAILED.into(),
         _ => ExitCode::FAILURE,
     };
-    match run(cli.command, cli.verbose) {
+    let result = run(cli.command, cli.verbose);
+    output::drain();
+    match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             // The errors of the core and of the server have their causes in their own text.
@@ -315,8 +318,9 @@ pub fn main() -> ExitCode {
             });
             match LOGS_JSON.load(Ordering::Relaxed) {
                 true => tracing::error!("{text}"),
-                false => drop(writeln!(io::stderr(), "error: {text}")),
+                false => drop(Output.write_all(format!("error: {text}\n").as_bytes())),
             }
+            output::drain();
             failure
         }
     }
@@ -333,7 +337,7 @@ fn start_log(verbose: u8, is_json: bool) {
     let log = tracing_subscriber::fmt()
         .with_max_level(level)
         .with_target(false)
-        .with_writer(io::stderr)
+        .with_writer(|| Output)
         // Otherwise the server panics when its log has no reader any more.
         .log_internal_errors(false);
     LOGS_JSON.store(is_json, Ordering::Relaxed);
@@ -373,6 +377,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             until_input_closes,
         } => {
             let settings = from.settings()?;
+            output::start_queue()?;
             start_log(verbose, settings.logs_json);
             ignore_hangup()?;
             let stop = stop_on_signal(until_input_closes)?;

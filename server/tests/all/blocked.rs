@@ -50,3 +50,23 @@ fn a_loop_that_was_blocked_applies_no_write_that_its_client_has_given_up() -> Re
     assert_eq!(ask(&cluster, 1, "GET order")?, "(nil)");
     Ok(())
 }
+
+fn write_megabytes(cluster: &Cluster, node: usize, count: usize) -> Result<()> {
+    let command = format!("SET large {}", "v".repeat(250_000));
+    for _ in 0..4 * count {
+        assert_eq!(ask(cluster, node, &command)?, "OK");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_server_whose_output_blocks_serves_counts_the_dropped_lines_and_can_end() -> Result<()> {
+    // It prints each command that it applies.
+    let (mut cluster, place) = started(1, "-vv")?;
+    block(&place, "n1.log")?;
+    write_megabytes(&cluster, 1, 2)?;
+    unblock(&place)?;
+    cluster.wait_for_log(1, "dropped lines (")?;
+    block(&place, "n1.log")?;
+    cluster.stop(1)
+}

@@ -61,8 +61,10 @@ fn a_wiped_follower_gets_its_snapshot_and_its_entries_about_once() -> Result<()>
         (needed..needed * 3 / 2 + idle).contains(&sent),
         "{sent} bytes"
     );
-    let logs = String::from_iter(cluster.nodes().flat_map(|node| cluster.log(node)));
-    ensure!(logs.contains(&progress), "{logs}");
+    wait_for(&progress, || {
+        let mut logs = cluster.nodes().flat_map(|node| cluster.log(node));
+        logs.find(|log| log.contains(&progress))
+    })?;
     Ok(())
 }
 

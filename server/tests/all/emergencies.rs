@@ -212,7 +212,10 @@ fn a_leader_replaces_snapshot_files_that_are_deleted_or_cut_short() -> Result<()
             damage(snapshot)?;
         }
         cluster.start(3).and(cluster.wait_until_whole())?;
-        ensure!((cluster.log(1)? + &cluster.log(2)?).contains("can't send a snapshot"));
+        wait_for("the warning", || {
+            let mut logs = [1, 2].into_iter().flat_map(|node| cluster.log(node));
+            logs.find(|log| log.contains("can't send a snapshot"))
+        })?;
         assert_eq!(ask(&cluster, 3, "DBSIZE")?, "45");
     }
     Ok(())

@@ -38,7 +38,7 @@ fn servers_without_data_elect_no_leader_until_they_are_initialized() -> Result<(
     );
     assert_eq!(cluster.leader(), None);
     assert_eq!(client.info("raft_vote")?, "vote on hold");
-    ensure!(cluster.log(1)?.contains("run `flotilla init` for each"));
+    cluster.wait_for_log(1, "run `flotilla init` for each")?;
 
     for node in cluster.nodes() {
         cluster.kill(node)?;

@@ -1,0 +1,73 @@
+//! The standard error of the program. A server prints through a queue, because a file or a pipe may block.
+
+use super::queue::Queue;
+use std::backtrace::{Backtrace, BacktraceStatus};
+use std::io::{self, Write};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::{panic, thread};
+use tracing::warn;
+
+const MAX_QUEUED_BYTES: usize = 1 << 20;
+
+static QUEUE: OnceLock<Queue<Vec<u8>>> = OnceLock::new();
+static DROPPED: AtomicU64 = AtomicU64::new(0);
+
+/// Each write must be a whole line.
+pub struct Output;
+
+impl Write for Output {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        let Some(queue) = QUEUE.get() else {
+            return io::stderr().write(line);
+        };
+        // A gap lasts until the queue is empty, so that its warning has room and stands in its place.
+        if queue.is_full() || (DROPPED.load(Relaxed) > 0 && !queue.is_empty()) {
+            DROPPED.fetch_add(1, Relaxed);
+        } else {
+            queue.push(line.len(), line.into());
+        }
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// From now on, no thread waits for its lines. The program must [`drain`] the queue before it ends.
+pub fn start_queue() -> io::Result<()> {
+    let queue = Queue::start("output", MAX_QUEUED_BYTES, |line: Vec<u8>| print(&line))?;
+    let queue = QUEUE.get_or_init(|| queue);
+    // The usual hook would overtake the queue, and wait for a blocked output for ever.
+    panic::set_hook(Box::new(|panic| {
+        let (thread, trace) = (thread::current(), Backtrace::capture());
+        let mut text = format!("thread '{}' {panic}\n", thread.name().unwrap_or_default());
+        if trace.status() == BacktraceStatus::Captured {
+            text += &trace.to_string();
+        }
+        queue.push(text.len(), text.into());
+        drain();
+    }));
+    Ok(())
+}
+
+fn print(line: &[u8]) {
+    // Its reader may have left.
+    let _ = io::stderr().write_all(line);
+    if QUEUE.get().is_some_and(Queue::is_empty)
+        && let count @ 1.. = DROPPED.swap(0, Relaxed)
+    {
+        warn!("dropped lines ({count}) here, because the output was blocked or too slow");
+    }
+}
+
+/// Waits until all lines are printed, unless the output is blocked.
+pub fn drain() {
+    if let Some(queue) = QUEUE.get()
+        && queue.mark().wait()
+    {
+        // The last line may have added the warning about a gap.
+        queue.mark().wait();
+    }
+}
