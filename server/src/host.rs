@@ -77,10 +77,11 @@ pub struct Threads {
 pub struct Host {
     cluster: ClusterId,
     node: NodeId,
+    /// Dropped before `core`, so that no heartbeat is repeated while the recorders finish.
+    threads: Threads,
     core: TimedReplica,
     clock: Clock,
     disk: DiskThreads,
-    threads: Threads,
     clients: Arc<Registry>,
     operations: Operations,
     /// For the next step of the replica.
@@ -137,7 +138,6 @@ impl Host {
         loop {
             self.carry_out();
             if let Some(end) = self.end() {
-                self.core.flush_recording();
                 sleep(LAST_REPLIES).await;
                 return (end, self.disk);
             }

@@ -468,8 +468,12 @@ fn replay(file: &Path) -> Result<()> {
         let error = in_file(&error);
         anyhow!("{error}. Release {release} recorded its {steps} steps, and this is {own}")
     })?;
+    let end = match replica.has_shut_down() {
+        true => "",
+        false => "The recording ends without a shutdown, so later steps may be missing.\n",
+    };
     print(&format!(
-        "{steps} steps had the same effects as in the recording. {} has applied entry {}.\n{}",
+        "{steps} steps had the same effects as in the recording. {} has applied entry {}.\n{end}{}",
         replica.id(),
         replica.applied(),
         record::NOT_CHECKED

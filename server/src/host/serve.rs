@@ -19,7 +19,7 @@ use crate::host::model::ModelThread;
 use crate::host::timed::{Clock, TimedReplica};
 use crate::host::{self, End, Event, Host, Inbox, Threads};
 use crate::operators::http;
-use crate::operators::record::{Recorder, Start};
+use crate::operators::record::{QueuedRecorder, Recorder, Start};
 use crate::operators::recorder::FlightRecorder;
 use crate::security::renewal::Renewal;
 use crate::security::tls::Tls;
@@ -246,7 +246,8 @@ async fn run(
         None => None,
         Some(path) => {
             start.add_files(&disk)?;
-            let recorder = Recorder::create_with(path, &start, &settings.cache);
+            let recorder = Recorder::create_with(path, &start, &settings.cache)
+                .and_then(QueuedRecorder::start);
             let path = path.into();
             Some(recorder.map_err(|error| match error.kind() {
                 io::ErrorKind::AlreadyExists => ServeError::Recorded { path },

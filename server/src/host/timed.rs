@@ -1,7 +1,7 @@
 //! The replica with its clock, its effects and maybe a recording.
 
 use crate::host::disk::DiskThreads;
-use crate::operators::record::{Recorder, Start};
+use crate::operators::record::{QueuedRecorder, Start};
 use crate::operators::recorder::{ClientNotes, FlightRecorder};
 use crate::operators::stats::Stats;
 use flotilla_cache::Notice;
@@ -22,7 +22,7 @@ const MOSTLY_PAUSED: u64 = 32;
 pub struct TimedReplica {
     replica: Replica,
     clock: Clock,
-    recorder: Option<Recorder>,
+    recorder: Option<QueuedRecorder>,
     flight_recorder: Option<FlightRecorder>,
     /// What [`processor_time`] said, and when. It needs a call of the system, which takes as long as a small step.
     used: (time::Duration, Instant),
@@ -91,7 +91,11 @@ impl TimedReplica {
         start: &Start,
         overrides: &CacheOverrides,
         disk: &dyn Disk,
-        (clock, recorder, mut flight_recorder): (Clock, Option<Recorder>, Option<FlightRecorder>),
+        (clock, recorder, mut flight_recorder): (
+            Clock,
+            Option<QueuedRecorder>,
+            Option<FlightRecorder>,
+        ),
     ) -> Result<TimedReplica, StartError> {
         let mut effects = Effects::default();
         let mut setup = start.setup(overrides);

@@ -12,6 +12,7 @@
 //! settings by name, since those after release 0.1.0 have no position. Each other one has a [`Step`]. A
 //! server that was killed leaves the last one unfinished.
 
+use super::queue::Queue;
 use crate::cli::settings::set_core;
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
@@ -38,6 +39,9 @@ const FIRST_FORMAT: u8 = 4;
 
 /// Its recordings name no release.
 const FIRST_RELEASE: &str = "0.1.0";
+
+/// It is large, because a full queue ends the recording.
+const MAX_QUEUED_BYTES: usize = 256 << 20;
 
 /// What [`Replica::start`] got.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -174,17 +178,7 @@ impl Recorder {
     }
 
     pub(crate) fn add_step(&mut self, at: Instant, inputs: &[Input], effects: &Effects) {
-        let effects = digest(effects);
-        self.attempt(|file| {
-            write(
-                file,
-                &Step {
-                    at,
-                    inputs,
-                    effects,
-                },
-            )
-        });
+        self.attempt(|file| write_step(file, at, inputs, effects));
     }
 
     pub fn flush(&mut self) {
@@ -198,6 +192,70 @@ impl Recorder {
             self.file = None;
         }
     }
+}
+
+/// A [`Recorder`] on a thread of its own. The file has no checkpoints, so it ends where a step is dropped.
+pub(crate) struct QueuedRecorder {
+    queue: Queue<Vec<u8>>,
+    /// The frames since the last flush. `None` once the recording has ended.
+    frames: Option<Vec<u8>>,
+}
+
+impl QueuedRecorder {
+    pub fn start(mut recorder: Recorder) -> io::Result<QueuedRecorder> {
+        recorder.flush();
+        let queue = Queue::start("record", MAX_QUEUED_BYTES, move |frames: Vec<u8>| {
+            recorder.attempt(|file| file.write_all(&frames));
+            recorder.flush();
+        })?;
+        Ok(QueuedRecorder {
+            queue,
+            frames: Some(Vec::new()),
+        })
+    }
+
+    pub fn add_step(&mut self, at: Instant, inputs: &[Input], effects: &Effects) {
+        if let Some(frames) = &mut self.frames {
+            write_step(frames, at, inputs, effects).expect("every step can be encoded");
+        }
+    }
+
+    pub fn flush(&mut self) {
+        let Some(frames) = self.frames.take_if(|frames| !frames.is_empty()) else {
+            return;
+        };
+        if self.queue.is_full() {
+            return tracing::error!("the recording ends here: its disk is blocked or too slow");
+        }
+        self.queue.push(frames.capacity(), frames);
+        self.frames = Some(Vec::new());
+    }
+}
+
+impl Drop for QueuedRecorder {
+    fn drop(&mut self) {
+        self.flush();
+        if !self.queue.mark().wait() {
+            tracing::error!("the recording lacks its last steps: its disk is blocked or too slow");
+        }
+    }
+}
+
+fn write_step(
+    file: &mut impl Write,
+    at: Instant,
+    inputs: &[Input],
+    effects: &Effects,
+) -> io::Result<()> {
+    let effects = digest(effects);
+    write(
+        file,
+        &Step {
+            at,
+            inputs,
+            effects,
+        },
+    )
 }
 
 /// Such a file has digests of the events of release 0.3.0, whichever release writes it.

@@ -1,8 +1,8 @@
 //! Files that block a server's calls, while its log can be written.
 
-use crate::common::{ask, unstarted};
+use crate::common::{ask, output, program, unstarted};
 use crate::mock_system::mock;
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, wait_for};
 use std::time::Duration;
 use std::{fs, thread};
@@ -69,4 +69,19 @@ fn a_server_whose_output_blocks_serves_counts_the_dropped_lines_and_can_end() ->
     cluster.wait_for_log(1, "dropped lines (")?;
     block(&place, "n1.log")?;
     cluster.stop(1)
+}
+
+#[test]
+fn a_server_whose_file_of_inputs_blocks_serves_and_completes_it_before_it_ends() -> Result<()> {
+    let (mut cluster, place) = started(1, "--record inputs")?;
+    let replay = || output(program().arg("replay").arg(place.path().join("inputs")));
+    block(&place, "/inputs")?;
+    write_megabytes(&cluster, 1, 2)?;
+    ensure!(replay()?.contains("later steps may be missing"));
+    cluster.signal(1, "TERM")?;
+    cluster.wait_for_log(1, "all data is stored")?;
+    unblock(&place)?;
+    ensure!(cluster.process(1)?.wait()?.success());
+    ensure!(!replay()?.contains("missing"));
+    Ok(())
 }
