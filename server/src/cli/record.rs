@@ -188,6 +188,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
     let mut merger = Merger::default();
     let (said, has_older) = collect(&mut servers, wanted, &mut merger)?;
     merger.align();
+    merger.mark_unwritten();
     let began = merger.time_zero(wanted);
     let highest = servers
         .keys()
@@ -301,7 +302,7 @@ pub fn replay(file: &[u8]) -> Result<String> {
         RecordedScripts::default(),
         0,
     );
-    let mut progress = Progress::new();
+    let (mut progress, mut gaps) = (Progress::new(), String::new());
     loop {
         let so_far = || format!("{steps} steps had the same effects as in the recording, then");
         let damaged = RecordingError::Damaged {
@@ -339,6 +340,14 @@ pub fn replay(file: &[u8]) -> Result<String> {
                     .ok_or_else(|| differs("its beginning".into(), &begin.release))?;
                 replicas.insert(node, (replica, begin.release));
             }
+            (Record::Missing, _) => {
+                gaps += &format!("{node}'s recording has a gap at {time}: steps are missing.\n");
+            }
+            (Record::Killed, Some((replica, _))) if !replica.has_shut_down() => {
+                gaps += &format!(
+                    "{node} ends without a shutdown at {time}, so its last steps may be missing.\n"
+                );
+            }
             (Record::End, _) => break,
             _ => {}
         }
@@ -353,7 +362,7 @@ pub fn replay(file: &[u8]) -> Result<String> {
         )
     });
     Ok(format!(
-        "{steps} steps of cluster {} had the same effects as in the recording.\n{}{NOT_CHECKED}",
+        "{steps} steps of cluster {} had the same effects as in the recording.\n{gaps}{}{NOT_CHECKED}",
         header.cluster,
         String::from_iter(states)
     ))

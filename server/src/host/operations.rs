@@ -18,7 +18,7 @@ use crate::operators::status::Status;
 use crate::operators::{advice, alerts, info, metrics};
 use crate::security::renewal::Renewal;
 use flotilla_raft::Standing;
-use flotilla_redis::Value;
+use flotilla_redis::{Error, Value};
 use flotilla_replica::internal::{Event, Monitor};
 use flotilla_replica::{Founders, HostFacts, NotReady, PeerReport, Readiness, Replica, StopError};
 use flotilla_types::{Index, Instant, NodeId};
@@ -143,12 +143,18 @@ impl Host {
             Inquiry::Status => asker.reply(Value::text(
                 serde_json::to_string(&self.status()).expect("it can be encoded"),
             )),
-            Inquiry::Record(_) if !self.core.is_recorded() => asker
-                .reply(flotilla_redis::Error::new("it records nothing: set `record_size`").into()),
             Inquiry::Record(args) => {
+                let Some(mark) = self.core.mark_recording() else {
+                    return asker.reply(Error::new("it records nothing: set `record_size`").into());
+                };
                 let folder = Folder::of(&self.operations.dir);
                 tokio::task::spawn_blocking(move || {
-                    asker.reply(folder.command(&args).unwrap_or_else(Value::from))
+                    // The list of files decides how much is read, so it must have all steps so far.
+                    let reply = match args.is_empty() && !mark.wait() {
+                        true => Err(Error::new("the disk of its recording is blocked")),
+                        false => folder.command(&args),
+                    };
+                    asker.reply(reply.unwrap_or_else(Value::from))
                 });
             }
             Inquiry::Order(order) => self.on_order(order, asker),

@@ -1,6 +1,7 @@
 //! The replica with its clock, its effects and maybe a recording.
 
 use crate::host::disk::DiskThreads;
+use crate::operators::queue::Mark;
 use crate::operators::record::{QueuedRecorder, Start};
 use crate::operators::recorder::{ClientNotes, FlightRecorder};
 use crate::operators::stats::Stats;
@@ -171,8 +172,9 @@ impl TimedReplica {
         self.replica.take_notices()
     }
 
-    pub fn is_recorded(&self) -> bool {
-        self.flight_recorder.is_some()
+    /// `None` without a flight recorder.
+    pub fn mark_recording(&self) -> Option<Mark> {
+        self.flight_recorder.as_ref().map(FlightRecorder::mark)
     }
 
     pub fn client_notes(&mut self) -> Option<&mut ClientNotes> {

@@ -4,6 +4,9 @@
 //! The files that belong to a beginning are hard links: the core only appends to a file, so a link and a length keep
 //! it as it was.
 //!
+//! The loop only encodes steps, and `writer.rs` takes them from a queue. If that is full or a write fails, the
+//! recording has a gap until the next checkpoint. A missing number between two parts shows it.
+//!
 //! `parts.rs` has the folder, `reader.rs` reads it, and `merge.rs` makes one recording of all servers.
 //! `clients.rs` and `scripts.rs` make the notes.
 
@@ -12,11 +15,12 @@ pub mod merge;
 pub mod parts;
 pub mod reader;
 mod scripts;
+mod writer;
 
 pub use clients::ClientNotes;
 
+use super::queue::{Mark, Queue};
 use super::record::Start;
-use crate::cli::files::create_private;
 use crate::host::disk::DiskThreads;
 use crate::host::timed::{Clock, calendar};
 use bytes::Bytes;
@@ -29,11 +33,11 @@ use flotilla_storage::{Directory, Disk as _};
 use flotilla_types::{Duration, Instant, Level};
 use parts::{Folder, Head};
 use scripts::WatchedScripts;
-use std::fs::File;
-use std::io::{self, Write as _};
+use std::io;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Once, mpsc};
 use tracing::warn;
+use writer::{Piece, Writer};
 
 pub const MIN_SIZE: u64 = 16 << 20;
 
@@ -42,6 +46,9 @@ const MIN_PART: u64 = MIN_SIZE / PARTS;
 
 /// A part has at most this share of the size.
 const PARTS: u64 = 16;
+
+/// The queue also holds no more than the size of the recording.
+const MAX_QUEUED_BYTES: u64 = 64 << 20;
 
 /// After the disk has refused a write.
 const RETRY_PAUSE: Duration = Duration::secs(10);
@@ -59,8 +66,9 @@ pub struct FlightRecorder {
     keeper: Keeper,
     clock: Clock,
     number: u64,
-    /// After a failure, when to try again.
-    steps: Result<File, Instant>,
+    queue: Queue<Piece>,
+    failures: mpsc::Receiver<io::Error>,
+    gap: Option<Gap>,
     bytes: u64,
     /// Bytes of steps, and how many of them the next checkpoint waits for.
     since_checkpoint: u64,
@@ -68,9 +76,15 @@ pub struct FlightRecorder {
     pub clients: ClientNotes,
     scripts: Arc<WatchedScripts>,
     buffer: Vec<u8>,
+    /// For `None`, the keeper only makes room.
     checkpoints: mpsc::Sender<Option<Checkpoint>>,
     /// Until the replica has started.
     first_files: Option<Files>,
+}
+
+struct Gap {
+    retry_at: Instant,
+    dropped_bytes: usize,
 }
 
 type Files = io::Result<Vec<KeptFile>>;
@@ -151,12 +165,23 @@ impl FlightRecorder {
         std::thread::Builder::new()
             .name("recorder".into())
             .spawn(move || waiting.iter().for_each(|next| own.work(next, &bytes)))?;
+        let (failed, failures) = mpsc::channel();
+        let mut writer = Writer {
+            folder: keeper.folder.clone(),
+            failures: failed,
+            keeper: checkpoints.clone(),
+            number: None,
+            file: None,
+        };
+        let max_bytes = size.min(MAX_QUEUED_BYTES) as usize;
         Ok(FlightRecorder {
             first_files: Some(keeper.keep_files(number, disk)),
             keeper,
             clock,
             number,
-            steps: Err(Instant::ZERO),
+            queue: Queue::start("steps", max_bytes, move |piece| writer.write(piece))?,
+            failures,
+            gap: None,
             bytes: 0,
             interval,
             scripts: Arc::default(),
@@ -185,10 +210,12 @@ impl FlightRecorder {
         if let Some(files) = self.first_files.take() {
             self.keeper.write_begin(self.number, files, step, None);
         }
-        self.begin_part(at, true);
+        self.begin_part(true);
+        // A server that serves has a recording that can be opened.
+        self.mark().wait();
     }
 
-    /// Effects for the disk leave at once, so their step is written at once. Other steps wait for [`Self::flush`].
+    /// Effects for the disk leave at once, so their step is queued at once. Other steps wait for [`Self::flush`].
     pub fn step(
         &mut self,
         replica: &mut Replica,
@@ -218,11 +245,16 @@ impl FlightRecorder {
         self.frame_notes(at, replica);
     }
 
-    /// Before messages and replies leave, so that a kill loses no step that another process has seen.
+    /// Before messages and replies leave, so that a kill loses few steps that another process has seen.
     pub fn flush(&mut self, replica: &Replica) {
         let now = self.clock.now();
         self.frame_notes(now, replica);
         self.write(now);
+    }
+
+    /// Behind the steps of all replies and messages that have left.
+    pub fn mark(&self) -> Mark {
+        self.queue.mark()
     }
 
     /// Below level 3, the recording stays one that release 0.2.0 reads.
@@ -238,34 +270,52 @@ impl FlightRecorder {
     }
 
     fn write(&mut self, now: Instant) {
-        if let Ok(file) = &mut self.steps {
-            self.bytes += self.buffer.len() as u64;
-            self.since_checkpoint += self.buffer.len() as u64;
-            if let Err(error) = file.write_all(&self.buffer) {
-                self.fail(now, &error);
-            }
+        if self.buffer.is_empty() {
+            return;
+        }
+        if let Ok(error) = self.failures.try_recv() {
+            self.begin_gap(now + RETRY_PAUSE, &error.to_string());
+        } else if self.queue.is_full() {
+            self.begin_gap(now, "its disk is blocked or too slow");
+        }
+        let len = self.buffer.len();
+        if let Some(gap) = &mut self.gap {
+            gap.dropped_bytes += len;
+        } else {
+            self.bytes += len as u64;
+            self.since_checkpoint += len as u64;
+            // A small buffer is used again.
+            let frames = match len > MIN_PART as usize {
+                true => std::mem::take(&mut self.buffer),
+                false => self.buffer.clone(),
+            };
+            self.queue.push(frames.capacity(), Piece::Frames(frames));
         }
         self.buffer.clear();
         self.buffer.shrink_to(MIN_PART as usize);
     }
 
-    fn fail(&mut self, now: Instant, error: &io::Error) {
-        warn!("the recording in {} has a gap: {error}", self.keeper.folder);
-        // A missing number shows the gap.
-        (self.steps, self.number) = (Err(now + RETRY_PAUSE), self.number + 1);
+    fn begin_gap(&mut self, retry_at: Instant, why: &str) {
+        if self.gap.is_some() {
+            return;
+        }
+        warn!("the recording in {} has a gap: {why}", self.keeper.folder);
+        self.gap = Some(Gap {
+            retry_at,
+            dropped_bytes: 0,
+        });
+        // An empty part shows the gap even if no checkpoint follows.
+        self.number += 2;
+        self.begin_part(false);
     }
 
-    fn begin_part(&mut self, at: Instant, is_start: bool) {
+    fn begin_part(&mut self, is_start: bool) {
         let Begin {
             cluster,
             node,
             seed: run,
             ..
         } = self.keeper.begin;
-        match create_private(&self.keeper.folder.steps(self.number)) {
-            Ok(file) => (self.steps, self.bytes) = (Ok(file), 0),
-            Err(error) => return self.fail(at, &error),
-        }
         let calendar = calendar();
         let head = Head {
             format: parts::FORMAT,
@@ -276,43 +326,58 @@ impl FlightRecorder {
             at: self.clock.now(),
             calendar,
         };
-        frame(&mut self.buffer, |out| encode(&head, out));
-        self.write(at);
+        let number = self.number;
+        self.queue.push(0, Piece::Part { number, head });
+        self.bytes = 0;
     }
 
     /// Between two steps, when all writes so far are in the queues of the disk.
     pub fn begin_part_if_due(&mut self, now: Instant, replica: &Replica, disk: &DiskThreads) {
+        self.flush(replica);
         let interval = self.interval.load(Relaxed);
         let is_wanted =
-            self.since_checkpoint >= interval || (self.steps.is_err() && interval != UNKNOWN);
+            self.since_checkpoint >= interval || (self.gap.is_some() && interval != UNKNOWN);
         let can_begin = is_wanted && replica.has_checkpoint();
-        let is_due = match self.steps {
-            Ok(_) => can_begin || self.bytes >= self.keeper.size / PARTS,
-            Err(retry_at) => can_begin && now >= retry_at,
+        let is_due = match &self.gap {
+            None => can_begin || self.bytes >= self.keeper.size / PARTS,
+            Some(gap) => can_begin && now >= gap.retry_at && self.queue.is_empty(),
         };
         if !is_due {
             return;
         }
-        self.flush(replica);
+        if let Some(Gap { dropped_bytes, .. }) = self.gap.take() {
+            warn!("the recording continues, and has dropped {dropped_bytes} bytes of steps");
+            self.number += 1;
+        }
         self.number += 1;
-        self.begin_part(now, false);
-        let checkpoint = can_begin.then(|| {
-            let (number, keeper, (kept, files)) =
-                (self.number, self.keeper.clone(), mpsc::channel());
-            disk.between_writes(move |directory| {
-                drop(kept.send(keeper.keep_files(number, directory)))
-            });
-            self.interval.store(UNKNOWN, Relaxed);
-            self.since_checkpoint = 0;
-            self.clients.begin_again();
-            Checkpoint {
-                number,
-                at: now,
-                replica: replica.clone(),
-                files,
-            }
-        });
-        let _ = self.checkpoints.send(checkpoint);
+        self.begin_part(false);
+        if can_begin {
+            self.begin_checkpoint(now, replica, disk);
+        }
+    }
+
+    fn begin_checkpoint(&mut self, now: Instant, replica: &Replica, disk: &DiskThreads) {
+        let (number, keeper, (kept, files)) = (self.number, self.keeper.clone(), mpsc::channel());
+        disk.between_writes(move |directory| drop(kept.send(keeper.keep_files(number, directory))));
+        self.interval.store(UNKNOWN, Relaxed);
+        self.since_checkpoint = 0;
+        self.clients.begin_again();
+        let _ = self.checkpoints.send(Some(Checkpoint {
+            number: self.number,
+            at: now,
+            replica: replica.clone(),
+            files,
+        }));
+    }
+}
+
+impl Drop for FlightRecorder {
+    /// After a panic in a step, the last frame is unfinished, as it may be after a kill.
+    fn drop(&mut self) {
+        self.write(self.clock.now());
+        if !self.mark().wait() {
+            warn!("the recording lacks its last steps: its disk is blocked or too slow");
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Files that block a server's calls, while its log can be written.
 
-use crate::common::{ask, output, program, unstarted};
+use crate::common::{ask, operate, output, program, unstarted, wait_for_keys, write};
+use crate::flight_recorder::{open, replayed};
 use crate::mock_system::mock;
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, wait_for};
@@ -83,5 +84,63 @@ fn a_server_whose_file_of_inputs_blocks_serves_and_completes_it_before_it_ends()
     unblock(&place)?;
     ensure!(cluster.process(1)?.wait()?.success());
     ensure!(!replay()?.contains("missing"));
+    Ok(())
+}
+
+/// With small files, so that a checkpoint fits.
+const RECORDED: &str = "--set record_size=16mb --set storage.segment_bytes=200000 \
+    --set snapshot.log_bytes=600000 --set raft.trailing_entries=0";
+
+/// What `flotilla replay` says of the recording, which must pass the checks of the page.
+fn save_and_replay(cluster: &Cluster, place: &TempDir) -> Result<String> {
+    let file = place.path().join("saved.flotilla");
+    operate(cluster, 1, &format!("record save {}", file.display()))?;
+    replayed(&mut open(&file)?);
+    output(program().arg("replay").arg(file))
+}
+
+#[test]
+fn a_server_whose_recorder_blocks_serves_and_its_recording_continues_after_a_gap() -> Result<()> {
+    // The recording has room for a full queue and for what came before.
+    let (cluster, place) = started(1, &format!("{RECORDED} --set record_size=256mb"))?;
+    block(&place, "/recording/")?;
+    write_megabytes(&cluster, 1, 70)?;
+    cluster.wait_for_log(1, "has a gap: its disk is blocked")?;
+    unblock(&place)?;
+    cluster.wait_for_log(1, "the recording continues, and has dropped")?;
+    write(&cluster, 1, "later", 2)?;
+    wait_for("the checkpoint", || {
+        let files = ask(&cluster, 1, "FLOTILLA RECORD").ok()?;
+        let newest = files
+            .split(' ')
+            .filter_map(|it| it.strip_suffix(".steps"))
+            .max()?;
+        files.contains(&format!("{newest}.begin ")).then_some(())
+    })?;
+    let said = save_and_replay(&cluster, &place)?;
+    ensure!(
+        said.contains("n1's recording has a gap") && said.contains("has 3 keys"),
+        "{said}"
+    );
+    Ok(())
+}
+
+#[test]
+fn a_leader_that_is_killed_while_its_recorder_blocks_has_a_gap() -> Result<()> {
+    let (mut cluster, place) = started(3, RECORDED)?;
+    let leader = cluster.wait_for_leader()?;
+    block(&place, &format!("n{leader}/recording/"))?;
+    write(&cluster, leader, "early", 10)?;
+    // A shorter loss is shown as a kill.
+    ask(&cluster, leader, "BLPOP none 1")?;
+    write(&cluster, leader, "late", 10)?;
+    cluster.kill(leader)?;
+    cluster.start_with(leader, &Vec::from_iter(RECORDED.split_whitespace()))?;
+    wait_for_keys(&cluster, 20)?;
+    let said = save_and_replay(&cluster, &place)?;
+    ensure!(
+        said.contains(&format!("n{leader}'s recording has a gap")),
+        "{said}"
+    );
     Ok(())
 }

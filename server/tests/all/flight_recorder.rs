@@ -14,12 +14,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-fn open(file: &Path) -> Result<Session> {
+pub fn open(file: &Path) -> Result<Session> {
     Ok(Session::recorded(Recording::open(&fs::read(file)?.into())?))
 }
 
 /// The frame at the end, with all servers and marks. It must be that of a whole replay.
-fn replayed(session: &mut Session) -> Frame {
+pub fn replayed(session: &mut Session) -> Frame {
     session.seek(Instant(u64::MAX), u64::MAX);
     let frame = session.frame();
     assert_eq!(frame.violations, []);
@@ -32,6 +32,12 @@ fn replayed(session: &mut Session) -> Frame {
         frame.events.last()
     );
     frame
+}
+
+/// Kills a server whose steps so far are written, however busy the machine is.
+pub fn kill_recorded(cluster: &mut Cluster, node: usize) -> Result<()> {
+    ask(cluster, node, "FLOTILLA RECORD")?;
+    cluster.kill(node)
 }
 
 /// What several parts keep counts once.
@@ -71,7 +77,7 @@ fn it_stays_within_its_size_and_replays_from_checkpoints_with_scripts_snapshots_
     };
     load(&cluster, 1, 500)?;
     let killed = cluster.wait_for_leader()?;
-    cluster.kill(killed)?;
+    kill_recorded(&mut cluster, killed)?;
     load(&cluster, killed % 3 + 1, 50)?;
     cluster.start(killed)?;
     cluster.wait_until_whole()?;
@@ -201,7 +207,7 @@ fn a_server_that_does_not_answer_is_read_from_its_folder_or_shown_as_missing() -
     let (mut cluster, place) = three(&["record_size=16mb"])?;
     write(&cluster, 1, "key", 5)?;
     wait_for_keys(&cluster, 5)?;
-    cluster.kill(3)?;
+    kill_recorded(&mut cluster, 3)?;
     write(&cluster, 1, "later", 2)?;
     let (file, folder) = (place.path().join("incident.flotilla"), cluster.folder(3));
     let third = |cluster: &Cluster, more: &str| {

@@ -1,6 +1,7 @@
 //! What the summary and the list of commands make of the recording of real servers.
 
 use crate::common::{Connection, ask, operate, servers, three, unstarted, wait_for_keys, write};
+use crate::flight_recorder::kill_recorded;
 use anyhow::{Context, Result};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::Instant;
@@ -136,7 +137,7 @@ fn a_paused_leader_and_a_killed_one_are_told_apart_with_the_fate_of_an_open_writ
         .try_for_each(|node| cluster.signal(*node, "STOP"))?;
     // The first reply shows that the server has read both.
     worker.ask_bytes(b"PING\r\nLPOP jobs\r\n")?;
-    cluster.kill(killed)?;
+    kill_recorded(&mut cluster, killed)?;
     others
         .iter()
         .try_for_each(|node| cluster.signal(*node, "CONT"))?;

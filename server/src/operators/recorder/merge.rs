@@ -4,6 +4,8 @@
 //! its receiver's clock is put forward by as much as that needs, for good. So the common clock follows the one that is
 //! most ahead.
 
+mod unwritten;
+
 use bytes::Bytes;
 use flotilla_replica::internal::Input;
 use flotilla_replica::internal::recording::Record;
@@ -17,6 +19,9 @@ type Key = (NodeId, NodeId, u32);
 /// In microseconds. A message that a server sends so soon after a checkpoint may repeat one from before it.
 /// Not so one that follows a request or a write to the disk: that says something new.
 const EARLY: u64 = 200_000;
+
+/// In microseconds. How long a live recording waits for the step that has sent a message.
+const PATIENCE: u64 = 2_000_000;
 
 #[derive(Clone, Default)]
 pub struct Merger {
@@ -50,6 +55,8 @@ struct Item {
     record: Bytes,
     is_start: bool,
     is_end: bool,
+    is_kill: bool,
+    is_gap: bool,
     received: Vec<Key>,
     sent: Vec<Key>,
     delays: Vec<Option<u64>>,
@@ -90,6 +97,8 @@ impl Item {
             record: bytes.into_boxed_slice().into(),
             is_start: matches!(record, Record::Begin(begin) if begin.checkpoint.is_none()),
             is_end: *record == Record::End,
+            is_kill: *record == Record::Killed,
+            is_gap: *record == Record::Missing,
             received: received.collect(),
             delays: vec![None; sent.len()],
             sent,
@@ -195,7 +204,8 @@ impl Merger {
                 item.into_iter().for_each(|item| self.add(item));
             }
             let Some((_, time, node)) = next else { return };
-            if self.is_past_end(node) {
+            if self.is_past_end(node) || (until.0 - time < PATIENCE && self.awaits_unwritten(node))
+            {
                 return;
             }
             let server = self.servers.entry(node).or_default();
@@ -394,16 +404,55 @@ mod tests {
         assert_eq!(order, [2, 1]);
     }
 
+    fn step(received: Option<Envelope>, sent: Option<Envelope>) -> Record {
+        Record::Step(Step {
+            inputs: Vec::from_iter(received.map(Input::Message)),
+            sent: Vec::from_iter(sent.map(|sent| (sent.to, message_key(&sent)))),
+            ..Step::default()
+        })
+    }
+
+    #[test]
+    fn a_live_recording_waits_a_while_for_the_step_that_has_sent_a_message() {
+        let mut merger = Merger::default();
+        merger.push(NodeId(1), CalendarTime(100), &step(None, None));
+        merger.push(
+            NodeId(2),
+            CalendarTime(200),
+            &step(Some(envelope(1, 2, 1)), None),
+        );
+        for (until, ordered) in [(300, 1), (300 + PATIENCE, 2)] {
+            merger.order(CalendarTime(until));
+            assert_eq!(merger.ordered.len(), ordered);
+        }
+    }
+
+    #[test]
+    fn a_server_whose_messages_arrive_after_its_last_record_has_a_gap() {
+        // Its last record, the number of messages, and the microseconds between them.
+        for (last, count, pause, has_gap) in [
+            (Record::Killed, 20, 50_000, true),
+            (Record::Killed, 20, 100, false),
+            (Record::Killed, 2, 900_000, false),
+            (step(None, None), 1, 100, true),
+            (step(None, None), 0, 100, false),
+        ] {
+            let mut merger = Merger::default();
+            merger.push(NodeId(1), CalendarTime(0), &last);
+            for number in 1..=count {
+                let record = step(Some(envelope(1, 2, number)), None);
+                merger.push(NodeId(2), CalendarTime(number * pause), &record);
+            }
+            merger.mark_unwritten();
+            merger.order_to_end();
+            let found = merger.ordered.iter().any(|item| item.is_gap);
+            assert_eq!(found, has_gap, "{last:?}, {count}, {pause}");
+        }
+    }
+
     #[test]
     fn a_recording_ends_before_the_first_message_that_was_sent_after_it_was_read() {
         let mut merger = Merger::default();
-        let step = |received: Option<Envelope>, sent: Option<Envelope>| {
-            Record::Step(Step {
-                inputs: Vec::from_iter(received.map(Input::Message)),
-                sent: Vec::from_iter(sent.map(|sent| (sent.to, message_key(&sent)))),
-                ..Step::default()
-            })
-        };
         // n1 is idle from 100 until it is read, and sends the second message after that.
         for (node, time, record) in [
             (1, 100, step(None, Some(envelope(1, 2, 1)))),

@@ -1,0 +1,68 @@
+//! Steps that were still in a recorder's queue. They show where another server has a message that no record sends.
+
+use super::{Item, Key, Merger};
+use flotilla_replica::internal::recording::Record;
+use flotilla_types::{CalendarTime, NodeId};
+use std::collections::HashMap;
+
+/// A server has run on if so many such messages arrived over so many microseconds. The time alone does not show that,
+/// because their receiver may have been paused.
+const MANY_MESSAGES: usize = 8;
+const LONG_TIME: u64 = 250_000;
+
+impl Merger {
+    /// Marks a gap where a server has run on after its last record. A kill that has lost only a moment stays a kill.
+    /// After [`Merger::align`], and before any record is ordered.
+    pub fn mark_unwritten(&mut self) {
+        let arrivals = self.unsent_arrivals();
+        for (node, server) in &mut self.servers {
+            for place in 0..server.items.len() {
+                let (item, next) = (&server.items[place], server.items.get(place + 1));
+                let falls_silent = next.is_none() && !server.runs_on && !item.is_gap;
+                if !item.is_kill && !falls_silent {
+                    continue;
+                }
+                let until = next.map_or(u64::MAX, |next| next.time + server.forward);
+                let unrecorded = item.time + server.forward..until;
+                let own = arrivals.iter().filter(|((from, ..), _)| from == node);
+                let mut times = Vec::from_iter(own.map(|(_, time)| *time));
+                times.retain(|time| unrecorded.contains(time));
+                times.sort_unstable();
+                let gap = Item::new(*node, CalendarTime(item.time), &Record::Missing);
+                match times[..] {
+                    [_, ..] if !item.is_kill => server.items.push_back(gap),
+                    [first, .., last]
+                        if times.len() >= MANY_MESSAGES && last - first >= LONG_TIME =>
+                    {
+                        server.items[place] = gap;
+                    }
+                    _ => {}
+                }
+            }
+        }
+    }
+
+    /// The messages that no record sends, each with the time of its first arrival.
+    fn unsent_arrivals(&self) -> HashMap<Key, u64> {
+        let mut arrivals = HashMap::new();
+        for server in self.servers.values() {
+            for item in &server.items {
+                for key in self.unsent(item) {
+                    arrivals.entry(*key).or_insert(item.time + server.forward);
+                }
+            }
+        }
+        arrivals
+    }
+
+    fn unsent<'a>(&'a self, item: &'a Item) -> impl Iterator<Item = &'a Key> {
+        (item.received.iter()).filter(|key| !self.messages.contains_key(key))
+    }
+
+    /// Whether the next record of this server has a message from a step that may yet be written.
+    pub(super) fn awaits_unwritten(&self, node: NodeId) -> bool {
+        let next = self.servers.get(&node).and_then(|own| own.items.front());
+        let mut unsent = next.into_iter().flat_map(|item| self.unsent(item));
+        unsent.any(|(from, ..)| self.servers.get(from).is_some_and(|it| it.items.is_empty()))
+    }
+}

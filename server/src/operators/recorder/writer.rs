@@ -1,0 +1,54 @@
+//! Writes the steps of each part, on a thread of its own.
+
+use super::Checkpoint;
+use super::parts::{Folder, Head};
+use crate::cli::files::create_private;
+use flotilla_replica::recording::{encode, frame};
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::sync::mpsc;
+
+pub(super) enum Piece {
+    Part { number: u64, head: Head },
+    Frames(Vec<u8>),
+}
+
+pub(super) struct Writer {
+    pub folder: Folder,
+    pub failures: mpsc::Sender<io::Error>,
+    pub keeper: mpsc::Sender<Option<Checkpoint>>,
+    /// Of the latest part.
+    pub number: Option<u64>,
+    /// `None` after a failure.
+    pub file: Option<File>,
+}
+
+impl Writer {
+    pub fn write(&mut self, piece: Piece) {
+        let written = match piece {
+            Piece::Part { number, head } => self.begin_part(number, head),
+            Piece::Frames(frames) => self.append(&frames),
+        };
+        if let Err(error) = written {
+            self.file = None;
+            let _ = self.failures.send(error);
+        }
+    }
+
+    fn begin_part(&mut self, number: u64, head: Head) -> io::Result<()> {
+        // The loop hears of a failure late. A part with the next number would hide the gap.
+        if self.number.replace(number) == Some(number - 1) && self.file.is_none() {
+            return Ok(());
+        }
+        let created = create_private(&self.folder.steps(number));
+        let _ = self.keeper.send(None);
+        self.file = Some(created?);
+        let mut bytes = Vec::new();
+        frame(&mut bytes, |out| encode(&head, out));
+        self.append(&bytes)
+    }
+
+    fn append(&mut self, frames: &[u8]) -> io::Result<()> {
+        self.file.as_mut().map_or(Ok(()), |it| it.write_all(frames))
+    }
+}
