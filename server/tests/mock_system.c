@@ -58,7 +58,7 @@ int fdatasync(int file) {
     return REAL(fdatasync)(file);
 }
 
-// While MOCK_BLOCKED names a symbolic link, no file whose path contains the link's text is opened or written.
+// While MOCK_BLOCKED names a symbolic link, no file whose path contains the link's text is opened, linked or written.
 static void wait_for_file(const char *path) {
     const char *link = getenv("MOCK_BLOCKED");
     char part[256] = {0};
@@ -72,6 +72,11 @@ int open64(const char *path, int flags, ...) {
     va_end(rest);
     wait_for_file(path);
     return REAL(open64)(path, flags, mode);
+}
+
+int linkat(int from_folder, const char *from, int to_folder, const char *to, int flags) {
+    wait_for_file(to);
+    return REAL(linkat)(from_folder, from, to_folder, to, flags);
 }
 
 ssize_t write(int file, const void *bytes, size_t count) {

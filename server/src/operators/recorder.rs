@@ -29,11 +29,12 @@ use flotilla_replica::internal::recording::{Begin, Step, digest, sent};
 use flotilla_replica::internal::{Effects, Input};
 use flotilla_replica::recording::{File as KeptFile, MAX_PAGE_BYTES, Note, encode, frame};
 use flotilla_replica::{CacheOverrides, Replica};
-use flotilla_storage::{Directory, Disk as _};
+use flotilla_storage::{Directory, Disk as _, FileInfo};
 use flotilla_types::{Duration, Instant, Level};
 use parts::{Folder, Head};
 use scripts::WatchedScripts;
 use std::io;
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Once, mpsc};
 use tracing::warn;
@@ -49,6 +50,9 @@ const PARTS: u64 = 16;
 
 /// The queue also holds no more than the size of the recording.
 const MAX_QUEUED_BYTES: u64 = 64 << 20;
+
+/// How long the log waits for the files of a checkpoint to be kept. If it then removes one, that checkpoint fails.
+const KEEP_PATIENCE: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// After the disk has refused a write.
 const RETRY_PAUSE: Duration = Duration::secs(10);
@@ -93,7 +97,9 @@ struct Checkpoint {
     number: u64,
     at: Instant,
     replica: Replica,
-    files: mpsc::Receiver<Files>,
+    files: mpsc::Receiver<Vec<FileInfo>>,
+    /// The log waits until this is dropped.
+    keeping: mpsc::Sender<()>,
 }
 
 /// The encoded replica of a checkpoint.
@@ -116,6 +122,8 @@ impl State {
 /// Writes beginnings, and removes old parts.
 #[derive(Clone)]
 struct Keeper {
+    /// The server's folder.
+    dir: PathBuf,
     folder: Folder,
     size: u64,
     /// Without files and checkpoint.
@@ -154,6 +162,7 @@ impl FlightRecorder {
         let (checkpoints, waiting) = mpsc::channel();
         let (keeper, interval) = (
             Keeper {
+                dir: disk.path().into(),
                 folder,
                 size,
                 begin,
@@ -175,7 +184,7 @@ impl FlightRecorder {
         };
         let max_bytes = size.min(MAX_QUEUED_BYTES) as usize;
         Ok(FlightRecorder {
-            first_files: Some(keeper.keep_files(number, disk)),
+            first_files: Some(keeper.keep_files(number, disk.list())),
             keeper,
             clock,
             number,
@@ -357,8 +366,12 @@ impl FlightRecorder {
     }
 
     fn begin_checkpoint(&mut self, now: Instant, replica: &Replica, disk: &DiskThreads) {
-        let (number, keeper, (kept, files)) = (self.number, self.keeper.clone(), mpsc::channel());
-        disk.between_writes(move |directory| drop(kept.send(keeper.keep_files(number, directory))));
+        let (listed, files) = mpsc::channel();
+        let (keeping, kept) = mpsc::channel();
+        disk.between_writes(move |directory| {
+            let _ = listed.send(directory.list());
+            let _ = kept.recv_timeout(KEEP_PATIENCE);
+        });
         self.interval.store(UNKNOWN, Relaxed);
         self.since_checkpoint = 0;
         self.clients.begin_again();
@@ -367,6 +380,7 @@ impl FlightRecorder {
             at: now,
             replica: replica.clone(),
             files,
+            keeping,
         }));
     }
 }
@@ -383,17 +397,16 @@ impl Drop for FlightRecorder {
 
 impl Keeper {
     /// Keeps none if they are too large.
-    fn keep_files(&self, number: u64, disk: &Directory) -> Files {
-        let files = disk.list();
+    fn keep_files(&self, number: u64, files: Vec<FileInfo>) -> Files {
         if self.fits(files.iter().map(|file| file.len).sum()) {
             // The log waits for this, so `make_room` usually removes enough. The last eighth is for the steps until then.
             self.folder.shrink_to(self.size / 8 * 7, &files);
             for file in &files {
                 self.folder
-                    .keep(number, &disk.path().join(&file.name), &file.name)?;
+                    .keep(number, &self.dir.join(&file.name), &file.name)?;
             }
         }
-        let named = |file: flotilla_storage::FileInfo| KeptFile {
+        let named = |file: FileInfo| KeptFile {
             name: file.name,
             len: file.len,
             bytes: Default::default(),
@@ -407,13 +420,16 @@ impl Keeper {
             at,
             replica,
             files,
+            keeping,
         }) = checkpoint
         else {
             return self.make_room(0);
         };
         let files = files
             .recv()
-            .unwrap_or_else(|_| Err(io::Error::other("the disk's thread has ended")));
+            .map_err(|_| io::Error::other("the disk's thread has ended"))
+            .and_then(|files| self.keep_files(number, files));
+        drop(keeping);
         let state = files
             .as_ref()
             .ok()
@@ -515,6 +531,7 @@ mod tests {
         let mut disk = Directory::open(dir.path())?;
         disk.append("wal-00000001.log", &[1; 7_000])?;
         let keeper = Keeper {
+            dir: dir.path().into(),
             folder: Folder::of(dir.path()),
             size: 16_000,
             begin: Begin {
@@ -537,10 +554,10 @@ mod tests {
             fs::write(keeper.folder.steps(number), [1; 1_000])?;
         }
         let oldest = || (1..=12).find(|number| keeper.folder.steps(*number).exists());
-        keeper.keep_files(11, &disk)?;
+        keeper.keep_files(11, disk.list())?;
         assert_eq!(oldest(), Some(6));
         // The same file needs no further room.
-        keeper.keep_files(12, &disk)?;
+        keeper.keep_files(12, disk.list())?;
         assert_eq!(oldest(), Some(6));
         Ok(())
     }

@@ -89,7 +89,9 @@ impl Folder {
     /// Not every file system has hard links.
     pub(super) fn keep(&self, number: u64, path: &Path, file: &str) -> io::Result<()> {
         let kept = self.0.join(name(number, &format!("file.{file}")));
-        fs::hard_link(path, &kept).or_else(|_| fs::copy(path, &kept).map(drop))
+        fs::hard_link(path, &kept).or_else(|_| fs::copy(path, &kept).map(drop))?;
+        // If the log has removed it meanwhile, it may have been emptied or used again.
+        fs::metadata(path).map(drop)
     }
 
     /// Writes the pieces as one [frame](flotilla_replica::recording::frame). A sync would delay those of the log.
