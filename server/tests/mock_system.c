@@ -22,7 +22,11 @@ static int number(const char *variable) {
 int getaddrinfo(const char *name, const char *port, const struct addrinfo *hints, struct addrinfo **found) {
     sleep(number("MOCK_LOOKUP_SECONDS"));
     if (strncmp(name, "db", 2) != 0) return EAI_NONAME;
-    return REAL(getaddrinfo)(number("MOCK_IPV6") ? "::1" : "127.0.0.1", port, hints, found);
+    const char *host = number("MOCK_IPV6") ? "::1" : "127.0.0.1";
+    // This name has an outdated address before the right one.
+    if (strcmp(name, "db-moved.test") == 0)
+        return REAL(getaddrinfo)("127.0.0.2", port, hints, found) ?: REAL(getaddrinfo)(host, port, hints, &(*found)->ai_next);
+    return REAL(getaddrinfo)(host, port, hints, found);
 }
 
 // Narrows "all addresses" to loopback. A socket for IPv6 gets that of the names, and so must accept both versions.

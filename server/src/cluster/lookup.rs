@@ -3,9 +3,10 @@
 //! The system's resolver waits for 5 s by default before it asks the second name server (resolv.conf(5)), and it can't
 //! be interrupted. So a lookup outlives the attempt to connect that began it, and later attempts use its answer.
 
+use crate::clients::registry::lock;
 use std::io;
 use std::net::{SocketAddr, ToSocketAddrs as _};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
 use tokio::sync::{Semaphore, watch};
@@ -31,6 +32,8 @@ pub struct Lookup {
     answers: watch::Sender<Answers>,
     /// One lookup runs at a time.
     turn: Arc<Semaphore>,
+    /// The addresses that have refused this server, the latest last. They are tried after the others.
+    refused: Mutex<Vec<SocketAddr>>,
 }
 
 #[derive(Clone, Default)]
@@ -47,6 +50,7 @@ impl Lookup {
             address: address.into(),
             answers: watch::Sender::default(),
             turn: Arc::new(Semaphore::new(1)),
+            refused: Mutex::default(),
         })
     }
 
@@ -68,7 +72,11 @@ impl Lookup {
             answers.changed(),
         )
         .await;
-        let Answers { found, failure, .. } = answers.borrow().clone();
+        let Answers {
+            mut found, failure, ..
+        } = answers.borrow().clone();
+        let refused = lock(&self.refused).clone();
+        found.sort_by_key(|address| refused.iter().position(|it| it == address));
         connect_to_any(&found).await.map_err(|error| match failure {
             Some(why) => io::Error::other(format!("its name can't be looked up: {why}")),
             None if found.is_empty() => {
@@ -76,6 +84,13 @@ impl Lookup {
             }
             None => error,
         })
+    }
+
+    /// An outdated record may lead to another server, which accepts the connection and refuses the greeting.
+    pub fn on_refused(&self, address: SocketAddr) {
+        let mut refused = lock(&self.refused);
+        refused.retain(|it| *it != address && self.answers.borrow().found.contains(it));
+        refused.push(address);
     }
 
     fn look_up(&self) {

@@ -11,6 +11,7 @@ use crate::security::tls::{self, Reader, Tls, Writer};
 use flotilla_types::{ClusterId, NodeId};
 use std::collections::BTreeMap;
 use std::io;
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use tokio::net::TcpListener;
 use tokio::sync::Notify;
@@ -129,11 +130,23 @@ impl Network {
         }
     }
 
-    pub async fn dial(&self, to: NodeId) -> io::Result<(Reader, Writer)> {
+    pub fn on_refused(&self, to: NodeId, address: SocketAddr) {
+        if let Some((lookup, _)) = lock(&self.addresses).get(&to) {
+            lookup.on_refused(address);
+        }
+    }
+
+    pub async fn dial(&self, to: NodeId) -> io::Result<(Reader, Writer, SocketAddr)> {
         let known = lock(&self.addresses).get(&to).cloned();
         let (lookup, moved) = known.ok_or(io::ErrorKind::NotFound)?;
         let tls = self.tls.as_ref().map(|tls| tls.to_servers());
-        let connect = async { tls::begin(lookup.connect().await?, &lookup.address, tls).await };
+        let connect = async {
+            let socket = lookup.connect().await?;
+            let address = socket.peer_addr()?;
+            let begun = tls::begin(socket, &lookup.address, tls).await;
+            let (reader, writer) = begun.inspect_err(|_| lookup.on_refused(address))?;
+            Ok((reader, writer, address))
+        };
         tokio::select! {
             connected = connect => connected,
             () = moved.notified() => Err(io::ErrorKind::Interrupted.into()),

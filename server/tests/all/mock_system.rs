@@ -66,6 +66,23 @@ fn names_with_only_ipv6_addresses_work_and_an_unknown_name_is_reported() -> Resu
 }
 
 #[test]
+fn the_second_address_of_a_name_is_tried_if_the_first_is_another_member() -> Result<()> {
+    let (mut cluster, place) = unstarted(3, &["open_to_anyone=true"])?;
+    let (mock, hosts) = (
+        mock(place.path())?,
+        ["db1.test", "db-moved.test", "db3.test"],
+    );
+    let outdated = format!("peer_listen=127.0.0.2:{}", cluster.peer_port(2));
+    cluster.start_with(3, &["--set", &outdated])?;
+    cluster.wait_for_log(3, "serves Redis clients")?;
+    for node in [1, 2] {
+        start_named(&mut cluster, node, &hosts, &mock)?;
+    }
+    cluster.wait_for_log(3, "wants to reach n2, but this is n3")?;
+    cluster.wait_for_log(1, "connected to n2")
+}
+
+#[test]
 fn a_new_member_whose_name_the_certificate_lacks_is_refused_with_the_cause() -> Result<()> {
     let dir = tempfile::tempdir()?;
     let certs = |hosts: &[&str]| {

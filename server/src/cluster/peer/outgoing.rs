@@ -101,13 +101,14 @@ async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Rea
     let patience = ECHO_INTERVAL * SILENCE_CONNECTED;
     let silent = |_| Failure::Unreachable("it does not answer".into());
     let dialed = timeout(DIAL_TIMEOUT, network.dial(hello.to)).await;
-    let (socket, writer) = dialed
-        .map_err(silent)?
-        .map_err(|error| match error.kind() {
-            ErrorKind::InvalidData => Failure::Refused(format!("TLS failed: {error}")),
-            ErrorKind::Interrupted => Failure::Interrupted,
-            _ => Failure::Unreachable(error.to_string()),
-        })?;
+    let (socket, writer, address) =
+        dialed
+            .map_err(silent)?
+            .map_err(|error| match error.kind() {
+                ErrorKind::InvalidData => Failure::Refused(format!("TLS failed: {error}")),
+                ErrorKind::Interrupted => Failure::Interrupted,
+                _ => Failure::Unreachable(error.to_string()),
+            })?;
     let mut reader = Reader::new(socket);
     let mut link = start_writer(writer, (version, version > FIRST_RELEASED), &mut reader);
     link.buffer = greeting(hello, version);
@@ -118,16 +119,19 @@ async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Rea
     link.send(&Frame::Echo);
     link.flush();
     reader.silence = Some(SILENCE_CONNECTED);
-    Err(
-        match timeout(patience, reader.next()).await.map_err(silent)? {
-            Ok(Some(Frame::Echo)) => return Ok((link, reader)),
-            Ok(Some(Frame::Refused(why))) => Failure::Refused(why),
-            Ok(Some(_)) => Failure::Refused("it sent a frame of the wrong kind".into()),
-            Ok(None) => Failure::Unreachable("it closes the connection".into()),
-            Err(error) if is_refusal(&error) => Failure::Refused(error.to_string()),
-            Err(error) => Failure::Unreachable(error.to_string()),
-        },
-    )
+    let failure = match timeout(patience, reader.next()).await.map_err(silent)? {
+        Ok(Some(Frame::Echo)) => return Ok((link, reader)),
+        Ok(Some(Frame::Refused(why))) => Failure::Refused(why),
+        Ok(Some(_)) => Failure::Refused("it sent a frame of the wrong kind".into()),
+        Ok(None) => Failure::Unreachable("it closes the connection".into()),
+        Err(error) if is_refusal(&error) => Failure::Refused(error.to_string()),
+        Err(error) => Failure::Unreachable(error.to_string()),
+    };
+    // A server that is too old gets another greeting, at the same address.
+    if !matches!(&failure, Failure::Refused(why) if why.contains(TOO_OLD)) {
+        network.on_refused(hello.to, address);
+    }
+    Err(failure)
 }
 
 /// Fails if this or the other server has wrong settings, and not if the connection was lost.
