@@ -4,9 +4,10 @@
 use super::words::{size, span};
 use crate::cluster::note::Report;
 use crate::host::timed::calendar;
+use flotilla_raft::Log;
 use flotilla_replica::StopError;
 use flotilla_types::words::list;
-use flotilla_types::{CalendarTime, Index, NodeId};
+use flotilla_types::{CalendarTime, Index, NodeId, Term};
 use std::path::Path;
 
 pub const NO_MAJORITY: &str = "It is not known whether other servers are down, cut off or lost: `flotilla status` \
@@ -17,12 +18,17 @@ pub const EMPTY_FOLDER: &str = "the folder is empty. If it should have data, sto
     the mount of its disk. Otherwise its vote counts once it has the cluster's data. Never use `init` to \
     replace a lost disk. Only for a cluster that has never run, pass --bootstrap or run `flotilla init` for each server";
 
-/// `last` is the end of this server's log.
-pub fn too_many_votes_on_hold(on_hold: &[NodeId], last: Index) -> String {
-    let own = match last {
+pub fn too_many_votes_on_hold(on_hold: &[NodeId], log: &Log) -> String {
+    let own = match log.last().index {
         Index::ZERO => "This folder has no entries, and this server does not know what the others have. Keep every \
             folder, and look at each with `flotilla inspect`. If one has entries, follow the output of its server. \
             Only if this cluster has never run, start all servers with --bootstrap and a new `dir`"
+            .into(),
+        // A restore leaves a snapshot of term 1, and no entry behind it.
+        _ if log.is_empty() && log.base().term == Term(1) => "Keep this folder: it has only a snapshot, as after a \
+            restore. If this cluster has never had a leader, stop all servers, run `flotilla restore` with the same \
+            file and a new `dir` for each of the others, and start all. Otherwise this may be the last copy: if the \
+            other disks can't be brought back, run `flotilla rescue` on the most complete folder"
             .into(),
         last => format!(
             "Keep this folder, and copy it: it has the entries up to {last}, and may be the last copy. It is not \

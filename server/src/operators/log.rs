@@ -16,8 +16,8 @@ use tracing::{debug, error, info, trace, warn};
 pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
     match event {
         Event::Raft(RaftEvent::TooManyVotesOnHold { on_hold, .. }) => {
-            let last = replica.raft().log().last().index;
-            error!("{}", advice::too_many_votes_on_hold(on_hold, last));
+            let log = replica.raft().log();
+            error!("{}", advice::too_many_votes_on_hold(on_hold, log));
         }
         Event::Raft(event) => raft_event(event),
         Event::Recovery(finding) => recovery(finding, cluster),

@@ -57,6 +57,30 @@ fn the_server_with_the_last_copy_says_to_keep_it() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn the_only_server_that_was_restored_says_to_restore_the_others() -> Result<()> {
+    let (mut cluster, place) = three(&[])?;
+    let file = place.path().join("all.backup");
+    write(&cluster, 1, "k", 3)?;
+    operate(&cluster, 1, &format!("backup {}", file.display()))?;
+    stop_all(&mut cluster)?;
+    cluster.rename("00000000000000d0", &place.path().join("new"))?;
+    output(cluster.command("restore", 1).arg(&file))?;
+    cluster.start_all()?;
+    advises(
+        &cluster,
+        1,
+        &["may have lost data, so no", "flotilla restore"],
+    )?;
+    stop_all(&mut cluster)?;
+    for node in [2, 3] {
+        fs::remove_dir_all(cluster.folder(node))?;
+        output(cluster.command("restore", node).arg(&file))?;
+    }
+    cluster.start_all()?;
+    cluster.wait_until_whole().and(wait_for_keys(&cluster, 3))
+}
+
 /// From one server with `bootstrap` to three. Also returns the former list, as a setting.
 fn grown() -> Result<(Cluster, tempfile::TempDir, String)> {
     let (mut cluster, place) = servers(1, &["bootstrap=true"])?;
