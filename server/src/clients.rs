@@ -13,4 +13,5 @@ pub(crate) mod registry;
 pub mod resp;
 pub(crate) mod session;
 mod slowlog;
+mod spare;
 pub(crate) mod timeouts;

@@ -225,6 +225,7 @@ impl Host {
             Event::Killed(id) => self.connections.kill(id),
             Event::Inquiry(inquiry, asker) => self.on_inquiry(inquiry, asker),
             Event::Observe(probe, answer) => drop(answer.send(self.observed(probe))),
+            Event::Status(answer) => drop(answer.send(self.status_reply())),
             Event::Note(from, note) => self.on_note(from, note),
             Event::Written {
                 write,

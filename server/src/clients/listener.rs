@@ -2,6 +2,7 @@
 
 use super::connection::{Connection, Input, STRANGER_TIME, close_with};
 use super::registry::{ClientPort, Registry, lock};
+use super::spare;
 use crate::accept;
 use crate::host::Event;
 use crate::security::tls::{self, Caller, Tls};
@@ -24,12 +25,24 @@ pub async fn accept(
     registry: Arc<Registry>,
 ) {
     let places = Arc::new(Semaphore::new(registry.maxclients as usize));
+    let spare_places = Arc::new(Semaphore::new(accept::SPARE_CLIENTS));
     let mut last_id = 0;
-    let mut open = |(socket, mut address): (TcpStream, SocketAddr), port| {
+    let mut open = |(socket, mut address): (TcpStream, SocketAddr), port: ClientPort| {
         last_id += 1;
         let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
             registry.counts.rejected_connections.add(1);
-            return refuse(socket);
+            match Arc::clone(&spare_places).try_acquire_owned() {
+                Ok(place) if !port.only_sentinel => {
+                    let (tls, registry) = (tls.clone(), Arc::clone(&registry));
+                    tokio::spawn(async move {
+                        // The client may have left.
+                        let _ = spare::serve(socket, tls.as_deref(), &registry).await;
+                        drop(place);
+                    });
+                }
+                _ => refuse(socket),
+            }
+            return;
         };
         if let Err(error) = lock(&registry.timeouts).keep_alive(&socket) {
             debug!("can't set `tcp-keepalive` for the client at {address}: {error}");

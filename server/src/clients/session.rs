@@ -180,9 +180,7 @@ impl Session {
         };
         if right.is_none() {
             self.wrong_passwords += u32::from(self.registry.passwords.are_set());
-            return Err(Error(
-                "WRONGPASS invalid username-password pair or user is disabled.".into(),
-            ));
+            return Err(wrong_password());
         }
         if right < Some(Right::Operate) {
             self.registry.stop_monitor(&self.client);
@@ -312,7 +310,11 @@ impl Session {
     }
 }
 
-fn no_password() -> Error {
+pub(super) fn wrong_password() -> Error {
+    Error("WRONGPASS invalid username-password pair or user is disabled.".into())
+}
+
+pub(super) fn no_password() -> Error {
     Error("NOAUTH Authentication required.".into())
 }
 

@@ -105,6 +105,8 @@ pub enum Event {
     Killed(ConnectionId),
     /// For metrics or a probe.
     Observe(Probe, oneshot::Sender<Observed>),
+    /// For a connection beyond `maxclients`.
+    Status(oneshot::Sender<Value>),
     Note(NodeId, Note),
     Written {
         write: WriteId,

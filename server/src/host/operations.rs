@@ -140,9 +140,7 @@ impl Host {
                 self.core.stats.reset(keys);
                 asker.reply(Value::OK);
             }
-            Inquiry::Status => asker.reply(Value::text(
-                serde_json::to_string(&self.status()).expect("it can be encoded"),
-            )),
+            Inquiry::Status => asker.reply(self.status_reply()),
             Inquiry::Record(args) => {
                 let Some(mark) = self.core.mark_recording() else {
                     return asker.reply(Error::new("it records nothing: set `record_size`").into());
@@ -341,6 +339,10 @@ impl Host {
             certificate_end: facts.certificate_end.map(|end| end.0 / 1_000_000),
             ..Report::of_this_release()
         }
+    }
+
+    pub(super) fn status_reply(&self) -> Value {
+        Value::text(serde_json::to_string(&self.status()).expect("it can be encoded"))
     }
 
     fn status(&self) -> Status {

@@ -189,7 +189,7 @@ fn clients_leave_open_files_for_snapshots() -> Result<()> {
         last_words(idle.remove(119))?,
         "-ERR max number of clients reached\r\n"
     );
-    assert_eq!(client.info("connected_clients")?, "41");
+    assert_eq!(client.info("connected_clients")?, "37");
     fill(&mut client, 0..2_000, "1")?;
     wait_for("a snapshot", || {
         Usage::of(&mut cluster, 1)

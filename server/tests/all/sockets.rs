@@ -1,6 +1,6 @@
 //! Idle and vanished clients, and the switches of a connection.
 
-use crate::common::{Connection, ask, number, servers};
+use crate::common::{Connection, ask, number, output, program, refused, servers, unstarted};
 use anyhow::{Result, ensure};
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::wait_for;
@@ -69,6 +69,28 @@ fn the_kernel_probes_a_silent_client() -> Result<()> {
         })?;
         ensure!(expected.contains(&seconds), "{seconds} s");
     }
+    Ok(())
+}
+
+#[test]
+fn a_full_server_tells_its_status_for_a_password_and_does_nothing_else() -> Result<()> {
+    let (mut cluster, _place) = unstarted(1, &["password=secret", "maxclients=1"])?;
+    cluster.start(1)?;
+    let _only = wait_for("the server", || cluster.client(1).ok())?;
+    let address = format!("--address=127.0.0.1:{}", cluster.port(1));
+    let run = |password| {
+        output(
+            program()
+                .args(["status", &address])
+                .env("FLOTILLA_PASSWORD", password),
+        )
+    };
+    ensure!(run("secret")?.contains("n1"));
+    refused(run(""), "needs a password");
+    refused(run("wrong"), "WRONGPASS");
+    let mut client = Connection::to(cluster.port(1))?;
+    client.ask("AUTH secret")?;
+    ensure!(client.text("GET color")?.contains("max number of clients"));
     Ok(())
 }
 
