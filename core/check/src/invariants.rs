@@ -22,7 +22,7 @@ use flotilla_cache::Command;
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Execution, Sequence, SessionId};
 use flotilla_replica::{AppliedDigest, ClientId, Request, RequestBody, StopError};
-use flotilla_sim::internal::{Observer, SimEventKind, Step};
+use flotilla_sim::internal::{Cause, Observer, SimEventKind, Step};
 use flotilla_sim::{Address, ClientEvent, Payload, Place, World};
 use flotilla_storage::DiskError;
 use flotilla_types::internal::Convertible;
@@ -81,6 +81,8 @@ pub struct Checker {
     /// Servers whose disk may have lost stored data: those, and those with flipped bits, torn
     /// writes or failed syncs.
     damaged: SmallSet<NodeId>,
+    /// The highest index that each server has acknowledged in a step that its recording lacks.
+    unrecorded: SmallMap<NodeId, Index>,
     leases: Leases,
     history: History,
     watch: Watch,
@@ -148,6 +150,9 @@ impl Observer for Checker {
                     },
                 ) => {
                     self.on_sent(world, (*node, *to), *message, &mut failures);
+                    if matches!(step.cause, Cause::Recorded(_)) {
+                        self.on_sent_unrecorded(world, *node, *message);
+                    }
                 }
                 (_, SimEventKind::ClusterRecreated { .. }) => self.start_new_cluster(),
                 (Place::Client(client), SimEventKind::Sent { message, .. }) => {

@@ -70,7 +70,10 @@ impl Acknowledged {
     /// What a server lacks that has just started. `None` if it has said nothing.
     pub(super) fn on_started(&self, world: &World, node: NodeId) -> Option<Result<(), String>> {
         let raft = world.member(node)?.raft();
-        let entries = self.compare_entries(node, raft);
+        // A recording may lack the step in which a later leader has replaced the entries.
+        let is_later = |known: &Acknowledgement| raft.term() > known.last.term;
+        let is_unknown = world.is_replay() && self.entries.get(&node).is_some_and(is_later);
+        let entries = self.compare_entries(node, raft).filter(|_| !is_unknown);
         match self.terms.get(&node) {
             _ if matches!(entries, Some(Err(_))) => entries,
             Some((term, _)) if raft.term() < *term => Some(Err(format!(

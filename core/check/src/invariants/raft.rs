@@ -4,7 +4,7 @@ use super::{Checker, Committed, Failures};
 use crate::checks::Check;
 use crate::durable;
 use crate::leases::WrongLease;
-use flotilla_raft::{Entry, Fit, InstalledLog, Message, Role};
+use flotilla_raft::{AppendOutcome, Entry, Fit, InstalledLog, Message, Role};
 use flotilla_replica::Replica;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{MessageId, Node, Payload, Place, World};
@@ -75,7 +75,10 @@ impl Checker {
                 self.on_commit(world, node, *from, *to, failures);
                 if let flotilla_raft::CommitReason::Quorum { .. } = why {
                     self.count(Check::CommittedIsDurable);
-                    let missing = durable::missing(world, node, *to, &self.damaged);
+                    let mut unknown = self.damaged.clone();
+                    let unrecorded = self.unrecorded.iter().filter(|(_, index)| *index >= to);
+                    unknown.extend(unrecorded.map(|(node, _)| *node));
+                    let missing = durable::missing(world, node, *to, &unknown);
                     let failure = |seen| (Check::CommittedIsDurable, vec![node], seen);
                     failures.extend(missing.map(failure));
                 }
@@ -104,6 +107,17 @@ impl Checker {
             self.on_vote(voter, response.term, to, failures);
         }
         self.stored.on_sent(world, (from, to), &envelope.message);
+    }
+
+    /// In a live recording, a paused server's last steps may still be in its recorder's queue.
+    pub(super) fn on_sent_unrecorded(&mut self, world: &World, from: NodeId, message: MessageId) {
+        if let Some(Payload::Peer(sent)) = world.network().get(message).map(|it| &it.payload)
+            && let Message::AppendResponse(response) = &sent.message
+            && let AppendOutcome::Accepted { matched } = response.outcome
+        {
+            let known = self.unrecorded.get_or_default(from);
+            *known = matched.max(*known);
+        }
     }
 
     fn on_vote(

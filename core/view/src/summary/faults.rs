@@ -340,6 +340,10 @@ impl Faults {
         }
     }
 
+    pub fn has_stop(&self) -> bool {
+        self.all.iter().any(|it| it.kind == Kind::Stopped)
+    }
+
     fn on_synced(&mut self, node: NodeId, now: Instant) {
         let server = self.server(node);
         let since = server.waits_since();

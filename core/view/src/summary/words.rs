@@ -7,6 +7,7 @@ use super::text::{code, phrases, without_code};
 use crate::explain::{list, ms, span};
 use crate::model::{Affected, IncidentView, Phrase};
 use flotilla_sim::World;
+use flotilla_types::internal::Release;
 use flotilla_types::words::{number, size_in};
 use flotilla_types::{Duration, Instant, Level};
 
@@ -135,6 +136,11 @@ impl Summary {
                 "This recording lacks {}. To add a server that does not answer, save with --folder.",
                 list(missing)
             ));
+        }
+        if self.faults.has_stop()
+            && Release::of_version(&recording.header().release) >= Release::V0_5
+        {
+            lacks.push("This recording may lack the last steps before a kill, so a reply that it shows as lost may have arrived.".into());
         }
         if self.has_diverged {
             lacks.push(format!(
