@@ -441,8 +441,7 @@ impl Host {
             self.connections.on_response(now, self.node, response);
         } else if let Some((_, link)) = self.askers.get_mut(&asker) {
             fit_response(&mut response, MAX_FRAME as u64);
-            // If it gets lost, the client asks again.
-            let _ = link.send(&Frame::Response(response));
+            link.answer(response);
         }
     }
 }

@@ -28,6 +28,7 @@ pub(crate) const ALL: &[File] = menu![
         "return-with-pre-vote",
         "return-without-pre-vote",
         "transfer-under-load",
+        "late-transfer",
         "leader-failure-under-load",
     ],
     "Replication": [
@@ -37,6 +38,7 @@ pub(crate) const ALL: &[File] = menu![
         "snapshot-in-pieces",
         "snapshots-in-turn",
         "concurrent-writes",
+        "retry-storm",
     ],
     "Partitions": ["minority-leader", "symmetric-partition", "one-way-partition", "one-broken-link"],
     "Reads": ["four-ways-to-read", "lease-expiry"],

@@ -2,11 +2,13 @@
 //!
 //! One [`Client`] serves them all, with one session. Questions that arrive together become one request:
 //! writes form a series in one entry of the log, and reads of values one read of many keys. So a thousand
-//! connections cost the cluster little more than one.
+//! connections cost the cluster little more than one. If they write more than it can commit, they wait here: see
+//! `write_window.rs`.
 
 mod level_one;
 mod reads;
 mod reply_room;
+mod write_window;
 mod writes;
 
 pub use reads::ReadKind;
@@ -18,6 +20,7 @@ use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Resp
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
 use reply_room::ReplyRoom;
 use std::collections::VecDeque;
+use write_window::{Size, WriteWindow};
 
 /// The most operations in one entry, and keys in one read, so that no step takes long.
 const MAX_TOGETHER: usize = 100;
@@ -28,6 +31,10 @@ const MAX_TOGETHER_BYTES: u64 = 512 << 10;
 /// The cluster keeps an answer until a later write acknowledges it. After one of this size, a write follows soon.
 const RELEASED_BYTES: u64 = 4 << 10;
 const RELEASE_AFTER: Duration = Duration::millis(500);
+
+const NOT_SENT: CallError = CallError::DeadlineExceeded {
+    may_have_been_applied: false,
+};
 
 /// What a connection asks at once. It is not empty, and reads are of one [`ReadKind`]. Each [`Query::Redis`]
 /// has one command, and gets an [`Answer::Reply`], or [`Found::Replies`] if its reply is in pieces.
@@ -48,6 +55,8 @@ pub struct Answered<W> {
     pub answers: Answers,
     /// The entry of the writes, or the last one that the reads saw. 0 if there is none.
     pub index: Index,
+    /// The writes were never sent, because the cluster is overloaded.
+    pub(crate) is_overloaded: bool,
 }
 
 /// `W` says who waits for an answer.
@@ -63,7 +72,10 @@ pub struct Calls<W> {
     leader: Option<NodeId>,
     /// This server, and the last entry that it has applied.
     own: Option<(NodeId, Index)>,
-    writes: VecDeque<Question<Operation, W>>,
+    /// By their [`Size`]. Without a window, all count as small.
+    writes: [VecDeque<Question<Operation, W>>; 2],
+    /// See [`Calls::trust_connections`].
+    window: Option<WriteWindow>,
     /// Writes that seem to exceed a limit.
     too_large: VecDeque<Question<Operation, W>>,
     reads: SmallMap<ReadKind, VecDeque<Question<Query, W>>>,
@@ -110,7 +122,8 @@ impl<W> Calls<W> {
             level: Level::ONE,
             leader: None,
             own: None,
-            writes: VecDeque::new(),
+            writes: Default::default(),
+            window: None,
             too_large: VecDeque::new(),
             reads: SmallMap::new(),
             in_flight: SmallMap::new(),
@@ -131,6 +144,12 @@ impl<W> Calls<W> {
     pub fn as_in_old_scenarios(mut self) -> Calls<W> {
         self.is_old = true;
         self
+    }
+
+    /// See [`Client::trust_connections`]. Only then does the time of an answer tell the load.
+    pub(crate) fn trust_connections(&mut self) {
+        self.client.trust_connections();
+        self.window = Some(WriteWindow::new(self.client.config()));
     }
 
     /// `calendar` is what this server's calendar clock shows.
@@ -201,9 +220,13 @@ impl<W> Calls<W> {
             }
             (self.limits, self.replica_limits) = (limits.clone(), limits.clone());
         }
+        self.client.set_leader(replica.raft().leader());
         if let Some(leader) = replica.raft().leader()
             && self.leader.replace(leader) != Some(leader)
         {
+            self.window
+                .iter_mut()
+                .for_each(WriteWindow::forget_given_up);
             self.client.on_leader(now, leader, &mut self.output);
             self.take_client_events(now);
         }
@@ -229,7 +252,7 @@ impl<W> Calls<W> {
         }
     }
 
-    /// So no kind of question starves another. Returns false if none waits.
+    /// So no kind of question starves another. Returns false if none can be sent.
     fn send_oldest(&mut self, now: Instant) -> bool {
         let fronts = self.reads.iter();
         let mut reads = fronts.filter_map(|(kind, all)| Some((all.front()?.since, *kind)));
@@ -241,16 +264,25 @@ impl<W> Calls<W> {
         } else {
             reads.min()
         };
-        match (self.writes.front(), read) {
-            (Some(write), Some((since, kind))) if since <= write.since && !self.is_old => {
+        match (self.next_write(), read) {
+            (Some((written, _)), Some((since, kind))) if since <= written && !self.is_old => {
                 self.send_reads(now, kind)
             }
             (None, Some((_, kind))) => self.send_reads(now, kind),
-            _ => self.send_writes(now),
+            (Some((_, size)), _) => self.send_writes(now, size),
+            (None, None) => false,
         }
     }
 
     pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {
+        if let Some(window) = &mut self.window
+            && let Some(call) = window.given_up(response.id)
+        {
+            match response.outcome {
+                Outcome::Applied { .. } => window.on_applied(now, call),
+                _ => window.on_failed(call, None),
+            }
+        }
         self.client
             .on_response(now, from, response, &mut self.output);
         self.take_client_events(now);
@@ -291,6 +323,11 @@ impl<W> Calls<W> {
 
     /// See [`Client::on_disconnected`].
     pub fn on_disconnected(&mut self, now: Instant, server: NodeId) {
+        if self.leader == Some(server) {
+            self.window
+                .iter_mut()
+                .for_each(WriteWindow::forget_given_up);
+        }
         self.client.on_disconnected(now, server, &mut self.output);
         self.take_client_events(now);
     }
@@ -298,29 +335,27 @@ impl<W> Calls<W> {
     /// Whether everything was answered.
     #[must_use]
     pub fn are_idle(&self) -> bool {
-        self.in_flight.is_empty() && self.oldest_waiting().is_none()
+        self.in_flight.is_empty() && self.gives_up_at().is_none()
     }
 
-    fn oldest_waiting(&self) -> Option<Instant> {
+    /// When the first of the questions that were not sent has waited for too long.
+    fn gives_up_at(&self) -> Option<Instant> {
         let reads = self
             .reads
             .values()
             .filter_map(|waiting| Some(waiting.front()?.since));
-        let writes = self
-            .writes
-            .front()
-            .into_iter()
-            .chain(self.too_large.front());
-        reads.chain(writes.map(|one| one.since)).min()
+        let others = reads.chain(self.too_large.front().map(|one| one.since));
+        let others = others.map(|since| since + self.client.config().deadline);
+        let writes = self.writes.iter().filter_map(VecDeque::front);
+        others
+            .chain(writes.map(|one| one.since + self.longest_wait()))
+            .min()
     }
 
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        let gives_up = self
-            .oldest_waiting()
-            .map(|since| since + self.client.config().deadline);
         let own = earlier(self.release_at, self.reply_room.held_at);
-        earlier(earlier(gives_up, own), self.client.deadline())
+        earlier(earlier(self.gives_up_at(), own), self.client.deadline())
     }
 
     pub fn on_deadline(&mut self, now: Instant) {
@@ -332,18 +367,14 @@ impl<W> Calls<W> {
         let deadline = self.client.config().deadline;
         let is_late = |since: Instant| since + deadline <= now;
         let mut late = Vec::new();
-        take_late(&mut self.writes, is_late, &mut late);
+        self.refuse_late_writes(now);
         take_late(&mut self.too_large, is_late, &mut late);
         self.reads.retain(|_, waiting| {
             take_late(waiting, is_late, &mut late);
             !waiting.is_empty()
         });
-        let may_have_been_applied = false;
-        let error = CallError::DeadlineExceeded {
-            may_have_been_applied,
-        };
         for waiter in late {
-            self.answer(waiter, Err(error.clone()), Index::ZERO);
+            self.answer(waiter, Err(NOT_SENT), Index::ZERO);
         }
     }
 
@@ -376,11 +407,13 @@ impl<W> Calls<W> {
             waiter,
             answers,
             index,
+            is_overloaded: false,
         });
     }
 
     fn take_client_events(&mut self, now: Instant) {
         for event in std::mem::take(&mut self.output.events) {
+            self.update_window(now, &event);
             let Event::Answered { call, result } = event else {
                 self.events.push(event);
                 continue;

@@ -21,6 +21,7 @@ mod tests;
 mod transaction;
 mod waiting;
 
+pub use asking::OVERLOADED;
 pub use host::{
     Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
     ConnectionState, Finished, Handled, Sent, Translated,
@@ -67,6 +68,10 @@ pub struct ConnectionsConfig {
     pub master_name: String,
     #[doc(hidden)]
     pub release: Release,
+    /// Whether the host passes requests on over connections such as TCP's: it duplicates none, and it calls
+    /// [`Connections::on_disconnected`] if it may have lost a request or an answer. Only then can an overloaded leader
+    /// be told from a lost request.
+    pub has_reliable_links: bool,
 }
 
 impl ConnectionsConfig {
@@ -81,6 +86,7 @@ impl ConnectionsConfig {
             request_timeout: ConnectionsConfig::REQUEST_TIMEOUT,
             master_name: ConnectionsConfig::MASTER_NAME.into(),
             release: Release::NEWEST,
+            has_reliable_links: false,
         }
     }
 
@@ -171,10 +177,14 @@ impl<H: ConnectionHost> Connections<H> {
         if !config.release.has(FormerBehavior::RefusalsEndWrites) {
             client.doubt_refusals();
         }
+        let mut calls = Calls::new(client, config.limits.clone(), config.reads);
+        if config.has_reliable_links {
+            calls.trust_connections();
+        }
         Connections {
             all: BTreeMap::new(),
             shared: Shared {
-                calls: Calls::new(client, config.limits.clone(), config.reads),
+                calls,
                 waits: Waits::default(),
                 subscribers: Subscribers::new(config.server),
                 sentinel: Sentinel::new(config),
@@ -467,8 +477,10 @@ impl<H: ConnectionHost> Connections<H> {
                 waiter,
                 answers,
                 index,
+                is_overloaded,
             } = answered;
             match waiter {
+                Waiter::Connection(id) if is_overloaded => self.change(id, Connection::on_overload),
                 Waiter::Connection(id) => {
                     self.change(id, |one, shared| one.on_answers(answers, index, shared));
                 }

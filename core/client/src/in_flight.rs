@@ -16,7 +16,7 @@ pub(super) struct InFlight {
     /// The request cannot have changed the session before this time.
     pub(super) first_sent: Instant,
     pub(super) attempts: u64,
-    /// How many of them a server has answered without adding them to its log.
+    /// How many of them were answered without being applied.
     pub(super) turned_away: u64,
     /// The last server that was asked.
     pub(super) asked: NodeId,

@@ -10,7 +10,7 @@
 //!   an answer. It also sends the number below which it has all answers (`acknowledged`), so that
 //!   the cluster can forget those.
 //! - It *keeps its session alive* while it has nothing to write, and opens another one if the
-//!   cluster has closed it. It never repeats a write in another session.
+//!   cluster has closed it. It repeats a write in another session only if no copy can have been applied.
 //! - It *gives up* at a deadline, and then says whether the write may have been applied.
 //!
 //! Several requests may be in flight at once, up to the window. The cluster may apply them in any
@@ -50,5 +50,6 @@ pub use waits::{WaitQuestion, WaitTicket, Waits};
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::connections::OVERLOADED;
     pub use crate::large_answers::fit_response;
 }

@@ -1,9 +1,11 @@
 //! The state machine: how a client reacts to calls, answers and time.
 
+mod connected;
 mod timeouts;
 
 use super::call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
 use super::in_flight::{InFlight, Purpose};
+use connected::Connected;
 use flotilla_cache::{Answer, Operation, Refusal, Sequence, SessionId};
 use flotilla_replica::{Busy, ClientId, Outcome, Request, Response};
 use flotilla_types::{Duration, Index, Instant, List, NodeId, Rng, SmallMap};
@@ -39,6 +41,8 @@ pub struct Client {
     shutting_down: bool,
     /// See [`Client::doubt_refusals`].
     doubts_refusals: bool,
+    /// See [`Client::trust_connections`].
+    connected: Option<Connected>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -80,6 +84,7 @@ impl Client {
             nearby: None,
             shutting_down: false,
             doubts_refusals: false,
+            connected: None,
         }
     }
 
@@ -220,6 +225,10 @@ impl Client {
             let sent = &self.requests[&request];
             if sent.pausing {
                 self.send(now, request, out);
+            } else if self.is_on_its_way(sent) {
+                if let Some(sent) = self.requests.get_mut(&request) {
+                    sent.wake_at = now + self.config.timeout;
+                }
             } else {
                 if let Some((_, from)) = self
                     .nearby
@@ -255,7 +264,13 @@ impl Client {
         };
         sent.turned_away += u64::from(matches!(
             response.outcome,
-            Outcome::Refused(_) | Outcome::NotLeader { .. } | Outcome::Busy(_)
+            Outcome::Refused(_)
+                | Outcome::NotLeader { .. }
+                | Outcome::Busy(_)
+                | Outcome::Applied {
+                    answer: Answer::Refused(Refusal::SessionExpired { .. }),
+                    ..
+                }
         ));
         let outcome = match response.outcome {
             Outcome::Refused(Refusal::Level { .. })
@@ -356,12 +371,10 @@ impl Client {
             ) => {
                 let session = *session;
                 self.forget_session(session, out);
-                self.finish(
-                    now,
-                    request,
-                    Err(CallError::SessionExpired { session }),
-                    out,
-                );
+                if !self.send_in_new_session(now, request, out) {
+                    let expired = CallError::SessionExpired { session };
+                    self.finish(now, request, Err(expired), out);
+                }
             }
             (Purpose::KeepAlive(_), Answer::SessionKept) => self.remove(now, request, out),
             (Purpose::CloseSession(_), Answer::SessionClosed) => {
@@ -445,7 +458,9 @@ impl Client {
                 (Call::Write(_), None) => return self.open_session(now, out),
                 (Call::Write(_), Some(open)) => {
                     let window = u64::from(self.config.window);
-                    if open.next >= self.acknowledged(open.id).0 + window {
+                    if open.next >= self.acknowledged(open.id).0 + window
+                        || self.must_wait_for_order(open.id)
+                    {
                         return;
                     }
                     Some((open.id, Sequence(open.next)))

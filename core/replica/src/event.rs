@@ -233,6 +233,10 @@ open! {
             own: Duration,
             others: Duration,
         },
+        /// The server has just stood still, so it does not follow this leader's request to take over.
+        LateTransferIgnored {
+            leader: NodeId,
+        },
     }
 }
 
@@ -285,6 +289,10 @@ open! {
             index: Index,
         },
         StalledDiskIgnored,
+        /// This entry has a request that an earlier one has too, and that one is not committed yet.
+        CopyAppended {
+            index: Index,
+        },
     }
 }
 

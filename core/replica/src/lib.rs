@@ -41,6 +41,7 @@ mod time;
 mod founding;
 mod inputs;
 mod io;
+mod late_transfer;
 mod log_queue;
 mod long_log;
 mod member_order;

@@ -97,6 +97,20 @@ fn has_redis_commands(operation: &Operation) -> bool {
 }
 
 impl Replica {
+    /// The bug is in the server that has sent the request again.
+    pub(super) fn report_copy_if_mutant(
+        &self,
+        request: RequestOrigin,
+        index: Index,
+        out: &mut Effects,
+    ) {
+        let mutant = KnownBug::RepeatsUnderLoad;
+        if self.shared.has_mutant(mutant) && self.proposals.has(request) {
+            let effect = BugEffect::CopyAppended { index };
+            out.events.push(Event::KnownBug { mutant, effect });
+        }
+    }
+
     /// The last entry to apply: the commit index, or the end of the log with the known bug.
     pub(super) fn applies_up_to(&self, out: &mut Effects) -> Index {
         let leads = matches!(self.shared.raft.role(), Role::Leader(_));

@@ -1,11 +1,22 @@
 //! Requests that wait for an answer.
 
 use super::io::{ClientId, Outcome, Request, Response};
-use flotilla_cache::Query;
 use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::{Command, Query};
 use flotilla_raft::ReadId;
 use flotilla_types::{Index, Map, NumberMap, Term};
 use serde::{Deserialize, Serialize};
+
+/// A leader that holds back so many requests refuses further ones, and their clients ask again.
+pub(super) const MAX_HELD: usize = 10_000;
+pub(super) const MAX_HELD_BYTES: u64 = 48 << 20;
+
+pub(super) fn command_size(command: &Command) -> u64 {
+    match command {
+        Command::Apply(apply) => apply.operation.size(),
+        _ => 0,
+    }
+}
 
 /// The client and the request to answer.
 // Checkpoints store its fields by position.
@@ -75,6 +86,10 @@ impl Proposals {
 
     pub(super) fn len(&self) -> u64 {
         self.waiting.len() as u64
+    }
+
+    pub(super) fn has(&self, request: RequestOrigin) -> bool {
+        self.waiting.values().any(|(origin, _)| *origin == request)
     }
 
     /// The newest entry whose client waits.

@@ -20,8 +20,8 @@ use super::snapshots::Snapshots;
 use super::status::Statuses;
 use super::time::Time;
 use flotilla_cache::internal::LogCommand;
-use flotilla_raft::ReadOutcome;
 use flotilla_raft::internal::Output;
+use flotilla_raft::{Message, ReadOutcome};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{DiskError, Quarantine};
 use flotilla_types::{Address, CalendarTime, Instant, KnownBug, Position, earlier};
@@ -234,6 +234,9 @@ impl Replica {
             let by = to_incarnation;
             out.events.push(Event::Superseded { by });
             return;
+        }
+        if matches!(message, Message::TimeoutNow(_)) && self.may_transfer_be_late(now) {
+            return out.events.push(Event::LateTransferIgnored { leader: node });
         }
         let from = Address { node, incarnation };
         let Shared { raft, output, .. } = &mut self.shared;

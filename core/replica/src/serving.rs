@@ -21,26 +21,7 @@ impl Replica {
             return;
         };
         if let Some(needed) = request.body.level_above(self.level()) {
-            // A follower's log may not have reached the cluster's level yet. But a stale read can't go to the leader.
-            let is_stale = matches!(
-                request.body,
-                RequestBody::Read {
-                    consistency: Consistency::Stale,
-                    ..
-                }
-            );
-            let decides = is_stale
-                && self.level() > Level::ONE
-                && !self
-                    .shared
-                    .release
-                    .has(FormerBehavior::TooNewStaleReadsWait);
-            return match decides || self.shared.leads_in().is_some() {
-                true => out
-                    .answers
-                    .push(origin.response(Outcome::Refused(Refusal::Level { needed }))),
-                false => self.shared.redirect(origin, out),
-            };
+            return self.refuse_for_level(&request, needed, out);
         }
         match request.body {
             RequestBody::Command(command) => {
@@ -71,6 +52,25 @@ impl Replica {
         }
     }
 
+    /// A follower's log may not have reached the cluster's level yet. But a stale read can't go to the leader.
+    fn refuse_for_level(&mut self, request: &Request, needed: Level, out: &mut Effects) {
+        let origin = RequestOrigin::of(request);
+        let is_stale = matches!(
+            request.body,
+            RequestBody::Read {
+                consistency: Consistency::Stale,
+                ..
+            }
+        );
+        let waits = (self.shared.release).has(FormerBehavior::TooNewStaleReadsWait);
+        if self.shared.leads_in().is_some() || (is_stale && self.level() > Level::ONE && !waits) {
+            let refused = Outcome::Refused(Refusal::Level { needed });
+            out.answers.push(origin.response(refused));
+        } else {
+            self.shared.redirect(origin, out);
+        }
+    }
+
     pub(super) fn propose(
         &mut self,
         now: Instant,
@@ -91,7 +91,10 @@ impl Replica {
             .raft
             .propose_commands(now, &[stamped.encode()], &mut self.shared.output)
         {
-            Ok(at) => self.proposals.insert(at.term, at.index, origin, stamped),
+            Ok(at) => {
+                self.report_copy_if_mutant(origin, at.index, out);
+                self.proposals.insert(at.term, at.index, origin, stamped);
+            }
             Err(ProposeRefusal::NotLeader) => self.shared.redirect(origin, out),
             Err(ProposeRefusal::HandingOver { to }) => {
                 self.shared
@@ -249,3 +252,6 @@ impl Replica {
         }));
     }
 }
+
+#[cfg(test)]
+mod tests;

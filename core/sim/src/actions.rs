@@ -95,6 +95,9 @@ pub(super) fn act(world: &mut World, action: &Action) {
             forward,
             back,
         } => world.jump_clock(*node, *forward, *back),
+        Action::Duplicate { message } if world.is_in_connection(*message) => {
+            world.refuse(ActionRefusal::InConnection);
+        }
         Action::Duplicate { message } => {
             if !world.duplicate(*message, DuplicationReason::ByHand) {
                 world.refuse(ActionRefusal::NotInFlight { message: *message });
@@ -133,6 +136,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::Init { node } => world.init(*node),
         Action::ResizeDisk { node, bytes } => world.resize_disk(*node, *bytes),
         Action::SlowDisk { node, factor } => world.slow_disk(*node, *factor),
+        Action::LimitDisk { node, bandwidth } => world.limit_disk(*node, *bandwidth),
         Action::HangDisk { node } => world.hang_disk(*node),
         Action::ResumeDisk { node } => world.resume_disk(*node),
         Action::FailSyncs { node, count } => world.fail_syncs(*node, *count),

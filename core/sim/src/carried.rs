@@ -36,6 +36,7 @@ impl Action {
             | Action::Init { node }
             | Action::AlterState { node, .. }
             | Action::HangDisk { node }
+            | Action::LimitDisk { node, .. }
             | Action::ResumeDisk { node }
             | Action::Throttle { node, .. }
             | Action::StopThrottling { node } => vec![node],

@@ -16,6 +16,7 @@ pub use scripts::CallList;
 pub(crate) use served::Served;
 
 use crate::client::ClientOutput;
+use crate::network::{Address, MessageId, Payload};
 use crate::node::Status;
 use crate::scenario::Action;
 use crate::step::ActionRefusal;
@@ -23,7 +24,8 @@ use crate::world::World;
 use bytes::Bytes;
 use flotilla_client::ConnectionState;
 use flotilla_replica::{ClientId, Response};
-use flotilla_types::{Duration, Fingerprint, Instant, NodeId, Rng, SmallMap};
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Duration, Fingerprint, Instant, KnownBug, NodeId, Rng, SmallMap};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -125,9 +127,10 @@ impl World {
             client,
         )));
         let release = self.current_scenario().release;
-        let served = self
-            .served
-            .get_or_insert_with(client, || Served::new(client, rng, release).into());
+        let has_reliable_links = self.has_reliable_links();
+        let served = self.served.get_or_insert_with(client, || {
+            Served::new(client, rng, release, has_reliable_links).into()
+        });
         let events = &mut self.connection_events;
         if let Err(node) = Arc::make_mut(served).act(now, action, &self.nodes, events) {
             self.refuse(ActionRefusal::IsDown { node });
@@ -141,6 +144,41 @@ impl World {
         // A client that goes through a server by `clients.connections` has high numbers too.
         let is_own = self.current_scenario().clients.connections > 0 && !served.has_asked(request);
         served.server_of_request(request).filter(|_| !is_own)
+    }
+
+    /// See [`flotilla_client::ConnectionsConfig::has_reliable_links`].
+    fn has_reliable_links(&self) -> bool {
+        let mut bugs = self.current_scenario().mutants.bugs();
+        !self.has(FormerBehavior::RepeatsUnderLoad)
+            && bugs.all(|it| it != KnownBug::RepeatsUnderLoad)
+    }
+
+    /// The client for which a server passes on this request or gets this answer, if it relies on a connection for that.
+    fn passed_on_for(&self, payload: &Payload) -> Option<ClientId> {
+        let (client, request) = match payload {
+            Payload::Request(request) => (request.client, request.id),
+            Payload::Response(response) => (response.client, response.id),
+            Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => return None,
+        };
+        self.server_of_request(client, request)?;
+        self.has_reliable_links().then_some(client)
+    }
+
+    /// Such a message has no duplicates.
+    pub(crate) fn is_in_connection(&self, message: MessageId) -> bool {
+        let sent = self.network.get(message);
+        sent.is_some_and(|it| self.passed_on_for(&it.payload).is_some())
+    }
+
+    /// The message is lost, and a connection loses nothing without ending.
+    pub(crate) fn break_connection(&mut self, from: Address, to: Address, lost: &Payload) {
+        let now = self.now();
+        if let Some(client) = self.passed_on_for(lost)
+            && let (Address::Node(server), _) | (_, Address::Node(server)) = (from, to)
+            && let Some(served) = self.served.get_mut(&client)
+        {
+            Arc::make_mut(served).on_loss(now, server);
+        }
     }
 
     /// Returns the response if it is not for the client's connections.

@@ -3,10 +3,11 @@
 mod driving;
 
 use super::disk::{CrashReport, SimDisk, Survivors, Unsynced};
+use super::network::Bandwidth;
 use super::scenario::{DiskConfig, Keep};
 use super::stored::StoredState;
 use flotilla_replica::{DiskQueue, Write, WriteId};
-use flotilla_storage::DiskError;
+use flotilla_storage::{DiskError, DiskOp};
 use flotilla_types::{Duration, Rng};
 use std::sync::{Arc, OnceLock};
 
@@ -21,6 +22,8 @@ pub struct Device {
     /// How many times as long as configured a sync takes.
     slowness: u32,
     hangs: bool,
+    /// Of each lane.
+    bandwidth: Option<Bandwidth>,
     /// The random stream of sync latencies.
     latencies: Rng,
     /// The random stream of crashes. It is separate, so crashes don't shift the latencies.
@@ -37,6 +40,8 @@ struct LaneQueue {
     done: usize,
     /// Its sync would be done if the disk did not hang.
     is_overdue: bool,
+    /// What it has appended since its last sync began.
+    unsynced_bytes: u64,
 }
 
 /// The state of a lane after [`Device::drive`].
@@ -62,6 +67,7 @@ impl Device {
             config,
             slowness: 1,
             hangs: false,
+            bandwidth: None,
             latencies,
             crashes,
             log,
@@ -105,6 +111,12 @@ impl Device {
         self.slowness = factor;
     }
 
+    #[doc(hidden)]
+    #[must_use]
+    pub fn bandwidth(&self) -> Option<Bandwidth> {
+        self.bandwidth
+    }
+
     /// Whether no sync returns.
     #[must_use]
     pub fn hangs(&self) -> bool {
@@ -139,11 +151,16 @@ impl Device {
                 Some(op) if op.is_barrier() => {
                     let drawn = self.config.sync_latency.draw(&mut self.latencies);
                     let slowed = drawn.0.saturating_mul(u64::from(self.slowness));
-                    return Progress::Syncing(Duration(slowed));
+                    let bytes = std::mem::take(&mut self.lane(lane).unsynced_bytes);
+                    let writing = self.bandwidth.map_or(0, |it| it.time_for(bytes).0);
+                    return Progress::Syncing(Duration(slowed.saturating_add(writing)));
                 }
                 Some(op) => {
                     let op = op.clone();
                     queue.done += 1;
+                    if let DiskOp::Append { bytes, .. } = &op {
+                        queue.unsynced_bytes += bytes.len() as u64;
+                    }
                     if let Err(error) = self.disk_mut().execute(op) {
                         return Progress::Failed(id, error);
                     }

@@ -4,7 +4,7 @@ use super::client::ClientEvent;
 use super::connections::ConnectionEvent;
 use super::disk::LostData;
 use super::message_kind::MessageKind;
-use super::network::{Address, LinkLimits, MessageId, Route};
+use super::network::{Address, Bandwidth, LinkLimits, MessageId, Route};
 use super::scenario::Action;
 use super::service::ServiceMode;
 use flotilla_replica::internal::Event as ReplicaEvent;
@@ -413,6 +413,9 @@ open! {
             name: String,
             nodes: Vec<NodeId>,
         },
+        DiskLimited {
+            bandwidth: Option<Bandwidth>,
+        },
     }
 }
 
@@ -449,6 +452,7 @@ impl SimEventKind {
                     | SimEventKind::ModelServiceChanged { .. }
                     | SimEventKind::Paused
                     | SimEventKind::DiskHangs
+                    | SimEventKind::DiskLimited { .. }
                     | SimEventKind::Throttled { .. }
                     | SimEventKind::ServerSlowed { .. }
             ),
@@ -532,5 +536,7 @@ open! {
         TooManyServers,
         #[error("{node} is no member, so it can't be replaced.")]
         NoMember { node: NodeId },
+        #[error("Servers pass on the commands of Redis clients over connections, which duplicate nothing.")]
+        InConnection,
     }
 }

@@ -203,6 +203,9 @@ known_bugs! {
     HangingLeaderStays: Replication, "hanging-leader-stays",
         "A leader whose disk hangs keeps its leadership, so writes stop although the other servers are healthy.",
         "Flotilla 0.3.0; docs/raft.md: a disk that hangs";
+    RepeatsUnderLoad: Replication, "repeats-under-load",
+        "A server sends all writes of its Redis clients at once, and repeats each after a second, so an overloaded cluster replicates mostly copies.",
+        "Flotilla 0.4.0; Bronson and others, Metastable Failures in Distributed Systems, 2021";
 }
 
 // Each has one bit of `Mutants::switched_on`.

@@ -59,6 +59,17 @@ pub enum FormerBehavior {
     NamesNoMaster,
     /// Simulated clients of Sentinel use only the clients' port.
     NoSentinelPort,
+    /// A server sends its clients' writes in their order, however many bytes are in flight. It repeats each request after
+    /// a second, and takes every write without an answer for uncertain.
+    RepeatsUnderLoad,
+    /// A leader holds requests in their order, and any number of bytes while it does not know the time.
+    HoldsRequestsInOrder,
+    /// While log time is ahead of the calendar, downtime does not count.
+    DowntimeLostWhileAhead,
+    /// A server that has stood still follows a request to take over that has waited meanwhile.
+    LateTransfersCount,
+    /// SENTINEL lacks Valkey's names with PRIMARY.
+    NoPrimaryNames,
 }
 
 impl Release {
@@ -89,6 +100,11 @@ impl Release {
             | FormerBehavior::ClientsBeginAtFirstServer
             | FormerBehavior::UncorrectedAlerts
             | FormerBehavior::FingerprintOfReleasedEvents => Release::V0_3,
+            FormerBehavior::RepeatsUnderLoad
+            | FormerBehavior::HoldsRequestsInOrder
+            | FormerBehavior::DowntimeLostWhileAhead
+            | FormerBehavior::LateTransfersCount
+            | FormerBehavior::NoPrimaryNames => Release::V0_4,
         };
         self <= last
     }

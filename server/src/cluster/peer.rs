@@ -21,7 +21,7 @@ use crate::host::{Event, Inbox};
 use crate::security::tls::{self, Caller};
 use bytes::{Buf, BytesMut};
 use flotilla_replica::internal::has_room_behind;
-use flotilla_replica::{Envelope, Request, Response};
+use flotilla_replica::{Envelope, Outcome, Request, Response};
 use flotilla_types::{ClusterId, NodeId};
 pub(crate) use outgoing::connect;
 use postcard::ser_flavors::Size;
@@ -158,6 +158,14 @@ impl Link {
             encode(frame, &mut self.buffer);
         }
         has_room
+    }
+
+    /// The other server waits for as long as the connection lasts. So if there is no room, it is told to ask again.
+    pub(crate) fn answer(&mut self, mut response: Response) {
+        if !self.has_room() {
+            response.outcome = Outcome::Unknown;
+        }
+        encode(&Frame::Response(response), &mut self.buffer);
     }
 
     pub(crate) fn has_room(&self) -> bool {

@@ -374,5 +374,6 @@ fn connections(settings: &ServerSettings) -> Connections<Session> {
     let mut config = ConnectionsConfig::new(settings.node, servers, limits);
     (config.reads, config.request_timeout) = (settings.reads, settings.request_timeout);
     config.master_name.clone_from(&settings.master_name);
+    config.has_reliable_links = true;
     Connections::new(&config, Rng::new(crate::random()))
 }

@@ -75,8 +75,9 @@ pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
         ),
         Event::LogTimeAhead { by: Duration::ZERO } => info!("log time follows the clocks again"),
         Event::LogTimeAhead { by } => warn!(
-            "the clocks of a majority are {by} behind log time, so keys may expire late: lifetimes run down, \
-             but shorter downtime does not count. Check the clocks"
+            "the clocks of a majority are {} behind log time: they are wrong, or were ahead before. Lifetimes still \
+             run down. Check the clocks",
+            span(*by)
         ),
         Event::ServerDiffers { server, index } | Event::ContentsDiffer { server, index } => {
             error!("{server} differs from other servers at entry {index}")

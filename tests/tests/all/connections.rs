@@ -1,6 +1,8 @@
 //! What clients see on their connections to three simulated servers with the settings of real ones. n1 leads.
 
+mod clocks;
 mod cuts;
+mod pipelines;
 mod sentinel;
 mod standstill;
 
@@ -9,6 +11,7 @@ use flotilla_core::replica::Config;
 use flotilla_core::replica::internal::Event;
 use flotilla_core::sim::internal::{Scenario, SimEventKind};
 use flotilla_core::sim::{ClosedBy, Place, Traffic, World};
+use flotilla_core::types::internal::Release;
 use flotilla_core::types::{Duration, Instant, Level, NodeId};
 use std::sync::Arc;
 
@@ -51,6 +54,7 @@ fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
     );
     let mut scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
     scenario.server = Config::for_servers();
+    scenario.release = Release::NEWEST;
     change(&mut scenario);
     let (end, mut world) = (scenario.end, World::of(Arc::new(scenario)));
     let (mut traffic, mut operations, mut snapshots) = (Vec::new(), 0, 0);

@@ -255,6 +255,14 @@ fn rare() -> Vec<SimEvent> {
             1,
             Traffic::SubstituteNamed { member: second },
         )),
+        SimEventKind::Connection(ConnectionEvent::new(
+            ClientId(1),
+            1,
+            Traffic::Reply(format!("-{}\r\n", flotilla_core::client::internal::OVERLOADED).into()),
+        )),
+        SimEventKind::DiskLimited {
+            bandwidth: Some(flotilla_core::sim::internal::Bandwidth(8_000_000)),
+        },
         SimEventKind::RecordingBegins,
         SimEventKind::NotRecorded,
         SimEventKind::RecordingEnds,

@@ -1,7 +1,7 @@
 //! In each failure from practice, what its text names as the remedy prevents the failure.
 
-use flotilla_core::sim::World;
 use flotilla_core::sim::internal::Scenario;
+use flotilla_core::sim::{Traffic, World};
 use flotilla_core::types::{Instant, Mutants};
 use flotilla_core::view::internal::explain;
 use flotilla_tests::FILES;
@@ -69,4 +69,23 @@ fn with_a_long_timeout_slow_disks_elect_a_leader() {
     let longer = [("raft.election_timeout_max", "4s")];
     assert_eq!(run(scenario.with_settings(longer).expect("valid")).0, 2);
     assert_eq!(run(scenario).0, 1);
+}
+
+#[test]
+fn without_the_retries_an_overloaded_cluster_fills_its_links_with_useful_work() {
+    let successes = |scenario| {
+        let mut world = World::of(Arc::new(scenario));
+        let steps = std::iter::from_fn(|| world.take_step().filter(|it| it.time.0 < 9_000_000));
+        let traffic = steps.flat_map(|step| Vec::from_iter(step.traffic().cloned()));
+        traffic.filter(|it| matches!(&it.traffic, Traffic::Reply(reply) if reply.starts_with(b"*2\r\n+OK"))).count()
+    };
+    let mut scenario = scenario("retry-storm");
+    let with_retries = successes(scenario.clone());
+    scenario.mutants = Mutants::default();
+    let without = successes(scenario);
+    // The links carry 50.
+    assert!(
+        with_retries < 25 && without > 40,
+        "{with_retries}, {without}"
+    );
 }

@@ -16,6 +16,7 @@ export const FAULT_NAMES: Record<string, string> = {
   throttled: 'Throttled servers',
   orders: 'Changes of members',
   safeguards: 'Expired keys and an altered cache',
+  overload: 'Too many writers',
 };
 </script>
 

@@ -71,7 +71,7 @@ pub(super) fn is_served(world: &World, client: ClientId) -> bool {
 impl Applications {
     /// `None` for a mode without applications.
     pub(super) fn of(mode: Option<RunMode>) -> Option<Applications> {
-        mode.filter(|mode| mode.is_shipped())
+        mode.filter(|mode| mode.is_shipped() || *mode == RunMode::Overload)
             .map(|mode| Applications {
                 is_calm: mode == RunMode::ShippedCalm,
                 ..Applications::default()

@@ -13,6 +13,7 @@ mod expired;
 mod health;
 mod late_writes;
 mod orders;
+mod overload;
 mod repair;
 mod service;
 #[cfg(test)]
@@ -41,6 +42,7 @@ pub(super) struct Lasting {
     commits: commits::Commits,
     expired: expired::Expired,
     late_writes: late_writes::LateWrites,
+    overload: overload::Overload,
     pub repair: repair::Repair,
 }
 
@@ -67,6 +69,7 @@ impl Lasting {
             ("Orders", self.orders.observe(world, step)),
             ("Expired keys", self.expired.observe(world, step)),
             ("Late writes", self.late_writes.observe(world, step)),
+            ("Overload", self.overload.observe(world, step)),
         ]);
         let is_due = step.time >= self.next_look || matches!(step.cause, Cause::Action(_));
         wrong.or_else(|| is_due.then(|| self.look(world))?)
@@ -86,6 +89,8 @@ impl Lasting {
     }
 }
 
-fn first(all: [(&'static str, Option<String>); 5]) -> Option<(&'static str, String)> {
+fn first<const N: usize>(
+    all: [(&'static str, Option<String>); N],
+) -> Option<(&'static str, String)> {
     all.into_iter().find_map(|(name, seen)| Some((name, seen?)))
 }

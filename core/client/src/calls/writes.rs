@@ -1,19 +1,34 @@
 //! Writes that wait together become a series.
 
 use super::{
-    Calls, InFlight, MAX_TOGETHER, MAX_TOGETHER_BYTES, Question, RELEASE_AFTER, RELEASED_BYTES,
-    answers,
+    Answered, Calls, InFlight, MAX_TOGETHER, MAX_TOGETHER_BYTES, NOT_SENT, Question, RELEASE_AFTER,
+    RELEASED_BYTES, Size, WriteWindow, answers, take_late,
 };
-use crate::{Call, CallError, CallResult, Reply};
+use crate::{Call, CallError, CallResult, Event, Reply};
 use flotilla_cache::internal::{later_policy, with_policy_of};
 use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal};
 use flotilla_redis::internal::ALL_COMMANDS;
 use flotilla_redis::operation_level;
 use flotilla_replica::Consistency;
-use flotilla_types::{Index, Instant, Level};
+use flotilla_types::{Duration, Index, Instant, Level};
+use std::collections::VecDeque;
 
 fn ping() -> Operation {
     Operation::Redis(RedisCommand::new(vec!["PING".into()]))
+}
+
+fn bytes_of(operations: &[Operation]) -> u64 {
+    operations.iter().map(Operation::size).sum()
+}
+
+/// Keeps the first operations that have at most so many bytes, and at least one. The rest is asked again.
+fn keep_bytes(operations: &mut Vec<Operation>, most: u64) {
+    let mut bytes = 0;
+    let fitting = operations.iter().take_while(|one| {
+        bytes += one.size();
+        bytes <= most
+    });
+    operations.truncate(fitting.count().max(1));
 }
 
 impl<W> Calls<W> {
@@ -41,7 +56,92 @@ impl<W> Calls<W> {
         }
         parts.truncate(bad.unwrap_or(parts.len()));
         parts.truncate(self.fitting(parts, (0, 0)).clamp(1, self.series_length));
-        self.writes.push_back(question);
+        self.queue_for(&question.parts).push_back(question);
+    }
+
+    fn queue_for(&mut self, parts: &[Operation]) -> &mut VecDeque<Question<Operation, W>> {
+        let size = match self.window {
+            Some(_) => Size::of(bytes_of(parts)),
+            None => Size::Small,
+        };
+        &mut self.writes[size as usize]
+    }
+
+    /// The oldest write for which the window has room: since when it waits, and in which queue.
+    pub(super) fn next_write(&self) -> Option<(Instant, Size)> {
+        let first = |size: Size| {
+            let since = self.writes[size as usize].front()?.since;
+            let has_room =
+                |window: &WriteWindow| window.has_room(size) && !self.client.has_waiting();
+            self.window
+                .as_ref()
+                .is_none_or(has_room)
+                .then_some((since, size))
+        };
+        let both = [Size::Small, Size::Large].into_iter().filter_map(first);
+        both.min_by_key(|(since, _)| *since)
+    }
+
+    /// In bytes, unless the first question of this queue may be sent whole. Pipelines that don't fit into the window
+    /// get equal shares, so all of them slow down before one of them fails.
+    fn share_of_first(&self, size: Size) -> Option<u64> {
+        let (window, queue) = (self.window.as_ref()?, &self.writes[size as usize]);
+        let first = queue.front().filter(|first| first.parts.len() > 1)?;
+        if window.is_overloaded() {
+            return Some(window.bytes() / self.writers() as u64);
+        }
+        let share = window.bytes() / queue.len() as u64;
+        let all = queue.iter().map(|one| bytes_of(&one.parts));
+        (bytes_of(&first.parts) > share && all.sum::<u64>() > window.bytes()).then_some(share)
+    }
+
+    /// How many waiters have asked for writes, sent or not.
+    fn writers(&self) -> usize {
+        let sent = self.in_flight.values().map(|call| match call {
+            InFlight::Writes(waiters) => waiters.len(),
+            InFlight::Reads(_) | InFlight::Limits(_) => 0,
+        });
+        sent.chain(self.writes.iter().map(VecDeque::len)).sum()
+    }
+
+    /// Of a write that was not sent yet.
+    pub(super) fn longest_wait(&self) -> Duration {
+        let window = self.window.as_ref();
+        window.map_or(self.client.config().deadline, WriteWindow::longest_wait)
+    }
+
+    pub(super) fn refuse_late_writes(&mut self, now: Instant) {
+        let (longest, mut late) = (self.longest_wait(), Vec::new());
+        for queue in &mut self.writes {
+            take_late(queue, |since| since + longest <= now, &mut late);
+        }
+        let is_overloaded = self.window.as_ref().is_some_and(WriteWindow::is_overloaded);
+        self.answers.extend(late.into_iter().map(|waiter| Answered {
+            waiter,
+            answers: Err(NOT_SENT),
+            index: Index::ZERO,
+            is_overloaded,
+        }));
+        if let Some(window) = &mut self.window {
+            window.forget_unanswered(now);
+        }
+    }
+
+    pub(super) fn update_window(&mut self, now: Instant, event: &Event) {
+        let Some(window) = &mut self.window else {
+            return;
+        };
+        match *event {
+            Event::Answered {
+                call,
+                result: Ok(_),
+            } => window.on_applied(now, call),
+            Event::Answered { call, .. } => window.on_failed(call, self.client.take_given_up(call)),
+            Event::Retried {
+                call: Some(call), ..
+            } => window.on_repeated(now, call),
+            Event::Retried { .. } | Event::SessionOpened(_) | Event::SessionExpired(_) => {}
+        }
     }
 
     fn refuse_or_write(&mut self, mut question: Question<Operation, W>, level: Level) {
@@ -50,7 +150,7 @@ impl<W> Calls<W> {
         }
         match self.limits.rejection(&question.parts[0]) {
             Some(answer) => self.answer(question.waiter, Ok(vec![answer]), Index::ZERO),
-            None => self.writes.push_front(question),
+            None => self.queue_for(&question.parts).push_front(question),
         }
     }
 
@@ -68,20 +168,29 @@ impl<W> Calls<W> {
     }
 
     /// Returns false if no writes wait.
-    pub(super) fn send_writes(&mut self, now: Instant) -> bool {
+    pub(super) fn send_writes(&mut self, now: Instant, size: Size) -> bool {
+        let queue = size as usize;
+        let most_bytes = self
+            .window
+            .as_ref()
+            .map_or(u64::MAX, WriteWindow::series_bytes);
         let (mut all, mut waiters) = (Vec::new(), Vec::new());
         let (mut oldest, mut count, mut bytes) = (now, 0, 0);
-        while let Some(next) = self.writes.front() {
+        while bytes < most_bytes && !self.writes[queue].is_empty() {
+            if let Some(share) = self.share_of_first(size) {
+                keep_bytes(&mut self.writes[queue][0].parts, share);
+            }
+            let next = &self.writes[queue][0];
             let fits = self.fitting(&next.parts, (count, bytes)) == next.parts.len()
                 && all.len() + next.parts.len() <= self.series_length;
             if !fits && !all.is_empty() {
                 break;
             }
-            let Some(next) = self.writes.pop_front() else {
+            let Some(next) = self.writes[queue].pop_front() else {
                 break;
             };
             count += next.parts.iter().map(Operation::count).sum::<usize>();
-            bytes += next.parts.iter().map(Operation::size).sum::<u64>();
+            bytes += bytes_of(&next.parts);
             oldest = oldest.min(next.since);
             waiters.push((next.parts.len(), next.waiter));
             all.extend(next.parts);
@@ -99,6 +208,9 @@ impl<W> Calls<W> {
             .client
             .call_since((now, oldest), call, &mut self.output);
         self.in_flight.insert(id, InFlight::Writes(waiters));
+        if let Some(window) = &mut self.window {
+            window.on_sent(now, id, size, bytes);
+        }
         true
     }
 
@@ -152,7 +264,7 @@ impl<W> Calls<W> {
     /// may still be applied instead, and then they get its answers.
     pub fn withdraw(&mut self, is_withdrawn: impl Fn(&W) -> bool) {
         let ping = ping();
-        for question in self.writes.iter_mut().chain(&mut self.too_large) {
+        for question in self.writes.iter_mut().flatten().chain(&mut self.too_large) {
             if is_withdrawn(&question.waiter) {
                 question.parts.fill(ping.clone());
             }

@@ -16,6 +16,9 @@ const MAX_ASKED: usize = 100;
 /// How often WAIT asks for the number of copies.
 const WAIT_PAUSE: Duration = Duration::millis(10);
 
+/// The error for a write that has waited in vain for room in its server's window.
+pub const OVERLOADED: &str = "CLUSTERDOWN the cluster is overloaded: the command had no effect";
+
 impl<H: ConnectionHost> Connection<H> {
     pub(super) fn ask_next(&mut self, shared: &mut Shared) {
         if self.asked > 0 || self.is_resting || shared.has_stopped {
@@ -157,6 +160,16 @@ impl<H: ConnectionHost> Connection<H> {
         }
         let reply = self.reply(question, answer, shared);
         self.finish(number, reply, shared.now);
+    }
+
+    /// The cluster has not got the questions, and never will.
+    pub(super) fn on_overload(&mut self, shared: &mut Shared) {
+        let asked = std::mem::take(&mut self.asked);
+        let error = Value::from(Error(OVERLOADED.into()));
+        for question in Vec::from_iter(self.questions.drain(..asked)) {
+            let reply = error.encoded(self.slot(question.number).version);
+            self.answered(question, Answer::Reply(reply), shared);
+        }
     }
 
     fn fail(&mut self, asked: usize, error: &CallError, shared: &mut Shared) {

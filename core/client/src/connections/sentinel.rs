@@ -222,7 +222,7 @@ impl Sentinel {
         let subcommand = args[0].to_ascii_uppercase();
         // Valkey 8 has a second name for each of these.
         let subcommand: &[u8] = match &subcommand[..] {
-            given if self.release < Release::V0_5 => given,
+            given if self.release.has(FormerBehavior::NoPrimaryNames) => given,
             b"PRIMARIES" => b"MASTERS",
             b"PRIMARY" => b"MASTER",
             b"GET-PRIMARY-ADDR-BY-NAME" => b"GET-MASTER-ADDR-BY-NAME",

@@ -8,6 +8,7 @@ use flotilla_cache::{Answer, Apply, Command, Found, Operation, Query, Refusal, S
 use flotilla_replica::{ClientId, Consistency, Outcome, Request, RequestBody, Response};
 use flotilla_types::{Duration, Index, Instant, NodeId, Rng};
 
+mod connected;
 mod once;
 
 const N1: NodeId = NodeId(1);

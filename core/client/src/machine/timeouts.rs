@@ -23,8 +23,9 @@ impl Client {
         }
         let is_late = |sent: &InFlight| sent.deadline(&config).is_some_and(|at| at <= now);
         for request in self.requests_where(is_late) {
-            if let Some(purpose) = self.abandon(request) {
-                self.on_given_up(now, &purpose, out);
+            if let Some(sent) = self.abandon(request) {
+                self.note_given_up(request, &sent);
+                self.on_given_up(now, &sent, out);
             }
         }
         let writes = |waiting: &Waiting| matches!(waiting.call, Call::Write(_));
@@ -42,18 +43,18 @@ impl Client {
 
     /// The server that did not answer may be down, so the following requests go to another one. A
     /// deadline may be shorter than the time after which the client repeats a request.
-    fn abandon(&mut self, request: u64) -> Option<Purpose> {
+    fn abandon(&mut self, request: u64) -> Option<InFlight> {
         let sent = self.requests.get(&request)?;
-        if !sent.pausing {
+        if !sent.pausing && !self.is_on_its_way(sent) {
             self.set_target(request, self.next_server(sent));
         }
-        self.requests.remove(&request).map(|sent| sent.purpose)
+        self.requests.remove(&request)
     }
 
-    fn on_given_up(&mut self, now: Instant, purpose: &Purpose, out: &mut Output) {
-        match purpose {
+    fn on_given_up(&mut self, now: Instant, sent: &InFlight, out: &mut Output) {
+        match &sent.purpose {
             Purpose::Write { call, .. } | Purpose::Read { call, .. } => {
-                let may_have_been_applied = matches!(purpose, Purpose::Write { .. });
+                let may_have_been_applied = self.may_be_applied(sent);
                 out.events.push(Event::Answered {
                     call: *call,
                     result: Err(CallError::DeadlineExceeded {

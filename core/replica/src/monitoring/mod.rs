@@ -1,4 +1,4 @@
-//! What a server reports about itself: metrics and alerts. Nothing here changes what the server does.
+//! What a server reports about itself: metrics and alerts.
 //!
 //! It doesn't know how a host shows them. Start with `observations.rs`, which has what is kept from step to step.
 //! `metrics.rs` and `alerts.rs` derive the present numbers and alerts, and `metric.rs` and `alert.rs` explain each.
@@ -24,8 +24,8 @@ pub(crate) use observations::Observations;
 
 use crate::shared::Shared;
 use flotilla_cache::internal::{RemovalReason, Removed};
-use flotilla_raft::Raft;
 use flotilla_raft::internal::Event;
+use flotilla_raft::{ClockJump, Raft};
 use flotilla_types::Instant;
 use serde::{Deserialize, Serialize};
 
@@ -79,6 +79,11 @@ impl Monitoring {
                 }
             }
         }
+    }
+
+    /// The latest one. Nothing else here changes what the server does.
+    pub(crate) fn clock_jump(&self) -> Option<(Instant, ClockJump)> {
+        self.observations.clock_jump
     }
 
     pub(crate) fn key_stats(&self) -> KeyStats {

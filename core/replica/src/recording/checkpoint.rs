@@ -10,7 +10,7 @@ use crate::monitoring::Monitoring;
 use crate::notices::Notices;
 use crate::shared::Shared;
 use crate::snapshots::Snapshots;
-use crate::status::{Heard, Statuses};
+use crate::status::{Heard, Held, Statuses};
 use crate::time::Time;
 use crate::{Config, DiskQueue, Member, Replica, WriteId, snapshots, time};
 use bytes::Bytes;
@@ -123,7 +123,7 @@ impl Replica {
             heard: heard.collect(),
             has_news: status.has_news,
             proposed: status.proposed,
-            held: status.held,
+            held: status.held.into_requests(),
             raising: status.raising,
             digests: comparison.result_digests,
             calendars_disagree: time.calendars_disagree,
@@ -258,7 +258,7 @@ impl Replica {
                 heard: heard.collect(),
                 has_news: status.has_news,
                 proposed: status.proposed,
-                held: status.held,
+                held: Held::of(status.held),
                 raising: status.raising,
             },
             proposals: stored.proposals,

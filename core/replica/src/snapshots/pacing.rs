@@ -6,7 +6,7 @@
 
 use super::Snapshots;
 use crate::io::{Busy, Effects};
-use crate::requests::RequestOrigin;
+use crate::requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};
 use crate::shared::Shared;
 use flotilla_cache::{Cache, Command};
 use flotilla_raft::{Message, Role};
@@ -31,9 +31,8 @@ const WORK_PER_BYTE: u64 = 4;
 /// From level 3 on, `snapshot.entries` counts for each so many bytes of the cache.
 const BYTES_PER_THRESHOLD: u64 = 64 << 20;
 
-/// Beyond these, requests are refused, and their clients ask again.
-const MAX_HELD: usize = 10_000;
-const MAX_HELD_BYTES: u64 = 48 << 20;
+/// A write is small if so many of them fit into one append.
+const SMALL_PER_APPEND: u64 = 32;
 
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -62,13 +61,6 @@ impl Pacing {
 
 fn snapshot_bytes(cache: &Cache) -> u64 {
     cache.bytes() + ROW_BYTES * cache.len() as u64
-}
-
-fn size(command: &Command) -> u64 {
-    match command {
-        Command::Apply(apply) => apply.operation.size(),
-        _ => 0,
-    }
 }
 
 /// After how many bytes of entries the next snapshot begins. Large ones are rarer, or the disk would write little else.
@@ -137,7 +129,7 @@ impl Snapshots {
     /// Whether consensus would refuse this large command as too much. Its client would send it again and again, and each time
     /// the leader would encode it. Small ones would always take its place.
     fn must_wait_for_room(shared: &Shared, command: &Command) -> bool {
-        let (config, bytes) = (&shared.config.raft, size(command));
+        let (config, bytes) = (&shared.config.raft, command_size(command));
         let Role::Leader(leader) = shared.raft.role() else {
             return false;
         };
@@ -177,24 +169,27 @@ impl Snapshots {
         if bytes >= limit || self.pacing.held.len() >= MAX_HELD {
             shared.answer_busy(origin, Busy::Uncommitted { bytes, limit }, out);
         } else {
-            self.pacing.held_bytes += size(&command);
+            self.pacing.held_bytes += command_size(&command);
             self.pacing.held.push_back((origin, command));
         }
         None
     }
 
-    /// The oldest command that waits, if it may continue. `room` is how many bytes the step may still release.
+    /// The next command that may continue. `room` is how many bytes the step may still release.
     pub(crate) fn release(
         &mut self,
         shared: &Shared,
         room: &mut u64,
     ) -> Option<(RequestOrigin, Command)> {
-        if *room == 0 || !self.may_release(shared) {
-            return None;
+        let place = self.next_to_release(shared).filter(|_| *room > 0)?;
+        let held = &mut self.pacing.held;
+        let overtaken = Vec::from_iter((0..place).filter_map(|_| held.pop_front()));
+        let (origin, command) = held.pop_front()?;
+        for large in overtaken.into_iter().rev() {
+            held.push_front(large);
         }
-        let (origin, command) = self.pacing.held.pop_front()?;
-        self.pacing.held_bytes -= size(&command);
-        *room = room.saturating_sub(size(&command));
+        self.pacing.held_bytes -= command_size(&command);
+        *room = room.saturating_sub(command_size(&command));
         assert!(
             self.held_writes() > 0 || self.pacing.held_bytes == 0,
             "no bytes are held without a write"
@@ -204,10 +199,34 @@ impl Snapshots {
 
     /// Whether commands wait that need not.
     pub(crate) fn may_release(&self, shared: &Shared) -> bool {
-        self.pacing.held.front().is_some_and(|(_, oldest)| {
-            shared.leads_in().is_none()
-                || shared.shutdown.is_some()
-                || !(self.holds_back_writes(shared) || Self::must_wait_for_room(shared, oldest))
-        })
+        self.next_to_release(shared).is_some()
+    }
+
+    /// Its place among the commands that wait. Small ones go first, unless they are all that a large one waits for.
+    fn next_to_release(&self, shared: &Shared) -> Option<usize> {
+        let (_, oldest) = self.pacing.held.front()?;
+        let (Role::Leader(leader), None) = (shared.raft.role(), &shared.shutdown) else {
+            return Some(0);
+        };
+        if self.holds_back_writes(shared) {
+            return None;
+        }
+        let config = &shared.config.raft;
+        let small = config.append_bytes / SMALL_PER_APPEND;
+        let oldest_fits = !Self::must_wait_for_room(shared, oldest);
+        let room = config
+            .uncommitted_bytes
+            .saturating_sub(leader.uncommitted_bytes);
+        let waits_for_large = leader.uncommitted_bytes > 2 * config.append_bytes;
+        let reserved = if waits_for_large {
+            0
+        } else {
+            command_size(oldest)
+        };
+        let may_overtake =
+            small + reserved < room && !shared.release.has(FormerBehavior::HoldsRequestsInOrder);
+        let mut sizes = self.pacing.held.iter().map(|(_, it)| command_size(it));
+        let first_small = may_overtake.then(|| sizes.position(|bytes| bytes <= small));
+        first_small.flatten().or(oldest_fits.then_some(0))
     }
 }

@@ -2,13 +2,39 @@
 //! so it could return a key that has expired, or give a new one too short a life.
 
 use crate::io::{Consistency, Effects, Request, RequestBody};
-use crate::requests::RequestOrigin;
+use crate::requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};
 use crate::server::Replica;
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Instant, Level};
 
-/// Further requests are refused, and their clients ask again.
-const MAX_HELD: usize = 10_000;
+/// The requests that wait, oldest first.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Held {
+    requests: Vec<Request>,
+    bytes: u64,
+}
+
+impl Held {
+    pub(crate) fn of(requests: Vec<Request>) -> Held {
+        let bytes = requests.iter().map(size).sum();
+        Held { requests, bytes }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.requests.len()
+    }
+
+    pub(crate) fn into_requests(self) -> Vec<Request> {
+        self.requests
+    }
+}
+
+fn size(request: &Request) -> u64 {
+    match &request.body {
+        RequestBody::Command(command) => command_size(command),
+        RequestBody::Read { query, .. } => query.size() as u64,
+    }
+}
 
 impl Replica {
     /// Returns the request, unless it must wait or go to the leader.
@@ -41,8 +67,11 @@ impl Replica {
         if knows_time || (!self.time.has_calendar() && self.shared.founded.is_some()) {
             return self.hold_raise(now, request);
         }
-        if leads && self.status.held.len() < MAX_HELD {
-            self.status.held.push(request);
+        let held = &mut self.status.held;
+        let is_unbounded = (self.shared.release).has(FormerBehavior::HoldsRequestsInOrder);
+        if leads && held.len() < MAX_HELD && (held.bytes < MAX_HELD_BYTES || is_unbounded) {
+            held.bytes += size(&request);
+            held.requests.push(request);
         } else {
             self.shared.redirect(RequestOrigin::of(&request), out);
         }

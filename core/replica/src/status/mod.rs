@@ -11,6 +11,8 @@ mod holding;
 mod raising;
 mod rounds;
 
+pub(crate) use holding::Held;
+
 use crate::event::SnapshotReason;
 use crate::io::{Effects, Request};
 use crate::replicated_settings::marked;
@@ -53,7 +55,7 @@ pub(crate) struct Statuses {
     pub(crate) has_news: bool,
     /// The newest entry that these comparisons led to.
     pub(crate) proposed: Index,
-    pub(crate) held: Vec<Request>,
+    pub(crate) held: Held,
     /// Requests to raise the level, and when they fail.
     pub(crate) raising: Option<(Instant, Vec<Request>)>,
 }
@@ -81,7 +83,7 @@ impl Statuses {
     }
 
     fn take_waiting(&mut self) -> Vec<Request> {
-        let mut waiting = std::mem::take(&mut self.held);
+        let mut waiting = std::mem::take(&mut self.held).into_requests();
         waiting.extend(self.raising.take().into_iter().flat_map(|(_, all)| all));
         waiting
     }

@@ -3,6 +3,7 @@
 //! A request for that waits here until the level is reached. Then it goes through the log as a request for
 //! level 2, which changes nothing.
 
+use super::Held;
 use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::requests::RequestOrigin;
 use crate::server::Replica;
@@ -77,7 +78,7 @@ impl Replica {
         };
         let (until, lowest) = (*until, waiting.iter().filter_map(wanted).min());
         let Some(level) = lowest.filter(|level| *level > self.level()) else {
-            self.status.held = self.status.take_waiting();
+            self.status.held = Held::of(self.status.take_waiting());
             return;
         };
         // That entry may raise the level already.
@@ -125,7 +126,7 @@ impl Replica {
         {
             self.status.proposed = position.index;
             if self.level() == Level::ONE {
-                self.status.held = self.status.take_waiting();
+                self.status.held = Held::of(self.status.take_waiting());
                 self.shared.note_founding();
             }
         }

@@ -66,6 +66,7 @@ impl Replica {
                 return self.advance_status(now, out);
             }
         } else if !self.time.is_known() {
+            self.time.count_downtime(&self.shared, now);
             self.learn_time(Source::Majority, self.shared.raft.commit());
             self.status.next_round = now;
         }
@@ -95,7 +96,7 @@ impl Replica {
         {
             self.propose_own(now, LogCommand::SetParameters(chosen));
         }
-        for request in std::mem::take(&mut self.status.held) {
+        for request in std::mem::take(&mut self.status.held).into_requests() {
             self.on_request(now, request, out);
         }
         if let Some(digest) = self.comparison.take_new() {

@@ -9,6 +9,7 @@ use crate::event::Event;
 use crate::io::Effects;
 use crate::shared::Shared;
 use flotilla_cache::internal::LogCommand;
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, LogTime, NodeId};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
@@ -131,6 +132,35 @@ impl Time {
         Some(LogTime(self.majority_calendar(shared, now)?.since(epoch).0))
     }
 
+    fn majority_shows(&self, shared: &Shared, now: Instant, time: CalendarTime) -> bool {
+        shared.raft.membership().quorum().is_quorum(|node| {
+            let range = self.range_of(shared, node, now);
+            range.is_some_and(|(least, most)| least.since(time).max(time.since(most)) <= NOTABLE)
+        })
+    }
+
+    /// The leader has just heard the clocks of a majority, after a start, an election or a pause. If log time was ahead
+    /// of them, it gets as far ahead again, so the time counts in which no monotonic clock has measured it.
+    ///
+    /// Clocks that have reached log time may have been behind, and were corrected. That must let no key expire.
+    pub(crate) fn count_downtime(&mut self, shared: &Shared, now: Instant) {
+        let both = self
+            .majority_calendar(shared, now)
+            .zip(shared.cache.calendar());
+        let Some((time, known)) = both else {
+            return;
+        };
+        let own = self.exact_log_time(shared, now);
+        if time + NOTABLE < known.epoch + Duration(own.0)
+            && self.majority_shows(shared, now, time)
+            && !shared.release.has(FormerBehavior::DowntimeLostWhileAhead)
+        {
+            // The log says only to within this how far it is ahead.
+            let earliest = (time + known.ahead).since(known.epoch + NOTABLE);
+            self.log_clock.set(own.max(LogTime(earliest.0)), now);
+        }
+    }
+
     /// Reports wrong clocks. Returns an entry that says how far log time is ahead, because commands that name a
     /// calendar time must know that.
     pub(crate) fn compare_calendars(
@@ -142,11 +172,7 @@ impl Time {
         let (time, known) = self
             .majority_calendar(shared, now)
             .zip(shared.cache.calendar())?;
-        let agrees = |node| {
-            let range = self.range_of(shared, node, now);
-            range.is_some_and(|(least, most)| least.since(time).max(time.since(most)) <= NOTABLE)
-        };
-        let disagree = !shared.raft.membership().quorum().is_quorum(agrees);
+        let disagree = !self.majority_shows(shared, now, time);
         if !std::mem::replace(&mut self.calendars_disagree, disagree) && disagree {
             out.events.push(Event::CalendarsDisagree);
         }

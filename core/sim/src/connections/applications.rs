@@ -3,6 +3,7 @@
 //!
 //! Programs don't judge their replies. They only name keys and values so that the checks can, by the traffic alone.
 
+mod bulk;
 mod dialogues;
 mod discovery;
 mod groups;
@@ -294,6 +295,7 @@ impl Program {
             Application::Load => others::load(draw),
             Application::Commands => others::commands(draw),
             Application::CacheAside => others::cache_aside(draw, memory, replies),
+            Application::Bulk => bulk::turn(draw),
             Application::Wakeups => wakeups::turn(draw, replies)?,
             Application::Dialogues => dialogues::turn(draw, memory),
         })
@@ -305,6 +307,7 @@ impl Program {
             _ if self.draw.place > 0 => Vec::new(),
             Application::Lists => lists::read_all(self.until),
             Application::Transfers => transfers::audit(),
+            Application::Bulk => bulk::audit(),
             Application::Jobs => jobs::audit(),
             Application::Groups => groups::audit(),
             _ => Vec::new(),

@@ -23,12 +23,15 @@ const FIRST_REQUEST: u64 = 1 << 32;
 /// SENTINEL names a simulated server like `n1 6379`.
 const PORT: u16 = 6379;
 const SENTINEL_PORT: u16 = 26379;
+/// After this time, a real server replaces a connection to another one that is silent.
+const SILENCE: Duration = Duration::secs(1);
 
 #[derive(Clone, Debug)]
 pub(crate) struct Served {
     client: ClientId,
     rng: Rng,
     release: Release,
+    has_reliable_links: bool,
     /// The server that it waits for if that is down. Otherwise it takes the next one.
     wanted: Option<NodeId>,
     /// The server that it has had last.
@@ -64,6 +67,8 @@ struct Serving {
     /// The latest one that `connections` know of.
     past_pause: Option<(Instant, Duration)>,
     next_reports: Instant,
+    /// When the connections to these servers end.
+    broken: SmallMap<NodeId, Instant>,
 }
 
 impl Serving {
@@ -112,11 +117,17 @@ fn node_of(nodes: &[Node], server: NodeId) -> &Node {
 }
 
 impl Served {
-    pub(super) fn new(client: ClientId, rng: Rng, release: Release) -> Served {
+    pub(super) fn new(
+        client: ClientId,
+        rng: Rng,
+        release: Release,
+        has_reliable_links: bool,
+    ) -> Served {
         Served {
             client,
             rng,
             release,
+            has_reliable_links,
             wanted: None,
             latest: None,
             reads: Consistency::Quorum,
@@ -210,6 +221,13 @@ impl Served {
         }
     }
 
+    /// A request to this server was lost, or its answer.
+    pub(super) fn on_loss(&mut self, now: Instant, server: NodeId) {
+        if let Some(serving) = &mut self.serving {
+            serving.broken.get_or_insert_with(server, || now + SILENCE);
+        }
+    }
+
     /// In simulated time.
     pub(super) fn deadline(&self, nodes: &[Node]) -> Option<Instant> {
         let of_server = self.serving.as_ref().and_then(|serving| {
@@ -218,7 +236,8 @@ impl Served {
             Some(node.clock().when(due?))
         });
         let of_programs = self.programs.values().filter_map(Program::wakes_at);
-        of_programs.chain(of_server).min()
+        let ends = self.serving.iter().flat_map(|it| it.broken.values());
+        of_programs.chain(of_server).chain(ends.copied()).min()
     }
 
     pub(super) fn is_due(&self, now: Instant, nodes: &[Node]) -> bool {
@@ -246,6 +265,11 @@ impl Served {
             for added in nodes.iter().skip(self.runs.len()).map(Node::id) {
                 serving.connections.announce(added, announcement(added));
             }
+        }
+        if let Some(Serving { broken, inputs, .. }) = &mut self.serving {
+            let ended = broken.iter().filter(|(_, at)| **at <= now);
+            inputs.extend(ended.map(|(server, _)| Input::Disconnected(*server)));
+            broken.retain(|_, at| *at > now);
         }
         self.runs.resize(nodes.len(), None);
         for (node, known) in nodes.iter().zip(&mut self.runs) {
@@ -331,6 +355,7 @@ impl Served {
         (config.client, config.reads) = (self.client, self.reads);
         config.request_timeout = self.request_timeout;
         config.release = self.release;
+        config.has_reliable_links = self.has_reliable_links;
         self.latest = Some(node.id());
         let mut connections = Connections::new(&config, Rng::new(self.rng.below(u64::MAX)));
         for server in nodes.iter().map(Node::id) {
@@ -347,6 +372,7 @@ impl Served {
             deadline: None,
             past_pause: node.input_queue().past_pause(),
             next_reports: Instant::ZERO,
+            broken: SmallMap::new(),
         });
         Ok(())
     }

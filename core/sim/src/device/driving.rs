@@ -1,6 +1,7 @@
 //! How the world gives writes to a server's disk, and tells the server what has become of them.
 
 use super::Progress;
+use crate::network::Bandwidth;
 use crate::step::{ActionRefusal, Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_replica::internal::Input;
@@ -80,6 +81,11 @@ impl World {
             Some((write, error)) => self.input(id, Input::WriteFailed { write, error }),
             None => self.drive(id, lane),
         }
+    }
+
+    pub(crate) fn limit_disk(&mut self, id: NodeId, bandwidth: Option<Bandwidth>) {
+        self.node_mut(id).device.bandwidth = bandwidth;
+        self.record(Place::Node(id), SimEventKind::DiskLimited { bandwidth });
     }
 
     pub(crate) fn hang_disk(&mut self, id: NodeId) {

@@ -7,6 +7,7 @@ mod cluster;
 mod links;
 mod minority;
 mod orders;
+mod overload;
 mod safeguards;
 mod throttling;
 
@@ -43,6 +44,7 @@ enum Theme {
     Leases,
     Orders,
     Safeguards,
+    Overload,
 }
 
 impl Theme {
@@ -66,6 +68,7 @@ impl Theme {
             RunMode::Throttled => &[T::Election, T::Leases],
             RunMode::Orders => &[T::Orders],
             RunMode::Safeguards => &[T::Safeguards],
+            RunMode::Overload => &[T::Overload],
             _ => &[],
         }
     }
@@ -147,6 +150,7 @@ impl Episodes {
             Theme::Leases => throttling::threaten_lease(&mut episode),
             Theme::Orders => orders::order(&mut episode),
             Theme::Safeguards => safeguards::need_each(&mut episode),
+            Theme::Overload => overload::overload(&mut episode),
         }
         let repeats = matches!(self.theme, Theme::Wipes | Theme::Leases | Theme::Orders);
         self.next = Some(episode.at + RETRY).filter(|next| repeats && *next < FAULTS_END);

@@ -149,7 +149,7 @@ pub(super) fn draw(
             by: Duration::millis(rng.between(1, 1_500)),
         }),
         FaultKind::Duplicate => alone(Action::Duplicate {
-            message: in_flight(rng, world)?.id,
+            message: Some(in_flight(rng, world)?.id).filter(|it| !world.is_in_connection(*it))?,
         }),
         FaultKind::SlowDisk => {
             let node = pick(rng, &all)?;
@@ -483,6 +483,12 @@ pub(super) fn undo_everything(world: &World) -> Vec<Action> {
             actions.push(Action::SlowDisk {
                 node: id,
                 factor: 1,
+            });
+        }
+        if node.device().bandwidth().is_some() {
+            actions.push(Action::LimitDisk {
+                node: id,
+                bandwidth: None,
             });
         }
         if node.device().hangs() {

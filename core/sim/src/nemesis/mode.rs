@@ -223,6 +223,8 @@ pub enum RunMode {
     Orders,
     /// Many keys expire at once, clients give up at a paused server, and one cache is altered.
     Safeguards,
+    /// Ten times as many Redis clients write as the links or the disks can serve.
+    Overload,
 }
 
 impl RunMode {
@@ -242,6 +244,7 @@ impl RunMode {
         RunMode::Throttled,
         RunMode::Orders,
         RunMode::Safeguards,
+        RunMode::Overload,
     ];
 
     #[must_use]
@@ -262,6 +265,7 @@ impl RunMode {
             RunMode::Throttled => "throttled",
             RunMode::Orders => "orders",
             RunMode::Safeguards => "safeguards",
+            RunMode::Overload => "overload",
         }
     }
 
@@ -307,6 +311,9 @@ impl RunMode {
             RunMode::Safeguards => {
                 "Many keys expire at once, clients give up at a paused server, and one cache is altered"
             }
+            RunMode::Overload => {
+                "Ten times as many Redis clients write as the links or the disks can serve"
+            }
         }
     }
 
@@ -334,6 +341,7 @@ impl RunMode {
                 | RunMode::Throttled
                 | RunMode::Orders
                 | RunMode::Safeguards
+                | RunMode::Overload
         )
     }
 
@@ -358,7 +366,8 @@ impl RunMode {
             | RunMode::SlowLinks
             | RunMode::Throttled
             | RunMode::Orders
-            | RunMode::Safeguards => &[],
+            | RunMode::Safeguards
+            | RunMode::Overload => &[],
             RunMode::Shipped => &[
                 F::Crash,
                 F::CrashLeader,

@@ -20,6 +20,7 @@ impl World {
             false => servers(self.machine(from, &payload), self.machine(to, &payload)),
         };
         if let Some(unsent) = self.network.full_queue(servers, &payload, now) {
+            self.break_connection(from, to, &payload);
             return self.record(
                 from.into(),
                 SimEventKind::SendQueueFull { kind, to, unsent },
@@ -42,7 +43,7 @@ impl World {
                 },
             );
         }
-        if self.network.draw_duplicate(from, to) {
+        if self.network.draw_duplicate(from, to) && !self.is_in_connection(message) {
             self.duplicate(message, DuplicationReason::Network);
         }
     }
@@ -193,6 +194,7 @@ impl World {
     }
 
     pub(crate) fn record_loss(&mut self, message: &InFlight, why: LossReason) {
+        self.break_connection(message.from, message.to, &message.payload);
         let lost = SimEventKind::MessageLost {
             message: message.id,
             kind: message.payload.kind(),

@@ -323,6 +323,12 @@ described! {
         },
         /// Makes a site or changes its servers. They leave their other sites, and a site without servers is gone.
         SetSite { name: String, nodes: Vec<NodeId> },
+        /// Limits how fast a server's disk writes: an fsync takes longer the more bytes it stores.
+        LimitDisk {
+            node: NodeId,
+            /// Such as "8 Mbit/s"; unlimited if left out.
+            bandwidth: Option<Bandwidth> = None,
+        },
     }
 }
 

@@ -40,10 +40,15 @@ pub enum Application {
     Commands,
     /// Reads keys with small and large values, and writes those that are absent.
     CacheAside,
+    /// Writes small values with its first connection. Its other ones write values of 20 kB, and wait for each reply.
+    Bulk,
 }
 
 impl Application {
     pub const ALL: &[Application] = <Application as VariantArray>::VARIANTS;
+
+    #[doc(hidden)]
+    pub const BULK_BYTES: u64 = 20_000;
 
     /// Its name in files.
     #[must_use]

@@ -4,7 +4,7 @@
 use super::action::{Action, Keep, TimedAction};
 use super::model::{Scenario, bounds};
 use crate::clock::Clock;
-use crate::network::MessageId;
+use crate::network::{Bandwidth, MessageId};
 use flotilla_redis::split_line;
 use flotilla_replica::ClientId;
 use flotilla_types::{ConfigError, Duration, Instant, NodeId, Settings, check_range};
@@ -258,6 +258,11 @@ impl Action {
             Action::Workload(workload) => {
                 workload.client.map_or(Ok(()), client)?;
                 workload.validate()
+            }
+            Action::LimitDisk { node, bandwidth } => {
+                server("node", *node)?;
+                let bandwidth = bandwidth.unwrap_or(Bandwidth::MAX);
+                check_range("bandwidth", bandwidth, Bandwidth::MIN, Bandwidth::MAX)
             }
             Action::PauseClient { client: id } => client(*id),
             Action::StopWorkload { client: id } => id.map_or(Ok(()), client),

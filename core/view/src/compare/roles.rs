@@ -61,6 +61,7 @@ fn lasting(action: &Action) -> Option<(Kind, bool)> {
             (Kind::Link, limits == LinkLimits::default())
         }
         Action::SlowDisk { factor, .. } => (Kind::SlowDisk, *factor == 1),
+        Action::LimitDisk { bandwidth, .. } => (Kind::SlowDisk, bandwidth.is_none()),
         Action::HangDisk { .. } => (Kind::HungDisk, false),
         Action::ResumeDisk { .. } => (Kind::HungDisk, true),
         Action::ResizeDisk { bytes, .. } => (Kind::SmallDisk, bytes.is_none()),

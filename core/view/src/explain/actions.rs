@@ -23,6 +23,10 @@ pub(crate) fn label(action: &Action) -> String {
         Action::SlowServer { node, .. } => format!("{node}'s speed changed"),
         Action::Throttle { node, .. } => format!("{node} throttled"),
         Action::StopThrottling { node } => format!("{node} no longer throttled"),
+        Action::LimitDisk { node, bandwidth } => match bandwidth {
+            Some(bandwidth) => format!("{node}'s disk limited to {bandwidth}"),
+            None => format!("{node}'s disk no longer limited"),
+        },
         Action::HangDisk { node } => format!("{node}'s disk hung"),
         Action::ResumeDisk { node } => format!("{node}'s disk resumed"),
         Action::AlignTimers {} => "election timers aligned".into(),
@@ -116,6 +120,9 @@ pub(crate) fn sentence(action: &Action) -> String {
             caption(*node, &SimEventKind::Throttled { runs, stands })
         }
         Action::StopThrottling { node } => caption(*node, &SimEventKind::ThrottlingStopped),
+        &Action::LimitDisk { node, bandwidth } => {
+            caption(node, &SimEventKind::DiskLimited { bandwidth })
+        }
         Action::HangDisk { node } => caption(*node, &SimEventKind::DiskHangs),
         Action::ResumeDisk { node } => caption(*node, &SimEventKind::DiskResumed { syncs: 0 }),
         Action::Simulate {} => "A simulation takes over from the recording.".into(),
@@ -300,6 +307,7 @@ pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         | Action::WipeDisk { node, .. }
         | Action::AddForeignSnapshot { node, .. }
         | Action::HangDisk { node }
+        | Action::LimitDisk { node, .. }
         | Action::ResumeDisk { node }
         | Action::RestoreImage { node, .. } => (Place::Node(node), Some(MarkerKind::Disk)),
         Action::ShutDown { node, .. }
@@ -366,6 +374,7 @@ fn work(application: Application) -> &'static str {
         Application::Transfers => "moves amounts between keys",
         Application::Jobs => "pushes and takes jobs",
         Application::Workers => "waits for jobs",
+        Application::Bulk => "writes large values, and a few small ones",
         Application::CacheAside => "reads keys, and writes those that are absent",
         Application::Wakeups => "wakes connections that wait",
         Application::Dialogues => "sends commands with known answers",

@@ -2,8 +2,9 @@
 
 use super::actions::connection_name;
 use super::cache::reply_text;
-use super::{Explanation, end, quote, span, trace};
+use super::{Explanation, end, quote, span, story, trace};
 use flotilla_cache::text;
+use flotilla_client::internal::OVERLOADED;
 use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
 
 pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
@@ -33,6 +34,14 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
             )),
         ),
         Traffic::Sent(words) => told("sends", Vec::from_iter(words.iter().map(text)).join(" ")),
+        Traffic::Reply(reply)
+            if reply.trim_ascii_end().strip_prefix(b"-") == Some(OVERLOADED.as_bytes()) =>
+        {
+            let caption = format!("{client}'s server refuses a write: the cluster is overloaded.");
+            let reason = "The write has waited for so long that its answer would come too late. It was never \
+                sent, so it has cost the cluster nothing, and the client can safely send it again.";
+            return story("traffic", caption, Some(reason.into()));
+        }
         Traffic::Reply(reply) => told("gets an answer", reply_text(reply)),
         Traffic::Message(message) => told("gets a message", reply_text(message)),
         Traffic::InputEnded => (

@@ -183,6 +183,9 @@ pub(super) fn replica(
         BugEffect::StalledDiskIgnored => {
             format!("{node} goes on leading, although its disk does not finish a write.")
         }
+        BugEffect::CopyAppended { index } => {
+            format!("{node} adds entry {index} for a repeated request that is already in its log.")
+        }
         BugEffect::SnapshotNotSynced => {
             format!("{node} does not wait until its disk has stored the snapshot.")
         }

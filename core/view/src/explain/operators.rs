@@ -167,9 +167,18 @@ pub(super) fn calendars_disagree(node: NodeId) -> Explanation {
 }
 
 pub(super) fn log_time_ahead(node: NodeId, by: Duration) -> Explanation {
+    let by = super::span(by);
     let caption = format!("{node} notes that the log's time is {by} ahead of the calendar.");
     let reason = "The log's time never goes back, and lifetimes still run down.";
     detail("calendar", caption, Some(reason.into())).by(CALENDAR, EXPIRY)
+}
+
+pub(super) fn late_transfer(node: NodeId, leader: NodeId) -> Explanation {
+    let caption = format!("{node} ignores {leader}'s request to take over.");
+    let reason = format!(
+        "{node} has just stood still, so the request may be old. If {leader} still hands over, it asks again."
+    );
+    detail("transfer", caption, Some(reason))
 }
 
 pub(super) fn server_differs(node: NodeId, server: NodeId, index: Index) -> Explanation {

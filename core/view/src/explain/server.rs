@@ -100,6 +100,7 @@ Event::ParametersChanged { parameters } => eviction::new_parameters(node, *param
         Event::ContentsAgree { index, servers } => comparison::agree(node, *index, servers),
         Event::ContentsDiffer { server, index } => comparison::differ(node, *server, *index),
         Event::DisksProbed { index, waited } => disk_stall::probed(node, *index, *waited),
+        Event::LateTransferIgnored { leader } => operators::late_transfer(node, *leader),
         Event::OwnDiskStalled { index, own, others } => disk_stall::stalled(node, *index, *own, *others),
         Event::Diverged { index } => operators::diverged(node, *index),
         Event::ShutDown => story(

@@ -194,6 +194,14 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             format!("{place}'s disk now takes {factor} times as long to store data."),
             None,
         ),
+        SimEventKind::DiskLimited { bandwidth } => story(
+            "disk",
+            match bandwidth {
+                Some(bandwidth) => format!("{place}'s disk now writes at most {bandwidth}."),
+                None => format!("{place}'s disk writes at full speed again."),
+            },
+            None,
+        ),
         SimEventKind::DiskHangs => story(
             "disk",
             format!("{place}'s disk hangs."),

@@ -1,7 +1,6 @@
 //! Three servers have six directed links, so there are 64 ways to cut them.
 
-use super::{run_changed, send};
-use flotilla_core::types::internal::Release;
+use super::{run, send};
 
 const LINKS: [(u32, u32); 6] = [(1, 2), (2, 1), (1, 3), (3, 1), (2, 3), (3, 2)];
 
@@ -16,7 +15,7 @@ fn serving(cuts: &[(u32, u32)]) -> Vec<u32> {
             actions.push(send(at_ms, (client, 1), &[&write, &read]));
         }
     }
-    let run = run_changed(&actions, |scenario| scenario.release = Release::NEWEST);
+    let run = run(&actions);
     let is_served =
         |client: &u32| run.replies(*client) == [":1", "$1 1", ":2", "$1 2", ":3", "$1 3"];
     (1..=3).filter(is_served).collect()

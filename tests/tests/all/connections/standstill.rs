@@ -1,6 +1,6 @@
 //! A server wakes, and finds commands whose clients may have given up.
 
-use super::{Run, run_changed, send};
+use super::{Run, run, run_changed, send};
 use flotilla_core::sim::Traffic;
 use flotilla_core::types::Duration;
 use flotilla_core::types::internal::Release;
@@ -13,10 +13,6 @@ fn pause(node: u32, from_ms: u64, until_ms: u64) -> String {
 
 fn end_input(at_ms: u64, client: u32) -> String {
     format!("{{ at = '{at_ms}ms', do = 'close', client = {client}, only_sending = true }},")
-}
-
-fn run(actions: &[String]) -> Run {
-    run_changed(actions, |scenario| scenario.release = Release::NEWEST)
 }
 
 fn former(actions: &[String]) -> Run {

@@ -55,6 +55,7 @@ impl Lists {
                     for (value, place) in call.reply.texts().into_iter().zip(1..) {
                         self.note(history, op, call, place, value)?;
                     }
+                    self.judge_order(history, op, call)?;
                     (all.len(), all.len())
                 }
                 (_, reply) => return Err(format!("{op} gets {reply:?}")),
@@ -103,6 +104,20 @@ impl Lists {
             Some(other) => Err(format!("{}, where {other} was", seen())),
             None => Ok(()),
         }
+    }
+
+    /// A connection's writes take effect in their order, also those whose outcome it has not learned.
+    fn judge_order(&self, history: &History, op: &Op, read: &Call) -> Judged {
+        let mut latest = BTreeMap::new();
+        for value in read.reply.texts() {
+            let writer = &history[self.sent[value].0];
+            if let Some(later) = latest.insert(writer.connection, writer.id)
+                && later > writer.id
+            {
+                return Err(format!("{op} finds {writer} after {}", history[later]));
+            }
+        }
+        Ok(())
     }
 
     fn judge_length(&self, history: &History, op: &Op, call: &Call, found: usize) -> Judged {

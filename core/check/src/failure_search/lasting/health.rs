@@ -2,7 +2,7 @@
 
 use flotilla_raft::Membership;
 use flotilla_sim::internal::{Action, Bandwidth, Cause, Scenario, Step};
-use flotilla_sim::{Address, Latency, Node, World};
+use flotilla_sim::{Address, Application, Latency, Node, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};
 use std::sync::Arc;
 
@@ -165,6 +165,10 @@ impl Health {
                 Action::Workload(workload) => {
                     self.add_load(world.current_scenario(), workload.value_most)
                 }
+                Action::RunApplication { connections, .. } => {
+                    let bytes = u64::from(*connections) * Application::BULK_BYTES;
+                    self.add_load(world.current_scenario(), bytes);
+                }
                 Action::Ask { .. }
                 | Action::Send { .. }
                 | Action::Close { .. }
@@ -191,10 +195,10 @@ impl Health {
         update(&mut self.well, &well, now);
         let usual = longest(&world.current_scenario().disk.sync_latency);
         for node in world.nodes() {
-            let (sync, known) = (
-                times(node.device().slowness().into(), usual),
-                self.syncs.get_or_default(node.id()),
-            );
+            let device = node.device();
+            let writing = device.bandwidth().map(|it| it.time_for(self.largest_entry));
+            let sync = times(device.slowness().into(), usual) + writing.unwrap_or_default();
+            let known = self.syncs.get_or_default(node.id());
             if sync >= known.0 || now > known.1 {
                 *known = (sync, now + sync);
             }

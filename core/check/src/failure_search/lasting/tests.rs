@@ -21,11 +21,15 @@ fn failure(scenario: Scenario, (name, until): (&str, Instant)) -> Option<String>
 
 /// Some seed of the mode shows this, if its servers behave as in release 0.3.0.
 fn assert_found(mode: RunMode, name: &str, words: &str) {
+    assert_found_in(Release::V0_3, mode, name, words);
+}
+
+fn assert_found_in(release: Release, mode: RunMode, name: &str, words: &str) {
     let is_found = (0..40).any(|seed| {
         let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
         while run.world().now() < run.ends() && run.take_step().is_some() {}
         let mut scenario = (**run.world().current_scenario()).clone();
-        scenario.release = Release::V0_3;
+        scenario.release = release;
         failure(scenario, (name, run.ends())).is_some_and(|seen| seen.contains(words))
     });
     assert!(is_found, "{name}: {words}");
@@ -70,6 +74,11 @@ fn a_false_alert_after_two_wipes_is_found() {
 #[test]
 fn a_write_that_its_client_gave_up_is_found() {
     assert_found(RunMode::Safeguards, "Late writes", "is applied after it");
+}
+
+#[test]
+fn a_cluster_that_does_less_work_for_more_clients_is_found() {
+    assert_found_in(Release::V0_4, RunMode::Overload, "Overload", "writes done");
 }
 
 /// Shrinking leads to such runs.

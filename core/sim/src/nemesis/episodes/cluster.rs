@@ -47,6 +47,7 @@ pub(super) fn draw(
             ));
             workloads.push(filling(nodes + 2, (rate * rng.between(1, 3)).min(500_000)));
         }
+        Theme::Overload => workloads.clear(),
         _ => {}
     }
     let start = |workload| TimedAction {
@@ -77,6 +78,8 @@ fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
     match theme {
         // A leader whose disk hangs reaches this limit within seconds, as a real one does under load.
         Theme::Minority => server.raft.uncommitted_bytes = 8 << 10 << rng.below(3),
+        // Snapshots are as rare as on real servers, beside what is in flight.
+        Theme::Overload => server.snapshot.log_bytes = 512 << 10,
         // Expired keys stay for many entries.
         Theme::Safeguards => server.cache.expired_per_entry = 1,
         _ => {}
@@ -126,7 +129,7 @@ fn bandwidths(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) -> Vec<Actio
         .collect()
 }
 
-fn pairs<T: Clone + Ord>(all: &[T], route: fn(T, T) -> Route) -> Vec<Route> {
+pub(super) fn pairs<T: Clone + Ord>(all: &[T], route: fn(T, T) -> Route) -> Vec<Route> {
     let both = all
         .iter()
         .flat_map(|one| all.iter().map(move |other| (one, other)));
@@ -145,7 +148,10 @@ fn clients(theme: Theme, scenario: &mut Scenario) {
             3
         };
     // Only other clients choose the server and the path of a read.
-    clients.connections = u32::from(!matches!(theme, Theme::Leases | Theme::Safeguards));
+    clients.connections = u32::from(!matches!(
+        theme,
+        Theme::Leases | Theme::Safeguards | Theme::Overload
+    ));
     (clients.timeout, clients.deadline) = (Duration::secs(1), Duration::secs(20));
     (clients.backoff_min, clients.backoff_max) = (Duration::millis(5), Duration::millis(100));
 }

@@ -1,0 +1,154 @@
+//! More clients never mean much less work done. It judges the application `bulk`, until anything else happens.
+
+use super::health::are_majority;
+use flotilla_replica::ClientId;
+use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
+use flotilla_sim::{Application, ClientEvent, ConnectionEvent, Node, RetryReason, Traffic, World};
+use flotilla_types::{Duration, Index, Instant, SmallSet};
+
+const LEAST_PERCENT: u64 = 80;
+const NORMAL_WITHIN: Duration = Duration::secs(2);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Overload {
+    /// The loads so far, oldest first.
+    loads: Vec<Load>,
+    has_fault: bool,
+    /// When the first load began.
+    elections: u64,
+    /// The connections that write large values.
+    large: SmallSet<(ClientId, u32)>,
+    /// The time of the latest reply, and the end of the longest log then.
+    last_reply: Option<(Instant, Index)>,
+    /// It is told at the end of a load, unless that has done too little work.
+    wrong: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Load {
+    began: Instant,
+    duration: Duration,
+    connections: u32,
+    /// Of large writes.
+    successes: u64,
+    uncertain: u64,
+}
+
+impl Load {
+    /// A few can't be avoided, because a sync takes as long as all that it stores.
+    fn too_many_uncertain(&self) -> Option<String> {
+        let (uncertain, successes) = (self.uncertain, self.successes);
+        (4 * uncertain > successes)
+            .then(|| format!("{uncertain} writes are uncertain, and {successes} succeed"))
+    }
+
+    fn per_minute(&self) -> u64 {
+        self.successes * 60_000_000 / self.duration.0
+    }
+}
+
+impl Overload {
+    /// Returns what an overloaded cluster must not do.
+    pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        if let Cause::Action(action) = &step.cause {
+            self.on_action(world, action);
+        }
+        let load = *self.loads.last().filter(|_| !self.has_fault)?;
+        for event in &step.events {
+            let wrong = match &event.kind {
+                SimEventKind::Connection(event) => self.on_traffic(world, event),
+                SimEventKind::Client(ClientEvent::Retried {
+                    why: RetryReason::TimedOut,
+                    attempt: 3..,
+                    ..
+                }) => Some(format!("{} repeats a request", event.place)),
+                _ => None,
+            };
+            self.wrong = self.wrong.take().or(wrong);
+        }
+        if step.time <= load.began + load.duration {
+            return None;
+        }
+        let has_elected = world.elections() > self.elections;
+        (self.too_little_work(load))
+            .or_else(|| load.too_many_uncertain())
+            .or_else(|| has_elected.then(|| "the load has caused an election".into()))
+            .or_else(|| self.wrong.take())
+            .or_else(|| self.still_behind(world))
+    }
+
+    fn on_action(&mut self, world: &World, action: &Action) {
+        let now = world.now();
+        match (action, self.loads.last_mut()) {
+            (
+                &Action::RunApplication {
+                    application: Application::Bulk,
+                    duration,
+                    connections,
+                    ..
+                },
+                latest,
+            ) => match latest.filter(|load| load.began == now) {
+                Some(load) => load.connections += connections,
+                None => self.loads.push(Load {
+                    began: now,
+                    duration,
+                    connections,
+                    successes: 0,
+                    uncertain: 0,
+                }),
+            },
+            (_, Some(load)) => self.has_fault |= now < load.began + load.duration,
+            (_, None) => {}
+        }
+        if self.loads.first().is_some_and(|first| first.began == now) {
+            self.elections = world.elections().max(1);
+        }
+    }
+
+    fn on_traffic(&mut self, world: &World, event: &ConnectionEvent) -> Option<String> {
+        let (now, client) = (world.now(), event.client);
+        let Traffic::Reply(reply) = &event.traffic else {
+            if matches!(&event.traffic, Traffic::Sent(words) if words[0] == "SET") {
+                self.large.insert((client, event.connection));
+            }
+            return None;
+        };
+        let running = world.nodes().iter().filter_map(Node::replica);
+        self.last_reply = Some((now, running.map(|it| it.raft().log().last().index).max()?));
+        let load = self.loads.last_mut()?;
+        let is_success = reply.starts_with(b"*2\r\n+OK") && now <= load.began + load.duration;
+        load.successes += u64::from(is_success);
+        load.uncertain += u64::from(reply.starts_with(b"-UNCERTAIN"));
+        (reply.starts_with(b"-CLUSTERDOWN") && !self.large.contains(&(client, event.connection)))
+            .then(|| format!("a small write of {client} is refused"))
+    }
+
+    fn too_little_work(&self, load: Load) -> Option<String> {
+        let smaller = (self.loads.iter()).filter(|it| it.connections < load.connections);
+        let best = smaller.max_by_key(|it| it.per_minute())?;
+        (100 * load.per_minute() < LEAST_PERCENT * best.per_minute()).then(|| {
+            format!(
+                "{} connections get {} writes done in a minute, and {} got {} done",
+                load.connections,
+                load.per_minute(),
+                best.connections,
+                best.per_minute()
+            )
+        })
+    }
+
+    fn still_behind(&mut self, world: &World) -> Option<String> {
+        let is_due = |(at, _): &mut (Instant, Index)| *at + NORMAL_WITHIN < world.now();
+        let (_, last) = self.last_reply.take_if(is_due)?;
+        let has_it = |node| {
+            world
+                .node(node)
+                .replica()
+                .is_some_and(|it| it.applied().index >= last)
+        };
+        (!are_majority(world, has_it)).then(|| {
+            format!("{NORMAL_WITHIN} after the last reply, no majority has applied entry {last}")
+        })
+    }
+}

@@ -1,0 +1,112 @@
+//! What a client can do better over connections, which duplicate nothing and lose nothing without ending.
+//!
+//! - It does not repeat a request that is on its way to the leader. To a timer, an overloaded leader looks like a lost
+//!   request, and each copy would be one more entry to replicate.
+//! - It can count the copies of a write. If each was turned away, the write has failed for certain.
+
+use super::{Client, Waiting};
+use crate::call::{Call, CallId, Output};
+use crate::in_flight::{InFlight, Purpose};
+use flotilla_cache::{Sequence, SessionId};
+use flotilla_types::{Instant, NodeId, SmallMap};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Connected {
+    /// The one from which the client's own server hears.
+    leader: Option<NodeId>,
+    /// The newest write that was given up, and may still be applied.
+    uncertain: Option<(SessionId, Sequence)>,
+    /// The requests of writes that were given up on their way, until they are taken.
+    given_up: SmallMap<CallId, u64>,
+}
+
+impl Client {
+    /// The host duplicates no request, and calls [`Client::on_disconnected`] if it may have lost one, or an answer.
+    pub(crate) fn trust_connections(&mut self) {
+        self.connected = Some(Connected::default());
+    }
+
+    pub(crate) fn set_leader(&mut self, leader: Option<NodeId>) {
+        if let Some(connected) = &mut self.connected {
+            connected.leader = leader;
+        }
+    }
+
+    pub(super) fn is_on_its_way(&self, sent: &InFlight) -> bool {
+        let leader = self.connected.as_ref().and_then(|it| it.leader);
+        !sent.pausing && leader == Some(sent.asked)
+    }
+
+    /// Without connections, a duplicate of a copy that was turned away may still arrive.
+    pub(super) fn may_be_applied(&self, sent: &InFlight) -> bool {
+        match self.connected {
+            Some(_) => sent.may_be_applied(),
+            None => matches!(sent.purpose, Purpose::Write { .. }),
+        }
+    }
+
+    pub(super) fn note_given_up(&mut self, request: u64, sent: &InFlight) {
+        let is_on_its_way = self.is_on_its_way(sent);
+        if let Some(connected) = self.connected.as_mut().filter(|_| sent.may_be_applied())
+            && let Purpose::Write {
+                call,
+                session,
+                sequence,
+                ..
+            } = sent.purpose
+        {
+            connected.uncertain = connected.uncertain.max(Some((session, sequence)));
+            if is_on_its_way {
+                connected.given_up.insert(call, request);
+            }
+        }
+    }
+
+    /// The request of a write that has failed, if its answer will still come.
+    pub(crate) fn take_given_up(&mut self, call: CallId) -> Option<u64> {
+        self.connected.as_mut()?.given_up.remove(&call)
+    }
+
+    /// Whether a write that was given up could be applied after the next one, which may be of the same connection. The
+    /// next one prevents that by acknowledging past it, which it can once all earlier ones are over.
+    pub(super) fn must_wait_for_order(&self, session: SessionId) -> bool {
+        let uncertain = self.connected.as_ref().and_then(|it| it.uncertain);
+        uncertain.is_some_and(|(of, number)| of == session && self.acknowledged(of) <= number)
+    }
+
+    /// The cluster has rejected the request because its session has expired. Returns false if that is its end.
+    pub(super) fn send_in_new_session(
+        &mut self,
+        now: Instant,
+        request: u64,
+        out: &mut Output,
+    ) -> bool {
+        let sent = &self.requests[&request];
+        let Purpose::Write {
+            call, operation, ..
+        } = &sent.purpose
+        else {
+            return false;
+        };
+        if self.may_be_applied(sent) || self.shutting_down {
+            return false;
+        }
+        let mut waiting = Vec::from_iter(std::iter::from_fn(|| self.waiting.pop_front()));
+        waiting.push(Waiting {
+            id: *call,
+            call: Call::Write(operation.clone()),
+            since: sent.since,
+        });
+        waiting.sort_by_key(|one| one.since);
+        for one in waiting {
+            self.waiting.push_back(one);
+        }
+        self.remove(now, request, out);
+        true
+    }
+
+    /// Whether a call waits for a session, or for earlier writes.
+    pub(crate) fn has_waiting(&self) -> bool {
+        !self.waiting.is_empty()
+    }
+}

@@ -1,0 +1,50 @@
+use crate::internal::Input;
+use crate::test_bench::TestBench;
+use crate::{ClientId, Request, RequestBody};
+use flotilla_cache::{Apply, Command, Operation, Sequence, SessionId};
+use flotilla_types::{CalendarTime, Duration, Level};
+
+/// One request for each size, numbered from 0. Returns those that have an answer after a second, in that order.
+fn answered(bench: &mut TestBench, sizes: &[usize]) -> Vec<u64> {
+    bench.wait(Duration::secs(1));
+    bench.only_these_respond(&[]);
+    for (bytes, id) in sizes.iter().zip(0..) {
+        let body = RequestBody::Command(Command::Apply(Apply {
+            session: SessionId(1),
+            sequence: Sequence(1),
+            acknowledged: Sequence(1),
+            operation: Operation::Put {
+                key: "k".into(),
+                value: vec![0; *bytes].into(),
+                ttl: None,
+            },
+        }));
+        let client = ClientId(1);
+        bench.step(Input::Request(Request { client, id, body }));
+    }
+    bench.only_these_respond(&[2, 3]);
+    bench.wait(Duration::secs(1));
+    bench.output.answers.iter().map(|it| it.id).collect()
+}
+
+#[test]
+fn a_small_write_overtakes_a_large_one_that_waits_for_another() {
+    let order = |sizes: &[usize]| {
+        let mut bench = TestBench::new(3, |config| {
+            config.raft.append_bytes = 1_000;
+            config.raft.uncommitted_bytes = 10_000;
+        });
+        answered(&mut bench, sizes)
+    };
+    assert_eq!(order(&[6_000, 6_000, 10]), [0, 2, 1]);
+    // Small ones alone could keep it waiting for ever.
+    assert_eq!(order(&[10, 10_000, 10]), [0, 1, 2]);
+}
+
+/// The followers of the bench never tell the time.
+#[test]
+fn a_leader_that_does_not_know_the_time_holds_a_bounded_number_of_bytes() {
+    let mut bench = TestBench::new(3, |config| config.level = Level::NEWEST);
+    bench.step(Input::Calendar(CalendarTime(1)));
+    assert_eq!(answered(&mut bench, &[16 << 20; 5]), [3, 4]);
+}

@@ -1,0 +1,80 @@
+//! Episodes in which a few clients fill the links or the disks, and then ten times as many write.
+
+use super::Episode;
+use super::cluster::pairs;
+use super::links::limit;
+use crate::network::{Bandwidth, LinkLimits, Route};
+use crate::scenario::{Action, Application, ReadPath};
+use flotilla_client::ConnectionsConfig;
+use flotilla_replica::ClientId;
+use flotilla_types::{Duration, NodeId};
+
+/// So many connections keep a link or a disk busy.
+const FEW: u32 = 4;
+const LOW_LOAD: Duration = Duration::secs(3);
+const HIGH_LOAD: Duration = Duration::secs(10);
+
+/// In a third of the runs, a fault makes some writes uncertain.
+pub(super) fn overload(episode: &mut Episode) {
+    // One value takes 80 to 200 ms.
+    let bandwidth = Bandwidth(episode.rng.between(8, 20) * 100_000);
+    let slow_down = match episode.percent(50) {
+        true => limit_links,
+        false => limit_disks,
+    };
+    slow_down(episode, bandwidth);
+    let loaded = match episode.rng.below(3) {
+        0 => vec![episode.leader],
+        1 => vec![episode.follower()],
+        _ => vec![episode.leader, episode.follower()],
+    };
+    write(episode, &loaded, FEW, LOW_LOAD);
+    episode.at = episode.at + LOW_LOAD;
+    write(episode, &loaded, 10 * FEW, HIGH_LOAD);
+    episode.wait(1_000, 4_000);
+    let node = episode.leader;
+    match episode.rng.below(9) {
+        0 => episode.act(Action::crash(node)),
+        1 => episode.act(Action::TransferLeadership { to: None }),
+        2 => {
+            slow_down(episode, Bandwidth(bandwidth.0 / 5));
+            episode.wait(4_000, 5_000);
+            slow_down(episode, bandwidth);
+        }
+        _ => {}
+    }
+}
+
+fn limit_links(episode: &mut Episode, bandwidth: Bandwidth) {
+    let limits = LinkLimits {
+        bandwidth: Some(bandwidth),
+        ..LinkLimits::default()
+    };
+    for route in pairs(&episode.servers(), Route::Link) {
+        episode.act(limit(route, limits.clone()));
+    }
+}
+
+fn limit_disks(episode: &mut Episode, bandwidth: Bandwidth) {
+    let bandwidth = Some(bandwidth);
+    for node in episode.servers() {
+        episode.act(Action::LimitDisk { node, bandwidth });
+    }
+}
+
+/// Each server gets its share of the writers, and one with small writes.
+fn write(episode: &mut Episode, servers: &[NodeId], writers: u32, duration: Duration) {
+    for node in servers {
+        episode.act(Action::RunApplication {
+            client: ClientId(node.0),
+            application: Application::Bulk,
+            duration,
+            connections: 1 + writers / servers.len() as u32,
+            node: Some(*node),
+            path: ReadPath::Quorum,
+            timeout: ConnectionsConfig::REQUEST_TIMEOUT,
+            pause: Duration::millis(200),
+            burst: None,
+        });
+    }
+}
