@@ -6,8 +6,8 @@
 //! last input can't be noticed here, so hosts use a monotonic clock.
 
 use crate::internal::{Event, Output};
-use crate::{ClockJump, Raft, Role};
-use flotilla_types::{Duration, Instant};
+use crate::{AppendResponse, ClockJump, Raft, Role};
+use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// How much faster a follower's clock runs than the leader's, in parts per million; negative if it
@@ -82,6 +82,32 @@ impl ClockReadings {
 }
 
 impl Raft {
+    /// Two readings of the follower's clock, far enough apart, show its speed.
+    pub(super) fn record_clock(&mut self, now: Instant, from: NodeId, response: &AppendResponse) {
+        let (window, timeout) = (self.config.clock_window, self.config.election_timeout_max);
+        let Role::Leader(leader) = &mut self.role else {
+            return;
+        };
+        let sent = leader.lease.began(response.round);
+        let follower = leader
+            .progress
+            .iter_mut()
+            .find(|progress| progress.node == from);
+        if let (Some(follower), Some(sent)) = (follower, sent) {
+            // After a long silence the follower may have restarted, and its clock with it.
+            if now.since(follower.heard_at) > timeout {
+                follower.clock.forget();
+            }
+            let (received, theirs) = (now, response.clock);
+            let reading = Reading {
+                sent,
+                received,
+                theirs,
+            };
+            follower.clock.add(reading, window);
+        }
+    }
+
     /// Every input calls this first. Returns whether the clock jumped.
     #[doc(hidden)]
     pub fn check_clock(&mut self, now: Instant, out: &mut Output) -> bool {

@@ -294,22 +294,4 @@ impl Raft {
             term: first.term,
         });
     }
-
-    pub(super) fn raise_commit(
-        &mut self,
-        to: Index,
-        why: impl FnOnce() -> CommitReason,
-        out: &mut Output,
-    ) {
-        if to > self.commit {
-            let from = self.commit;
-            self.commit = to;
-            out.report(|| Event::CommitAdvanced {
-                from,
-                to,
-                why: why(),
-            });
-            self.report_committed_membership(from, out);
-        }
-    }
 }

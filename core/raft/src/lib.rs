@@ -47,6 +47,7 @@
 //! - Followers don't forward commands. The host sends clients to the leader.
 
 mod clock;
+mod commit;
 mod config;
 mod durability;
 mod election;
@@ -63,6 +64,7 @@ mod membership_change;
 mod message;
 mod mutants;
 mod output;
+mod own_rules;
 mod progress;
 pub mod quorum;
 mod raft;
@@ -75,8 +77,8 @@ mod release;
 )]
 #[allow(deprecated)]
 mod released;
+mod replication;
 mod role;
-mod rules;
 mod running_time;
 mod slow_disk;
 mod snapshot;
@@ -85,6 +87,7 @@ mod stickiness;
 #[cfg(test)]
 mod tests;
 mod transfer;
+mod voting;
 mod window;
 
 pub use clock::{ClockRate, ClockReadings};
@@ -103,13 +106,13 @@ pub use message::{
     SnapshotRequest, SnapshotResponse, Status, TimeoutNow, VoteRequest, VoteResponse,
 };
 pub use output::{CommittedConflict, EventLevel, Persist, ReadId, ReadOutcome, ReceivedSnapshot};
+pub use own_rules::{RuleAnswer, RuleDecision, RuleQuestion};
 pub use progress::{Inflight, Progress, ProgressState, SnapshotTransfer};
 pub use raft::{Raft, Restored};
 pub use rejoin::MemberIncarnation;
 #[allow(deprecated)]
 pub use released::{BugEffect, Event, Output};
 pub use role::{Candidate, Follower, Leader, PreCandidate, Role, Timer};
-pub use rules::{RuleAnswer, RuleDecision, RuleQuestion};
 pub use snapshot::{IncomingSnapshot, Snapshot};
 pub use stickiness::{Contact, LeaderStickiness, StickinessReason};
 pub use transfer::HandOver;

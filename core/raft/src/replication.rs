@@ -1,0 +1,286 @@
+//! How a leader copies its log to the followers (Raft paper, section 5.3).
+
+use crate::flow_control::Link;
+use crate::internal::{Event, Output};
+use crate::{
+    AppendOutcome, AppendRequest, AppendResponse, Conflict, Message, Progress, ProgressState, Raft,
+    Role,
+};
+use flotilla_types::{Index, Instant, NodeId, Position};
+
+impl Raft {
+    /// Sends each follower the entries that it lacks, as far as its window allows.
+    pub(super) fn replicate(&mut self, now: Instant, out: &mut Output) {
+        let Role::Leader(leader) = &self.role else {
+            return;
+        };
+        if out.more_inputs {
+            return;
+        }
+        let mut paced_until = leader.snapshot_paced_until;
+        self.for_each_follower(|raft, follower, link| {
+            if follower.next <= raft.log.base().index {
+                raft.switch_to_snapshot(follower, link, out);
+            }
+            match follower.state {
+                ProgressState::Snapshot(_) => {
+                    raft.send_snapshot_pieces(now, (follower, link), &mut paced_until, out)
+                }
+                ProgressState::Probe { .. } | ProgressState::Replicate { .. } => {
+                    raft.send_entries(follower, link, out)
+                }
+            }
+        });
+        if let Role::Leader(leader) = &mut self.role {
+            leader.snapshot_paced_until = paced_until;
+        }
+    }
+
+    fn send_entries(&self, follower: &mut Progress, link: &mut Link, out: &mut Output) {
+        let last = self.log.last().index;
+        let in_memory = follower.next > self.log.disk_only();
+        if let ProgressState::Replicate { inflight } = &follower.state
+            && !(in_memory || self.flow.reads_ahead)
+            && inflight.is_empty()
+        {
+            // How many entries a message has is known only once the host has read them. So the next
+            // one waits for the answer.
+            follower.probe_from(follower.next);
+        }
+        if follower.state == (ProgressState::Probe { waiting: false }) {
+            follower.state = ProgressState::Probe { waiting: true };
+            follower.read_round = (!in_memory).then(|| self.round());
+            let probe = self.probe_request(follower.next, self.append_limits(link).message_bytes);
+            return out
+                .messages
+                .push((follower.node, Message::AppendRequest(probe)));
+        }
+        if follower.next > last || !in_memory || self.is_reading(follower, link) {
+            return;
+        }
+        let ProgressState::Replicate { inflight } = &mut follower.state else {
+            return;
+        };
+        let limits = self.append_limits(link);
+        while follower.next <= last {
+            if inflight.len() as u64 >= limits.messages || inflight.bytes() >= limits.bytes {
+                return link.window.note_unsent(inflight.bytes());
+            }
+            let append = self.append_from(
+                follower.next,
+                self.config.append_entries,
+                limits.message_bytes,
+            );
+            let sent = append.previous.index.plus(append.entries.len() as u64);
+            let bytes = append.entries.iter().map(|entry| entry.payload.len()).sum();
+            follower.next = sent.next();
+            inflight.sent(sent, bytes);
+            link.note_append(sent, bytes);
+            out.messages
+                .push((follower.node, Message::AppendRequest(append)));
+        }
+    }
+
+    /// The follower may reject it, so it has no entries that may be large.
+    fn probe_request(&self, next: Index, bytes: u64) -> AppendRequest {
+        let may_be_large = match self.log.get(next) {
+            Some(entry) => entry.payload.len() > bytes && !self.has_fixed_windows(),
+            None => self.flow.reads_ahead,
+        };
+        let count = if may_be_large {
+            0
+        } else {
+            self.config.append_entries
+        };
+        self.append_from(next, count, bytes)
+    }
+
+    /// At most `count` entries from `next` on, and of those in memory at most `bytes`. A single entry always fits.
+    pub(super) fn append_from(&self, next: Index, count: u64, bytes: u64) -> AppendRequest {
+        let before = next.prev().unwrap_or(Index::ZERO);
+        let term = self
+            .log
+            .term_at(before)
+            .expect("what is sent lies above the log's base");
+        let on_disk = self.log.disk_only().since(before);
+        AppendRequest {
+            term: self.term,
+            previous: Position::new(term, before),
+            entries: match on_disk {
+                0 => self.log.slice(next, count, bytes),
+                _ => Vec::new(),
+            },
+            to_read: on_disk.min(count),
+            commit: self.commit,
+            round: self.round(),
+        }
+    }
+
+    /// A heartbeat is an append without entries. It names the last entry that was sent, so the
+    /// follower's answer shows whether an earlier message was lost.
+    pub(super) fn send_heartbeats(&mut self, now: Instant, except: &[NodeId], out: &mut Output) {
+        let Role::Leader(leader) = &self.role else {
+            return;
+        };
+        let paced_until = leader.snapshot_paced_until;
+        self.for_each_follower(|raft, follower, link| match follower.state {
+            _ if except.contains(&follower.node) => {}
+            ProgressState::Snapshot(_) => {
+                raft.send_snapshot_heartbeat(now, follower, paced_until, out)
+            }
+            ProgressState::Probe { .. } | ProgressState::Replicate { .. } => {
+                raft.send_heartbeat(follower, Some(link), out)
+            }
+        });
+    }
+
+    fn send_heartbeat(&self, follower: &Progress, link: Option<&Link>, out: &mut Output) {
+        let next = match link.is_some_and(|link| self.is_reading(follower, link)) {
+            true => follower.matched.next(),
+            false => follower.next,
+        };
+        if next > self.log.base().index {
+            let heartbeat = self.append_from(next, 0, 0);
+            out.messages
+                .push((follower.node, Message::AppendRequest(heartbeat)));
+        }
+    }
+
+    /// The followers whose links are full, if the others are a majority. Rounds for reads can follow each other faster
+    /// than such a link carries them.
+    pub(super) fn followers_to_spare(&self) -> Vec<NodeId> {
+        let Role::Leader(leader) = &self.role else {
+            return Vec::new();
+        };
+        let followers = leader.progress.iter().map(|follower| follower.node);
+        let mut late = Vec::from_iter(followers.filter(|node| self.is_late(*node)));
+        if !late.is_empty() {
+            let (on_hold, quorum) = (self.votes_on_hold(), self.membership().quorum());
+            if !quorum.is_quorum(|node| !late.contains(&node) && !on_hold.contains(&node)) {
+                late.clear();
+            }
+        }
+        late
+    }
+
+    /// Tells followers the commit index before the next heartbeat, except those that `is_told` names. Does nothing
+    /// unless this server leads.
+    #[doc(hidden)]
+    pub fn send_commit(&self, is_told: &dyn Fn(NodeId) -> bool, out: &mut Output) {
+        let Role::Leader(leader) = &self.role else {
+            return;
+        };
+        for follower in &leader.progress {
+            let keeps_up = matches!(follower.state, ProgressState::Replicate { .. })
+                && !self.is_late(follower.node);
+            if keeps_up && !is_told(follower.node) {
+                self.send_heartbeat(follower, self.flow.links.get(follower.node), out);
+            }
+        }
+    }
+
+    pub(super) fn on_append_response(
+        &mut self,
+        now: Instant,
+        from: NodeId,
+        response: &AppendResponse,
+        out: &mut Output,
+    ) {
+        let (last, round) = (self.log.last().index, self.round());
+        self.record_clock(now, from, response);
+        let Some(follower) = self.record_contact(now, from, response.round) else {
+            return;
+        };
+        let before = follower.matched;
+        match &response.outcome {
+            AppendOutcome::Accepted { matched } if *matched > last => return,
+            AppendOutcome::Accepted { matched } => {
+                let awaits_read = follower.awaits_read(response.round);
+                if follower.acknowledge(*matched, round) {
+                    self.advance_commit(now, out);
+                } else if awaits_read {
+                    // If each repeated answer started a read, each would be repeated for all later entries.
+                    follower.state = ProgressState::Probe { waiting: true };
+                }
+            }
+            AppendOutcome::Storing => {}
+            AppendOutcome::Rejected(conflict) => {
+                if !self.detect_lost_entries(now, (from, response.round), conflict, out) {
+                    self.on_append_rejected(from, conflict, out);
+                }
+            }
+        }
+        self.measure_link(now, (from, response.round), before, out);
+        self.confirm_reads(now, out);
+    }
+
+    fn progress_mut(&mut self, node: NodeId) -> Option<&mut Progress> {
+        match &mut self.role {
+            Role::Leader(leader) => leader
+                .progress
+                .iter_mut()
+                .find(|progress| progress.node == node),
+            // The answer belongs to an earlier term in which this server led.
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => None,
+        }
+    }
+
+    /// The follower answered this round, so it still follows this leader.
+    pub(super) fn record_contact(
+        &mut self,
+        now: Instant,
+        node: NodeId,
+        round: u64,
+    ) -> Option<&mut Progress> {
+        let follower = self.progress_mut(node)?;
+        follower.round = follower.round.max(round);
+        follower.heard_at = now;
+        Some(follower)
+    }
+
+    /// Goes back, by whole terms at once, to the last index where the logs can match.
+    fn on_append_rejected(&mut self, from: NodeId, conflict: &Conflict, out: &mut Output) {
+        let refused = conflict.previous;
+        let agreeing = self.last_possible_match(conflict);
+        let last = self.log.last().index;
+        let Some(follower) = self.progress_mut(from) else {
+            return;
+        };
+        let answers_probe = follower.next.prev() == Some(refused.index);
+        let current = match &follower.state {
+            ProgressState::Probe { .. } => answers_probe,
+            ProgressState::Replicate { .. } => refused.index > follower.matched,
+            ProgressState::Snapshot(_) => false,
+        };
+        // The answer is older than the latest acknowledgement.
+        if !current || agreeing < follower.matched {
+            return;
+        }
+        follower.probe_from(agreeing.min(last).next());
+        let next = follower.next;
+        let conflicting = conflict.conflicting;
+        out.events.push(Event::FollowerProbed {
+            follower: from,
+            refused,
+            next,
+            conflicting,
+        });
+    }
+
+    /// The last index at which this log can match that of a follower that reported `conflict`.
+    fn last_possible_match(&self, conflict: &Conflict) -> Index {
+        let before = |index: Index| index.prev().unwrap_or(Index::ZERO);
+        match conflict.conflicting {
+            Some(held) => {
+                let own = self
+                    .log
+                    .last_with_term_up_to(held.term, before(conflict.previous.index));
+                match self.log.term_at(own) {
+                    Some(term) if term == held.term => own,
+                    _ => own.min(before(held.index)),
+                }
+            }
+            None => conflict.last,
+        }
+    }
+}
