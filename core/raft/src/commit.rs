@@ -1,80 +1,50 @@
 //! When an entry is committed (Raft paper, sections 5.3 and 5.4.2).
 
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
 use crate::quorum::majority;
+use crate::rules::{self, Commit, Follow};
 use crate::{CommitReason, EventLevel, Raft, Role};
-use flotilla_types::{Index, Instant, KnownBug, NodeId, Position};
-use std::sync::Arc;
+use flotilla_types::{Index, Instant, NodeId, Position};
 
 impl Raft {
-    /// Commits what a majority has stored durably, if it is of the leader's own term. An older
-    /// entry could still be replaced (Raft paper, section 5.4.2 and figure 8).
+    /// Lets a leader commit what it can. It is called whenever some disk has stored more.
     pub(super) fn advance_commit(&mut self, now: Instant, out: &mut Output) {
-        if self.commit == self.log.last().index {
+        let Some(me) = self.leading().filter(|me| me.commit < me.log.last().index) else {
             return;
-        }
+        };
         if let Some(decision) = self.commit_decision() {
             return self.commit_by_rule(now, decision, out);
         }
-        let (id, own_stored) = (self.id, self.durability.durable_last());
-        let own_counted = if self.has_mutant(KnownBug::LeaderCountsUnsynced) {
-            self.log.last().index
-        } else {
-            own_stored
-        };
-        let counted = self.has_mutant(KnownBug::LearnerCounted);
-        let takes_older = self.has_mutant(KnownBug::CommitsOlderTerms);
-        let (membership, on_hold) = (Arc::clone(self.membership()), self.votes_on_hold());
+        let decision = rules::leader_commit(&me, self.counted_copies());
+        match self.bug_committing(decision, out) {
+            Commit::NoMajority => {}
+            Commit::OlderTerm(entry) => {
+                if self.note_older_entry(entry) {
+                    let term = self.term;
+                    out.events.push(Event::CommitWithheld { entry, term });
+                }
+            }
+            Commit::UpTo(index) => self.commit_as_leader(now, index, out),
+        }
+    }
+
+    /// A majority has this entry of an older term. Returns whether that is new to the leader.
+    pub(super) fn note_older_entry(&mut self, entry: Position) -> bool {
         let Role::Leader(leader) = &mut self.role else {
-            return;
+            return false;
         };
-        let stored = |node: NodeId, own: Index| {
-            let follower = leader
-                .progress
-                .iter()
-                .find(|progress| progress.node == node);
-            let follower = follower.filter(|_| !on_hold.contains(&node));
-            let known = follower.map_or(Index::ZERO, |progress| progress.matched);
-            if node == id { own } else { known }
-        };
-        let matched = |node: NodeId| stored(node, own_counted);
-        let held = if counted {
-            membership.committed_with_learners(matched)
-        } else {
-            membership.quorum().committed(matched)
-        };
-        if held <= self.commit {
-            return;
+        let is_new = entry.index > leader.withheld;
+        leader.withheld = leader.withheld.max(entry.index);
+        is_new
+    }
+
+    /// How far each server's copy of the log counts: not at all, while its vote is on hold.
+    pub(super) fn counted_copies(&self) -> impl Fn(NodeId) -> Index {
+        let on_hold = self.votes_on_hold();
+        move |node| match node == self.id || !on_hold.contains(&node) {
+            true => self.stored_by(node),
+            false => Index::ZERO,
         }
-        let held_term = self
-            .log
-            .term_at(held)
-            .expect("matched entries lie above the base");
-        let (is_older, is_new) = (held_term != self.term, held > leader.withheld);
-        if is_older {
-            leader.withheld = leader.withheld.max(held);
-        }
-        if is_older && !takes_older {
-            let (entry, term) = (Position::new(held_term, held), self.term);
-            let withheld = is_new.then_some(Event::CommitWithheld { entry, term });
-            out.events.extend(withheld);
-            return;
-        }
-        if is_older {
-            let entry = Position::new(held_term, held);
-            let effect = BugEffect::CommittedOlderTerm { entry };
-            out.report_bug(KnownBug::CommitsOlderTerms, effect);
-        }
-        let is_stored = |node: NodeId| stored(node, own_stored);
-        if (counted || own_counted > own_stored) && membership.quorum().committed(is_stored) < held
-        {
-            let mutant = match counted {
-                true => KnownBug::LearnerCounted,
-                false => KnownBug::LeaderCountsUnsynced,
-            };
-            out.report_bug(mutant, BugEffect::CommittedUnstored { index: held });
-        }
-        self.commit_as_leader(now, held, out);
     }
 
     /// How far a server has stored this leader's log for certain.
@@ -117,6 +87,22 @@ impl Raft {
         };
         self.raise_commit(held, || why, out);
         self.begin_read_round(now, out);
+    }
+
+    /// The leader has committed up to `commit`, and this log matches its own up to `matched`.
+    pub(super) fn follow_commit(
+        &mut self,
+        leader: NodeId,
+        commit: Index,
+        matched: Index,
+        out: &mut Output,
+    ) {
+        match rules::follower_commit(self.commit, commit, matched) {
+            Follow::NothingNew => {}
+            Follow::UpToMatch(index) | Follow::UpToLeader(index) => {
+                self.raise_commit(index, || CommitReason::LeaderCommit { leader, commit }, out);
+            }
+        }
     }
 
     pub(super) fn raise_commit(

@@ -7,6 +7,7 @@
 
 use crate::durability::After;
 use crate::internal::{Event, Output};
+use crate::rules::{self, Election};
 use crate::{
     CampaignReason, CampaignType, Candidate, Message, PreCandidate, PreVoteRequest,
     PreVoteResponse, Raft, Role, Timer, VoteRequest, VoteResponse,
@@ -86,10 +87,7 @@ impl Raft {
             votes: votes.len() as u64,
             needed: membership.quorum().min_size() as u64,
         });
-        let result = membership
-            .quorum()
-            .result(|node| vote_of(&pre_candidate.votes, node));
-        if self.has_won(result, &votes, out) {
+        if rules::election(&membership, &votes) == Election::Won || self.bug_winning(&votes, out) {
             let why = CampaignReason::PreVoteWon { votes };
             self.become_candidate(now, why, CampaignType::Election, out);
         }
@@ -193,10 +191,7 @@ impl Raft {
             votes: votes.len() as u64,
             needed: membership.quorum().min_size() as u64,
         });
-        let result = membership
-            .quorum()
-            .result(|node| vote_of(&candidate.votes, node));
-        if self.has_won(result, &votes, out) {
+        if rules::election(&membership, &votes) == Election::Won || self.bug_winning(&votes, out) {
             self.become_leader(now, votes, out);
         }
     }
@@ -261,9 +256,4 @@ impl Raft {
 fn granted_by(votes: &[(NodeId, bool)]) -> Vec<NodeId> {
     let granted = votes.iter().filter(|(_, granted)| *granted);
     granted.map(|(voter, _)| *voter).collect()
-}
-
-pub(super) fn vote_of(votes: &[(NodeId, bool)], node: NodeId) -> Option<bool> {
-    let vote = votes.iter().find(|(voter, _)| *voter == node);
-    vote.map(|(_, granted)| *granted)
 }

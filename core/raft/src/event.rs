@@ -316,7 +316,7 @@ pub enum FollowReason {
     Removed,
 }
 
-/// Why a server refuses its vote. `Raft::vote_refusals` has the rules.
+/// Why a server refuses its vote. `rules.rs` has the rules.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum VoteRefusal {
     StaleTerm {

@@ -7,7 +7,6 @@
 use crate::internal::{Event, Output};
 use crate::window::{TimedHeartbeat, Window};
 use crate::{AppendRequest, FollowReason, Message, Progress, ProgressState, Raft, Role, Snapshot};
-use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
@@ -46,6 +45,16 @@ pub(crate) struct Limits {
     pub(crate) messages: u64,
     pub(crate) bytes: u64,
     pub(crate) message_bytes: u64,
+}
+
+impl Limits {
+    pub(crate) fn within(self, window: &Window) -> Limits {
+        Limits {
+            bytes: self.bytes.min(window.bytes()),
+            message_bytes: self.message_bytes.min(window.message_bytes()),
+            ..self
+        }
+    }
 }
 
 /// Entries that a host reads from its disk in one piece.
@@ -97,10 +106,6 @@ impl Link {
 }
 
 impl Raft {
-    pub(crate) fn has_fixed_windows(&self) -> bool {
-        self.release.has(FormerBehavior::FixedWindows)
-    }
-
     fn allowed_wait(&self) -> Duration {
         Duration(self.config.election_timeout_min.0 / 4)
     }
@@ -115,7 +120,7 @@ impl Raft {
         // At level 1, the answer to a heartbeat waits for the follower's disk, which looks like a slow link.
         match self.level {
             Level::ONE => limits,
-            _ => self.within_window(limits, window),
+            _ => self.flow_policy().limits(limits, window),
         }
     }
 
@@ -130,23 +135,14 @@ impl Raft {
             bytes,
             message_bytes,
         };
-        link.map_or(limits, |link| self.within_window(limits, &link.window))
-    }
-
-    fn within_window(&self, limits: Limits, window: &Window) -> Limits {
-        if self.has_fixed_windows() {
-            return limits;
-        }
-        Limits {
-            bytes: limits.bytes.min(window.bytes()),
-            message_bytes: limits.message_bytes.min(window.message_bytes()),
-            ..limits
-        }
+        link.map_or(limits, |link| {
+            self.flow_policy().limits(limits, &link.window)
+        })
     }
 
     /// A heartbeat of a new round is about to leave.
     pub(crate) fn time_heartbeat(&self, now: Instant, follower: &Progress, link: &mut Link) {
-        if !self.has_fixed_windows() {
+        if self.flow_policy().adapts_to_links() {
             link.window.time(TimedHeartbeat {
                 round: self.round(),
                 sent_at: now,
@@ -200,7 +196,7 @@ impl Raft {
     /// The host will call [`Raft::read_ahead`] after each input. Otherwise entries from the disk leave one message at a time.
     #[doc(hidden)]
     pub fn expect_read_ahead(&mut self) {
-        self.flow.reads_ahead = !self.has_fixed_windows();
+        self.flow.reads_ahead = self.flow_policy().helps_to_catch_up();
     }
 
     /// Sends entries that are only on the disk, as far as each window allows. `stretch` says where an entry is.
@@ -269,7 +265,7 @@ impl Raft {
         };
         follower.inflight() > 0
             && (follower.matched < link.large || self.is_late(node))
-            && !self.has_fixed_windows()
+            && self.flow_policy().adapts_to_links()
     }
 
     /// A heartbeat that may overtake all others, because it names only an entry and a round that the follower has

@@ -1,15 +1,15 @@
 //! How a follower stores the leader's entries (Raft paper, section 5.3).
 
 use crate::durability::After;
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
 use crate::reads::ForwardedReads;
+use crate::rules::{self, Merge};
 use crate::{
-    AppendOutcome, AppendRefusal, AppendRequest, AppendResponse, CommitReason, CommittedConflict,
-    Conflict, Entry, Fit, FollowReason, Follower, LeaderStickiness, Message, Persist, Raft, Role,
-    StickinessReason,
+    AppendOutcome, AppendRequest, AppendResponse, CommittedConflict, Conflict, Entry, Fit,
+    FollowReason, Follower, LeaderStickiness, Message, Persist, Raft, Role, StickinessReason,
 };
 use core::iter;
-use flotilla_types::{Index, Instant, KnownBug, NodeId, Position, Term};
+use flotilla_types::{Index, Instant, NodeId, Position, Term};
 
 impl Raft {
     /// Adopts a newer term, or follows the leader of the present one.
@@ -76,17 +76,9 @@ impl Raft {
             return;
         }
         let (round, is_heartbeat) = (request.round, request.entries.is_empty());
-        let mutant = KnownBug::AcceptsLowerTerm;
-        if self.has_mutant(mutant) && request.term < self.term {
-            let term = request.term;
-            out.report_bug(mutant, BugEffect::OlderLeaderFollowed { leader, term });
-        }
-        let mut refusal = self.append_refusal(request.previous);
-        if let Some(mutant) = refusal.as_ref().and_then(|why| self.bug_accepting(why))
-            && let Some(despite) = refusal.take()
-        {
-            out.report_bug(mutant, BugEffect::Appended { leader, despite });
-        }
+        let refusal = rules::append(&self.log, request.previous).err();
+        let refusal = refusal.or_else(|| self.refuse_foreign(request.previous));
+        let refusal = self.bug_accepting(leader, request.term, refusal, out);
         let outcome = match (by_rule, refusal) {
             (None, Some(why)) => {
                 out.events.push(Event::AppendRejected { leader, why });
@@ -148,17 +140,6 @@ impl Raft {
         conflict.filter(|_| !self.mutants.has_bugs())
     }
 
-    fn append_refusal(&self, previous: Position) -> Option<AppendRefusal> {
-        match self.fit_of_leader(previous) {
-            Fit::Matches | Fit::BelowBase => None,
-            Fit::Missing => Some(AppendRefusal::Missing {
-                previous,
-                last: self.log.last().index,
-            }),
-            Fit::Conflict(held) => Some(AppendRefusal::TermConflict { previous, held }),
-        }
-    }
-
     fn conflict(&self, previous: Position) -> Conflict {
         let foreign = self.foreign_from.filter(|from| *from <= previous.index);
         if let Some(last) = foreign.and_then(Index::prev)
@@ -186,89 +167,45 @@ impl Raft {
         request: AppendRequest,
         out: &mut Output,
     ) -> Index {
-        let upto = request.previous.index.plus(request.entries.len() as u64);
+        let entries = request.entries;
+        let upto = request.previous.index.plus(entries.len() as u64);
         let matched = upto.max(self.log.base().index);
-        // Entries that the log already has stay. A repeated or reordered request must not remove
-        // entries that a later one added.
-        let known = request
-            .entries
-            .iter()
-            .take_while(|entry| self.has_entry(entry))
-            .count();
-        let mutant = KnownBug::TruncatesOnEveryAppend;
-        let known = if self.has_mutant(mutant) {
-            let (base, last) = (self.log.base().index, self.log.last().index);
-            let below = |entry: &&Entry| entry.position.index <= base;
-            let kept = request.entries.iter().take_while(below).count();
-            if kept < known {
-                let first = request.entries[kept].position.index;
-                out.report_bug(mutant, BugEffect::MatchingEntriesRemoved { first, last });
-            }
-            kept
-        } else {
-            known
-        };
-        let mut fresh = request.entries.into_iter().skip(known).peekable();
-        if let Some(first) = fresh.peek().map(|entry| entry.position) {
+        let merge = self.replace_foreign(rules::merge(&self.log, &entries), &entries);
+        let merge = self.bug_replacing(merge, &entries, out);
+        if let Merge::ReplaceFrom(first) = merge {
             self.remove_conflicting(first, out);
-            for entry in fresh {
-                let index = entry.position.index;
-                assert!(
-                    !self.has_no_mutants() || entry.position.term >= self.log.last().term,
-                    "terms in a log never decrease"
-                );
-                self.log.push(entry.clone());
-                self.durability.log_issued(index);
-                self.adopt_membership(index, &entry.payload, out);
-                out.records.push(Persist::Entry(entry));
+        }
+        if let Some(first) = merge.first() {
+            for entry in entries.into_iter().skip_while(|it| it.position != first) {
+                self.store_entry(entry, out);
             }
-            let last = self.log.last();
             out.report(|| Event::EntriesAppended {
                 leader: Some(leader),
                 first,
-                last,
+                last: self.log.last(),
             });
         }
-        let compared = if self.has_mutant(KnownBug::CommitsBeyondMatch) {
-            self.log.last().index
-        } else {
-            matched
-        };
-        let commit = request.commit.min(compared);
-        if commit > self.commit.max(matched) {
-            let effect = BugEffect::CommittedUncompared {
-                index: commit,
-                matched,
-            };
-            out.report_bug(KnownBug::CommitsBeyondMatch, effect);
-        }
-        let why = || CommitReason::LeaderCommit {
-            leader,
-            commit: request.commit,
-        };
-        self.raise_commit(commit, why, out);
-        let (mutant, index) = (KnownBug::AcknowledgesUncompared, self.log.last().index);
-        if index > matched && self.has_mutant(mutant) {
-            out.report_bug(mutant, BugEffect::AcknowledgedUncompared { index, matched });
-            return index;
-        }
-        matched
+        let compared = self.bug_committing_uncompared(request.commit, matched, out);
+        self.follow_commit(leader, request.commit, compared, out);
+        self.bug_acknowledging_uncompared(matched, out)
     }
 
-    fn has_entry(&self, entry: &Entry) -> bool {
-        matches!(
-            self.fit_of_leader(entry.position),
-            Fit::Matches | Fit::BelowBase
-        )
+    fn store_entry(&mut self, entry: Entry, out: &mut Output) {
+        let Position { term, index } = entry.position;
+        assert!(
+            !self.has_no_mutants() || term >= self.log.last().term,
+            "terms in a log never decrease"
+        );
+        self.log.push(entry.clone());
+        self.durability.log_issued(index);
+        self.adopt_membership(index, &entry.payload, out);
+        out.records.push(Persist::Entry(entry));
     }
 
     /// Removes the entry at `first` and all after it. The leader has another entry there, so they
     /// were never committed.
     fn remove_conflicting(&mut self, first: Position, out: &mut Output) {
         let last = self.log.last();
-        if last.index < first.index {
-            return;
-        }
         assert!(
             !self.has_no_mutants() || first.index > self.commit,
             "{}: an append would remove index {} of a log committed to {}",
@@ -280,11 +217,7 @@ impl Raft {
         self.commit = self.commit.min(before);
         let cut = self.log.term_at(first.index).unwrap_or(Term::ZERO);
         self.log.truncate_from(first.index);
-        let mutant = KnownBug::OverwrittenCountsAsStored;
-        if self.has_mutant(mutant) && self.durability.durable_last() < last.index {
-            let first = first.index;
-            out.report_bug(mutant, BugEffect::OverwrittenStillExpected { first });
-        } else {
+        if !self.bug_expecting_removed(first.index, last.index, out) {
             self.durability.log_truncated(first.index);
         }
         self.revert_membership(first.index, out);

@@ -3,7 +3,8 @@
 //! Log Matching holds within one cluster. If its servers begin anew, they use the same terms and indexes
 //! for other entries. So a host may let the first entry name the founding, and compare these names.
 
-use crate::{Fit, Payload, Raft};
+use crate::rules::Merge;
+use crate::{AppendRefusal, Entry, Payload, Raft};
 use bytes::Bytes;
 use flotilla_types::{Index, Position};
 
@@ -25,14 +26,24 @@ impl Raft {
         command.map_or(Payload::Noop, Payload::Command)
     }
 
-    /// How an entry of the leader fits this log.
-    pub(super) fn fit_of_leader(&self, position: Position) -> Fit {
-        let is_foreign = |from| from <= position.index && self.commit < from;
-        match self.log.fit(position) {
-            Fit::Matches if self.foreign_from.is_some_and(is_foreign) => {
-                Fit::Conflict(position.term)
-            }
-            fit => fit,
-        }
+    /// Whether this log's entry at `index` differs from the leader's, even if their terms are equal.
+    pub(super) fn is_foreign(&self, index: Index) -> bool {
+        self.foreign_from
+            .is_some_and(|from| from <= index && self.commit < from)
+    }
+
+    /// Follows [`rules::append`](crate::rules::append), which compares only terms.
+    pub(super) fn refuse_foreign(&self, previous: Position) -> Option<AppendRefusal> {
+        let held = previous.term;
+        self.is_foreign(previous.index)
+            .then_some(AppendRefusal::TermConflict { previous, held })
+    }
+
+    /// Follows [`rules::merge`](crate::rules::merge), which compares only terms.
+    pub(super) fn replace_foreign(&self, merge: Merge, entries: &[Entry]) -> Merge {
+        let sent = entries.iter().map(|entry| entry.position);
+        let mut kept = sent.take_while(|sent| Some(*sent) != merge.first());
+        let foreign = kept.find(|kept| self.is_foreign(kept.index));
+        foreign.map_or(merge, Merge::ReplaceFrom)
     }
 }

@@ -5,6 +5,7 @@ use crate::flow_control::Links;
 use crate::internal::{Event, Output};
 use crate::lease::Lease;
 use crate::reads::LeaderReads;
+use crate::rules::Leading;
 use crate::{Entry, FollowReason, Leader, Payload, Persist, Progress, Raft, Role};
 use bytes::Bytes;
 use flotilla_types::{Index, Instant, NodeId, Position};
@@ -108,6 +109,21 @@ impl Raft {
         position
     }
 
+    /// What the rules for a leader need. `None` unless this server leads.
+    pub(super) fn leading(&self) -> Option<Leading<'_>> {
+        let Role::Leader(leader) = &self.role else {
+            return None;
+        };
+        Some(Leading {
+            term: self.term,
+            log: &self.log,
+            commit: self.commit,
+            first_of_term: leader.first_of_term,
+            voters: self.membership().quorum(),
+        })
+    }
+
+    /// The number of the newest round of heartbeats, or 0 unless this server leads.
     pub(super) fn round(&self) -> u64 {
         match &self.role {
             Role::Leader(leader) => leader.lease.round,

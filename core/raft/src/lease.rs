@@ -5,9 +5,9 @@
 //! from then on. So the lease counts from when the round's messages were *sent*.
 //! [`Config::lease`](crate::Config::lease) is short enough to end first even with the worst clocks.
 
-use crate::internal::{BugEffect, Event, Output};
-use crate::{LeaseRefusal, Raft, Role};
-use flotilla_types::{Index, Instant, KnownBug, NodeId};
+use crate::internal::{Event, Output};
+use crate::{Leader, Raft, Role, rules};
+use flotilla_types::{Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
@@ -47,19 +47,6 @@ impl Lease {
         self.confirmed
     }
 
-    fn confirm(&mut self, round: u64) {
-        if let Some(at) = self.began(round) {
-            self.confirmed = self.confirmed.max(Some(at));
-        }
-    }
-
-    /// For a known bug: counts from the answers instead of the requests.
-    fn confirm_at_receipt(&mut self, round: u64, now: Instant) {
-        if self.began(round) > self.confirmed {
-            self.confirmed = Some(now);
-        }
-    }
-
     /// Whether a quorum has answered the newest round.
     fn is_newest(&self) -> bool {
         let newest = self.began.back().map(|(_, at)| *at);
@@ -78,94 +65,70 @@ impl Lease {
 }
 
 impl Raft {
+    /// Lets the lease count from the newest round that a majority has answered.
     pub(super) fn renew_lease(&mut self, out: &mut Output) {
-        if matches!(&self.role, Role::Leader(leader) if leader.lease.is_newest()) {
+        let Role::Leader(Leader {
+            lease, progress, ..
+        }) = &self.role
+        else {
+            return;
+        };
+        if lease.is_newest() {
             return;
         }
-        let (id, membership) = (self.id, std::sync::Arc::clone(self.membership()));
         let on_hold = self.votes_on_hold();
-        let (late, now) = (self.has_mutant(KnownBug::LeaseFromReceipt), self.latest);
-        let bugs = [KnownBug::LeaseFromReceipt, KnownBug::DriftIgnored];
-        let bug = bugs.into_iter().find(|bug| self.has_mutant(*bug));
-        let Role::Leader(leader) = &mut self.role else {
+        let answered = |node: NodeId| {
+            if node == self.id {
+                return Index(lease.round);
+            }
+            let follower = progress.iter().find(|one| one.node == node);
+            let counted = follower.filter(|_| !on_hold.contains(&node));
+            Index(counted.map_or(0, |one| one.round))
+        };
+        let Index(round) = self.membership().quorum().reached_by_majority(answered);
+        let Some(sent) = lease.began(round).filter(|at| Some(*at) > lease.confirmed) else {
             return;
         };
-        let answered = |node: NodeId| {
-            let follower = leader
-                .progress
-                .iter()
-                .find(|progress| progress.node == node && !on_hold.contains(&node));
-            Index(if node == id {
-                leader.lease.round
-            } else {
-                follower.map_or(0, |progress| progress.round)
-            })
+        let start = self.bug_starting_lease(sent, lease.confirmed, out);
+        if let Role::Leader(leader) = &mut self.role {
+            leader.lease.confirmed = Some(start);
+        }
+    }
+
+    fn lease(&self) -> Option<rules::Lease> {
+        let Role::Leader(Leader { lease, .. }) = &self.role else {
+            return None;
         };
-        let round = membership.quorum().committed(answered);
-        let had_lease = leader.lease.confirmed.is_some();
-        if late {
-            leader.lease.confirm_at_receipt(round.0, now);
-        } else {
-            leader.lease.confirm(round.0);
-        }
-        // Every later lease of this leader is too long as well.
-        if let Some(mutant) = bug.filter(|_| !had_lease && leader.lease.confirmed.is_some()) {
-            out.report_bug(mutant, BugEffect::LeaseTooLong);
-        }
+        let lasts = self.bug_ignoring_drift(self.config.lease());
+        Some(rules::Lease {
+            is_on: self.config.check_quorum,
+            is_given_up: lease.forfeited,
+            until: lease.confirmed.map(|sent| sent + lasts),
+        })
     }
 
     /// The end of the latest lease, which may be in the past.
     #[must_use]
     pub fn lease_until(&self) -> Option<Instant> {
-        let Role::Leader(leader) = &self.role else {
-            return None;
-        };
-        if leader.lease.forfeited || !self.config.check_quorum {
-            return None;
-        }
-        let lasts = if self.has_mutant(KnownBug::DriftIgnored) {
-            self.config.election_timeout_min
-        } else {
-            self.config.lease()
-        };
-        leader.lease.confirmed.map(|at| at + lasts)
+        self.lease().filter(|it| it.is_on && !it.is_given_up)?.until
     }
 
-    pub(super) fn lease_refusal(&self, now: Instant) -> Option<LeaseRefusal> {
-        let Role::Leader(leader) = &self.role else {
-            return Some(LeaseRefusal::NotHeld);
-        };
-        if !self.config.check_quorum {
-            return Some(LeaseRefusal::SwitchedOff);
-        }
-        if self.commit < leader.first_of_term && !self.has_mutant(KnownBug::ReadsBeforeOwnTerm) {
-            return Some(LeaseRefusal::NothingCommittedInTerm { term: self.term });
-        }
-        if leader.lease.forfeited {
-            return Some(LeaseRefusal::GivenUp);
-        }
-        match self.lease_until() {
-            None => Some(LeaseRefusal::NotHeld),
-            Some(until) if now >= until => Some(LeaseRefusal::Expired { since: until }),
-            Some(_) => None,
-        }
-    }
-
-    /// Whether the lease allows to answer a read now. Reports the reason either way.
+    /// Whether this leader's lease allows it to answer a read now. Reports the reason either way.
     pub(super) fn reads_by_lease(&self, now: Instant, out: &mut Output) -> bool {
-        if let Some(why) = self.lease_refusal(now) {
-            out.events.push(Event::LeaseReadRefused { why });
+        let (Some(me), Some(lease)) = (self.leading(), self.lease()) else {
             return false;
+        };
+        match rules::lease(&self.bug_reading_early(me), &lease, now) {
+            Ok(left) => {
+                self.report_early_read(out);
+                let index = self.commit;
+                out.events.push(Event::LeaseRead { index, left });
+                true
+            }
+            Err(why) => {
+                out.events.push(Event::LeaseReadRefused { why });
+                false
+            }
         }
-        if let Role::Leader(leader) = &self.role
-            && self.commit < leader.first_of_term
-        {
-            let (mutant, term) = (KnownBug::ReadsBeforeOwnTerm, self.term);
-            out.report_bug(mutant, BugEffect::ReadBeforeOwnTerm { term });
-        }
-        let until = self.lease_until().unwrap_or(now);
-        let (index, left) = (self.commit, until.since(now));
-        out.events.push(Event::LeaseRead { index, left });
-        true
     }
 }

@@ -79,6 +79,8 @@ mod release;
 mod released;
 mod replication;
 mod role;
+#[rustfmt::skip]
+mod rules;
 mod running_time;
 mod slow_disk;
 mod snapshot;
@@ -125,4 +127,5 @@ pub mod internal {
     pub use crate::mutants::BugEffect;
     pub use crate::output::Output;
     pub use crate::release::ReleaseFour;
+    pub use crate::rules::{Election, election};
 }

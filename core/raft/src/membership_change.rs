@@ -1,7 +1,8 @@
 //! How a running server changes its membership: which one counts, and how the leader completes a
 //! change (Raft paper, section 6; dissertation, sections 4.2 and 4.3).
 
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
+use crate::rules::{self, Members, Stage};
 use crate::{
     ChangeRefusal, FollowReason, Log, Membership, MembershipChange, Message, Payload, Progress,
     ProgressState, Raft, Role, TimeoutNow,
@@ -149,31 +150,14 @@ impl Raft {
         change: MembershipChange,
         out: &mut Output,
     ) -> Result<(), ChangeRefusal> {
-        let Role::Leader(leader) = &self.role else {
-            return Err(ChangeRefusal::NotLeader);
+        let me = self.leading().ok_or(ChangeRefusal::NotLeader)?;
+        let members = Members {
+            latest: self.membership(),
+            index: self.membership_index(),
+            is_handing_over: self.handing_over_to().is_some(),
         };
-        if leader.hand_over.is_some() {
-            return Err(ChangeRefusal::HandingOver);
-        }
-        if self.commit < leader.first_of_term {
-            return Err(ChangeRefusal::NothingCommittedInTerm);
-        }
-        if self.membership_index() > self.commit {
-            return Err(ChangeRefusal::InProgress);
-        }
-        let next = self.membership().begin(change)?;
-        // Without new voters there is nothing to wait for.
-        let skip = next.learners_to_promote().next().is_none();
-        let at_once = next.joint().and_then(|joint| joint.leave_joint());
-        let at_once = at_once.filter(|_| self.has_mutant(KnownBug::SingleStepChange));
-        let next = if let Some(at_once) = at_once {
-            out.report_bug(KnownBug::SingleStepChange, BugEffect::MembersChangedAtOnce);
-            self.with_incarnations_of_new_voters(at_once)
-        } else if skip {
-            self.with_incarnations_of_new_voters(next.joint().unwrap_or(next))
-        } else {
-            next
-        };
+        let (Stage::Joint(next) | Stage::Learners(next)) = rules::change(&me, &members, change)?;
+        let next = self.with_incarnations_of_new_voters(self.bug_changing_at_once(next, out));
         self.append_membership(now, next, out);
         self.replicate(now, out);
         self.assert_invariants();

@@ -4,8 +4,9 @@
 //! gives the run of Raft itself, event for event.
 
 use crate::internal::{Event, Output};
-use crate::{AppendRequest, CampaignType, Fit, Raft, Role, VoteRefusal};
-use flotilla_types::{Index, Instant, NodeId, Position, RuleKind, Term};
+use crate::rules::{self, Ask};
+use crate::{AppendRequest, Fit, Raft, Role};
+use flotilla_types::{Index, Instant, NodeId, RuleKind, Term};
 use serde::Serialize;
 
 /// A reader's rule decided otherwise than Raft.
@@ -85,30 +86,25 @@ impl Output {
 impl Raft {
     /// The rule replaces the reasons of the Raft paper's figure 2. Sticking to a leader, a vote on
     /// hold and a tie still come first. A pre-vote is judged as the vote that the candidate would ask for next.
-    pub(super) fn vote_decision(
-        &self,
-        now: Instant,
-        candidate: NodeId,
-        (term, last): (Term, Position),
-        campaign: Option<CampaignType>,
-    ) -> Option<RuleDecision> {
+    pub(super) fn vote_decision(&self, now: Instant, ask: &Ask) -> Option<RuleDecision> {
         let rule = self.mutants.rules().get(RuleKind::Vote)?;
-        let mut raft_grants = true;
-        for why in self.vote_refusals(now, candidate, (term, last), campaign) {
-            match why {
-                VoteRefusal::StaleTerm { .. } if campaign.is_none() => return None,
-                VoteRefusal::StaleTerm { .. }
-                | VoteRefusal::AlreadyVoted { .. }
-                | VoteRefusal::LogBehind { .. } => raft_grants = false,
-                VoteRefusal::Leads { .. }
-                | VoteRefusal::SticksToLeader { .. }
-                | VoteRefusal::VoteOnHold { .. }
-                | VoteRefusal::WinsTie => return None,
-            }
+        let me = self.voter(now, ask);
+        rules::stick_to_leader(&me, ask).ok()?;
+        rules::hold_vote(&me).ok()?;
+        rules::break_tie(&me, ask).ok()?;
+        if ask.is_pre_vote && ask.term < me.term {
+            return None;
         }
-        let (question, term, own_term, vote) = match campaign {
-            Some(_) => (RuleQuestion::Vote { candidate }, term, self.term, self.vote),
-            None => (
+        let raft_grants = rules::vote(&me, ask).is_ok();
+        let Ask {
+            candidate,
+            term,
+            last,
+            ..
+        } = *ask;
+        let (question, term, own_term, vote) = match ask.is_pre_vote {
+            false => (RuleQuestion::Vote { candidate }, term, self.term, self.vote),
+            true => (
                 RuleQuestion::PreVote { candidate },
                 term.next(),
                 term.next(),
@@ -175,12 +171,9 @@ impl Raft {
         let Role::Leader(_) = &self.role else {
             return None;
         };
-        let (quorum, on_hold) = (self.membership().quorum(), self.votes_on_hold());
-        let stored = |node: NodeId| match node == self.id || !on_hold.contains(&node) {
-            true => self.stored_by(node),
-            false => Index::ZERO,
-        };
-        let (held, last) = (quorum.committed(stored), self.log.last().index);
+        let quorum = self.membership().quorum();
+        let stored = self.counted_copies();
+        let (held, last) = (quorum.committed(&stored), self.log.last().index);
         let mut first_difference = None;
         let mut committed = self.commit;
         for index in (self.commit.0 + 1..=last.0).rev().map(Index) {

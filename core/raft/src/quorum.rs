@@ -53,6 +53,11 @@ impl Voters<'_> {
     /// The highest index that a quorum has, given what each voter has.
     #[must_use]
     pub fn committed(&self, matched: impl Fn(NodeId) -> Index) -> Index {
+        self.reached_by_majority(matched)
+    }
+
+    /// During joint consensus, both majorities must have reached it.
+    pub(crate) fn reached_by_majority(&self, matched: impl Fn(NodeId) -> Index) -> Index {
         let incoming = held_by_majority(self.incoming, &matched);
         if self.outgoing.is_empty() {
             return incoming;

@@ -7,9 +7,10 @@
 use super::slow_disk::VoteTimes;
 use crate::durability::{After, Durability};
 use crate::flow_control::FlowControl;
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
 use crate::membership_change::Memberships;
 use crate::reads::ForwardedReads;
+use crate::rules::{self, MessageTerm};
 use crate::{
     AppendOutcome, AppendResponse, Config, Conflict, Entry, FollowReason, Follower,
     IncomingSnapshot, LeaderStickiness, Log, Membership, Message, Persist, Role, Snapshot,
@@ -18,8 +19,8 @@ use crate::{
 use bytes::Bytes;
 use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{
-    Address, Duration, Fingerprint, Incarnation, Index, Instant, KnownBug, Level, Mutants, NodeId,
-    Position, Rng, Term, earlier,
+    Address, Duration, Fingerprint, Incarnation, Index, Instant, Level, Mutants, NodeId, Position,
+    Rng, Term, earlier,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -195,19 +196,22 @@ impl Raft {
             out.events.push(Event::VoteRefused { candidate, why });
             return;
         }
-        // A pre-vote changes no server's term.
-        let adopts_term = !matches!(message, Message::PreVoteRequest(_));
-        if adopts_term && message.term() > self.term {
-            let why = FollowReason::HigherTerm {
-                from,
-                previous: self.term,
-            };
-            self.become_follower(now, message.term(), why, out);
-        } else if message.term() < self.term
-            && !self.accepts_older_leader(from, &message)
-            && self.reject_stale(from, &message, out)
-        {
-            return;
+        match rules::message_term(message.term(), self.term) {
+            // A pre-vote changes no server's term.
+            MessageTerm::Newer if matches!(message, Message::PreVoteRequest(_)) => {}
+            MessageTerm::Newer => {
+                let previous = self.term;
+                let why = FollowReason::HigherTerm { from, previous };
+                self.become_follower(now, message.term(), why, out);
+            }
+            MessageTerm::Stale => {
+                if !self.accepts_older_leader(from, &message)
+                    && self.reject_stale(from, &message, out)
+                {
+                    return;
+                }
+            }
+            MessageTerm::Current => {}
         }
         self.dispatch(now, from, message, out);
         self.after_input(now, out);
@@ -408,11 +412,8 @@ impl Raft {
     }
 
     pub(super) fn persist_hard_state(&mut self, out: &mut Output) -> u64 {
-        let (mut vote, term) = (self.vote, self.term);
-        let mutant = KnownBug::VoteNotDurable;
-        if let Some(candidate) = vote.take_if(|_| self.has_mutant(mutant)) {
-            out.report_bug(mutant, BugEffect::VoteNotStored { candidate, term });
-        }
+        let term = self.term;
+        let vote = self.bug_forgetting_vote(self.vote, out);
         out.records.push(Persist::HardState { term, vote });
         self.durability.hard_state_issued()
     }
@@ -424,8 +425,7 @@ impl Raft {
         message: Message,
         out: &mut Output,
     ) {
-        if after == After::Log && self.has_mutant(KnownBug::AcknowledgesBeforeFsync) {
-            self.report_early_answer(to, &message, out);
+        if after == After::Log && self.bug_answering_early(to, &message, out) {
             out.messages.push((to, message));
         } else if (!self.durability.is_full() || self.release.has(FormerBehavior::AnswersPileUp))
             && let Some(message) = self.durability.hold_until_durable(after, to, message)

@@ -5,15 +5,13 @@
 //! a round share the next one. A follower asks its leader for the index and then reads its own
 //! state. A leader with a lease needs no round.
 
-use super::event::CommitReason;
 use crate::internal::{BugEffect, Event, Output};
+use crate::rules::{self, Read};
 use crate::{
-    Leader, Message, Raft, ReadId, ReadIndexRequest, ReadIndexResponse, ReadOutcome, ReadTag,
-    ReadVia, Role,
+    Message, Raft, ReadId, ReadIndexRequest, ReadIndexResponse, ReadOutcome, ReadTag, ReadVia, Role,
 };
 use flotilla_types::{Duration, Index, Instant, KnownBug, Level, NodeId};
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Reader {
@@ -74,13 +72,11 @@ impl Raft {
     pub fn begin_read(&mut self, now: Instant, read: ReadId, via: ReadVia, out: &mut Output) {
         self.check_clock(now, out);
         let term = self.term;
-        let alone = self.has_mutant(KnownBug::FollowerReadsAlone);
+        if self.bug_reading_alone(out) {
+            return out.reads.push((read, ReadOutcome::At(self.commit)));
+        }
         match &mut self.role {
             Role::Leader(_) => self.read_as_leader(now, Reader::Own(read), via, out),
-            Role::Follower(_) if alone => {
-                out.report_bug(KnownBug::FollowerReadsAlone, BugEffect::FollowerReadAlone);
-                out.reads.push((read, ReadOutcome::At(self.commit)));
-            }
             Role::Follower(follower) => match follower.leader {
                 Some(leader) => {
                     follower.reads.asked.push((read, now));
@@ -139,11 +135,7 @@ impl Raft {
             && self.log.term_at(commit) == Some(response.term)
             && self.foreign_from.is_none()
         {
-            self.raise_commit(
-                commit,
-                || CommitReason::LeaderCommit { leader, commit },
-                out,
-            );
+            self.follow_commit(leader, commit, commit, out);
         }
         let mutant = KnownBug::AnswerToEarlierRun;
         let (is_of_earlier_run, takes_any) =
@@ -177,8 +169,6 @@ impl Raft {
         if via == ReadVia::Lease && self.reads_by_lease(now, out) {
             return self.answer_reader(reader, self.commit, out);
         }
-        let (term, commit) = (self.term, self.commit);
-        let early = self.has_mutant(KnownBug::ReadsBeforeOwnTerm);
         let joins = self.has_mutant(KnownBug::ReadJoinsEarlierRound);
         let Role::Leader(leader) = &mut self.role else {
             return;
@@ -188,81 +178,75 @@ impl Raft {
             out.report_bug(KnownBug::ReadJoinsEarlierRound, effect);
             return confirming.readers.push(reader);
         }
-        if commit < leader.first_of_term && leader.reads.queued.is_empty() {
-            out.events.push(match early {
-                false => Event::ReadsDelayed { term },
-                true => Event::KnownBug {
-                    mutant: KnownBug::ReadsBeforeOwnTerm,
-                    effect: BugEffect::ReadBeforeOwnTerm { term },
-                },
-            });
-        }
         leader.reads.queued.push(reader);
+        if leader.reads.queued.len() == 1 {
+            self.report_early_read(out);
+            if self.judge_read(&[]) == Some(Read::NothingCommittedInTerm) {
+                out.events.push(Event::ReadsDelayed { term: self.term });
+            }
+        }
         self.begin_read_round(now, out);
+    }
+
+    /// `None` unless this server leads.
+    fn judge_read(&self, answered: &[NodeId]) -> Option<Read> {
+        let me = self.bug_reading_early(self.leading()?);
+        Some(rules::read(&me, answered))
     }
 
     /// Starts a round for the queued reads. Waits if a round is in progress, if more reads are about to
     /// come, or if the leader does not know yet what is committed.
     pub(super) fn begin_read_round(&mut self, now: Instant, out: &mut Output) {
-        let commit = self.commit;
-        let early = self.has_mutant(KnownBug::ReadsBeforeOwnTerm);
+        let is_due = matches!(&self.role, Role::Leader(leader)
+            if leader.reads.confirming.is_none() && !leader.reads.queued.is_empty());
+        if !is_due || out.more_inputs || self.judge_read(&[]) == Some(Read::NothingCommittedInTerm)
+        {
+            return;
+        }
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
         let reads = &mut leader.reads;
-        let knows_commit = commit >= leader.first_of_term || early;
-        let ready = reads.confirming.is_none() && knows_commit;
-        if !ready || reads.queued.is_empty() || out.more_inputs {
-            return;
-        }
         leader.lease.begin_round(now);
         reads.confirming = Some(Confirming {
             round: leader.lease.round,
-            index: commit,
+            index: self.commit,
             readers: std::mem::take(&mut reads.queued),
         });
-        self.send_heartbeats(now, &self.followers_to_spare(), out);
+        self.send_heartbeats(now, &self.followers_to_skip_for_reads(), out);
         self.confirm_reads(now, out);
     }
 
     /// Answers the reads of the current round if a majority has confirmed it.
     pub(super) fn confirm_reads(&mut self, now: Instant, out: &mut Output) {
-        let Role::Leader(Leader { reads, .. }) = &self.role else {
+        let Role::Leader(leader) = &self.role else {
             return;
         };
-        let Some(&Confirming { round, .. }) = reads.confirming.as_ref() else {
+        let Some(Confirming {
+            round,
+            index,
+            readers,
+        }) = &leader.reads.confirming
+        else {
             return;
         };
-        let (id, membership) = (self.id, Arc::clone(self.membership()));
         let on_hold = self.votes_on_hold();
-        let trusts_itself = self.has_mutant(KnownBug::ReadsWithoutConfirming);
-        let Role::Leader(leader) = &mut self.role else {
-            return;
-        };
-        let answered = leader
-            .progress
-            .iter()
-            .filter(|progress| progress.round >= round);
-        let mut by = vec![id];
+        let answered = leader.progress.iter().filter(|one| one.round >= *round);
+        let mut by = vec![self.id];
         by.extend(answered.map(|progress| progress.node));
-        by.retain(|node| membership.is_voter(*node) && !on_hold.contains(node));
-        let is_confirmed = membership.quorum().is_quorum(|node| by.contains(&node));
-        if !is_confirmed && !trusts_itself {
+        by.retain(|node| self.membership().is_voter(*node) && !on_hold.contains(node));
+        let index = *index;
+        let reads = readers.len() as u64;
+        if self.judge_read(&by) == Some(Read::Confirmed) {
+            out.report(|| Event::ReadsConfirmed { reads, index, by });
+        } else if !self.bug_confirming(reads, out) {
             return;
         }
-        let Some(Confirming { index, readers, .. }) = leader.reads.confirming.take() else {
-            return;
-        };
-        let reads = readers.len() as u64;
-        out.report(|| match is_confirmed {
-            true => Event::ReadsConfirmed { reads, index, by },
-            false => Event::KnownBug {
-                mutant: KnownBug::ReadsWithoutConfirming,
-                effect: BugEffect::ReadsUnconfirmed { reads },
-            },
-        });
         for reader in readers {
-            self.answer_reader(reader, index, out);
+            self.answer_reader(*reader, index, out);
+        }
+        if let Role::Leader(leader) = &mut self.role {
+            leader.reads.confirming = None;
         }
         self.begin_read_round(now, out);
     }

@@ -14,7 +14,7 @@
 //! Safety needs each rule here, unless its comment says otherwise: without it, a model in
 //! `tests/tests/all/explore` finds two leaders of one term, or one that lacks a committed entry.
 
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
 use crate::{Conflict, Membership, Message, Progress, Raft, Role};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Address, Incarnation, Instant, KnownBug, NodeId};
@@ -317,12 +317,9 @@ impl Raft {
         let waits = |r: &&MemberIncarnation| !r.has_vote && membership.is_voter(r.address.node);
         let ready = membership.incarnations.iter().filter(waits).find_map(|r| {
             let known = leader.progress.iter().find(|p| p.node == r.address.node)?;
-            let is_caught_up = self.is_caught_up(now, known);
-            let mutant = KnownBug::VoteRestoredEarly;
-            if !is_caught_up && self.has_mutant(mutant) {
-                out.report_bug(mutant, BugEffect::VoteRestoredEarly { node: known.node });
-            }
-            (is_caught_up || self.has_mutant(mutant)).then_some((r.address, known.matched))
+            let is_ready =
+                self.is_caught_up(now, known) || self.bug_restoring_vote(known.node, out);
+            is_ready.then_some((r.address, known.matched))
         });
         let (address, matched) = ready?;
         out.events.push(Event::VoteRestored {

@@ -1,9 +1,10 @@
 //! Which release's behavior a server has, and the state that releases after 0.3.0 have added.
 
 use crate::Raft;
-use crate::flow_control::FlowControl;
+use crate::flow_control::{FlowControl, Limits};
+use crate::window::Window;
 use flotilla_types::Instant;
-use flotilla_types::internal::Release;
+use flotilla_types::internal::{FormerBehavior, Release};
 use serde::{Deserialize, Serialize};
 
 /// What decides effects since release 0.4.0. The encoding of [`Raft`] lacks it, so checkpoints store it apart.
@@ -14,7 +15,55 @@ pub struct ReleaseFour {
     short_timers_until: Option<Instant>,
 }
 
+/// All that differs between today's flow control and [`FormerBehavior::FixedWindows`].
+#[derive(Clone, Copy)]
+pub(crate) enum FlowPolicy {
+    Measured,
+    Fixed,
+}
+
+impl FlowPolicy {
+    /// What may be in flight, given the limits of the settings.
+    pub(crate) fn limits(self, settings: Limits, window: &Window) -> Limits {
+        match self {
+            FlowPolicy::Measured => settings.within(window),
+            FlowPolicy::Fixed => settings,
+        }
+    }
+
+    /// Whether heartbeats are timed, and large entries are kept from delaying probes and heartbeats.
+    pub(crate) fn adapts_to_links(self) -> bool {
+        matches!(self, FlowPolicy::Measured)
+    }
+
+    /// Whether entries are read ahead from the disk, and kept with their snapshot while a follower needs them.
+    pub(crate) fn helps_to_catch_up(self) -> bool {
+        matches!(self, FlowPolicy::Measured)
+    }
+
+    /// A follower that answers again after a silence makes a piece due now, and not in the past.
+    pub(crate) fn piece_due(self, paced_until: Instant, now: Instant) -> Instant {
+        match self {
+            FlowPolicy::Measured => paced_until.max(now),
+            FlowPolicy::Fixed => paced_until,
+        }
+    }
+}
+
 impl Raft {
+    pub(crate) fn flow_policy(&self) -> FlowPolicy {
+        match self.release.has(FormerBehavior::FixedWindows) {
+            true => FlowPolicy::Fixed,
+            false => FlowPolicy::Measured,
+        }
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn release(&self) -> Release {
+        self.release
+    }
+
     /// For old scenarios and recordings. Otherwise a server has the newest behavior.
     #[doc(hidden)]
     pub fn set_release(&mut self, release: Release) {

@@ -84,7 +84,7 @@ impl Raft {
     /// The follower may reject it, so it has no entries that may be large.
     fn probe_request(&self, next: Index, bytes: u64) -> AppendRequest {
         let may_be_large = match self.log.get(next) {
-            Some(entry) => entry.payload.len() > bytes && !self.has_fixed_windows(),
+            Some(entry) => entry.payload.len() > bytes && self.flow_policy().adapts_to_links(),
             None => self.flow.reads_ahead,
         };
         let count = if may_be_large {
@@ -148,7 +148,7 @@ impl Raft {
 
     /// The followers whose links are full, if the others are a majority. Rounds for reads can follow each other faster
     /// than such a link carries them.
-    pub(super) fn followers_to_spare(&self) -> Vec<NodeId> {
+    pub(super) fn followers_to_skip_for_reads(&self) -> Vec<NodeId> {
         let Role::Leader(leader) = &self.role else {
             return Vec::new();
         };

@@ -2,13 +2,14 @@
 //! `snapshot_sending.rs` has the leader's side.
 
 use crate::durability::After;
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
 use crate::membership_change::Memberships;
+use crate::rules::{self, Install};
 use crate::{
-    CommitReason, Entry, Fit, InstalledLog, Membership, Message, Persist, Raft, ReceivedSnapshot,
+    CommitReason, InstalledLog, Log, Membership, Message, Persist, Raft, ReceivedSnapshot,
     SnapshotOutcome, SnapshotRequest, SnapshotResponse,
 };
-use flotilla_types::{Index, Instant, KnownBug, NodeId, Position, Rope};
+use flotilla_types::{Index, Instant, NodeId, Position, Rope};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -64,7 +65,7 @@ impl Raft {
             return;
         }
         let (covers, round) = (request.covers, request.round);
-        let outcome = if covers.index <= self.commit {
+        let outcome = if rules::install(&self.log, self.commit, covers) == Install::Ignore {
             // The leader's log has everything that is committed here (Leader Completeness).
             let is_heartbeat = request.data.is_empty() && !self.restarts_snapshots();
             let commit = self.commit;
@@ -154,33 +155,18 @@ impl Raft {
         let covers = snapshot.covers;
         let leader = self.leader();
         self.incoming = None;
-        if covers.index <= self.commit {
-            out.events.push(Event::SnapshotIgnored {
-                covers,
-                commit: self.commit,
-            });
-            return;
-        }
         let last = self.log.last().index;
-        // Log Matching: a log with the snapshot's last entry matches everything before it. The
-        // entries after it may have been acknowledged, so they stay. Any other log is replaced.
-        let (log, record) = if self.fit_of_leader(covers) == Fit::Matches {
-            self.log.compact(covers.index);
-            self.memberships.compact(covers.index);
-            (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers))
-        } else if last > covers.index && self.has_mutant(KnownBug::SnapshotKeepsSuffix) {
-            let first = covers.index.next();
-            let effect = BugEffect::SuffixKept { first, last };
-            out.report_bug(KnownBug::SnapshotKeepsSuffix, effect);
-            let suffix: Vec<Entry> = self.log.range(covers.index, last).cloned().collect();
-            self.log = super::log::Log::new(covers, suffix);
-            self.memberships = Memberships::from_log(Arc::clone(&snapshot.membership), &self.log);
-            (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers))
-        } else {
-            self.durability.log_truncated(Index::ZERO.next());
-            self.log = super::log::Log::new(covers, []);
-            self.memberships = Memberships::from_log(Arc::clone(&snapshot.membership), &self.log);
-            (InstalledLog::Replaced { last }, Persist::Reset(covers))
+        let (log, record) = match rules::install(&self.log, self.commit, covers) {
+            Install::Ignore => {
+                let commit = self.commit;
+                return out.events.push(Event::SnapshotIgnored { covers, commit });
+            }
+            Install::KeepSuffix if !self.is_foreign(covers.index) => {
+                self.log.compact(covers.index);
+                self.memberships.compact(covers.index);
+                (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers))
+            }
+            Install::KeepSuffix | Install::ReplaceLog => self.replace_log(&snapshot, out),
         };
         self.snapshot = Some(snapshot);
         out.records.push(record);
@@ -205,6 +191,18 @@ impl Raft {
             self.send_after(After::Log, leader, Message::SnapshotResponse(response), out);
         }
         self.replicate(now, out);
+    }
+
+    fn replace_log(&mut self, snapshot: &Snapshot, out: &mut Output) -> (InstalledLog, Persist) {
+        let covers = snapshot.covers;
+        let last = self.log.last().index;
+        self.log = Log::new(covers, self.bug_keeping_suffix(covers.index, out));
+        self.memberships = Memberships::from_log(Arc::clone(&snapshot.membership), &self.log);
+        if !self.log.is_empty() {
+            return (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers));
+        }
+        self.durability.log_truncated(Index::ZERO.next());
+        (InstalledLog::Replaced { last }, Persist::Reset(covers))
     }
 
     /// The entry before those that stay in the log although a snapshot covers them.
@@ -253,12 +251,9 @@ impl Raft {
 
     fn compact_log(&mut self, cut: Index, covers: Position, out: &mut Output) {
         let before = self.log.len();
-        let mutant = KnownBug::LogKeptForEver;
-        if !self.has_mutant(mutant) {
+        if !self.bug_keeping_log(cut, covers, out) {
             self.log.compact(cut);
             self.memberships.compact(cut);
-        } else if cut > self.log.base().index {
-            out.report_bug(mutant, BugEffect::OldEntriesKept { covers });
         }
         out.events.push(Event::LogCompacted {
             first: self.log.first(),

@@ -83,7 +83,7 @@ impl Raft {
     /// A newer snapshot is about to replace the newest one. The disk keeps that one, and the entries after it, until the next.
     /// So followers that catch up may go on using them. Returns up to which entry none needs the log.
     pub(super) fn keep_for_followers(&mut self, out: &mut Output) -> Option<Index> {
-        if self.has_fixed_windows() {
+        if !self.flow_policy().helps_to_catch_up() {
             return None;
         }
         let held = self
@@ -185,12 +185,8 @@ impl Raft {
             let window = self.snapshot_limits(link).bytes;
             !self.is_silent(follower) && may_send_piece(transfer, window)
         });
-        // A follower that answers again after a silence makes a piece due now, and not in the past.
-        let not_before = match self.has_fixed_windows() {
-            true => Instant::ZERO,
-            false => self.latest,
-        };
-        waits.then_some(leader.snapshot_paced_until.max(not_before))
+        let paced_until = leader.snapshot_paced_until;
+        waits.then(|| self.flow_policy().piece_due(paced_until, self.latest))
     }
 
     /// How many bytes of its snapshot a heartbeat would follow on the link. Those from a file may still be at the host, so

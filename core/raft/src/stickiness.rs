@@ -2,7 +2,7 @@
 //! timeout after it heard from it (dissertation, section 4.2.3).
 //!
 //! So a server that was cut off can't disturb a working leader, and leases have something to rest
-//! on. The rule itself is in `Raft::vote_refusals`.
+//! on. The rule itself is [`stick_to_leader`](crate::rules::stick_to_leader).
 
 use crate::{Raft, Role};
 use flotilla_types::{Duration, Instant, NodeId};

@@ -2,6 +2,7 @@
 
 use super::{Cluster, N1, N2, N3, at, default_config, paper_config, start};
 use crate::internal::Event;
+use crate::voting::{ask_for_pre_vote, judge};
 use crate::{
     CampaignReason, CampaignType, Config, Membership, Message, Persist, PreVoteRequest,
     PreVoteResponse, ReadId, ReadOutcome, ReadVia, Restored, Role, TimeoutNow, VoteRefusal,
@@ -294,9 +295,12 @@ fn a_tie_is_only_with_a_voter_whose_answer_is_missing() {
     let now = cluster.now;
     let refusal = |other| {
         let server = cluster.server(N1);
-        server
-            .vote_refusals(now, other, (Term(1), at(1, 1)), None)
-            .next()
+        let request = crate::PreVoteRequest {
+            term: Term(1),
+            last: at(1, 1),
+        };
+        let ask = ask_for_pre_vote(other, &request);
+        judge(&server.voter(now, &ask), &ask).err()
     };
     assert_eq!(
         [N2, N3, NodeId(6)].map(refusal),
