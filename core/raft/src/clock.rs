@@ -84,7 +84,8 @@ impl ClockReadings {
 impl Raft {
     /// Two readings of the follower's clock, far enough apart, show its speed.
     pub(super) fn record_clock(&mut self, now: Instant, from: NodeId, response: &AppendResponse) {
-        let (window, timeout) = (self.config.clock_window, self.config.election_timeout_max);
+        let window = self.config.clock_window;
+        let timeout = self.config.election_timeout_max;
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
@@ -98,7 +99,8 @@ impl Raft {
             if now.since(follower.heard_at) > timeout {
                 follower.clock.forget();
             }
-            let (received, theirs) = (now, response.clock);
+            let received = now;
+            let theirs = response.clock;
             let reading = Reading {
                 sent,
                 received,

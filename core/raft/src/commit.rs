@@ -1,4 +1,15 @@
 //! When an entry is committed (Raft paper, sections 5.3 and 5.4.2).
+//!
+//! A committed entry will be in the log of every later leader, so a server may apply it and answer its
+//! client. Only the leader can tell: `advance_commit` asks [`rules::leader_commit`] whenever a disk has
+//! stored more. The leader's own disk counts like any other.
+//!
+//! A majority alone is not enough. A server whose last entry has a later term can win without the entry,
+//! and replace it (figure 8). That can't happen to an entry of the leader's own term. So a new leader
+//! appends an empty entry at once, and commits the older ones with it.
+//!
+//! Followers learn the commit index from the next append, and `follow_commit` asks
+//! [`rules::follower_commit`] how much of it holds for their own log.
 
 use crate::internal::{Event, Output};
 use crate::quorum::majority;
@@ -63,7 +74,8 @@ impl Raft {
         let membership = self.membership();
         let matched = match out.level {
             EventLevel::All => {
-                let (voters, on_hold) = (membership.all_voters().into_iter(), self.votes_on_hold());
+                let voters = membership.all_voters().into_iter();
+                let on_hold = self.votes_on_hold();
                 let voters = voters.filter(|node| !on_hold.contains(node));
                 voters.map(|node| (node, self.stored_by(node))).collect()
             }

@@ -4,6 +4,9 @@
 //! it depends on are durable. It names the term in which it was made, so a slow disk has the same
 //! effect as a slow network: entries that were overwritten meanwhile are never acknowledged in a
 //! later term.
+//!
+//! A leader's appends don't wait for its own disk, so disk and network work at the same time. It only must
+//! not count its own copy before that is stored (dissertation, section 10.2.1).
 
 use crate::Message;
 use flotilla_types::{Index, NodeId};

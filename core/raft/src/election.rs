@@ -1,9 +1,15 @@
-//! Elections: when a server asks for votes, and when it gives its own (Raft paper, sections 5.2 and
-//! 5.4.1).
+//! How a server becomes the leader (Raft paper, section 5.2). `voting.rs` has the voter's side.
 //!
-//! A follower whose election timer runs out first asks for pre-votes, which change no server's term
-//! (dissertation, section 9.6). With a majority of those it becomes a candidate in the next term.
-//! Start with `vote_refusals`: it is the whole rule by which servers vote.
+//! 1. A follower hears from no leader until its election timer runs out: `campaign`. Each timer has a
+//!    random length, so that one server is usually first.
+//! 2. It asks the others whether they would vote for it: `become_pre_candidate`. Such a **pre-vote**
+//!    changes no term, so a server that can't win disturbs nobody (dissertation, section 9.6).
+//! 3. With a majority of pre-votes, it begins the next term, votes for itself, and asks for votes:
+//!    `become_candidate`.
+//! 4. `count_vote` asks [`rules::election`] after each answer. With a majority, the server leads.
+//!
+//! A candidate that hears from the leader of its term follows it. If the votes are split, nobody wins,
+//! and the timers run out again.
 
 use crate::durability::After;
 use crate::internal::{Event, Output};

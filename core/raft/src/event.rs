@@ -1,4 +1,6 @@
 //! What happened, and by which rule: facts and numbers, never sentences.
+//!
+//! No decision depends on an event. Hosts count and log them, and the page turns them into explanations.
 
 use crate::internal::BugEffect;
 use crate::{Membership, RuleDecision, StickinessReason};
@@ -247,9 +249,9 @@ open! {
         WindowShrunk {
             follower: NodeId,
             bytes: u64,
-            /// Of the latest heartbeat that was timed.
+            /// How long the latest heartbeat took that was timed.
             round_trip: Duration,
-            /// While nothing waits.
+            /// How long a heartbeat takes while nothing waits on the link.
             shortest: Duration,
         },
         /// The follower has answered a heartbeat that followed `sent` bytes of a snapshot, and has only `received`.

@@ -111,7 +111,8 @@ impl Raft {
     }
 
     pub(crate) fn append_limits(&self, link: &Link) -> Limits {
-        let (config, window) = (&self.config, &link.window);
+        let config = &self.config;
+        let window = &link.window;
         let limits = Limits {
             messages: config.inflight_appends * window.messages(),
             bytes: config.inflight_bytes,
@@ -125,10 +126,8 @@ impl Raft {
     }
 
     pub(crate) fn snapshot_limits(&self, link: Option<&Link>) -> Limits {
-        let (messages, message_bytes) = (
-            self.config.snapshot_inflight,
-            self.config.snapshot_chunk_bytes,
-        );
+        let messages = self.config.snapshot_inflight;
+        let message_bytes = self.config.snapshot_chunk_bytes;
         let bytes = messages * message_bytes;
         let limits = Limits {
             messages,
@@ -202,7 +201,8 @@ impl Raft {
     /// Sends entries that are only on the disk, as far as each window allows. `stretch` says where an entry is.
     #[doc(hidden)]
     pub fn read_ahead(&mut self, stretch: &dyn Fn(Index) -> Stretch, out: &mut Output) {
-        let (first, disk_only) = (self.log.first(), self.log.disk_only());
+        let first = self.log.first();
+        let disk_only = self.log.disk_only();
         if !self.flow.reads_ahead || disk_only < first {
             return;
         }
@@ -230,7 +230,8 @@ impl Raft {
         let ProgressState::Replicate { inflight } = &mut follower.state else {
             return;
         };
-        let (limits, upto) = (self.append_limits(link), link.read_until);
+        let limits = self.append_limits(link);
+        let upto = link.read_until;
         while follower.next <= upto {
             if inflight.len() as u64 >= limits.messages * READS_PER_APPEND
                 || inflight.bytes() >= limits.bytes
@@ -245,7 +246,8 @@ impl Raft {
                 to_read,
                 ..self.append_from(follower.next, 0, 0)
             };
-            let (sent, bytes) = (append.previous.index.plus(to_read), to_read * entry_bytes);
+            let sent = append.previous.index.plus(to_read);
+            let bytes = to_read * entry_bytes;
             follower.next = sent.next();
             inflight.sent(sent, bytes);
             link.note_append(sent, bytes);

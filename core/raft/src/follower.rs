@@ -1,4 +1,13 @@
 //! How a follower stores the leader's entries (Raft paper, section 5.3).
+//!
+//! `on_append` is the receiver of AppendEntries in figure 2. Step 1, the term, is already done.
+//!
+//! - Step 2: [`rules::append`] checks that this log has the entry before the new ones. By induction,
+//!   both logs are then equal up to there.
+//! - Steps 3 and 4: [`rules::merge`] finds the first entry that is new, and says whether it replaces others.
+//! - Step 5: [`rules::follower_commit`] raises the commit index.
+//!
+//! The answer waits until the disk has stored the entries, because the leader counts it as a copy.
 
 use crate::durability::After;
 use crate::internal::{Event, Output};
@@ -75,7 +84,8 @@ impl Raft {
             out.conflict = Some(conflict);
             return;
         }
-        let (round, is_heartbeat) = (request.round, request.entries.is_empty());
+        let round = request.round;
+        let is_heartbeat = request.entries.is_empty();
         let refusal = rules::append(&self.log, request.previous).err();
         let refusal = refusal.or_else(|| self.refuse_foreign(request.previous));
         let refusal = self.bug_accepting(leader, request.term, refusal, out);

@@ -1,5 +1,13 @@
-//! How a leader copies its log to the followers, and when it commits an entry (Raft paper, sections
-//! 5.3 and 5.4.2).
+//! How a leader begins its term, takes commands, and steps down (Raft paper, sections 5.2 and 5.3).
+//!
+//! A leader only ever appends to its log. `become_leader` begins with an empty entry, and
+//! `propose_commands` adds those of clients. `replication.rs` copies them to the followers, and
+//! `commit.rs` says when they are safe.
+//!
+//! `heartbeat` keeps the followers from starting an election. Each heartbeat begins a numbered **round**,
+//! and each answer names its round. So the leader knows that a follower still followed it after a certain
+//! moment, which reads and leases rest on. If no majority answers for an election timeout,
+//! `step_down_without_quorum` ends the leadership.
 
 use crate::flow_control::Links;
 use crate::internal::{Event, Output};
@@ -62,7 +70,8 @@ impl Raft {
             withheld: Index::ZERO,
         });
         self.incoming = None;
-        (self.flow.links, self.flow.previous_snapshot) = (Links::default(), None);
+        self.flow.links = Links::default();
+        self.flow.previous_snapshot = None;
         self.append_own(first, out);
         if let Role::Leader(leader) = &mut self.role {
             leader.lease.begin_round(now);
@@ -148,11 +157,13 @@ impl Raft {
     /// Steps down if no quorum answered for too long. The others may have elected another leader,
     /// and clients would wait here in vain (dissertation, section 6.2).
     pub(super) fn step_down_without_quorum(&mut self, now: Instant, out: &mut Output) -> bool {
-        let (id, waited) = (self.id, self.config.election_timeout_max);
+        let id = self.id;
+        let waited = self.config.election_timeout_max;
         let Role::Leader(leader) = &self.role else {
             return false;
         };
-        let (voters, on_hold) = (self.membership().all_voters(), self.votes_on_hold());
+        let voters = self.membership().all_voters();
+        let on_hold = self.votes_on_hold();
         let recent = |progress: &&Progress| now.since(progress.heard_at) <= waited;
         let followers = leader
             .progress

@@ -4,6 +4,9 @@
 //! members heard from the leader after the round began, and won't vote for `election_timeout_min`
 //! from then on. So the lease counts from when the round's messages were *sent*.
 //! [`Config::lease`](crate::Config::lease) is short enough to end first even with the worst clocks.
+//!
+//! `renew_lease` follows the answers, and `reads_by_lease` asks [`rules::lease`] for each read. This is
+//! the only part of Raft whose safety depends on clocks.
 
 use crate::internal::{Event, Output};
 use crate::{Leader, Raft, Role, rules};

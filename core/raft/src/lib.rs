@@ -25,20 +25,35 @@
 //! | AppendEntries, heartbeat | [`AppendRequest`], [`AppendResponse`] |
 //! | InstallSnapshot | [`SnapshotRequest`], [`SnapshotResponse`] |
 //! | configuration, joint consensus | [`Membership`], [`Membership::is_joint`] |
-//! | leadership transfer | [`Raft::transfer_leadership`], [`TimeoutNow`] |
-//! | ReadIndex, lease | [`Raft::read`], [`ReadVia`] |
+//! | leadership transfer | [`HandOver`], [`TimeoutNow`] |
+//! | ReadIndex, lease | [`ReadVia`], [`ReadIndexRequest`] |
 //!
 //! # Where to start
 //!
-//! 1. `raft.rs`: the state, and the path of each input through it. Every message passes the rules
-//!    for terms there.
-//! 2. `election.rs`: `vote_refusal` is the whole vote rule.
-//! 3. `follower.rs` and `leader.rs`: how the log is copied, and when an entry is committed.
+//! Read `rules.rs` beside figure 2 of the paper. Each rule there is a short, pure function. The other
+//! modules ask a rule and do what it says, and each opens with a tutorial on its part:
 //!
-//! Then read what interests you: `snapshot.rs` and `snapshot_sending.rs`, `flow_control.rs`, `reads.rs` and `lease.rs`,
-//! `membership.rs` and `membership_change.rs`, `transfer.rs`. `rejoin.rs` goes beyond the papers: it lets a server that
-//! lost data return without breaking any rule. [`quorum`], `log.rs`, `progress.rs` and
-//! `durability.rs` are small, pure parts with their own tests.
+//! | what is decided | rule | who asks it |
+//! |---|---|---|
+//! | what a message's term means | `message_term` | `handle_message` in `raft.rs` |
+//! | whether to grant a vote | `vote` | `on_vote_request` in `voting.rs` |
+//! | whether a candidate has won | `election` | `count_vote` in `election.rs` |
+//! | whether to accept an append | `append` | `on_append` in `follower.rs` |
+//! | which entries are removed | `merge` | `append_entries` in `follower.rs` |
+//! | how far a follower commits | `follower_commit` | `follow_commit` in `commit.rs` |
+//! | how far the leader commits | `leader_commit` | `advance_commit` in `commit.rs` |
+//! | whether a read is confirmed | `read` | `confirm_reads` in `reads.rs` |
+//! | whether the lease holds | `lease` | `reads_by_lease` in `lease.rs` |
+//! | what a snapshot does to the log | `install` | `handle_snapshot_stored` in `snapshot.rs` |
+//! | how a change of members begins | `change` | `begin_change` in `membership_change.rs` |
+//!
+//! To follow one write, begin with `propose_commands` in `leader.rs`, and go on to `replication.rs`,
+//! `follower.rs`, `durability.rs` and `commit.rs`. `rejoin.rs` goes beyond the papers: it lets a server
+//! that lost data return without breaking any rule.
+//!
+//! On a first reading, skip `mutants.rs`, `own_rules.rs` and every call of a function `bug_*`. They let
+//! the playground break the rules, and do nothing in a real server. Skip `released.rs` too. It has the
+//! functions that programs call, such as [`Raft::on_message`], which only pass their arguments on.
 //!
 //! # What is missing
 //!

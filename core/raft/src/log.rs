@@ -1,4 +1,7 @@
 //! The log of entries, from the end of the last dropped ones on.
+//!
+//! An index and a term name an entry in the whole cluster, because a term has one leader, which writes each
+//! index once. So the rules compare only such positions, and never what entries contain.
 
 use crate::{Entry, Payload};
 use flotilla_types::{Index, List, Position, Term};

@@ -1,5 +1,12 @@
 //! How a running server changes its membership: which one counts, and how the leader completes a
 //! change (Raft paper, section 6; dissertation, sections 4.2 and 4.3).
+//!
+//! Servers can't all switch at the same moment. If they went straight from the old voters to the new ones,
+//! a majority of each could elect a leader for the same term (figure 10). So a change has stages, which
+//! `membership.rs` describes, and the quorums of two neighboring stages always share a server.
+//!
+//! `begin_change` asks [`rules::change`] for the first stage. `advance_membership_change` appends each
+//! further one when the one before is committed. It needs only the log, so a new leader finishes a change.
 
 use crate::internal::{Event, Output};
 use crate::rules::{self, Members, Stage};
@@ -120,7 +127,8 @@ impl Raft {
     pub(super) fn report_committed_membership(&self, from: Index, out: &mut Output) {
         let (index, membership) = self.memberships.latest();
         if from < *index && *index <= self.commit && *index > self.log.base().index {
-            let (index, membership) = (*index, Arc::clone(membership));
+            let index = *index;
+            let membership = Arc::clone(membership);
             let leads = matches!(self.role, Role::Leader(_));
             out.events.push(Event::MembershipCommitted {
                 index,
@@ -171,7 +179,8 @@ impl Raft {
 
     /// Tracks the progress of every member, and marks former members.
     fn align_progress(&mut self, now: Instant) {
-        let (id, members) = (self.id, self.membership().members());
+        let id = self.id;
+        let members = self.membership().members();
         let next = self.log.last().index.next();
         let Role::Leader(leader) = &mut self.role else {
             return;
@@ -260,8 +269,10 @@ impl Raft {
     /// the most complete log to take over, and steps down.
     fn step_down_after_removal(&mut self, now: Instant, out: &mut Output) {
         self.send_heartbeats(now, &[], out);
-        let (term, last) = (self.term, self.log.last().index);
-        let (mut voters, on_hold) = (self.membership().voters.clone(), self.votes_on_hold());
+        let term = self.term;
+        let last = self.log.last().index;
+        let mut voters = self.membership().voters.clone();
+        let on_hold = self.votes_on_hold();
         voters.retain(|voter| !on_hold.contains(voter));
         let Role::Leader(leader) = &self.role else {
             return;
@@ -279,10 +290,8 @@ impl Raft {
     /// Heartbeats have just told all servers what is committed. Forgets former members that know of
     /// their removal, or have been silent for too long.
     pub(super) fn stop_sending_to_removed(&mut self, now: Instant) {
-        let (settled, index) = (
-            self.membership_index() <= self.commit,
-            self.membership_index(),
-        );
+        let settled = self.membership_index() <= self.commit;
+        let index = self.membership_index();
         let timeout = self.config.election_timeout_max;
         let Role::Leader(leader) = &mut self.role else {
             return;

@@ -1,4 +1,8 @@
 //! What the known bugs change (see [`KnownBug`]).
+//!
+//! No bug stands inside a rule. A function `bug_*` gets a rule's input or its answer, and returns it
+//! unchanged unless its bug is on. One that returns a `bool` is false without its bug. A bug reports
+//! what it did wrong as a [`BugEffect`]. In a build without the feature `mutants`, no bug is ever on.
 
 use crate::internal::{Event, Output};
 use crate::quorum::majority;
@@ -104,7 +108,7 @@ open! {
             follower: NodeId,
             bytes: u64,
         },
-        /// After a late timer, instead of continuing them.
+        /// After a late timer, all waits began again instead of continuing.
         TimersRestarted,
     }
 }

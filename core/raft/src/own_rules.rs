@@ -132,7 +132,8 @@ impl Raft {
         request: &AppendRequest,
     ) -> Option<RuleDecision> {
         let rule = self.mutants.rules().get(RuleKind::Append)?;
-        let (previous, last) = (request.previous, self.log.last());
+        let previous = request.previous;
+        let last = self.log.last();
         let fit = self.log.fit(previous);
         let (held, matches) = match fit {
             // What a snapshot covers is committed, so every leader has the same.
@@ -173,14 +174,16 @@ impl Raft {
         };
         let quorum = self.membership().quorum();
         let stored = self.counted_copies();
-        let (held, last) = (quorum.committed(&stored), self.log.last().index);
+        let held = quorum.committed(&stored);
+        let last = self.log.last().index;
         let mut first_difference = None;
         let mut committed = self.commit;
         for index in (self.commit.0 + 1..=last.0).rev().map(Index) {
             let term = self.log.term_at(index)?;
             let values = |voters: &[NodeId]| {
                 let copies = voters.iter().filter(|node| stored(**node) >= index).count();
-                let (copies, servers) = (copies as u64, voters.len() as u64);
+                let copies = copies as u64;
+                let servers = voters.len() as u64;
                 [
                     index.0,
                     term.0,

@@ -1,4 +1,7 @@
 //! What a leader knows about each follower, and how much it may send.
+//!
+//! The paper's nextIndex is a guess, which goes back when the follower rejects an append. Its matchIndex
+//! is knowledge, which only an acknowledgement raises. Commits count only the second.
 
 use crate::ClockReadings;
 use flotilla_types::{Index, Instant, NodeId, Position};

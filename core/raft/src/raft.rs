@@ -1,8 +1,15 @@
 //! The state of one server, and the path of each input through it.
 //!
-//! `on_message` first compares terms (Raft paper, section 5.1): a higher term makes any server a
-//! follower, and a message with a lower one is rejected. Then `dispatch` calls the one function for
-//! that kind of message. Only the `become_*` functions change the role.
+//! Raft divides time into numbered **terms**, each with at most one leader. Terms tell a server that it,
+//! or another one, is out of date (Raft paper, section 5.1). Three inputs drive a server:
+//!
+//! - `handle_message` first asks [`rules::message_term`]. A higher term makes any server a follower, and
+//!   a message with a lower one is rejected. Then `dispatch` calls the one function for that message.
+//! - `handle_deadline` starts an election, or lets the leader send heartbeats.
+//! - `handle_durable` sends the messages that waited for the disk, and counts what is now stored.
+//!
+//! Each ends with `after_input`, in which a leader sends what its followers lack. Only the `become_*`
+//! functions change the role.
 
 use super::slow_disk::VoteTimes;
 use crate::durability::{After, Durability};
@@ -435,7 +442,8 @@ impl Raft {
     }
 
     pub(super) fn assert_invariants(&self) {
-        let (base, last) = (self.log.base().index, self.log.last().index);
+        let base = self.log.base().index;
+        let last = self.log.last().index;
         assert!(
             base <= self.commit && self.commit <= last,
             "{}: base {base} <= commit {} <= last {last}",
@@ -453,7 +461,8 @@ impl Raft {
         );
         if let Role::Leader(leader) = &self.role {
             for progress in &leader.progress {
-                let (matched, next) = (progress.matched, progress.next);
+                let matched = progress.matched;
+                let next = progress.next;
                 assert!(
                     matched < next && next <= last.next(),
                     "{}: {} has matched {matched} < next {next} <= {}",
@@ -475,7 +484,8 @@ impl Raft {
         if let Role::Leader(leader) = &self.role {
             let uncommitted = self.log.range(self.commit, self.log.last().index);
             let bytes: u64 = uncommitted.map(|entry| entry.payload.len()).sum();
-            let (id, kept) = (self.id, leader.uncommitted_bytes);
+            let id = self.id;
+            let kept = leader.uncommitted_bytes;
             assert_eq!(kept, bytes, "{id} counts its uncommitted bytes");
             for follower in &leader.progress {
                 follower.check_invariants();

@@ -1,9 +1,14 @@
 //! Linearizable reads without a log entry: ReadIndex (dissertation, section 6.4).
 //!
+//! A leader can't just answer from its state: it may have been replaced without knowing it, and would miss
+//! the new leader's writes. [`rules::read`] says when it may answer.
+//!
 //! When a read arrives, the leader remembers its commit index. One round of messages proves that it
 //! still leads. It answers once the state machine has applied that index. Reads that arrive during
 //! a round share the next one. A follower asks its leader for the index and then reads its own
 //! state. A leader with a lease needs no round.
+//!
+//! A read goes through `begin_read`, `begin_read_round` and `confirm_reads`.
 
 use crate::internal::{BugEffect, Event, Output};
 use crate::rules::{self, Read};
@@ -80,7 +85,8 @@ impl Raft {
             Role::Follower(follower) => match follower.leader {
                 Some(leader) => {
                     follower.reads.asked.push((read, now));
-                    let (run, number) = (self.run, read.0);
+                    let run = self.run;
+                    let number = read.0;
                     let read = ReadTag { run, number };
                     let request = ReadIndexRequest { term, read, via };
                     out.messages
@@ -138,8 +144,8 @@ impl Raft {
             self.follow_commit(leader, commit, commit, out);
         }
         let mutant = KnownBug::AnswerToEarlierRun;
-        let (is_of_earlier_run, takes_any) =
-            (response.read.run != self.run, self.has_mutant(mutant));
+        let is_of_earlier_run = response.read.run != self.run;
+        let takes_any = self.has_mutant(mutant);
         let Role::Follower(follower) = &mut self.role else {
             return;
         };

@@ -179,10 +179,8 @@ impl Raft {
         message: &Message,
         out: &mut Output,
     ) -> bool {
-        let (known, oldest) = (
-            self.incarnation_of(from.node),
-            self.min_incarnation_of(from.node),
-        );
+        let known = self.incarnation_of(from.node);
+        let oldest = self.min_incarnation_of(from.node);
         if from.incarnation < oldest {
             let known = oldest;
             out.events
@@ -232,7 +230,8 @@ impl Raft {
         let Some(known) = leader.progress.iter().find(|p| p.node == node) else {
             return false;
         };
-        let (matched, last) = (known.matched, conflict.last);
+        let matched = known.matched;
+        let last = conflict.last;
         let is_ignored = self.has_mutant(KnownBug::RecoveryClampsCommit);
         if last >= matched || round <= known.matched_round || is_ignored {
             return false;

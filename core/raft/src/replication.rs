@@ -1,4 +1,16 @@
 //! How a leader copies its log to the followers (Raft paper, section 5.3).
+//!
+//! Each append names the entry before its own, and a follower that lacks this entry rejects it. A new
+//! leader doesn't know where the logs match, so each follower's [`Progress`] has one of three states:
+//!
+//! - **Probe.** The leader sends one append at a time. A rejection names the conflicting term and its
+//!   first index, so `on_append_rejected` goes back by a whole term, and not by one entry.
+//! - **Replicate.** The logs match. `send_entries` doesn't wait for answers, as far as `flow_control.rs`
+//!   allows.
+//! - **Snapshot.** The leader has dropped what the follower needs: see `snapshot_sending.rs`.
+//!
+//! A heartbeat is an append without entries, so its answer also shows whether an earlier append was
+//! lost. Start with `replicate` for what leaves, and with `on_append_response` for what comes back.
 
 use crate::flow_control::Link;
 use crate::internal::{Event, Output};
@@ -155,7 +167,8 @@ impl Raft {
         let followers = leader.progress.iter().map(|follower| follower.node);
         let mut late = Vec::from_iter(followers.filter(|node| self.is_late(*node)));
         if !late.is_empty() {
-            let (on_hold, quorum) = (self.votes_on_hold(), self.membership().quorum());
+            let on_hold = self.votes_on_hold();
+            let quorum = self.membership().quorum();
             if !quorum.is_quorum(|node| !late.contains(&node) && !on_hold.contains(&node)) {
                 late.clear();
             }
@@ -186,7 +199,8 @@ impl Raft {
         response: &AppendResponse,
         out: &mut Output,
     ) {
-        let (last, round) = (self.log.last().index, self.round());
+        let last = self.log.last().index;
+        let round = self.round();
         self.record_clock(now, from, response);
         let Some(follower) = self.record_contact(now, from, response.round) else {
             return;

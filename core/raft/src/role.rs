@@ -1,4 +1,7 @@
 //! What a server knows only while it has a certain role.
+//!
+//! Every server starts as a follower. A timeout makes it a pre-candidate, a majority of pre-votes a
+//! candidate, and a majority of votes the leader. A higher term makes any of them a follower again.
 
 use crate::lease::Lease;
 use crate::reads::{ForwardedReads, LeaderReads};

@@ -1,5 +1,12 @@
 //! How a follower receives a snapshot, and how servers drop entries that a snapshot covers (Raft paper, section 7).
 //! `snapshot_sending.rs` has the leader's side.
+//!
+//! A log can't grow for ever. So each server saves its state now and then, and `handle_snapshot_taken` drops
+//! the entries that led to it. A follower that needs one of those gets the leader's snapshot instead:
+//!
+//! 1. `on_snapshot` collects the pieces, and gives the whole to the host if its checksum is right.
+//! 2. The host stores it. Meanwhile the log may grow.
+//! 3. `handle_snapshot_stored` asks [`rules::install`] what stays of the log, and answers the leader.
 
 use crate::durability::After;
 use crate::internal::{Event, Output};
@@ -64,7 +71,8 @@ impl Raft {
         if !self.follow(now, leader, out) {
             return;
         }
-        let (covers, round) = (request.covers, request.round);
+        let covers = request.covers;
+        let round = request.round;
         let outcome = if rules::install(&self.log, self.commit, covers) == Install::Ignore {
             // The leader's log has everything that is committed here (Leader Completeness).
             let is_heartbeat = request.data.is_empty() && !self.restarts_snapshots();
@@ -129,7 +137,8 @@ impl Raft {
         let Some(incoming) = &self.incoming else {
             return 0;
         };
-        let (covers, data) = (incoming.covers, incoming.data.clone());
+        let covers = incoming.covers;
+        let data = incoming.data.clone();
         if data.checksum() != incoming.checksum {
             self.incoming = None;
             out.events.push(Event::SnapshotDamaged { covers });
@@ -174,7 +183,8 @@ impl Raft {
         out.events.push(Event::SnapshotInstalled { covers, log });
         self.raise_commit(covers.index, || CommitReason::Snapshot { covers }, out);
         out.installed = Some(covers);
-        let (index, membership) = (self.membership_index(), Arc::clone(self.membership()));
+        let index = self.membership_index();
+        let membership = Arc::clone(self.membership());
         out.events
             .push(Event::MembershipAdopted { index, membership });
         if let Some(leader) = leader.filter(|leader| *leader != self.id) {

@@ -223,7 +223,8 @@ impl Raft {
         if self.restarts_snapshots() {
             let has_stood = |moved_at| now.since(moved_at) >= self.config.heartbeat_interval;
             if transfer.moved_at.is_some_and(has_stood) {
-                let (follower, bytes) = (follower.node, transfer.in_flight());
+                let follower = follower.node;
+                let bytes = transfer.in_flight();
                 if self.has_mutant(KnownBug::SnapshotRestarts) && bytes > 0 {
                     out.report_bug(
                         KnownBug::SnapshotRestarts,
@@ -278,7 +279,9 @@ impl Raft {
         response: &SnapshotResponse,
         out: &mut Output,
     ) {
-        let (last, base, round) = (self.log.last().index, self.log.base().index, self.round());
+        let last = self.log.last().index;
+        let base = self.log.base().index;
+        let round = self.round();
         let due = self.snapshot_bytes_due(from, response.round);
         let Some(follower) = self.record_contact(now, from, response.round) else {
             return;
@@ -291,7 +294,8 @@ impl Raft {
                     transfer.received(bytes, now);
                     if let Some(sent) = due.filter(|sent| bytes < *sent) {
                         transfer.rewind();
-                        let (follower, received) = (from, bytes);
+                        let follower = from;
+                        let received = bytes;
                         out.events.push(Event::SnapshotPiecesLost {
                             follower,
                             sent,

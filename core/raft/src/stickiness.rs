@@ -71,7 +71,7 @@ impl Raft {
         self.heard_at().map(|at| now.since(at))
     }
 
-    /// The same as a time.
+    /// The moment from which [`Raft::silence`] counts.
     #[must_use]
     pub fn heard_at(&self) -> Option<Instant> {
         if let Role::Leader(leader) = &self.role {

@@ -50,7 +50,8 @@ impl Raft {
         if let Some(hand_over) = &leader.hand_over {
             return Err(TransferRefusal::InProgress { to: hand_over.to });
         }
-        let (mut voters, on_hold) = (self.membership().voters.clone(), self.votes_on_hold());
+        let mut voters = self.membership().voters.clone();
+        let on_hold = self.votes_on_hold();
         voters.retain(|voter| !on_hold.contains(voter));
         let best = || {
             let followers = leader.progress.iter().filter(|p| voters.contains(&p.node));
@@ -68,7 +69,9 @@ impl Raft {
     /// Asks the successor to start an election once it has every entry and all are committed. So
     /// clients get their answers from the leader that they asked.
     pub(super) fn advance_hand_over(&mut self, out: &mut Output) {
-        let (term, commit, last) = (self.term, self.commit, self.log.last().index);
+        let term = self.term;
+        let commit = self.commit;
+        let last = self.log.last().index;
         let keeps_lease = self.has_mutant(KnownBug::TransferKeepsLease);
         let Role::Leader(leader) = &mut self.role else {
             return;
@@ -112,7 +115,8 @@ impl Raft {
             return;
         };
         if let Some(hand_over) = leader.hand_over.take_if(|hand_over| now >= hand_over.until) {
-            let (to, asked) = (hand_over.to, hand_over.asked);
+            let to = hand_over.to;
+            let asked = hand_over.asked;
             out.events.push(Event::TransferAborted { to, asked });
         }
     }
