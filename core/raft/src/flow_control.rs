@@ -59,7 +59,7 @@ impl Limits {
 
 /// Entries that a host reads from its disk in one piece.
 #[derive(Clone, Copy, Debug)]
-pub struct Stretch {
+pub struct StoredEntries {
     pub first: Index,
     pub last: Index,
     pub bytes: u64,
@@ -198,9 +198,9 @@ impl Raft {
         self.flow.reads_ahead = self.flow_policy().helps_to_catch_up();
     }
 
-    /// Sends entries that are only on the disk, as far as each window allows. `stretch` says where an entry is.
+    /// Sends entries that are only on the disk, as far as each window allows. `locate` says where an entry is.
     #[doc(hidden)]
-    pub fn read_ahead(&mut self, stretch: &dyn Fn(Index) -> Stretch, out: &mut Output) {
+    pub fn read_ahead(&mut self, locate: &dyn Fn(Index) -> StoredEntries, out: &mut Output) {
         let first = self.log.first();
         let disk_only = self.log.disk_only();
         if !self.flow.reads_ahead || disk_only < first {
@@ -215,7 +215,7 @@ impl Raft {
                 link.read_until = stored;
             }
             if is_on_disk || raft.is_reading(follower, link) {
-                raft.read_for(follower, link, stretch, out);
+                raft.read_for(follower, link, locate, out);
             }
         });
     }
@@ -224,7 +224,7 @@ impl Raft {
         &self,
         follower: &mut Progress,
         link: &mut Link,
-        stretch: &dyn Fn(Index) -> Stretch,
+        locate: &dyn Fn(Index) -> StoredEntries,
         out: &mut Output,
     ) {
         let ProgressState::Replicate { inflight } = &mut follower.state else {
@@ -238,7 +238,7 @@ impl Raft {
             {
                 return link.window.note_unsent(inflight.bytes());
             }
-            let Stretch { first, last, bytes } = stretch(follower.next);
+            let StoredEntries { first, last, bytes } = locate(follower.next);
             let entry_bytes = bytes.div_ceil(last.since(first) + 1).max(1);
             let fitting = (limits.message_bytes / entry_bytes).clamp(1, self.config.append_entries);
             let to_read = fitting.min(last.min(upto).since(follower.next) + 1);

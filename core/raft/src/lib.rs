@@ -138,7 +138,7 @@ pub use transfer::HandOver;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::event::Event;
-    pub use crate::flow_control::Stretch;
+    pub use crate::flow_control::StoredEntries;
     pub use crate::mutants::BugEffect;
     pub use crate::output::Output;
     pub use crate::release::ReleaseFour;

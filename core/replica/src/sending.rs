@@ -5,7 +5,7 @@ use crate::io::{Effects, EntryRead, Envelope};
 use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_raft::Message;
-use flotilla_raft::internal::Stretch;
+use flotilla_raft::internal::StoredEntries;
 use flotilla_types::NodeId;
 use postcard::ser_flavors::Size;
 use serde::Serialize;
@@ -65,7 +65,7 @@ impl Replica {
         let wal = self.shared.log_queue.wal();
         let stretch = |index| {
             let (first, last, bytes) = wal.stretch(index).expect(ON_DISK);
-            Stretch { first, last, bytes }
+            StoredEntries { first, last, bytes }
         };
         self.shared
             .raft

@@ -1,7 +1,7 @@
 //! How much a leader sends, and what it does about slow links.
 
 use super::{Cluster, N1, N2, N3, N4, N5, at, default_config, paper_config};
-use crate::internal::{Event, Stretch};
+use crate::internal::{Event, StoredEntries};
 use crate::{AppendOutcome, AppendRequest, AppendResponse, Config, FollowReason, Message};
 use bytes::Bytes;
 use flotilla_types::{Duration, Index, Level, NodeId, Term};
@@ -87,15 +87,15 @@ fn n3_probed(config: Config) -> Cluster {
 
 /// Returns the entries that N1's host must read for each append to N3. It reads four entries in one piece.
 fn read_ahead(cluster: &mut Cluster, entry_bytes: u64) -> Vec<RangeInclusive<u64>> {
-    let stretch = |index: Index| {
+    let locate = |index: Index| {
         let last = index.0.next_multiple_of(4);
-        Stretch {
+        StoredEntries {
             first: Index(last - 3),
             last: Index(last),
             bytes: 4 * entry_bytes,
         }
     };
-    cluster.with(N1, |server, _, out| server.read_ahead(&stretch, out));
+    cluster.with(N1, |server, _, out| server.read_ahead(&locate, out));
     let read = |append: &AppendRequest| {
         assert_eq!(append.entries, []);
         let previous = append.previous.index.0;
