@@ -10,6 +10,7 @@ use wasm_bindgen::UnwrapThrowExt;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 mod compare;
+mod decision;
 mod editor;
 mod exercise;
 pub mod failure_search;

@@ -8,6 +8,7 @@
 //! - `logs/` draws what each server has, `recovery/` what it does with its disk when it starts.
 //! - `stage/` has the keys and commands that the drawing shows, and `key.rs` finds the keys of a command.
 //! - `explain/` has the texts for events, `causes/` finds out why they happened.
+//! - `decision/` finds the lines of the source that decided an event.
 //! - `journal/` has the commands of clients, and finds the entry of each.
 //! - `summary/` finds the incidents of a whole run, and lists the commands of its clients.
 //! - `compare/` runs a scenario or an incident with two settings, and says whether they differ.
@@ -23,6 +24,7 @@ pub mod record;
 mod cache;
 mod causes;
 mod compare;
+mod decision;
 mod diagram;
 mod disk;
 mod editor;
@@ -74,6 +76,7 @@ pub use session::{EventFilter, Look, Session, Stops};
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::decision::quote_rule;
     pub use crate::editor::{check_text, complete_text, text_with_step};
     pub use crate::explain::explain;
     pub use crate::session::sends_command;

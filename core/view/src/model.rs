@@ -11,6 +11,7 @@ mod cache;
 mod causes;
 mod checks;
 mod compare;
+mod decision;
 mod diagram;
 mod disk;
 mod editor;
@@ -46,6 +47,7 @@ pub use compare::{
     CompareField, CompareReport, CompareSetup, CompareSubject, MeasureLine, MeasureRow, Measured,
     RunDot, RunOutcome,
 };
+pub use decision::{DecisionView, QuotedLine};
 pub use diagram::{ArrowsView, BandRole, BandView, CutSpanView, MarksView, WindowView};
 pub use disk::{
     CrashView, DiskView, FileKind, FileSurvivalView, FileView, ManifestView, NameChangeView,

@@ -5,8 +5,8 @@
 //! `actions.rs` takes actions back, `branches.rs` keeps other histories of the run, `comparison.rs`
 //! compares two of them, `compared.rs` two settings, `recovery.rs` has logs and recoveries, `exercise.rs` a student's task,
 //! `connections.rs` the clients' connections, `transcript.rs` a client's prompt, `stage.rs` the keys on the stage,
-//! `key_history.rs` what happened to one of them, `story.rs` the steps of a story, `summary.rs` its incidents, and
-//! `checks.rs` has checks, clients' requests and known bugs.
+//! `key_history.rs` what happened to one of them, `story.rs` the steps of a story, `summary.rs` its incidents,
+//! `decision.rs` the rule behind an event, and `checks.rs` has checks, clients' requests and known bugs.
 
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
@@ -32,6 +32,7 @@ mod commands;
 mod compared;
 mod comparison;
 mod connections;
+mod decision;
 mod event_log;
 pub(super) mod exercise;
 pub(super) mod idle;

@@ -1,6 +1,6 @@
 //! A recovery in steps. They explain one step of the core, and are none of the run.
 
-use super::{LogRow, border};
+use super::{DecisionView, LogRow, border};
 use serde::Serialize;
 
 border! {
@@ -18,6 +18,8 @@ border! {
         /// Whether the server trusted a snapshot without a check, which is a known bug. None if there
         /// is no snapshot to trust.
         pub trusted: Option<bool>,
+        /// The case of the gravest difference.
+        pub decision: DecisionView,
     }
 
     #[non_exhaustive]

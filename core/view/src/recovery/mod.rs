@@ -13,7 +13,7 @@ mod tests;
 use super::explain::{count, list};
 use super::logs::files::Files;
 use super::logs::short_name;
-use super::model::{ComparedView, LogRow, RecoveryPhase, RecoveryView, Tone};
+use super::model::{ComparedView, DecisionView, LogRow, RecoveryPhase, RecoveryView, Tone};
 use differences::{Comparison, Difference};
 use flotilla_replica::StartError;
 use flotilla_replica::internal::Event;
@@ -24,7 +24,7 @@ use flotilla_storage::{
     AsideReason, Config, Disk, Finding, Identity, Recovered, RecoveryError, recover,
     segment_sequence,
 };
-use flotilla_types::{ClusterId, Index, Instant, NodeId, Position};
+use flotilla_types::{ClusterId, Index, Instant, KnownBug, NodeId, Position};
 
 /// More rows would not fit the table. The gravest come first.
 const MAX_DIFFERENCES: usize = 3;
@@ -45,6 +45,7 @@ struct Found {
     /// The gravest of all findings.
     outcome: Outcome,
     trusted: Option<bool>,
+    case: DecisionView,
     /// Read, compare, decide.
     phases: [RecoveryPhase; 3],
     set_aside: Vec<LogRow>,
@@ -128,6 +129,7 @@ impl Recovery {
             phases,
             is_over: self.is_over(node),
             trusted: self.found.trusted,
+            decision: self.found.case.clone(),
         })
     }
 }
@@ -179,7 +181,12 @@ impl Found {
             }
         };
         let can_trust = result.is_ok() && files.snapshots.iter().any(|one| one.content.is_ok());
+        let case = crate::decision::of_case(gravest.case, gravest.phrase.clone());
         Some(Found {
+            case: match trusted {
+                Some(_) => case.ignored_by(KnownBug::RecoveryIgnoresIdentity),
+                None => case,
+            },
             identity,
             outcome,
             // The known bug matters where a check would have held the vote or found foreign data.

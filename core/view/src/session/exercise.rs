@@ -36,6 +36,11 @@ impl OpenExercise {
     pub(super) fn hides_bug(&self) -> bool {
         !self.file.exercise.bugs.is_empty()
     }
+
+    /// Whether the student must find a broken rule, or write one.
+    pub(super) fn hides_rules(&self) -> bool {
+        self.hides_bug() || self.file.exercise.rule.is_some()
+    }
 }
 
 /// The goals of an exercise at this moment of its run, to which a student has added `own` actions. The

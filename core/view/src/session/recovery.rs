@@ -4,7 +4,7 @@ use super::Session;
 use crate::model::LogsView;
 use crate::recovery;
 use flotilla_replica::ClientId;
-use flotilla_types::{ConfigError, Instant, KnownBug, Mutants};
+use flotilla_types::{ConfigError, Instant, KnownBug};
 use serde::Deserialize;
 
 /// What ends a run early.
@@ -73,20 +73,14 @@ impl Session {
     /// # Errors
     /// This build has no known bugs.
     pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, ConfigError> {
-        self.check_not_fixed("the choice of known bugs")?;
         let bug = KnownBug::RecoveryIgnoresIdentity;
-        let mut branch = self.timeline.branch();
-        let others = branch.scenario().mutants.bugs().filter(|one| *one != bug);
-        let names = others
-            .chain(trust.then_some(bug))
-            .map(|one| one.name().into());
-        let bugs = Mutants::named(&names.collect::<Vec<_>>())?;
-        branch.set_mutants(bugs.with_rules(*branch.scenario().mutants.rules())?);
+        let on = self.timeline.world().current_scenario().mutants.bugs();
+        let bugs = on.filter(|one| *one != bug).chain(trust.then_some(bug));
         let name = if trust {
             "Trusts the snapshot"
         } else {
             "Checks the snapshot"
         };
-        Ok(self.change_to(&branch, Instant::ZERO, name))
+        self.branch_with_bugs(bugs.map(KnownBug::name), name)
     }
 }

@@ -1,0 +1,108 @@
+//! Which rule decided an event, for which reason, and with which numbers.
+//!
+//! `reasons.rs` lists the reasons of each rule, `events.rs` finds the one behind an event of Raft, and
+//! `quote.rs` finds its lines in the source.
+
+mod events;
+mod quote;
+mod reasons;
+#[cfg(test)]
+mod tests;
+
+pub use quote::quote_rule;
+
+use crate::model::DecisionView;
+use events::Server;
+use flotilla_replica::internal::{BugEffect, Event};
+use flotilla_replica::{OperatorRefusal, StartError};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Place, World};
+use flotilla_storage::cases::Case;
+use flotilla_types::KnownBug;
+use reasons::Reason;
+
+/// The name of the table of cases, in the place of a function's.
+const RECOVERY: &str = "recovery";
+
+/// The decision behind event `at` of a step. `world` is the state after that step.
+pub(crate) fn of(world: &World, step: &Step, at: usize) -> Option<DecisionView> {
+    let own = of_event(world, step, at)?;
+    // A server reports what a known bug or a reader's rule decided, and then goes on as if Raft had.
+    let earlier = (0..at).rev().filter_map(|at| of_event(world, step, at));
+    let mut same_rule = earlier.filter(|it| it.rule == own.rule);
+    let cause = same_rule
+        .next()
+        .filter(|it| !it.is_by_raft() && own.is_by_raft());
+    Some(cause.unwrap_or(own))
+}
+
+/// The same, without a look at the earlier events of the step.
+pub(crate) fn of_event(world: &World, step: &Step, at: usize) -> Option<DecisionView> {
+    let event = step.events.get(at)?;
+    let Place::Node(id) = event.place else {
+        return None;
+    };
+    let node = world.node(id);
+    let server = || {
+        Some(Server {
+            id,
+            raft: node.replica()?.raft(),
+            now: node.clock().at(step.time),
+            mutants: &world.current_scenario().mutants,
+            next: step.events.get(at + 1).and_then(|next| match &next.kind {
+                SimEventKind::Replica(Event::Raft(next)) => Some(next),
+                _ => None,
+            }),
+        })
+    };
+    match &event.kind {
+        SimEventKind::Replica(Event::Raft(event)) => server()?.decision(event),
+        SimEventKind::Replica(Event::OperatorRefused {
+            why: OperatorRefusal::Change(why),
+        }) => server()?.change_refused(why),
+        SimEventKind::Replica(Event::KnownBug {
+            mutant,
+            effect: BugEffect::AppliedUncommitted { index },
+        }) => {
+            let numbers = format!("entry {index} is not committed");
+            Some(Reason::NoMajority.with(numbers).ignored_by(*mutant))
+        }
+        SimEventKind::Replica(Event::Recovery(finding)) => {
+            Some(of_case(finding.case(), String::new()))
+        }
+        SimEventKind::StartFailed {
+            error: StartError::Recovery(error),
+        } => Some(of_case(error.case(), String::new())),
+        _ => None,
+    }
+}
+
+pub(crate) fn of_case(case: Case, numbers: String) -> DecisionView {
+    DecisionView {
+        rule: RECOVERY.into(),
+        reason: format!("{case:?}"),
+        numbers,
+        bug: None,
+        is_ignored: false,
+        remark: None,
+    }
+}
+
+impl DecisionView {
+    pub(crate) fn ignored_by(mut self, bug: KnownBug) -> DecisionView {
+        self.bug = Some(bug.name().into());
+        self.is_ignored = true;
+        self
+    }
+
+    fn remark_if(mut self, applies: bool, remark: &str) -> DecisionView {
+        if applies && self.remark.is_none() {
+            self.remark = Some(remark.into());
+        }
+        self
+    }
+
+    fn is_by_raft(&self) -> bool {
+        !self.is_ignored && !self.reason.is_empty()
+    }
+}

@@ -1,0 +1,68 @@
+//! Finds a rule in the text of its file, and the lines of one reason in that rule.
+//!
+//! The page loads the file when a reader asks for it, and passes its text in.
+
+use super::RECOVERY;
+use crate::model::QuotedLine;
+use core::ops::Range;
+
+/// The lines of `rule`, with those of `reason` marked. Empty if `source` lacks the rule.
+#[must_use]
+pub fn quote_rule(source: &str, rule: &str, reason: &str) -> Vec<QuotedLine> {
+    let lines: Vec<&str> = source.lines().collect();
+    let found = match rule {
+        RECOVERY => case(&lines, reason).map(|row| (row.clone(), row.start..row.start + 1)),
+        _ => function(&lines, rule).map(|all| {
+            let marked = paragraph(&lines, all.clone(), reason);
+            (all, marked.unwrap_or_default())
+        }),
+    };
+    let (shown, marked) = found.unwrap_or_default();
+    let quoted = shown.map(|at| QuotedLine {
+        number: at as u64 + 1,
+        text: lines[at].into(),
+        is_marked: marked.contains(&at),
+    });
+    quoted.collect()
+}
+
+/// A row of the table of cases.
+fn case(lines: &[&str], name: &str) -> Option<Range<usize>> {
+    let opening = format!("    {name}, \"");
+    let first = lines.iter().position(|line| line.starts_with(&opening))?;
+    let last = (first..lines.len()).find(|at| lines[*at].ends_with("\";"))?;
+    Some(first..last + 1)
+}
+
+/// A function with its documentation.
+fn function(lines: &[&str], name: &str) -> Option<Range<usize>> {
+    let opening = format!("pub fn {name}(");
+    let head = lines.iter().position(|line| line.starts_with(&opening))?;
+    let above = lines[..head].iter().rev();
+    let first = head - above.take_while(|line| is_comment(line)).count();
+    let last = (head..lines.len()).find(|at| lines[*at] == "}")?;
+    Some(first..last + 1)
+}
+
+/// From the comment above the code that names `reason`, to the next comment or the end of its block.
+fn paragraph(lines: &[&str], function: Range<usize>, reason: &str) -> Option<Range<usize>> {
+    let named = function.clone().find(|at| names(lines[*at], reason))?;
+    let comment = (function.start..named).rfind(|at| is_comment(lines[*at]))?;
+    let before = (function.start..comment).rfind(|at| !is_comment(lines[*at]))?;
+    let ends = |line: &str| is_comment(line) || indent(line) < indent(lines[comment]);
+    let end = (named..function.end).find(|at| ends(lines[*at]))?;
+    Some(before + 1..end)
+}
+
+fn names(line: &str, reason: &str) -> bool {
+    let mut words = line.split(|it: char| !it.is_alphanumeric() && it != '_');
+    !reason.is_empty() && !is_comment(line) && words.any(|word| word == reason)
+}
+
+fn is_comment(line: &str) -> bool {
+    line.trim_start().starts_with("//")
+}
+
+fn indent(line: &str) -> usize {
+    line.len() - line.trim_start().len()
+}

@@ -1,0 +1,70 @@
+//! The rule that decided an event, and a branch on which a known bug skips it.
+
+use super::{Session, event_log, views};
+use crate::decision;
+use crate::model::{DecisionView, EventView};
+use flotilla_types::{ConfigError, Instant, Mutants};
+
+/// The page waits while the effect of a known bug is searched, so the search goes back only so many steps.
+const MAX_STEPS_BACK: u64 = 20_000;
+
+impl Session {
+    /// `None` if no rule decided the event, or if the rule would give away the answer to an exercise.
+    #[must_use]
+    pub fn decision(&self, event: u64) -> Option<DecisionView> {
+        if self.exercise.as_ref().is_some_and(|it| it.hides_rules()) {
+            return None;
+        }
+        let (number, at) = event_log::event_place(event)?;
+        let mut found = None;
+        self.timeline
+            .replay(number.checked_sub(1)?, number, &mut |world, step| {
+                found = decision::of(world, step, at);
+            });
+        found
+    }
+
+    /// Continues on a branch that has this known bug too. It differs from the start; otherwise this is
+    /// like [`Session::remove_action`].
+    ///
+    /// # Errors
+    /// The name is unknown, or an exercise is open.
+    pub fn branch_with_bug(&mut self, bug: &str) -> Result<String, ConfigError> {
+        let on = self.timeline.world().current_scenario().mutants.bugs();
+        let names = on.map(|one| one.name()).chain([bug]);
+        self.branch_with_bugs(names, &format!("Bug: {}", bug.replace('-', " ")))
+    }
+
+    pub(super) fn branch_with_bugs<'a>(
+        &mut self,
+        bugs: impl Iterator<Item = &'a str>,
+        name: &str,
+    ) -> Result<String, ConfigError> {
+        self.check_not_fixed("the choice of known bugs")?;
+        let bugs = Mutants::named(&Vec::from_iter(bugs.map(String::from)))?;
+        let mut branch = self.timeline.branch();
+        branch.set_mutants(bugs.with_rules(*branch.scenario().mutants.rules())?);
+        Ok(self.change_to(&branch, Instant::ZERO, name))
+    }
+
+    /// The last event up to the moment shown in which this known bug ignored a rule.
+    #[must_use]
+    pub fn last_ignored(&self, bug: &str) -> Option<EventView> {
+        let shown = self.timeline.world().steps();
+        let mut found = None;
+        self.timeline.replay(
+            shown.saturating_sub(MAX_STEPS_BACK),
+            shown,
+            &mut |world, step| {
+                let is_ignored = |it: DecisionView| it.is_ignored && it.bug.as_deref() == Some(bug);
+                let mut places = 0..step.events.len();
+                if let Some(at) =
+                    places.find(|at| decision::of_event(world, step, *at).is_some_and(is_ignored))
+                {
+                    found = views(step).nth(at);
+                }
+            },
+        );
+        found
+    }
+}

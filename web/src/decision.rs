@@ -1,0 +1,28 @@
+//! The rule that decided an event.
+
+use crate::{Playground, to_js};
+use flotilla_core::view;
+use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
+
+#[wasm_bindgen]
+impl Playground {
+    #[wasm_bindgen(unchecked_return_type = "DecisionView | undefined")]
+    pub fn decision(&self, event: f64) -> Result<JsValue, JsError> {
+        to_js(&self.0.decision(event as u64))
+    }
+
+    #[wasm_bindgen(js_name = branchWithBug)]
+    pub fn branch_with_bug(&mut self, bug: &str) -> Result<String, JsError> {
+        Ok(self.0.branch_with_bug(bug)?)
+    }
+
+    #[wasm_bindgen(js_name = lastIgnored, unchecked_return_type = "EventView | undefined")]
+    pub fn last_ignored(&self, bug: &str) -> Result<JsValue, JsError> {
+        to_js(&self.0.last_ignored(bug))
+    }
+}
+
+#[wasm_bindgen(js_name = quoteRule, unchecked_return_type = "QuotedLine[]")]
+pub fn quote_rule(source: &str, rule: &str, reason: &str) -> Result<JsValue, JsError> {
+    to_js(&view::internal::quote_rule(source, rule, reason))
+}
