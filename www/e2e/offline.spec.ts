@@ -2,7 +2,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BrowserContext, Page } from '@playwright/test';
-import { expect, stepUntil, alone as test, title } from './cluster';
+import { command, expect, stepUntil, alone as test, title } from './cluster';
 import { Host } from './host';
 
 test.use({ serviceWorkers: 'allow' });
@@ -34,6 +34,8 @@ async function worksOffline(context: BrowserContext, page: Page, address: string
   await page.reload();
   await expect(page.locator('[data-node="1"]')).toBeVisible();
   await stepUntil(page, '[data-state="leader"]');
+  await command(page, 'The rule for a lease');
+  await expect(page.locator('[data-source]')).toContainText('pub fn lease(');
   // It needs the core's lazy part.
   await page.goto(`${address}?scenario=job-queue`);
   await expect(title(page)).toHaveText('A job queue');

@@ -46,6 +46,7 @@ test("Home's example is a story that ends with the rule, and Back and a reload k
   await openHome(page);
   await home(page).getByRole('button', { name: 'Test your own Raft' }).click();
   await expect(currentStep(page)).toContainText('n2 leads term 1');
+  await expect(page.getByRole('button', { name: 'Show the rule' })).toHaveCount(0);
   await next(page).click();
   await expect(currentStep(page)).toContainText('which is delayed');
   await page.keyboard.press('End');

@@ -48,6 +48,9 @@ test('three actions lead to four steps, and each changes the picture', async ({ 
   await expect(row(page, 'own').locator('[data-snapshot="1119"].differs')).toBeVisible();
   await expect(panel(page).locator('tr.differs')).toContainText('cluster');
   await accessible(page, 'the comparison');
+  await button(page, 'Show the rule').click();
+  await expect(page.locator('[data-source] .marked')).toContainText('"other-cluster", VoteOnHold');
+  await panel(page).getByRole('button', { name: 'Back' }).click();
 
   await button(page, 'Next').click();
   await expect(row(page, 'setAside').locator('[data-snapshot="1119"]')).toBeVisible();

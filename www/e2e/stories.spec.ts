@@ -49,6 +49,8 @@ test('a story from Home asks before it tells, and plays from step to step', asyn
   await expect(page.locator('[data-cached="color"] .value')).toHaveText(['blue', 'red', 'red']);
   await expect(page.locator('[data-subject]')).toHaveText('SET color blue');
   await accessibleInBothThemes(page);
+  await button(page, 'Show the rule').click();
+  await expect(page.locator('[data-source="leader_commit"] [data-numbers]')).toBeVisible();
 });
 
 test('Page Down leads through the lost lock and into its "What if"', async ({ page }) => {

@@ -121,6 +121,14 @@ test('a translated summary stays true', async ({ page, original }) => {
   ]);
 });
 
+alone('the comments of a rule are translated, and its code is not', async ({ page }) => {
+  await open(page);
+  await command(page, 'The rule for a lease');
+  await page.evaluate(translate);
+  await expect(page.locator('[data-source]')).toContainText('«// A majority');
+  await expect(page.locator('[data-source] code font')).toHaveCount(0);
+});
+
 test('names and commands are told from the words around them', () => {
   const literals = (text: string): string[] =>
     splitLiterals(text).flatMap((part) => (part.isLiteral ? [part.text] : []));

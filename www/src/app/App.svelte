@@ -135,6 +135,7 @@ const maxCovered = $derived(0.6 * height);
 /** With its margins. */
 const panelWidth = $derived.by(() => {
   if (panel.shown === 'edit' && !medium.current) return 632;
+  if (panel.shown === 'source' && !medium.current) return 688;
   return panel.isWide ? 452 : panel.shown === 'card' ? 352 : 372;
 });
 /** What lies on the stage, in pixels. */

@@ -84,12 +84,18 @@ $effect(() => {
 .panel.wide {
   --width: 420px;
 }
-:global(.sheets) .panel[data-panel="edit"] {
+:global(.sheets) .panel:is([data-panel="edit"], [data-panel="source"]) {
   height: 100%;
 }
-:global(main:not(.sheets)) .panel[data-panel="edit"] {
+:global(main:not(.sheets)) .panel:is([data-panel="edit"], [data-panel="source"]) {
   --width: calc(var(--right) - 32px);
   max-height: none;
+}
+/* On a phone held sideways, lines of code need the whole width. */
+@media (max-height: 499px) {
+  :global(main:not(.sheets)) .panel[data-panel="source"] {
+    width: calc(100% - 16px);
+  }
 }
 :global(main) .panel.home {
   inset: 0;

@@ -22,6 +22,7 @@ import { Session } from '../session/session.svelte';
 import { ThemeChoice } from '../session/theme.svelte';
 import { Zoom } from '../session/zoom.svelte';
 import { Scenarios } from '../share/scenarios.svelte';
+import { RuleSource } from '../source/source.svelte';
 import { Story } from '../stories/story.svelte';
 import { Incidents } from '../summary/incidents.svelte';
 import { Panel, type PanelId } from './panel-state.svelte';
@@ -77,6 +78,7 @@ export class Page {
   readonly tool = new FaultTool(this.session, this.recovery);
   readonly zoom = new Zoom(this.session);
   readonly focus = new Focus(this.session);
+  readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
   readonly prompt = new Prompt(this.session);
   readonly presenting = new Presenting(this.panel);

@@ -13,8 +13,9 @@ export type PanelId =
   /** What a student has to do in an exercise. */
   | 'task'
   | 'make-exercise'
-  /** An incident of a recording with other settings. */
   | 'why'
+  /** The Rust of a rule. */
+  | 'source'
   /** The steps of a recovery. */
   | 'recovery'
   | 'events'
@@ -48,7 +49,15 @@ export const SECTIONS = [
 export type Section = (typeof SECTIONS)[number];
 
 /** What they tell is over once another run is open. */
-const OF_ONE_RUN: readonly PanelId[] = ['why', 'about', 'story', 'key', 'events', 'messages'];
+const OF_ONE_RUN: readonly PanelId[] = [
+  'why',
+  'source',
+  'about',
+  'story',
+  'key',
+  'events',
+  'messages',
+];
 
 const OF_TRACES: readonly PanelId[] = [
   'card',
@@ -62,7 +71,7 @@ const OF_TRACES: readonly PanelId[] = [
   'logs',
   'home',
 ];
-const WIDE: readonly (PanelId | undefined)[] = ['branches', 'edit', 'failure', 'rule'];
+const WIDE: readonly (PanelId | undefined)[] = ['branches', 'edit', 'failure', 'rule', 'source'];
 
 export class Panel {
   #open: readonly PanelId[] = $state.raw([]);

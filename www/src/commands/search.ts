@@ -1,8 +1,9 @@
-/** Find anything: commands, servers, clients, events, settings, lessons, scenarios and known bugs. */
+/** Find anything: commands, servers, clients, events, settings, lessons, scenarios, rules and known bugs. */
 import Activity from '@lucide/svelte/icons/activity';
 import Bug from '@lucide/svelte/icons/bug';
 import Circle from '@lucide/svelte/icons/circle';
 import Clock from '@lucide/svelte/icons/clock';
+import Code from '@lucide/svelte/icons/code';
 import GraduationCap from '@lucide/svelte/icons/graduation-cap';
 import Play from '@lucide/svelte/icons/play';
 import Send from '@lucide/svelte/icons/send';
@@ -15,6 +16,7 @@ import { formatTime, settingName } from '../drawing/words';
 import { EXERCISES } from '../exercises/catalogue';
 import { GROUPS } from '../lessons/catalogue';
 import { withRedisCommand } from '../prompt/search';
+import { RAFT_RULES, titleOf } from '../source/catalogue';
 import { SCENARIO_KEYWORDS } from '../stories/keywords';
 import type { Icon } from '../ui/icon';
 import { clusterResults } from './cluster';
@@ -116,6 +118,17 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
     ...(session.shown.isReplay ? [] : orders),
     ...(session.shown.trace ? [] : sections),
   ];
+}
+
+/** A trace runs none of these rules, and an exercise may ask for one. */
+function ruleResults({ session, source }: Page): SearchResult[] {
+  if (session.shown.trace || session.shown.exercise) return [];
+  return Object.entries(RAFT_RULES).map(([rule, { keywords }]) => ({
+    name: titleOf(rule),
+    icon: Code,
+    keywords: `${keywords} show raft's rules source rust`,
+    run: () => source.open({ rule }),
+  }));
 }
 
 function allResults(page: Page): SearchResult[] {
@@ -237,6 +250,7 @@ function allResults(page: Page): SearchResult[] {
     ...takeBack,
     ...settings,
     ...(session.shown.trace ? [] : bugs),
+    ...ruleResults(page),
   ];
 }
 
@@ -283,13 +297,16 @@ export function search(page: Page, text: string): SearchResult[] {
       .filter(({ name }) => !seen.has(name) && seen.add(name))
       .slice(0, MAX_RESULTS);
   }
+  // Whoever asks for the rules gets all of them.
+  const max =
+    MAX_RESULTS + (/^(the )?rules?$/.test(words.join(' ')) ? ruleResults(page).length : 0);
   const results = allResults(page)
     .flatMap((found) => {
       const rank = rankOf(found, words);
       return rank === undefined ? [] : [{ found, rank }];
     })
     .sort((a, b) => a.rank - b.rank)
-    .slice(0, MAX_RESULTS)
+    .slice(0, max)
     .map(({ found }) => found);
-  return withRedisCommand(page, text, results, MAX_RESULTS);
+  return withRedisCommand(page, text, results, max);
 }

@@ -71,7 +71,7 @@ function showRequests({ time, step }: ViolationView): void {
   {#if rules.anyInRun}
     <section class="note row" aria-label="Your rule">
       <b class="grow">Your rule is on</b>
-      <button class="quiet" onclick={() => panel.open('rule')}>Show the rule</button>
+      <button class="quiet" onclick={() => panel.open('rule')}>Show your rule</button>
     </section>
   {/if}
   {#if bugs.length > 0}

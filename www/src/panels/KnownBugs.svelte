@@ -10,7 +10,7 @@ import SearchField from '../ui/SearchField.svelte';
 import SearchProgress from './SearchProgress.svelte';
 
 const { session, search } = getPage();
-const { subjects, modes, coverage } = $derived(session.catalogue);
+const { subjects, coverage } = $derived(session.catalogue);
 const on = $derived(session.shown.scenario?.mutants ?? []);
 const trial = new ScenarioTrial();
 let find = $state('');
@@ -43,11 +43,7 @@ async function toggle(name: string): Promise<void> {
 const open = (found: FailureView): void => {
   void session.open(found.toml, { time: found.time, step: found.step });
 };
-/** With all faults that Raft survives: without any, few bugs show. */
-function findRun(name: string): void {
-  const faults = modes.filter((one) => one.survivable && one.name !== 'calm');
-  search.start({ modes: faults.map((one) => one.name), mutants: [name], firstSeed: 0 }, open, name);
-}
+const findRun = (name: string): void => search.start(session.catalogue.searchFor(name), open, name);
 </script>
 
 <PanelHeader title="Known bugs" about={on.length > 0 ? `${on.length} on` : ''} />

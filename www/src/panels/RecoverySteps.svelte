@@ -1,5 +1,6 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
+import ShowRule from '../source/ShowRule.svelte';
 import Steps from '../ui/Steps.svelte';
 import Words from '../ui/Words.svelte';
 
@@ -39,6 +40,7 @@ const view = $derived(recovery.view);
       {#each text as paragraph (paragraph)}
         <p><Words text={paragraph} /></p>
       {/each}
+      <ShowRule decision={recovery.decision} look="link" />
     {:else if place < recovery.at}
       <p class="soft"><Words text={caption} /></p>
     {/if}

@@ -8,6 +8,7 @@ import { hasKind } from '../core/event-kinds';
 import { formatTime, ruleText } from '../drawing/words';
 import { ACTION_WAITS } from '../session/actions.svelte';
 import { firstEventOf } from '../session/focus.svelte';
+import ShowRule from '../source/ShowRule.svelte';
 import Printed from '../trace/Printed.svelte';
 import EntryCell from '../ui/EntryCell.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
@@ -122,6 +123,7 @@ function takeBack(id: number): void {
         {/if}
         <p><Words text={event.reason ?? ''} /> {@render rule()}</p>
       {/if}
+      <ShowRule {event} look="quiet" />
       {#if shown.trace}
         <div class="undo"><Printed step={event.step} /></div>
       {/if}

@@ -1,5 +1,6 @@
 /** What the core can check, break and search for. It never changes, so it is read once. */
 import type { CheckInfo, ModeInfo, MutantInfo } from '../core/core';
+import type { SearchOptions } from '../failure-search/protocol';
 import type { CommandQueue } from './command-queue.svelte';
 import type { Feedback } from './feedback.svelte';
 
@@ -35,5 +36,11 @@ export class Catalogue {
     queue.library('coverage').then((coverage) => {
       this.coverage = coverage;
     }, onError);
+  }
+
+  /** A search with all faults that Raft survives: without any, few bugs show. */
+  searchFor(bug: string): SearchOptions {
+    const faults = this.modes.filter((one) => one.survivable && one.name !== 'calm');
+    return { modes: faults.map((one) => one.name), mutants: [bug], firstSeed: 0 };
   }
 }

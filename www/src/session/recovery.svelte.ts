@@ -45,6 +45,10 @@ export class RecoverySteps implements StepList {
   readonly titles: readonly string[] = $derived(this.view?.phases.map(({ title }) => title) ?? []);
   readonly canGoBack: boolean = $derived(this.view !== undefined && this.at > READ);
   readonly phase = $derived(this.view?.phases[this.at]);
+  /** The case of recovery, in the steps that are about it. */
+  readonly decision = $derived(
+    this.at === COMPARE || this.at === DECIDE ? this.view?.decision : undefined,
+  );
   readonly isLast = $derived(this.at + 1 === this.view?.phases.length);
   /** Nothing is left to show. */
   readonly isOver = $derived(this.isLast && this.view?.isOver === true);

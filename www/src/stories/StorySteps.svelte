@@ -1,6 +1,7 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
 import { copy } from '../share/files';
+import ShowRule from '../source/ShowRule.svelte';
 import { flat, phone } from '../ui/phone';
 import Steps from '../ui/Steps.svelte';
 import { STORY_ORDER } from './catalogue';
@@ -48,6 +49,9 @@ function done(): void {
   {#snippet step(place: number)}
     {#if place === story.at}
       <StepText />
+      {#if story.isReached && !story.asks}
+        <ShowRule event={story.current?.event ?? undefined} look="link" />
+      {/if}
     {/if}
   {/snippet}
   {#snippet offer()}

@@ -1,0 +1,126 @@
+<script lang="ts">
+import { getPage } from '../app/page.svelte';
+import type { QuotedLine } from '../core/core';
+import type { RuleName } from '../rules/texts';
+import PanelBody from '../ui/PanelBody.svelte';
+import PanelHeader from '../ui/PanelHeader.svelte';
+import Words from '../ui/Words.svelte';
+import BugOutcome from './BugOutcome.svelte';
+import { fileOf, RAFT_RULES, RECOVERY, titleOf } from './catalogue';
+import Listing from './Listing.svelte';
+
+/** The source of a rule, with the lines that decided an event. */
+const { session, source, rules, panel } = getPage();
+const { shown, catalogue } = session;
+const { rule, decision, event } = $derived(source.shown);
+const quoted = $derived(quote(rule, decision?.reason ?? ''));
+/** A recording can't run again with other rules, and an exercise must not. */
+const canChange = $derived(!shown.recording && !shown.exercise);
+const bug = $derived(catalogue.mutants.find(({ name }) => name === decision?.bug));
+const isBugOn = $derived(bug !== undefined && shown.scenario?.mutants.includes(bug.name));
+const own = $derived(RAFT_RULES[rule]?.own);
+const origin = $derived.by(() => {
+  if (!decision?.reason) return 'This Rust runs in your browser, and on real servers.';
+  return shown.isReplay
+    ? 'Your browser has repeated the decision of a real server, with this Rust.'
+    : 'This Rust ran just now, in your browser. Real servers run it too.';
+});
+
+async function quote(name: string, reason: string): Promise<QuotedLine[]> {
+  const file = await fileOf(name).load();
+  return session.queue.library('quoteRule', file.default, name, reason);
+}
+
+/** The button goes away, so the panel keeps the focus. */
+function skip(button: HTMLElement): void {
+  button.closest('aside')?.focus();
+  void source.skip();
+}
+
+function write(name: RuleName): void {
+  rules.shown = name;
+  panel.open('rule');
+}
+</script>
+
+<PanelHeader title={titleOf(rule)} />
+<PanelBody label="The rule">
+  <div class="parts" data-source={rule}>
+    <div>
+      {#if event}
+        <p><Words text={event.caption} /></p>
+      {/if}
+      <p class="soft small">{origin}</p>
+    </div>
+    {#if decision?.remark}
+      <p class="small" data-remark>{decision.remark}</p>
+    {/if}
+    {#await quoted}
+      <p class="soft" role="status">Loading the source…</p>
+    {:then lines}
+      {#key lines}
+        <Listing {lines} {decision} />
+      {/key}
+      <p class="soft small">
+        <span translate="no">{fileOf(rule).path}:{lines[0]?.number}</span>
+        ·
+        {rule === RECOVERY
+          ? 'A row has a case and its outcome, what was found, why that outcome is right, and a source.'
+          : '§ is a section of the Raft paper.'}
+      </p>
+    {:catch}
+      <p role="alert">The source didn't load. Reload the page.</p>
+    {/await}
+    {#if bug && isBugOn}
+      <p class="small"><b>The known bug:</b> {bug.description}</p>
+    {/if}
+  </div>
+</PanelBody>
+{#if canChange && (bug || own)}
+  <footer class="row">
+    {#if source.isBranching}
+      <p class="soft grow" role="status">The run starts again…</p>
+    {:else if bug && isBugOn}
+      <BugOutcome bug={bug.name} />
+    {:else if bug}
+      <button
+        class="solid"
+        data-tip={bug.description}
+        onclick={(click) => skip(click.currentTarget)}
+      >
+        What if it skipped this?
+      </button>
+    {/if}
+    {#if own}
+      <button class="quiet" onclick={() => write(own)}>Write your own rule</button>
+    {/if}
+  </footer>
+{/if}
+
+<style>
+.parts {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 8px;
+  margin-block: -10px;
+}
+footer {
+  padding: 10px 20px 14px;
+}
+p {
+  max-width: none;
+}
+/* Both buttons fit into one row. */
+@media (max-width: 699px) {
+  footer {
+    gap: 6px;
+    padding-inline: 14px;
+  }
+  footer :global(button) {
+    flex: auto;
+    justify-content: center;
+    padding-inline: 6px;
+    font-size: 13px;
+  }
+}
+</style>

@@ -1,0 +1,84 @@
+/** The rule whose source is open, and the branch on which a known bug skips it. */
+import { untrack } from 'svelte';
+import type { Panel } from '../app/panel-state.svelte';
+import type { DecisionView, EventView } from '../core/core';
+import type { Focus } from '../session/focus.svelte';
+import { REPLACED } from '../session/replaced';
+import type { Session } from '../session/session.svelte';
+
+interface Shown {
+  rule: string;
+  /** Undefined if the rule was opened by its name. */
+  decision?: DecisionView;
+  event?: EventView | undefined;
+}
+
+export class RuleSource {
+  shown: Shown = $state.raw({ rule: 'vote' });
+  /** The run is on its way to the same moment with the known bug. */
+  isBranching = $state(false);
+  /** The scenario file of the run in which the decision was made. */
+  #toml = '';
+
+  constructor(
+    private readonly session: Session,
+    private readonly panel: Panel,
+    private readonly focus: Focus,
+  ) {
+    // Another run may not have this decision.
+    $effect(() => {
+      if (session.shown.toml !== this.#toml && this.shown.decision && !this.isBranching)
+        untrack(() => panel.has('source') && panel.drop('source'));
+    });
+  }
+
+  open(shown: Shown): void {
+    this.#show(shown);
+    this.panel.open('source');
+  }
+
+  #show(shown: Shown): void {
+    this.#toml = this.session.shown.toml;
+    this.shown = shown;
+  }
+
+  /** Runs again with the known bug, on a branch, and shows where it ignores the rule. */
+  async skip(): Promise<void> {
+    const { decision, event } = this.shown;
+    if (!decision?.bug || !event || this.isBranching) return;
+    const { playback, branches, feedback, shown } = this.session;
+    const { opened } = shown;
+    this.isBranching = true;
+    try {
+      // Both at once, so that nothing is asked of the run before it has come this far again.
+      const [left] = await Promise.all([
+        playback.go('branchWithBug', decision.bug),
+        playback.goTo(event.time),
+      ]);
+      if (left === undefined || opened !== shown.opened) return;
+      if (!(await this.#showIgnored(decision.bug))) {
+        const remark = 'The known bug is on, but has not changed this decision.';
+        this.panel.drop('why');
+        this.#show({ rule: decision.rule, decision: { ...decision, numbers: '', remark } });
+      }
+      await branches.refresh();
+      feedback.left = left;
+      feedback.notice = 'The known bug is on in this branch.';
+    } finally {
+      this.isBranching = false;
+    }
+  }
+
+  /** Returns false if the bug has ignored nothing lately. */
+  async #showIgnored(bug: string): Promise<boolean> {
+    const { queue, playback } = this.session;
+    const event = await queue.ask('lastIgnored', bug);
+    if (event === REPLACED || event === undefined) return false;
+    const decision = await queue.ask('decision', event.id);
+    if (decision === REPLACED || decision === undefined) return false;
+    await playback.goTo(event.time, event.step);
+    this.focus.why(event.id);
+    this.#show({ rule: decision.rule, decision, event });
+    return true;
+  }
+}
