@@ -1,1 +1,220 @@
+use super::reasons::ROWS;
+use super::{RECOVERY, of_case, quote_rule};
+use crate::Session;
+use crate::model::{DecisionView, EventView};
+use crate::session::views;
+use expect_test::expect;
+use flotilla_types::Instant;
+use std::collections::BTreeMap;
 
+const RULES: &str = include_str!("../../../raft/src/rules.rs");
+const CATCH_UP: &str = include_str!("../../../../tests/scenarios/story-catch-up.toml");
+const FIGURE_8: &str = include_str!("../../../../www/src/lessons/stages/figure-8.toml");
+const READS_AND_MEMBERS: &str = r#"flotilla = 5
+name = "x"
+seed = 11
+end = "2s"
+nodes = 3
+actions = [
+  { at = "500ms", do = "read", client = 1, keys = 1, prefix = "k", node = 1 },
+  { at = "600ms", do = "read", client = 1, keys = 1, prefix = "k", node = 1, path = "lease" },
+  { at = "700ms", do = "change_membership", voters = [1, 2], learners = [3] },
+  { at = "701ms", do = "change_membership", voters = [1, 3] },
+  { at = "900ms", do = "change_membership", voters = [1, 2, 3] },
+]
+"#;
+
+fn rule_names() -> impl Iterator<Item = &'static str> {
+    let heads = RULES.lines().filter_map(|it| it.strip_prefix("pub fn "));
+    heads.filter_map(|head| head.split('(').next())
+}
+
+fn played(text: &str, millis: u64) -> Session {
+    let mut session = Session::parse(text).unwrap();
+    session.run_until(Instant(millis * 1_000), u64::MAX);
+    session
+}
+
+fn decisions(session: &Session) -> Vec<(EventView, DecisionView)> {
+    let mut all = Vec::new();
+    let timeline = session.timeline();
+    timeline.replay(0, timeline.head_step(), &mut |world, step| {
+        for at in 0..step.events.len() {
+            let decision = super::of(world, step, at);
+            all.extend(decision.map(|it| (views(step).nth(at).unwrap(), it)));
+        }
+    });
+    all
+}
+
+#[test]
+fn each_reason_marks_its_own_paragraph_and_each_paragraph_has_a_reason() {
+    assert!(ROWS.iter().all(|row| rule_names().any(|it| it == row.rule)));
+    for rule in rule_names() {
+        let lines = quote_rule(RULES, rule, "");
+        assert!(lines.iter().all(|line| !line.is_marked), "{rule}");
+        let openings = lines
+            .windows(2)
+            .filter(|pair| !pair[0].text.contains("//") && pair[1].text.contains("//"));
+        let mut openings = openings.map(|pair| pair[1].number).peekable();
+        for row in ROWS.iter().filter(|row| row.rule == rule) {
+            let name = row.name;
+            let mut marked = quote_rule(RULES, rule, name);
+            marked.retain(|line| line.is_marked);
+            assert!(
+                marked.iter().any(|line| line.text.contains(name)),
+                "{rule}: {name} marks no line"
+            );
+            assert_eq!(Some(marked[0].number), openings.next(), "{rule}: {name}");
+            let end = openings.peek().unwrap_or(&lines[lines.len() - 1].number);
+            assert!(
+                marked.iter().all(|line| line.number < *end),
+                "{rule}: {name} marks too much"
+            );
+        }
+        assert_eq!(openings.next(), None, "{rule} has a further reason");
+    }
+}
+
+#[test]
+fn each_rule_fits_the_page_and_has_a_title_there() {
+    let titles = include_str!("../../../../www/src/source/catalogue.ts");
+    for rule in rule_names() {
+        assert!(titles.contains(&format!("  {rule}: {{")), "{rule}");
+        for line in quote_rule(RULES, rule, "") {
+            assert!(line.text.chars().count() <= 80, "{}", line.text);
+        }
+    }
+}
+
+#[test]
+fn line_ends_of_windows_change_no_quote() {
+    let windows = Vec::from_iter(RULES.lines()).join("\r\n");
+    let quote = |source| quote_rule(source, "vote", "LogBehind");
+    assert_eq!(quote(&windows), quote(RULES));
+}
+
+#[test]
+fn each_case_of_recovery_quotes_its_row_and_no_other() {
+    let source = include_str!("../../../storage/src/cases.rs");
+    for row in flotilla_storage::cases::all() {
+        let lines = quote_rule(source, RECOVERY, &of_case(row.case, String::new()).reason);
+        assert!(lines[0].is_marked && lines[0].text.contains(&format!("{:?}", row.id)));
+        assert!(lines[1..].iter().all(|it| it.text.starts_with("        ")));
+        assert!(lines[lines.len() - 1].text.contains(row.source));
+    }
+}
+
+#[test]
+fn decisions_have_their_reasons_and_numbers() {
+    let mut latest = BTreeMap::new();
+    for (text, millis) in [
+        (CATCH_UP, 4_000),
+        (FIGURE_8, 6_100),
+        (READS_AND_MEMBERS, 1_000),
+    ] {
+        for (_, it) in decisions(&played(text, millis)) {
+            let line = format!("{} {}: {}\n", it.rule, it.reason, it.numbers);
+            latest.insert((it.rule, it.reason), line);
+        }
+    }
+    latest.retain(|(rule, _), _| rule != RECOVERY);
+    expect![[r#"
+        append Missing: n5's log ends at 4, previous is 5
+        append Ok: n3 and n1 agree up to entry 5
+        append TermConflict: n3 has entry 4 of term 1, n5 one of term 2
+        change InProgress: it is entry 2, the commit index is 1
+        change Joint: old: n1, n2 and n3; new: n1 and n2
+        change Learners: learners: n3
+        election TooFewVotes: n2: 1 of 3 voters
+        election Won: n1 and n3: 2 of 3 voters
+        follower_commit UpToLeader: n1 has committed 6, n3 only 5
+        follower_commit UpToMatch: n3 has committed 7, the logs match to 6
+        install ReplaceLog: it covers entry 9 of term 1, n3's log ends at 5
+        leader_commit OlderTerm: entry 4 of term 1, but n1 leads term 3
+        leader_commit UpTo: stored: n1 to 6, n2 to 6 and n3 to 5; so index is 6
+        lease Ok: 104.1 ms are left
+        merge ReplaceFrom: n5 has entry 4 of term 2, the leader one of term 1
+        message_term Current: n1 sent term 1, n2 had term 1
+        message_term Newer: n1 sent term 1, n3 had term 0
+        read Confirmed: n1 and n3: 2 of 3 voters
+        stick_to_leader Leads: n1 leads term 3
+        stick_to_leader SticksToLeader: n3 waits 6 ms longer
+        vote LogBehind: n4's log ends at entry 3 of term 1, n1's ends at entry 5 of term 3
+        vote Ok: n1's log is empty, n3's is empty
+        vote StaleTerm: n2 sent term 0, n3 had term 1
+    "#]]
+    .assert_eq(&String::from_iter(latest.into_values()));
+}
+
+#[test]
+fn only_the_first_stage_of_a_change_is_decided_by_its_rule() {
+    let all = decisions(&played(READS_AND_MEMBERS, 1_300));
+    let changes = all.iter().filter(|(_, it)| it.rule == "change");
+    let reasons = Vec::from_iter(changes.map(|(_, it)| it.reason.as_str()));
+    assert_eq!(reasons, ["Joint", "InProgress", "Learners"]);
+}
+
+#[test]
+fn a_branch_with_the_matching_bug_ignores_the_same_lines() {
+    for (text, millis, reason) in [
+        (FIGURE_8, 1_800, "OlderTerm"),
+        (FIGURE_8, 6_100, "TermConflict"),
+        (READS_AND_MEMBERS, 800, "Joint"),
+    ] {
+        let mut session = played(text, millis);
+        let mut all = decisions(&session).into_iter();
+        let (event, right) = all.find(|(_, it)| it.reason == reason).expect(reason);
+        let bug = right.bug.unwrap();
+        assert_eq!(session.last_ignored(&bug), None);
+        session.branch_with_bug(&bug).unwrap();
+        session.run_until(Instant(event.time), u64::MAX);
+        let ignored = session.last_ignored(&bug).expect(reason);
+        let wrong = session.decision(ignored.id).unwrap();
+        assert_eq!(ignored.time, event.time);
+        assert!(wrong.is_ignored && wrong.reason == reason, "{wrong:?}");
+        // What the server does next is not passed off as Raft's decision.
+        let mut all = decisions(&session);
+        all.retain(|(event, it)| event.step == ignored.step && it.rule == wrong.rule);
+        assert!(all.iter().all(|(_, it)| *it == wrong), "{all:?}");
+    }
+}
+
+#[test]
+fn a_commit_by_the_rule_of_a_reader_says_so_and_marks_nothing() {
+    let text = format!("{READS_AND_MEMBERS}[rules]\ncommit = \"copies >= 1\"\n");
+    let mut all = decisions(&played(&text, 500)).into_iter();
+    let (_, commit) = all.find(|(event, _)| event.kind == "committed").unwrap();
+    assert_eq!((&*commit.rule, &*commit.reason), ("leader_commit", ""));
+    assert!(commit.remark.unwrap().contains("copies = 1"));
+}
+
+#[test]
+fn a_wait_that_a_former_behavior_has_restarted_says_so() {
+    for (release, is_former) in [("0.3.0", true), ("0.4.0", false)] {
+        let text = format!(
+            r#"flotilla = 3
+release = "{release}"
+name = "x"
+seed = 11
+end = "2s"
+nodes = 3
+actions = [
+  {{ at = "500ms", do = "pause", node = 3 }},
+  {{ at = "500ms", do = "crash", node = 1 }},
+  {{ at = "1500ms", do = "resume", node = 3 }},
+]"#
+        );
+        let mut all = decisions(&played(&text, 1_700)).into_iter();
+        let (_, wait) = all.rfind(|(_, it)| it.reason == "SticksToLeader").unwrap();
+        assert_eq!(wait.remark.unwrap().contains("release 0.3.0"), is_former);
+    }
+}
+
+#[test]
+fn an_exercise_about_a_rule_shows_none() {
+    let text = include_str!("../../../../www/src/exercises/files/repair-the-vote.toml");
+    let session = played(text, 500);
+    let (event, _) = decisions(&session).pop().unwrap();
+    assert_eq!(session.decision(event.id), None);
+}
