@@ -221,7 +221,7 @@ pub enum Follow {
 /// How far I commit as a follower. `mine` and `leaders` are our commit
 /// indexes. The leader's message shows that our logs match to `matched`.
 pub fn follower_commit(mine: Index, leaders: Index, matched: Index) -> Follow {
-    // My commit index never goes back.
+    // Nothing further is known to be committed, and I never go back.
     if leaders.min(matched) <= mine {
         return Follow::NothingNew;
     }
@@ -278,8 +278,8 @@ pub enum Read {
     Confirmed,
 }
 
-/// Whether I, the leader, may answer a read (§8). `answered` are I and
-/// those who answered a heartbeat that I sent after the read arrived.
+/// Whether I, the leader, may answer a read (§8). `answered` lists me,
+/// and all who answered a heartbeat that I sent after the read arrived.
 pub fn read(me: &Leading, answered: &[NodeId]) -> Read {
     // Until the first entry of my own term is committed, I can't know
     // how far earlier leaders have committed. The read waits.
@@ -305,8 +305,9 @@ pub struct Lease {
     pub until: Option<Instant>,
 }
 
-/// How much longer I may answer reads alone (dissertation, 6.4.1). Who
-/// answers my heartbeat elects no other leader for an election timeout.
+/// How much longer I may answer reads alone (dissertation, 6.4.1). By
+/// answering my heartbeat, a voter promises to elect nobody else for an
+/// election timeout. `until` is just before a majority's promises end.
 pub fn lease(me: &Leading, lease: &Lease, now: Instant)
     -> Result<Duration, LeaseRefusal>
 {
@@ -388,13 +389,14 @@ pub fn change(me: &Leading, members: &Members, wanted: MembershipChange)
     if members.index > me.commit || members.latest.is_joint() {
         return Err(ChangeRefusal::InProgress);
     }
-    // The wish must change something, leave a voter, and reuse no id.
+    // I refuse if nothing would change, no voter is left, or an id is reused.
     let next = members.latest.begin(wanted)?;
     let adds_voters = next.learners_to_promote().next().is_some();
-    // Never in one step: first a majority of old and of new voters decide.
+    // If I switched at once, old and new voters could each elect a leader.
+    // So first every decision needs a majority of both: joint consensus.
     if !adds_voters && let Some(old_and_new) = next.joint() {
         return Ok(Stage::Joint(old_and_new));
     }
-    // New servers first catch up as learners, which have no vote.
+    // New servers first catch up as learners, which get the log but no vote.
     Ok(Stage::Learners(next))
 }
