@@ -1,9 +1,23 @@
 /** A reader opens the rule that decided. `core/view` tests which lines and numbers each decision has. */
 import type { Page } from '@playwright/test';
-import { accessibleInBothThemes, command, drop, expect, open, openHome, panel, SMALL, settled, stepUntil, test, title } from './cluster';
+import {
+  accessibleInBothThemes,
+  command,
+  drop,
+  expect,
+  open,
+  openHome,
+  panel,
+  SMALL,
+  settled,
+  stepUntil,
+  test,
+  title,
+} from './cluster';
 
 const button = (page: Page, name: string) => panel(page).getByRole('button', { name, exact: true });
-const marked = (page: Page, text: string) => page.locator('[data-source] .marked', { hasText: text });
+const marked = (page: Page, text: string) =>
+  page.locator('[data-source] .marked', { hasText: text });
 const numbers = (page: Page) => page.locator('[data-numbers]');
 
 /** n3 lacks a write, and is the first to ask for votes. */
@@ -41,7 +55,9 @@ test('Why? leads to the lines that decided and back, by keyboard', async ({ page
   await expect(page.locator('[data-why]')).toHaveAttribute('data-kind', 'leader');
 });
 
-test('a skipped rule is struck out on a branch, and leads to the check that fails', async ({ page }) => {
+test('a skipped rule is struck out on a branch, and leads to the check that fails', async ({
+  page,
+}) => {
   await showRule(page, LAGGING, 'pre-vote-refused', 1_050_000);
   await button(page, 'What if it skipped this?').click();
   await expect(page.locator('.ignored .answer')).toContainText('LogBehind');
@@ -71,7 +87,10 @@ test('a recording shows its rules, and Find anything lists all', async ({ page }
   await command(page, 'Show Cluster');
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox').fill('go to');
-  await page.getByRole('option', { name: /^Go to: .*(lead|elect)/ }).last().click();
+  await page
+    .getByRole('option', { name: /^Go to: .*(lead|elect)/ })
+    .last()
+    .click();
   await settled(page);
   await page.keyboard.press('w');
   await button(page, 'Show the rule').click();
