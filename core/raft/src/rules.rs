@@ -391,9 +391,9 @@ pub fn change(me: &Leading, members: &Members, wanted: MembershipChange)
     }
     // I refuse if nothing would change, no voter is left, or an id is reused.
     let next = members.latest.begin(wanted)?;
-    let adds_voters = next.learners_to_promote().next().is_some();
     // If I switched at once, old and new voters could each elect a leader.
     // So first every decision needs a majority of both: joint consensus.
+    let adds_voters = next.learners_to_promote().next().is_some();
     if !adds_voters && let Some(old_and_new) = next.joint() {
         return Ok(Stage::Joint(old_and_new));
     }
