@@ -8,7 +8,7 @@ import Task from '../exercises/Task.svelte';
 import KeyHistory from '../keys/KeyHistory.svelte';
 import Home from '../learn/Home.svelte';
 import WriteRule from '../rules/WriteRule.svelte';
-import Source from '../source/Source.svelte';
+import SourcePanel from '../source/SourcePanel.svelte';
 import StorySteps from '../stories/StorySteps.svelte';
 import About from './About.svelte';
 import AnyChecks from './AnyChecks.svelte';
@@ -31,7 +31,7 @@ export const PANELS: Record<PanelId, Component> = {
   task: Task,
   'make-exercise': MakeExercise,
   why: Why,
-  source: Source,
+  source: SourcePanel,
   recovery: RecoverySteps,
   events: Events,
   checks: AnyChecks,
