@@ -2,7 +2,7 @@
 //!
 //! No bug stands inside a rule. A function `bug_*` gets a rule's input or its answer, and returns it
 //! unchanged unless its bug is on. One that returns a `bool` is false without its bug. A bug reports
-//! what it did wrong as a [`BugEffect`]. In a build without the feature `mutants`, no bug is ever on.
+//! what it did wrong as a `BugEffect`. In a build without the feature `mutants`, no bug is ever on.
 
 use crate::internal::{Event, Output};
 use crate::quorum::majority;

@@ -1,6 +1,6 @@
 //! What the host must do after an input.
 //!
-//! A server does no I/O. It adds messages, records and answers to an [`Output`], and the host carries them out.
+//! A server does no I/O. It adds messages, records and answers to an `Output`, and the host carries them out.
 //! Every message there may leave at once: one that needs the disk appears only when its record is durable.
 
 use crate::internal::Event;
