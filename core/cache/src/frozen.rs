@@ -178,12 +178,12 @@ impl FrozenContents {
 #[cfg(test)]
 mod tests {
     use super::{FrozenContents, ROW_WORK};
+    use crate::store::Apart;
     use crate::{
         Apply, Cache, Collection, Command, Config, EntryId, HashSecret, Kind, Operation, Scope,
         Sequence, SessionId, StampedCommand, SubscriptionChange,
     };
     use flotilla_types::{Index, LogTime, NodeId};
-    use std::sync::Arc;
 
     const SESSION: SessionId = SessionId(1);
 
@@ -223,7 +223,9 @@ mod tests {
             hash.put(&field.to_le_bytes(), value.as_bytes());
         }
         let store = &mut cache.state.store;
-        store.update(EntryId(2), |it| it.collection = Some(Arc::new(hash)));
+        store.update(EntryId(2), |it| {
+            it.apart = Some(Apart::Collection(hash).into())
+        });
     }
 
     fn filled(secret: HashSecret) -> Cache {
@@ -284,7 +286,9 @@ mod tests {
             |_| {},
             |cache| {
                 let store = &mut cache.state.store;
-                store.update(EntryId(3), |it| it.overwrite((b"3", it.version, None)));
+                store.update(EntryId(3), |it| {
+                    drop(it.overwrite((b"3", it.version, None)))
+                });
             },
             |cache| {
                 cache.state.store.update(EntryId(1), |it| it.version += 1);

@@ -29,7 +29,7 @@ impl Cache {
         let content = (&value[..], entry.version, entry.expires);
         self.state
             .store
-            .update(id, |entry| entry.overwrite(content));
+            .update(id, |entry| drop(entry.overwrite(content)));
         true
     }
 

@@ -23,7 +23,7 @@ use super::scripts::Rank;
 use super::session::Session;
 use super::state::{Cache, State};
 use super::state::{Limits, Removals};
-use super::store::{DATABASES, Entry, Store, entries_after, key_hash};
+use super::store::{Apart, DATABASES, Entry, Store, entries_after, key_hash};
 use bytes::Bytes;
 use collections::{ItemWriter, OpenKey};
 use flotilla_types::{Level, LogTime, NumberMap};
@@ -521,7 +521,7 @@ impl SnapshotReader {
         let is_whole = |open: &mut OpenKey| open.collection.rows() as u64 == open.len;
         self.open.take_if(is_whole).is_none_or(|mut open| {
             let exists = open.collection.exists();
-            open.entry.collection = Some(Arc::new(open.collection));
+            open.entry.apart = Some(Arc::new(Apart::Collection(open.collection)));
             exists && self.restore_key(open.id, open.entry, open.kept)
         })
     }

@@ -204,7 +204,11 @@ impl Cache {
                 Answer::SessionClosed
             }
             LogCommand::Apply(apply) => self.apply_once(index, apply, applier, &mut out),
-            LogCommand::Advance | LogCommand::Compare => Answer::Advanced,
+            LogCommand::Advance => Answer::Advanced,
+            LogCommand::Compare => {
+                self.expect_copies();
+                Answer::Advanced
+            }
             LogCommand::Evict(chosen) => self.evict_chosen(chosen, &mut out),
             LogCommand::Configure(change) => self.configure(*change, &mut out),
             LogCommand::Found(founding) => self.found(founding, &mut out),

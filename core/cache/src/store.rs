@@ -1,6 +1,9 @@
 //! All keys with their values, their exact size in bytes and their expiry.
 
 mod undo;
+mod value;
+
+pub(super) use value::{Apart, LONG_BYTES, Patch};
 
 use super::collection::{Collection, Kind, Leaves};
 use super::command::EntryId;
@@ -14,6 +17,7 @@ use ecow::EcoBytes;
 use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, prefetch};
 use std::sync::Arc;
 use undo::Entries;
+use value::SharedString;
 
 /// WebAssembly has no such instruction.
 const CAN_PREFETCH: bool = !cfg!(target_arch = "wasm32");
@@ -21,7 +25,7 @@ const CAN_PREFETCH: bool = !cfg!(target_arch = "wasm32");
 /// A key in the cache, with its value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// The key, then the value: a request needs both, and waits for memory only once.
+    /// The key, then a short string: a request needs both, and waits for memory only once.
     bytes: EcoBytes,
     key_len: u32,
     database: u8,
@@ -31,16 +35,20 @@ pub struct Entry {
     pub expires: Option<LogTime>,
     /// Belongs to the eviction policy.
     pub(super) position: Position,
-    /// In the place of the value, which is then empty.
-    pub(super) collection: Option<Arc<Collection>>,
+    /// A long string or a collection.
+    pub(super) apart: Option<Arc<Apart>>,
 }
 
 /// A string has the digest that it had before there were collections.
 impl Hash for Entry {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        (&self.bytes, self.key_len, self.database).hash(state);
+        match self.long_string() {
+            Some(_) => [self.key(), self.value()].concat().hash(state),
+            None => self.bytes.hash(state),
+        }
+        (self.key_len, self.database).hash(state);
         (self.version, self.expires, self.position).hash(state);
-        self.collection.iter().for_each(|it| it.hash(state));
+        self.collection().iter().for_each(|it| it.hash(state));
     }
 }
 
@@ -54,9 +62,13 @@ impl Entry {
         (value, version, expires): Content<'_>,
         position: Position,
     ) -> Entry {
-        let mut bytes = EcoBytes::with_capacity(key.len() + value.len());
+        let (short, apart) = match value.len() < LONG_BYTES {
+            true => (value, None),
+            false => (&[][..], Some(Apart::String(value.to_vec()).into())),
+        };
+        let mut bytes = EcoBytes::with_capacity(key.len() + short.len());
         bytes.extend_from_slice(key);
-        bytes.extend_from_slice(value);
+        bytes.extend_from_slice(short);
         Entry {
             bytes,
             key_len: key.len() as u32,
@@ -64,19 +76,25 @@ impl Entry {
             version,
             expires,
             position,
-            collection: None,
+            apart,
         }
     }
 
-    /// In place, if the value is as long as before and no clone has it.
-    pub(super) fn overwrite(&mut self, content: Content<'_>) {
+    /// In place, if the value is as long as before and no clone has it. Otherwise returns what it had apart.
+    pub(super) fn overwrite(&mut self, content: Content<'_>) -> Option<Arc<Apart>> {
         let (value, version, expires) = content;
-        if value.len() == self.value().len() {
-            self.bytes.make_mut()[self.key_len as usize..].copy_from_slice(value);
-            (self.version, self.expires) = (version, expires);
-        } else {
-            *self = Entry::new(self.database, self.key(), content, self.position);
-        }
+        let is_as_long = value.len() == self.value().len();
+        let string = match self.apart.as_mut().map(Arc::get_mut) {
+            None if is_as_long => &mut self.bytes.make_mut()[self.key_len as usize..],
+            Some(Some(Apart::String(long))) if is_as_long => long,
+            _ => {
+                let new = Entry::new(self.database, self.key(), content, self.position);
+                return core::mem::replace(self, new).apart;
+            }
+        };
+        string.copy_from_slice(value);
+        (self.version, self.expires) = (version, expires);
+        None
     }
 
     #[must_use]
@@ -92,13 +110,20 @@ impl Entry {
     /// Empty if it has a [collection](Entry::collection).
     #[must_use]
     pub fn value(&self) -> &[u8] {
-        &self.bytes[self.key_len as usize..]
+        match &self.apart {
+            None => &self.bytes[self.key_len as usize..],
+            Some(apart) => apart.string().unwrap_or_default(),
+        }
+    }
+
+    pub(super) fn long_string(&self) -> Option<&Arc<Apart>> {
+        self.apart.as_ref().filter(|it| it.string().is_some())
     }
 
     /// `None` for a string.
     #[must_use]
     pub fn collection(&self) -> Option<&Collection> {
-        self.collection.as_deref()
+        self.apart.as_ref()?.collection()
     }
 
     /// As TYPE says it.
@@ -125,8 +150,14 @@ impl Entry {
 
     #[must_use]
     pub fn versioned(&self) -> VersionedValue {
-        let mut value = Bytes::from_owner(self.bytes.clone());
-        value.advance(self.key_len as usize);
+        let value = match self.long_string() {
+            Some(long) => Bytes::from_owner(SharedString(Arc::clone(long))),
+            None => {
+                let mut value = Bytes::from_owner(self.bytes.clone());
+                value.advance(self.key_len as usize);
+                value
+            }
+        };
         VersionedValue {
             value,
             version: self.version,
@@ -137,7 +168,7 @@ impl Entry {
     /// Bytes that it uses of the capacity.
     #[must_use]
     pub fn size(&self) -> u64 {
-        self.bytes.len() as u64 + self.collection().map_or(0, Collection::size)
+        self.bytes.len() as u64 + self.apart.as_deref().map_or(0, Apart::size)
     }
 
     /// What an eviction policy knows of it.
@@ -197,13 +228,15 @@ pub(super) struct Store {
     counts: [KeyCount; DATABASES as usize],
     /// See [`Cache::memory_written`](super::Cache::memory_written).
     pub(super) written: u64,
+    /// The long strings whose copy `written` has counted since [`Cache::expect_copies`](super::Cache::expect_copies).
+    pub(super) patched: Set<EntryId>,
     /// See [`Cache::evicted_queues`](super::Cache::evicted_queues).
     pub(super) evicted_queues: u64,
     /// What is not freed yet of large collections that have left.
     pub(super) garbage: Leaves,
 }
 
-/// Without `hashes`, `secret`, `written`, `evicted_queues` and `garbage`, which depend on the server and on how the keys came there.
+/// Without `hashes`, `secret`, `written`, `patched`, `evicted_queues` and `garbage`, which depend on the server and on how the keys came there.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
         (&*self.entries, &self.expiries, self.bytes)
@@ -323,8 +356,17 @@ impl Store {
         (entry, size)
     }
 
+    /// The entry has a long string.
+    pub(super) fn patch(&mut self, id: EntryId, patch: Patch<'_>) {
+        let len_before = self.entries.patch(id.0, patch);
+        self.bytes = self.bytes - len_before + patch.len as u64;
+    }
+
     pub(super) fn remove(&mut self, id: EntryId) -> Option<Entry> {
         let entry = self.entries.remove(id.0)?;
+        if !self.patched.is_empty() {
+            self.patched.remove(&id);
+        }
         self.bytes -= entry.size();
         if let Some(collection) = entry.collection() {
             collection.discard(&mut self.garbage);

@@ -2,9 +2,10 @@
 
 use crate::arguments::{Error, Options, Outcome, integer, number};
 use crate::bits::{bit, offset, set_bit};
-use crate::strings::{bytes, padded};
+use crate::strings::{bytes, padded_len};
 use crate::value::Value;
 use bytes::Bytes;
+use core::ops::Range;
 use flotilla_cache::Keyspace;
 
 /// For reading or writing one field, bit by bit.
@@ -55,6 +56,11 @@ impl Field {
             bits: bits as u64,
             offset,
         })
+    }
+
+    /// Of the bytes that have its bits.
+    fn places(self) -> Range<usize> {
+        (self.offset / 8) as usize..(self.offset + self.bits).div_ceil(8) as usize
     }
 
     fn min(self) -> i128 {
@@ -148,9 +154,7 @@ fn needed(all: &[(Field, Action)]) -> Option<u64> {
     let writes = all
         .iter()
         .filter(|(_, action)| !matches!(action, Action::Get));
-    writes
-        .map(|(field, _)| (field.offset + field.bits).div_ceil(8))
-        .max()
+    writes.map(|(field, _)| field.places().end as u64).max()
 }
 
 fn read(value: &[u8], all: &[(Field, Action)]) -> Value {
@@ -164,15 +168,25 @@ pub(crate) fn bitfield(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let Some(len) = needed(&all) else {
         return Ok(read(before, &all));
     };
-    let mut value = padded(keyspace, before, len)?;
-    let replies = all
-        .iter()
-        .map(|(field, action)| field.apply(*action, &mut value));
+    let len = padded_len(keyspace, before, len)?;
+    // The actions run on a copy of only those bytes that they use, in which each field's bytes are still adjacent.
+    let mut places = Vec::from_iter(all.iter().flat_map(|(field, _)| field.places()));
+    places.sort_unstable();
+    places.dedup();
+    let former = |at: &usize| before.get(*at).copied().unwrap_or(0);
+    let mut used = Vec::from_iter(places.iter().map(former));
+    let replies = all.iter().map(|(field, action)| {
+        let first = places.partition_point(|at| *at < field.places().start);
+        let offset = field.offset % 8;
+        Field { offset, ..*field }.apply(*action, &mut used[first..])
+    });
     let reply = replies
         .map(|reply| reply.map_or(Value::Nil, |number| Value::Integer(number as i64)))
         .collect();
-    if value != before {
-        keyspace.set_value(&args[0], &value)?;
+    let parts = places.into_iter().zip(used.chunks(1));
+    let changed = Vec::from_iter(parts.filter(|(at, byte)| byte[0] != former(at)));
+    if !changed.is_empty() || len > before.len() {
+        keyspace.set_parts(&args[0], len, &changed)?;
     }
     Ok(reply)
 }

@@ -1,7 +1,7 @@
 //! Values as rows of bits. Bit 0 is the highest of the first byte.
 
 use crate::arguments::{Error, Outcome, integer, number, places};
-use crate::strings::{bytes, padded};
+use crate::strings::{bytes, padded_len};
 use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
@@ -43,13 +43,12 @@ pub(crate) fn getbit(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 pub(crate) fn setbit(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (offset, is_set) = (offset(number(&args[1]))?, zero_or_one(&args[2])?);
     let before = bytes(keyspace, &args[0])?;
-    let (was_set, mut value) = (
-        bit(before, offset),
-        padded(keyspace, before, offset / 8 + 1)?,
-    );
-    set_bit(&mut value, offset, is_set);
-    if value != before {
-        keyspace.set_value(&args[0], &value)?;
+    let len = padded_len(keyspace, before, offset / 8 + 1)?;
+    let (was_set, at) = (bit(before, offset), (offset / 8) as usize);
+    if was_set != is_set || len > before.len() {
+        let mut byte = [before.get(at).copied().unwrap_or(0)];
+        set_bit(&mut byte, offset % 8, is_set);
+        keyspace.set_parts(&args[0], len, &[(at, &byte)])?;
     }
     Ok(was_set.into())
 }
@@ -108,11 +107,12 @@ pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         return Ok(Value::Integer(-i64::from(is_set)));
     };
     let bits = range(entry.value(), &args[2..])?;
-    keyspace.count_bytes(bits.len() / 4);
     let found = masked(entry.value(), bits.clone()).find_map(|(at, byte, mask)| {
         let wanted = mask & if is_set { byte } else { !byte };
         (wanted != 0).then(|| at * 8 + wanted.leading_zeros() as usize)
     });
+    let passed = found.map_or(bits.len(), |found| found - bits.start);
+    keyspace.count_part(passed / 4, bits.len() / 4);
     // Without an end, the range continues with clear bits.
     let beyond = (!is_set && args.len() <= 3 && !bits.is_empty()).then_some(bits.end);
     Ok(found.or(beyond).map_or(Value::Integer(-1), Value::from))

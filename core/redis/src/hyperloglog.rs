@@ -7,8 +7,8 @@ mod sketch;
 use crate::arguments::{Error, Outcome};
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::Keyspace;
-use sketch::{INDEX_BITS, REGISTERS, Sketch};
+use flotilla_cache::{Entry, Keyspace};
+use sketch::{Changes, INDEX_BITS, REGISTERS, Sketch, dense};
 
 /// The bits of a hash that don't choose the register.
 const RANK_BITS: usize = 64 - INDEX_BITS;
@@ -83,17 +83,15 @@ fn estimate(registers: &[u8]) -> i64 {
     (core::f64::consts::LOG2_E / 2.0 * all * all / sum).round() as i64
 }
 
-fn find(keyspace: &Keyspace<'_>, key: &[u8]) -> Result<Option<Sketch>, Error> {
-    let Some(entry) = keyspace.string(key)? else {
-        return Ok(None);
-    };
-    keyspace.count_bytes(entry.value().len());
-    let sketch = Sketch::decode(entry.value());
+fn decode(keyspace: &Keyspace<'_>, value: &[u8]) -> Result<Sketch, Error> {
+    let read = value.len().min(2 * REGISTERS);
+    keyspace.count_part(read, value.len());
+    let sketch = Sketch::decode(value);
     // A sparse one is decoded byte by byte.
     if !sketch.as_ref().is_ok_and(Sketch::is_dense) {
-        keyspace.charge(entry.value().len().min(2 * REGISTERS) as u64)?;
+        keyspace.charge(read as u64)?;
     }
-    sketch.map(Some)
+    sketch
 }
 
 /// The highest value of each register, and whether any of the keys is dense.
@@ -101,7 +99,8 @@ fn union(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Result<(Vec<u8>, bool), Err
     keyspace.charge(REGISTERS_WORK)?;
     let (mut registers, mut is_dense) = (vec![0; REGISTERS], false);
     for key in keys {
-        if let Some(sketch) = find(keyspace, key)? {
+        if let Some(entry) = keyspace.string(key)? {
+            let sketch = decode(keyspace, entry.value())?;
             keyspace.charge(REGISTERS_WORK * u64::from(sketch.is_dense()))?;
             is_dense |= sketch.is_dense();
             sketch.merge_into(&mut registers);
@@ -110,16 +109,41 @@ fn union(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Result<(Vec<u8>, bool), Err
     Ok((registers, is_dense))
 }
 
-pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let known = find(keyspace, &args[0])?;
-    let (mut has_changed, mut sketch) = (known.is_none(), known.unwrap_or_default());
-    for element in &args[1..] {
+/// Calls `raise` with the register and the value of each element. Returns whether any call returned true.
+fn add(
+    keyspace: &Keyspace<'_>,
+    elements: &[Bytes],
+    mut raise: impl FnMut(u16, u8) -> bool,
+) -> Result<bool, Error> {
+    let mut has_changed = false;
+    for element in elements {
         keyspace.count_bytes(element.len());
         keyspace.charge(ELEMENT_WORK)?;
         let hash = hash(element);
         let rank = (hash >> INDEX_BITS | 1 << RANK_BITS).trailing_zeros() + 1;
-        has_changed |= sketch.raise((hash % REGISTERS as u64) as u16, rank as u8);
+        has_changed |= raise((hash % REGISTERS as u64) as u16, rank as u8);
     }
+    Ok(has_changed)
+}
+
+pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (known, elements) = (keyspace.string(&args[0])?.map(Entry::value), &args[1..]);
+    if let Some(value) = known
+        && let Some(packed) = dense(value)
+    {
+        let (len, mut changes) = (value.len(), Changes::default());
+        keyspace.count_part(0, len);
+        let has_changed = add(keyspace, elements, |index, rank| {
+            changes.raise(packed, index, rank)
+        })?;
+        if has_changed {
+            keyspace.set_parts(&args[0], len, &changes.parts())?;
+        }
+        return Ok(has_changed.into());
+    }
+    let mut sketch = known.map_or(Ok(Sketch::default()), |value| decode(keyspace, value))?;
+    let has_changed =
+        add(keyspace, elements, |index, rank| sketch.raise(index, rank))? || known.is_none();
     if has_changed {
         keyspace.set_value(&args[0], &sketch.encode())?;
     }

@@ -68,7 +68,14 @@ pub(crate) fn run(
     match row.run {
         Run::Write(function) => {
             check_keys(keyspace, row, words)?;
-            function(keyspace, &words[1..])
+            let reply = function(keyspace, &words[1..])?;
+            // The reply of GETEX or LMOVE is a copy, however little the command has written.
+            if let Value::Bulk(value) = &reply
+                && keyspace.level() >= Level::FIVE
+            {
+                keyspace.count_bytes(value.len());
+            }
+            Ok(reply)
         }
         Run::Script(function) => {
             let engine = engine.ok_or_else(crate::scripts::no_engine)?;

@@ -97,8 +97,7 @@ fn transfer(
     let Some(entry) = keyspace.get(key) else {
         return Ok(false);
     };
-    let (value, expires) = (entry.versioned().value, keyspace.expiry(entry));
-    let collection = entry.collection().cloned();
+    let (entry, expires) = (entry.clone(), keyspace.expiry(entry));
     keyspace.select(to.0);
     let is_free = existing == Existing::IsReplaced || keyspace.before_write(to.1).is_none();
     // The source goes first, so that its room is free.
@@ -109,9 +108,10 @@ fn transfer(
                 keyspace.delete(key);
                 keyspace.select(to.0);
             }
-            match collection {
+            match entry.collection().cloned() {
                 Some(collection) => keyspace.set_collection(to.1, collection, expires),
-                None => keyspace.set(to.1, &value, expires),
+                None if source == Source::Goes => keyspace.set_moved(to.1, &entry, expires),
+                None => keyspace.set(to.1, entry.value(), expires),
             }
         })
     });

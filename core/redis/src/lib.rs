@@ -31,6 +31,8 @@ mod lcs;
 mod levels;
 mod line;
 mod lists;
+#[cfg(test)]
+mod long_string_tests;
 mod members;
 mod messages;
 mod numbers;

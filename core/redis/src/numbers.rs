@@ -34,10 +34,9 @@ pub(crate) fn decrby(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 const MAX_FLOAT_BYTES: usize = 5 << 10;
 
 pub(crate) fn decimal(word: &[u8]) -> Result<Decimal, Error> {
-    let text = core::str::from_utf8(word)
-        .ok()
-        .filter(|text| text.len() < MAX_FLOAT_BYTES);
-    text.and_then(Decimal::read)
+    let short = (word.len() < MAX_FLOAT_BYTES).then_some(word);
+    short
+        .and_then(|word| Decimal::read(core::str::from_utf8(word).ok()?))
         .ok_or_else(|| Error::new("value is not a valid float"))
 }
 

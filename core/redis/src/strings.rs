@@ -16,13 +16,16 @@ pub(crate) fn bytes<'a>(keyspace: &'a Keyspace<'_>, key: &[u8]) -> Result<&'a [u
     Ok(keyspace.string(key)?.map_or(&[], Entry::value))
 }
 
-/// A copy of the value with at least `len` bytes. New ones are zero.
-pub(crate) fn padded(keyspace: &Keyspace<'_>, before: &[u8], len: u64) -> Result<Vec<u8>, Error> {
-    keyspace.check_value(len)?;
-    let mut value = before.to_vec();
-    value.resize(before.len().max(len as usize), 0);
-    keyspace.count_bytes(value.len());
-    Ok(value)
+/// The length of the value after a write that ends at `end`.
+pub(crate) fn padded_len(
+    keyspace: &Keyspace<'_>,
+    before: &[u8],
+    end: u64,
+) -> Result<usize, Refusal> {
+    keyspace.check_value(end)?;
+    let len = before.len().max(end as usize);
+    keyspace.count_part(0, len);
+    Ok(len)
 }
 
 pub(crate) fn get(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -45,7 +48,12 @@ pub(crate) fn getrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let value = value(keyspace, &args[0])?
         .filter(|_| start >= 0 || start <= end)
         .unwrap_or_default();
-    Ok(Value::Bulk(value.slice(places(start, end, value.len()))))
+    let places = places(start, end, value.len());
+    // A reply that shares the value keeps all of it, and makes the next partial write copy it.
+    Ok(Value::Bulk(match places.len() < value.len() / 2 {
+        true => Bytes::copy_from_slice(&value[places]),
+        false => value.slice(places),
+    }))
 }
 
 /// The options of SET and GETEX that name an expiry.
@@ -171,9 +179,10 @@ pub(crate) fn msetnx(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn append(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let whole = [bytes(keyspace, &args[0])?, &args[1]].concat();
-    keyspace.set_value(&args[0], &whole)?;
-    Ok(whole.len().into())
+    let offset = bytes(keyspace, &args[0])?.len();
+    let len = offset + args[1].len();
+    keyspace.set_parts(&args[0], len, &[(offset, &args[1])])?;
+    Ok(len.into())
 }
 
 pub(crate) fn setrange(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -184,10 +193,9 @@ pub(crate) fn setrange(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     if part.is_empty() {
         return Ok(before.len().into());
     }
-    let mut value = padded(keyspace, before, offset + part.len() as u64)?;
-    value[offset as usize..][..part.len()].copy_from_slice(part);
-    keyspace.set_value(key, &value)?;
-    Ok(value.len().into())
+    let len = padded_len(keyspace, before, offset + part.len() as u64)?;
+    keyspace.set_parts(key, len, &[(offset as usize, part)])?;
+    Ok(len.into())
 }
 
 #[cfg(test)]

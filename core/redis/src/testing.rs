@@ -36,13 +36,14 @@ impl ScriptEngine for Calls {
 }
 
 /// Its calendar begins 1,000 s after 1970.
+#[derive(Clone)]
 pub(crate) struct Tester {
     pub(crate) cache: Cache,
     index: u64,
     time: LogTime,
     database: u8,
     /// Of the latest entry.
-    work: u64,
+    pub(crate) work: u64,
 }
 
 impl Tester {
@@ -129,7 +130,7 @@ impl Tester {
 
     /// Each line is `command => reply`, `wait MILLISECONDS` or `select DATABASE`. A reply may end with `…`.
     #[track_caller]
-    pub(crate) fn check(&mut self, lines: &str) {
+    pub(crate) fn steps(&mut self, lines: &str) {
         for line in lines.lines().map(str::trim).filter(|line| !line.is_empty()) {
             match (line.split_once(" => "), line.split_once(' ')) {
                 (Some((command, expected)), _) => {
@@ -151,6 +152,12 @@ impl Tester {
                 _ => panic!("{line}"),
             }
         }
+    }
+
+    /// After the [steps](Tester::steps), it checks the cache and its snapshot.
+    #[track_caller]
+    pub(crate) fn check(&mut self, lines: &str) {
+        self.steps(lines);
         self.cache.check_invariants();
         assert_eq!(
             Cache::restore(Config::default(), &self.cache.snapshot()).as_ref(),

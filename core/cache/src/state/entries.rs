@@ -2,10 +2,11 @@
 
 use super::room::{Size, WhenFull};
 use super::{Applied, RemovalReason, Removed, State};
-use crate::store::{Content, Entry, key_hash};
+use crate::store::{Apart, Content, Entry, LONG_BYTES, Patch, key_hash};
 use crate::{Answer, Collection, Config, EntryId, Kind, Query, Refusal, TimeToLive};
 use bytes::Bytes;
-use flotilla_types::{CalendarTime, Duration, LogTime};
+use flotilla_types::{CalendarTime, Duration, Level, LogTime};
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// About what a change copies of a collection that a snapshot has.
@@ -22,6 +23,47 @@ enum Former {
     Absent,
     Expired(EntryId),
     Live { id: EntryId, size: u64 },
+}
+
+/// What a write stores.
+pub(super) enum NewValue<'a> {
+    String(Cow<'a, [u8]>),
+    Apart(Arc<Apart>),
+    /// A change of the key's long string, which it keeps in case the key itself is evicted for the write.
+    Patched(Arc<Apart>, Patch<'a>),
+}
+
+impl<'a> NewValue<'a> {
+    pub(super) fn patched(before: Option<&Entry>, patch: Patch<'a>) -> NewValue<'a> {
+        if let Some(long) = before.and_then(Entry::long_string) {
+            return NewValue::Patched(Arc::clone(long), patch);
+        }
+        let string = patch.applied_to(before.map_or(&[], Entry::value));
+        match string.len() < LONG_BYTES {
+            true => NewValue::String(string.into()),
+            false => NewValue::Apart(Apart::String(string).into()),
+        }
+    }
+
+    fn size(&self) -> u64 {
+        match self {
+            NewValue::String(string) => string.len() as u64,
+            NewValue::Apart(apart) => apart.size(),
+            NewValue::Patched(_, patch) => patch.len as u64,
+        }
+    }
+
+    /// The string for an [`Entry`], and what stands in its place.
+    fn whole(self) -> (Cow<'a, [u8]>, Option<Arc<Apart>>) {
+        match self {
+            NewValue::String(string) => (string, None),
+            NewValue::Apart(apart) => (Cow::default(), Some(apart)),
+            NewValue::Patched(long, patch) => (
+                patch.applied_to(long.string().unwrap_or_default()).into(),
+                None,
+            ),
+        }
+    }
 }
 
 impl State {
@@ -81,20 +123,20 @@ impl State {
         content: Content<'_>,
         out: &mut Applied,
     ) -> Result<(), Refusal> {
-        self.write_value(place, content, None, WhenFull::default(), out)
+        let (string, version, expires) = content;
+        let value = NewValue::String(string.into());
+        self.write_value(place, value, (version, expires), WhenFull::default(), out)
     }
 
     pub(super) fn write_value(
         &mut self,
         place: Place<'_>,
-        content: Content<'_>,
-        mut collection: Option<Arc<Collection>>,
+        value: NewValue<'_>,
+        (version, expires): (u64, Option<LogTime>),
         when_full: WhenFull,
         out: &mut Applied,
     ) -> Result<(), Refusal> {
-        let (value, _, expires) = content;
-        let given = (place.key.len() + value.len()) as u64
-            + collection.as_deref().map_or(0, Collection::size);
+        let given = place.key.len() as u64 + value.size();
         let (more, own) = match place.former {
             Former::Live { id, size } => (
                 Size {
@@ -106,7 +148,11 @@ impl State {
             Former::Absent | Former::Expired(_) => (Size::of_key(given), None),
         };
         self.check_room(given, more, own, when_full)?;
-        self.store.written += Size::of_key(given).memory();
+        // A clone keeps a long string only once, however many patches follow.
+        let is_counted = matches!(value, NewValue::Patched(..))
+            && self.level >= Level::FIVE
+            && own.is_some_and(|id| !self.store.patched.insert(id));
+        self.store.written += Size::of_key(if is_counted { more.bytes } else { given }).memory();
         // A new write to an expired key gets a new entry id.
         let known = match place.former {
             Former::Expired(entry) => {
@@ -122,16 +168,7 @@ impl State {
             Former::Absent => None,
         };
         if let Some(id) = known {
-            let (entry, before) = self.store.update(id, |entry| {
-                let former = entry.collection.take();
-                entry.overwrite(content);
-                entry.collection = core::mem::replace(&mut collection, former);
-            });
-            self.eviction.resize(id, entry.position, (before, given));
-            entry.count_write(id, &mut self.eviction);
-            if let Some(former) = collection {
-                former.discard(&mut self.store.garbage);
-            }
+            self.replace_value(id, value, (version, expires));
         } else {
             if !when_full.defers {
                 self.make_room(Size::of_key(given), None, out);
@@ -141,12 +178,45 @@ impl State {
             let position =
                 self.eviction
                     .insert_by_expiry(id, key_hash(place.key), given, expires.is_some());
+            let (string, apart) = value.whole();
+            let content = (&*string, version, expires);
             let mut entry = Entry::new(place.database, place.key, content, position);
-            entry.collection = collection;
+            entry.apart = entry.apart.or(apart);
             let is_new = self.store.insert(id, entry);
             debug_assert!(is_new, "{id} or its key was there already");
         }
         Ok(())
+    }
+
+    fn replace_value(
+        &mut self,
+        id: EntryId,
+        value: NewValue<'_>,
+        (version, expires): (u64, Option<LogTime>),
+    ) {
+        let mut former = None;
+        let (entry, before) = if let NewValue::Patched(long, patch) = value {
+            // With this reference, the string would be copied.
+            drop(long);
+            let before = self.store.entries[id.0].size();
+            self.store.patch(id, patch);
+            let (entry, _) = self.store.update(id, |entry| {
+                (entry.version, entry.expires) = (version, expires)
+            });
+            (entry, before)
+        } else {
+            let (string, apart) = value.whole();
+            self.store.update(id, |entry| {
+                former = entry.overwrite((&string, version, expires));
+                entry.apart = entry.apart.take().or(apart);
+            })
+        };
+        self.eviction
+            .resize(id, entry.position, (before, entry.size()));
+        entry.count_write(id, &mut self.eviction);
+        if let Some(former) = former.as_deref().and_then(Apart::collection) {
+            former.discard(&mut self.store.garbage);
+        }
     }
 
     /// See [`Keyspace::change`](super::Keyspace::change). Returns the number of changes. Room is made afterwards,
@@ -170,7 +240,10 @@ impl State {
         }
         let (mut changes, mut exists) = (0, true);
         let (entry, before) = self.store.update(id, |entry| {
-            let collection = Arc::make_mut(entry.collection.as_mut().expect("it has one"));
+            let Some(Apart::Collection(collection)) = entry.apart.as_mut().map(Arc::make_mut)
+            else {
+                unreachable!("{id} has a collection");
+            };
             change(collection);
             (changes, exists) = (
                 core::mem::take(&mut collection.changes),

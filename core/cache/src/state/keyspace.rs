@@ -3,9 +3,11 @@
 mod atomic;
 mod collections;
 mod databases;
+mod strings;
 
 pub(super) use atomic::Compiled;
 
+use super::entries::NewValue;
 use super::operations::{Applying, Executed};
 use super::room::WhenFull;
 use super::{Applied, Cache, State};
@@ -308,10 +310,10 @@ impl Keyspace<'_> {
         }
     }
 
-    fn check_sizes(&self, key: &[u8], value: &[u8]) -> Result<(), Refusal> {
+    fn check_sizes(&self, key: &[u8], value_bytes: usize) -> Result<(), Refusal> {
         match self.config.check_key_length(key) {
             Some(refusal) => Err(self.refuse(refusal)),
-            None => self.check_value(value.len() as u64),
+            None => self.check_value(value_bytes as u64),
         }
     }
 
@@ -326,7 +328,7 @@ impl Keyspace<'_> {
         value: &[u8],
         expires: Option<CalendarTime>,
     ) -> Result<(), Refusal> {
-        self.check_sizes(key, value)?;
+        self.check_sizes(key, value.len())?;
         match self.log_time(expires) {
             Some(expires) if expires <= self.now => {
                 self.delete(key);
@@ -338,14 +340,14 @@ impl Keyspace<'_> {
 
     /// Like [`Keyspace::set`], but the key keeps its expiry.
     pub fn set_value(&mut self, key: &[u8], value: &[u8]) -> Result<(), Refusal> {
-        self.check_sizes(key, value)?;
+        self.check_sizes(key, value.len())?;
         self.write(key, value, |before| before)
     }
 
     /// Sets all keys, without an expiry, or none.
     pub fn set_all(&mut self, pairs: &[[Bytes; 2]]) -> Result<(), Refusal> {
         let may_fail = |[key, value]: &[Bytes; 2]| {
-            self.check_sizes(key, value).is_err()
+            self.check_sizes(key, value.len()).is_err()
                 || self.state().may_lack_room((key.len() + value.len()) as u64)
         };
         let set = |keyspace: &mut Keyspace<'_>| {
@@ -376,7 +378,8 @@ impl Keyspace<'_> {
         let (state, out, index) = self.writable();
         let (place, before) = state.place(database, key);
         let expires = expiry(before.and_then(|entry| entry.expires));
-        let written = state.write_value(place, (value, index.0, expires), None, when_full, out);
+        let value = NewValue::String(value.into());
+        let written = state.write_value(place, value, (index.0, expires), when_full, out);
         written.map_err(|refusal| self.refuse(refusal))
     }
 

@@ -1,9 +1,10 @@
 //! Executes operations, alone and in batches and series.
 
+use super::entries::NewValue;
 use super::keyspace::{Compiled, Interpreter, STEP_WORK};
 use super::room::{Size, WhenFull};
 use super::{Applied, State};
-use crate::store::Entry;
+use crate::store::{Entry, Patch};
 use crate::{Answer, Condition, Config, Expiry, Notice, Operation, Refusal, SessionId};
 use bytes::Bytes;
 use flotilla_types::{Index, KnownBug, Level, Mutants};
@@ -161,8 +162,12 @@ impl State {
         if given > limit {
             return Err(Answer::Refused(Refusal::ValueTooLong { given, limit }));
         }
-        let (whole, version) = ([before, value].concat(), index.0);
-        self.write(place, (&whole, version, expires), out)?;
+        let patch = Patch {
+            len: given as usize,
+            parts: &[(before.len(), value)],
+        };
+        let (value, version) = (NewValue::patched(cached, patch), index.0);
+        self.write_value(place, value, (version, expires), WhenFull::default(), out)?;
         let bytes = given;
         Ok(Answer::Appended { bytes, version })
     }
@@ -297,7 +302,9 @@ impl State {
 /// The value as a number, if an increment would write it the same way. So `+1` and `01` are not
 /// numbers, and adding 0 never changes a value.
 fn parse_number(value: &[u8]) -> Option<i64> {
-    let number: i64 = core::str::from_utf8(value).ok()?.parse().ok()?;
+    // No number is longer, and the rest of a long value is not read.
+    let digits = &value[..value.len().min(20)];
+    let number: i64 = core::str::from_utf8(digits).ok()?.parse().ok()?;
     (number.to_string().as_bytes() == value).then_some(number)
 }
 

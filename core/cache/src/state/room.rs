@@ -6,7 +6,7 @@ use crate::policy::EvictionPolicy;
 use crate::refusal::Refusal;
 use crate::{AddedConfig, ClusterSettings};
 use core::hash::{Hash, Hasher};
-use flotilla_types::Level;
+use flotilla_types::{Level, Set};
 
 /// What a key needs besides its bytes: its entry, and its places in the index, the policy and the order of
 /// expiry. The formula decides what is evicted, so it changes only with the level.
@@ -240,10 +240,18 @@ impl Cache {
     }
 
     /// Grows by the memory of each key that is written. A clone of the cache keeps at most the growth since then
-    /// from being freed.
+    /// from being freed. From level 5 on, partial writes of a long string count its whole length only once for each
+    /// snapshot that a replica begins, and for each round of digests.
     #[must_use]
     pub fn memory_written(&self) -> u64 {
         self.state.store.written
+    }
+
+    /// A clone now has the long strings, so the next partial write of each copies it, and counts that as
+    /// [written](Cache::memory_written). Real copies are not counted, because a replay makes other ones.
+    #[doc(hidden)]
+    pub fn expect_copies(&mut self) {
+        self.state.store.patched = Set::new();
     }
 
     /// How many lists and streams without an expiry were evicted since this cache was made or restored. They are

@@ -2,39 +2,26 @@
 
 use super::State;
 
-/// It ends with [`State::keep_changes`] or [`State::undo_changes`].
+/// It ends with [`State::keep_changes`] or [`State::undo_changes`], after all that began within it.
 #[must_use]
-pub(super) struct Savepoint {
-    state: State,
-    /// The store takes back only the outermost changes. So a savepoint within another one has all keys.
-    is_inner: bool,
-}
+pub(super) struct Savepoint(State);
 
 impl State {
     pub(super) fn begin_changes(&mut self) -> Savepoint {
-        let is_inner = self.store.can_undo();
-        if is_inner {
-            let state = self.clone();
-            return Savepoint { state, is_inner };
-        }
         let without_keys = self.store.begin_changes();
         let store = core::mem::replace(&mut self.store, without_keys);
         let state = self.clone();
         self.store = store;
-        Savepoint { state, is_inner }
+        Savepoint(state)
     }
 
-    pub(super) fn keep_changes(&mut self, savepoint: Savepoint) {
-        if !savepoint.is_inner {
-            self.store.keep_changes();
-        }
+    pub(super) fn keep_changes(&mut self, _: Savepoint) {
+        self.store.keep_changes();
     }
 
     pub(super) fn undo_changes(&mut self, savepoint: Savepoint) {
-        let changed = core::mem::replace(self, savepoint.state);
-        if !savepoint.is_inner {
-            let before = core::mem::replace(&mut self.store, changed.store);
-            self.store.undo_changes(before);
-        }
+        let changed = core::mem::replace(self, savepoint.0);
+        let before = core::mem::replace(&mut self.store, changed.store);
+        self.store.undo_changes(before);
     }
 }

@@ -2,28 +2,121 @@
 //!
 //! A clone of the store would serve, but then each change would copy a path through every index. So the store notes
 //! the former value of each entry that changes, and is cloned only before a change of many keys.
+//!
+//! A note shares a long string with the store, also while that changes in place. It then keeps the overwritten bytes.
 
-use super::{Entry, Store};
+use super::{Apart, Entry, Patch, Store};
 use crate::EntryId;
 use core::ops::Deref;
-use flotilla_types::{Map, NumberMap};
+use ecow::EcoBytes;
+use flotilla_types::{Map, NumberMap, Set};
 use std::sync::Arc;
+
+/// Overwritten bytes may take this fraction of their string's length. Beyond it, the string is copied once.
+const OVERWRITTEN_DIVISOR: usize = 8;
 
 /// By [`EntryId`]. All changes pass its methods, so that none is missed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Entries {
     all: NumberMap<Entry>,
-    undo: Undo,
+    /// One for each open savepoint, the innermost last. Each sees every change.
+    undo: Vec<Undo>,
+}
+
+#[derive(Clone, Debug)]
+enum Undo {
+    Notes(Notes),
+    /// A store with the former entries.
+    Copy(Arc<Store>),
 }
 
 #[derive(Clone, Debug, Default)]
-enum Undo {
-    #[default]
-    Off,
+struct Notes {
     /// What each entry was before its first change. `None` if it is new.
-    Former(Map<u64, Option<Entry>>),
-    /// A store with the former entries.
-    Copy(Arc<Store>),
+    entries: Map<u64, Option<Entry>>,
+    /// The long strings of those entries, by their [`address`], because RENAME moves a string to another entry.
+    strings: Map<usize, FormerString>,
+}
+
+#[derive(Clone, Debug)]
+struct FormerString {
+    id: u64,
+    len: usize,
+    /// Offsets with their former bytes, the oldest first.
+    overwritten: Vec<(usize, EcoBytes)>,
+    /// How much more memory those may take.
+    room: usize,
+}
+
+/// It identifies a string as long as a note keeps that. No result depends on the number.
+fn address(long: &Arc<Apart>) -> usize {
+    Arc::as_ptr(long).addr()
+}
+
+impl FormerString {
+    /// Keeps what the patch will overwrite. Returns false if there is no room for all of it.
+    fn keep(&mut self, string: &[u8], patch: Patch<'_>) -> bool {
+        for (offset, part) in patch.parts.iter().filter(|(offset, _)| *offset < self.len) {
+            let bytes = &string[*offset..self.len.min(offset + part.len())];
+            let Some(room) = self
+                .room
+                .checked_sub(size_of::<(usize, EcoBytes)>() + bytes.len())
+            else {
+                return false;
+            };
+            self.room = room;
+            self.overwritten.push((*offset, bytes.into()));
+        }
+        true
+    }
+}
+
+impl Notes {
+    fn add(&mut self, id: u64, all: &NumberMap<Entry>) {
+        self.entries.get_or_insert_with(id, || {
+            let entry = all.get(id)?;
+            if let Some(long) = entry.long_string() {
+                let len = entry.value().len();
+                let former = FormerString {
+                    id,
+                    len,
+                    overwritten: Vec::new(),
+                    room: len / OVERWRITTEN_DIVISOR,
+                };
+                self.strings.insert(address(long), former);
+            }
+            Some(entry.clone())
+        });
+    }
+
+    /// Gives up its reference to the string, if it has one and can take the patch back. Only a string with one reference
+    /// changes in place.
+    fn before_patch(&mut self, long: &Arc<Apart>, patch: Patch<'_>) -> Option<FormerString> {
+        let former = self.strings.get_mut(&address(long))?;
+        if !former.keep(long.string()?, patch) {
+            return None;
+        }
+        let former = self.strings.remove(&address(long))?;
+        self.entry_mut(former.id).apart = None;
+        Some(former)
+    }
+
+    fn after_patch(&mut self, long: &Arc<Apart>, former: FormerString) {
+        self.entry_mut(former.id).apart = Some(Arc::clone(long));
+        self.strings.insert(address(long), former);
+    }
+
+    fn entry_mut(&mut self, id: u64) -> &mut Entry {
+        let entry = self.entries.get_mut(&id).and_then(Option::as_mut);
+        entry.expect("a former string has its entry")
+    }
+}
+
+fn all_notes(undo: &mut [Undo]) -> impl Iterator<Item = &mut Notes> {
+    undo.iter_mut().filter_map(|undo| match undo {
+        Undo::Notes(notes) => Some(notes),
+        Undo::Copy(_) => None,
+    })
 }
 
 impl Deref for Entries {
@@ -47,14 +140,30 @@ impl Entries {
 
     pub(super) fn remove(&mut self, id: u64) -> Option<Entry> {
         self.note(id);
-        let removed = self.all.remove(id);
         // Otherwise keys that come and go would pile up.
-        if let Undo::Former(former) = &mut self.undo
-            && former[&id].is_none()
-        {
-            former.remove(&id);
+        for notes in all_notes(&mut self.undo).filter(|notes| notes.entries[&id].is_none()) {
+            notes.entries.remove(&id);
         }
-        removed
+        self.all.remove(id)
+    }
+
+    /// The entry has a long string. Returns its former length.
+    pub(super) fn patch(&mut self, id: u64, patch: Patch<'_>) -> u64 {
+        self.note(id);
+        let long = self.all.get_mut(id).and_then(|entry| entry.apart.as_mut());
+        let long = long.expect("the entry has a long string");
+        let len_before = long.size();
+        let all = all_notes(&mut self.undo);
+        let noted =
+            Vec::from_iter(all.filter_map(|notes| Some((notes.before_patch(long, patch)?, notes))));
+        match Arc::get_mut(long) {
+            Some(Apart::String(string)) => patch.apply(string),
+            _ => *long = Apart::String(patch.applied_to(long.string().unwrap_or_default())).into(),
+        }
+        for (former, notes) in noted {
+            notes.after_patch(long, former);
+        }
+        len_before
     }
 
     pub(super) fn share_with(&mut self, other: &Entries) {
@@ -62,55 +171,67 @@ impl Entries {
     }
 
     fn note(&mut self, id: u64) {
-        if let Undo::Former(former) = &mut self.undo {
-            former.get_or_insert_with(id, || self.all.get(id).cloned());
-        }
+        all_notes(&mut self.undo).for_each(|notes| notes.add(id, &self.all));
     }
 }
 
 impl Store {
     /// Between [`Store::begin_changes`] and their end.
+    #[cfg(test)]
     pub(crate) fn can_undo(&self) -> bool {
-        !matches!(self.entries.undo, Undo::Off)
+        !self.entries.undo.is_empty()
     }
 
     /// Returns what [`Store::undo_changes`] needs besides the entries.
     pub(crate) fn begin_changes(&mut self) -> Store {
-        self.entries.undo = Undo::Former(Map::new());
+        self.entries.undo.push(Undo::Notes(Notes::default()));
         self.without_keys()
     }
 
     pub(crate) fn keep_changes(&mut self) {
-        self.entries.undo = Undo::Off;
+        self.entries.undo.pop();
     }
 
     pub(crate) fn undo_changes(&mut self, before: Store) {
-        self.restore_entries();
+        match self.entries.undo.pop().expect("changes have begun") {
+            Undo::Notes(notes) => self.restore(notes),
+            Undo::Copy(copy) => self.replace(Arc::unwrap_or_clone(copy)),
+        }
         (self.written, self.evicted_queues) = (before.written, before.evicted_queues);
-        self.garbage = before.garbage;
+        (self.garbage, self.patched) = (before.garbage, before.patched);
     }
 
     /// Before a change of many keys, for which a clone is cheaper than a note of each.
     pub(crate) fn expect_many_changes(&mut self) {
-        if let Undo::Former(_) = self.entries.undo {
-            let mut copy = self.clone();
-            copy.restore_entries();
-            self.entries.undo = Undo::Copy(copy.into());
+        let mut all = core::mem::take(&mut self.entries.undo);
+        for undo in &mut all {
+            if let Undo::Notes(notes) = undo {
+                let mut copy = self.clone();
+                copy.restore(core::mem::take(notes));
+                *undo = Undo::Copy(copy.into());
+            }
         }
+        self.entries.undo = all;
     }
 
     /// Removes all keys at once.
     pub(crate) fn clear(&mut self) {
         self.expect_many_changes();
-        let mut empty = self.without_keys();
-        empty.written += self.bytes;
-        empty.entries.undo = core::mem::take(&mut self.entries.undo);
-        *self = empty;
+        self.written += self.bytes;
+        self.patched = Set::new();
+        self.replace(self.without_keys());
+    }
+
+    /// Each open savepoint has a copy, so it needs no notes.
+    fn replace(&mut self, mut other: Store) {
+        other.entries.undo = core::mem::take(&mut self.entries.undo);
+        *self = other;
     }
 
     fn without_keys(&self) -> Store {
         Store {
             written: self.written,
+            patched: self.patched.clone(),
             secret: self.secret,
             evicted_queues: self.evicted_queues,
             garbage: self.garbage.clone(),
@@ -118,17 +239,26 @@ impl Store {
         }
     }
 
-    fn restore_entries(&mut self) {
-        match core::mem::take(&mut self.entries.undo) {
-            Undo::Off => {}
-            Undo::Copy(copy) => *self = Arc::unwrap_or_clone(copy),
-            Undo::Former(former) => {
-                for (id, entry) in &former {
-                    self.remove(EntryId(*id));
-                    if let Some(entry) = entry {
-                        self.insert(EntryId(*id), entry.clone());
-                    }
-                }
+    fn restore(&mut self, Notes { entries, strings }: Notes) {
+        for (id, entry) in &entries {
+            self.remove(EntryId(*id));
+            if let Some(entry) = entry {
+                self.insert(EntryId(*id), entry.clone());
+            }
+        }
+        // Without these references, the strings change back in place.
+        drop(entries);
+        for FormerString {
+            id,
+            len,
+            overwritten,
+            ..
+        } in strings.values()
+        {
+            let parts = overwritten.iter().rev();
+            let parts = &Vec::from_iter(parts.map(|(offset, bytes)| (*offset, &bytes[..])));
+            if !parts.is_empty() || self.entries[*id].value().len() != *len {
+                self.patch(EntryId(*id), Patch { len: *len, parts });
             }
         }
     }

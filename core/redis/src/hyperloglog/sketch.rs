@@ -10,6 +10,7 @@
 //! | `1vvvvvnn` | n + 1 that are v + 1 |
 
 use crate::arguments::Error;
+use std::collections::BTreeMap;
 
 pub(super) const INDEX_BITS: usize = 14;
 pub(super) const REGISTERS: usize = 1 << INDEX_BITS;
@@ -48,12 +49,67 @@ fn pack([a, b, c, d]: [u8; 4]) -> [u8; 3] {
     [a | b << 6, b >> 2 | c << 4, c >> 4 | d << 2]
 }
 
+/// `bytes` have the register. Returns whether it was lower.
+fn raise_packed(bytes: &mut [u8; 3], index: u16, value: u8) -> bool {
+    let (mut four, at) = (unpack(*bytes), usize::from(index % 4));
+    let is_lower = four[at] < value;
+    if is_lower {
+        four[at] = value;
+        *bytes = pack(four);
+    }
+    is_lower
+}
+
+const fn header(encoding: u8) -> [u8; HEADER_BYTES] {
+    [
+        b'H', b'Y', b'L', b'L', encoding, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x80,
+    ]
+}
+
+/// The registers of a value, if it is dense.
+pub(super) fn dense(value: &[u8]) -> Option<&[[u8; 3]]> {
+    match value.split_first_chunk::<HEADER_BYTES>()? {
+        ([b'H', b'Y', b'L', b'L', DENSE, ..], body) if body.len() == DENSE_BYTES => {
+            Some(body.as_chunks().0)
+        }
+        _ => None,
+    }
+}
+
+/// Changes of dense registers, which need no copy of the others.
+#[derive(Default)]
+pub(super) struct Changes(BTreeMap<usize, [u8; 3]>);
+
+impl Changes {
+    /// Like [`Sketch::raise`].
+    pub(super) fn raise(&mut self, packed: &[[u8; 3]], index: u16, value: u8) -> bool {
+        let at = usize::from(index / 4);
+        let mut bytes = *self.0.get(&at).unwrap_or(&packed[at]);
+        let is_lower = raise_packed(&mut bytes, index, value);
+        if is_lower {
+            self.0.insert(at, bytes);
+        }
+        is_lower
+    }
+
+    /// Offsets in the value, with their new bytes.
+    pub(super) fn parts(&self) -> Vec<(usize, &[u8])> {
+        let mut parts = vec![(0, &const { header(DENSE) }[..])];
+        parts.extend(
+            self.0
+                .iter()
+                .map(|(at, bytes)| (HEADER_BYTES + 3 * at, &bytes[..])),
+        );
+        parts
+    }
+}
+
 impl Sketch {
     pub(super) fn decode(value: &[u8]) -> Result<Sketch, Error> {
+        if let Some(packed) = dense(value) {
+            return Ok(Sketch::Dense(packed.to_vec()));
+        }
         match value.split_first_chunk::<HEADER_BYTES>() {
-            Some(([b'H', b'Y', b'L', b'L', DENSE, ..], body)) if body.len() == DENSE_BYTES => {
-                Ok(Sketch::Dense(body.as_chunks().0.to_vec()))
-            }
             Some(([b'H', b'Y', b'L', b'L', SPARSE, ..], body)) => decode_runs(body)
                 .map(Sketch::Sparse)
                 .ok_or_else(|| Error("INVALIDOBJ Corrupted HLL object detected".into())),
@@ -64,11 +120,10 @@ impl Sketch {
     }
 
     pub(super) fn encode(mut self) -> Vec<u8> {
-        let header = |encoding: u8| [&b"HYLL"[..], &[encoding], &[0; 10], &[0x80]].concat();
         match &self {
-            Sketch::Dense(packed) => [&header(DENSE), packed.as_flattened()].concat(),
+            Sketch::Dense(packed) => [&header(DENSE)[..], packed.as_flattened()].concat(),
             Sketch::Sparse(set) => {
-                let mut value = header(SPARSE);
+                let mut value = header(SPARSE).to_vec();
                 encode_runs(set, &mut value);
                 if value.len() <= SPARSE_BYTES_MAX {
                     return value;
@@ -118,13 +173,7 @@ impl Sketch {
                 Err(at) => set.insert(at, (index, value)),
             },
             Sketch::Dense(packed) => {
-                let (bytes, at) = (&mut packed[usize::from(index / 4)], usize::from(index % 4));
-                let mut four = unpack(*bytes);
-                if four[at] >= value {
-                    return false;
-                }
-                four[at] = value;
-                *bytes = pack(four);
+                return raise_packed(&mut packed[usize::from(index / 4)], index, value);
             }
         }
         true

@@ -89,7 +89,7 @@ mod tests {
     fn change(keyspace: &mut Keyspace<'_>, rng: &mut Rng, is_plain: bool) {
         let key = [rng.below(30) as u8];
         let expires = rng.chance(500_000).then(|| CalendarTime(1 + rng.below(9)));
-        match rng.below(50) {
+        match rng.below(80) {
             0 => keyspace.flush(None).unwrap(),
             1 => keyspace.flush(Some(1)).unwrap(),
             2 => keyspace.swap([0, 1]).unwrap(),
@@ -113,11 +113,30 @@ mod tests {
             20..30 => drop(keyspace.change(&key, Kind::Set, 200, &mut |set| {
                 set.put(&[rng.below(3) as u8], b"");
             })),
+            50.. => change_long_string(keyspace, rng),
             _ => {
                 let value = vec![key[0]; rng.below(3) as usize * 60];
                 keyspace.set(&key, &value, expires).unwrap();
             }
         }
+    }
+
+    fn change_long_string(keyspace: &mut Keyspace<'_>, rng: &mut Rng) {
+        let [key, other] = [(); 2].map(|()| [b'l', rng.below(2) as u8]);
+        if rng.chance(200_000)
+            && let Some(entry) = keyspace.peek(&key).cloned()
+        {
+            keyspace.delete(&key);
+            return keyspace.set_moved(&other, &entry, None).unwrap();
+        }
+        let (offset, part) = (
+            4_000 + rng.below(300) as usize,
+            vec![rng.below(256) as u8; 1 << rng.below(10)],
+        );
+        let len = keyspace.peek(&key).map_or(0, |it| it.value().len());
+        keyspace
+            .set_parts(&key, len.max(offset + part.len()), &[(offset, &part)])
+            .unwrap();
     }
 
     fn with_keyspace(cache: &mut Cache, index: u64, action: impl FnOnce(&mut Keyspace<'_>)) {
@@ -133,11 +152,16 @@ mod tests {
     fn an_undo_gives_the_state_that_a_clone_has_kept() {
         let (mut rng, mut evictions) = (Rng::new(1), 0);
         let mut cache = Cache::new(Config {
-            capacity_bytes: 1_024,
+            capacity_bytes: 10_000,
             ..Config::default()
         });
         for index in 1..2_000 {
             let (fails, mut expected) = (rng.chance(500_000), cache.clone());
+            // Strings that the clone shares would not change in place.
+            for (id, entry) in cache.iter().filter(|_| index % 4 > 0) {
+                let own = entry.apart.as_deref().cloned().map(Into::into);
+                expected.state.store.update(id, |it| it.apart = own);
+            }
             if !fails {
                 let mut rng = rng.clone();
                 with_keyspace(&mut expected, index, |keyspace| {

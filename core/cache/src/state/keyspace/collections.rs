@@ -2,9 +2,10 @@
 
 use super::{Keyspace, WRITE_WORK};
 use crate::collection::EMPTY;
+use crate::state::entries::NewValue;
+use crate::store::Apart;
 use crate::{Collection, Entry, Kind, Notice, Refusal};
 use flotilla_types::CalendarTime;
-use std::sync::Arc;
 
 /// For an item that is added, changed or removed.
 const CHANGE_WORK: u64 = 30;
@@ -68,13 +69,13 @@ impl Keyspace<'_> {
             self.delete(key);
             return Ok(());
         }
-        self.check_sizes(key, &[])?;
+        self.check_sizes(key, 0)?;
         self.count(WRITE_WORK);
         let (database, when_full, kind) = (self.database, self.when_full, collection.kind());
         let (state, out, index) = self.writable();
         let (place, _) = state.place(database, key);
-        let collection = Some(Arc::new(collection));
-        let written = state.write_value(place, (&[], index.0, expires), collection, when_full, out);
+        let value = NewValue::Apart(Apart::Collection(collection).into());
+        let written = state.write_value(place, value, (index.0, expires), when_full, out);
         written.map_err(|refusal| self.refuse(refusal))?;
         if is_awaited(kind)
             && let Some((entry, _)) = self.state().store.find(database, key)

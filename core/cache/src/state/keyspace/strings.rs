@@ -1,0 +1,72 @@
+//! Writes of strings that cost less than their length.
+
+use super::{Keyspace, WRITE_WORK};
+use crate::state::entries::NewValue;
+use crate::store::Patch;
+use crate::{Entry, Refusal};
+use flotilla_types::{CalendarTime, Level};
+
+impl Keyspace<'_> {
+    /// Counts the bytes that a command has `touched`. Below level 5, it counts the `whole` instead.
+    #[doc(hidden)]
+    pub fn count_part(&self, touched: usize, whole: usize) {
+        self.count_bytes(if self.level() >= Level::FIVE {
+            touched
+        } else {
+            whole
+        });
+    }
+
+    /// Pads a string or an absent key with zeros to `len`, which is at least its length, and writes each part at its
+    /// offset. Otherwise it is like [`Keyspace::set_value`].
+    #[doc(hidden)]
+    pub fn set_parts(
+        &mut self,
+        key: &[u8],
+        len: usize,
+        parts: &[(usize, &[u8])],
+    ) -> Result<(), Refusal> {
+        self.check_sizes(key, len)?;
+        let (patch, when_full) = (Patch { len, parts }, self.when_full);
+        let (place, before) = self.state().place(self.database, key);
+        let expires = before.and_then(|entry| entry.expires);
+        let long = before.filter(|entry| entry.long_string().is_some());
+        let touched = long.map_or(len, |entry| patch.bytes(entry.value().len()));
+        self.count(WRITE_WORK);
+        self.count_part(key.len() + touched, key.len() + len);
+        let value = NewValue::patched(before, patch);
+        let (state, out, index) = self.writable();
+        let written = state.write_value(place, value, (index.0, expires), when_full, out);
+        written.map_err(|refusal| self.refuse(refusal))
+    }
+
+    /// Like [`Keyspace::set`], with the string of an entry that was just deleted.
+    #[doc(hidden)]
+    pub fn set_moved(
+        &mut self,
+        key: &[u8],
+        from: &Entry,
+        expires: Option<CalendarTime>,
+    ) -> Result<(), Refusal> {
+        let (at, when_full) = (self.log_time(expires), self.when_full);
+        let Some(long) = from
+            .long_string()
+            .filter(|_| at.is_none_or(|at| at > self.now))
+        else {
+            return self.set(key, from.value(), expires);
+        };
+        self.check_sizes(key, from.value().len())?;
+        self.count(WRITE_WORK);
+        self.count_part(key.len(), key.len() + from.value().len());
+        let (place, _) = self.state().place(self.database, key);
+        let (state, out, index) = self.writable();
+        let written = state.write_value(
+            place,
+            NewValue::Apart(long.clone()),
+            (index.0, at),
+            when_full,
+            out,
+        );
+        written.map_err(|refusal| self.refuse(refusal))
+    }
+}
