@@ -134,7 +134,7 @@ impl Replica {
             self.release_writes(now, out);
             self.advance_time_if_due(now);
             self.eviction.ask_model_if_due(&self.shared, now, out);
-            if self.snapshots.replace_refused(&self.shared, out) {
+            if self.snapshots.replace_refused(&mut self.shared, out) {
                 self.propose_own(now, LogCommand::Advance);
             }
             self.process_output(now, out);
@@ -347,7 +347,7 @@ impl Replica {
             return;
         }
         self.serve_reads(now, out);
-        self.snapshots.take_if_due(&self.shared, out);
+        self.snapshots.take_if_due(&mut self.shared, out);
         self.trim_quarantine(now, out);
         self.advance_shutdown(now, out);
         self.record_commit_if_idle(now);

@@ -64,7 +64,7 @@ impl Snapshots {
     }
 
     /// Returns whether the log needs a further entry first, because the next snapshot must cover more.
-    pub(crate) fn replace_refused(&mut self, shared: &Shared, out: &mut Effects) -> bool {
+    pub(crate) fn replace_refused(&mut self, shared: &mut Shared, out: &mut Effects) -> bool {
         let Refusals { covers, count } = self.refusals;
         if count < MAX_REFUSALS || covers.index != self.taken_at {
             return false;

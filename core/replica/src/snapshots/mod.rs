@@ -81,7 +81,7 @@ impl Snapshots {
     }
 
     /// A follower that catches up delays the leader's next snapshot, but not beyond the limits in bytes and work.
-    pub(crate) fn take_if_due(&mut self, shared: &Shared, out: &mut Effects) {
+    pub(crate) fn take_if_due(&mut self, shared: &mut Shared, out: &mut Effects) {
         let entries = shared.applied.index.since(self.taken_at);
         let (threshold, limit) = (entries_interval(shared), snapshot_interval(shared));
         let bytes = self.applied_bytes;
@@ -132,7 +132,7 @@ impl Snapshots {
     }
 
     /// Begins to write a snapshot. Consensus drops old entries once it is durable.
-    pub(crate) fn take(&mut self, shared: &Shared, why: SnapshotReason, out: &mut Effects) {
+    pub(crate) fn take(&mut self, shared: &mut Shared, why: SnapshotReason, out: &mut Effects) {
         // Only the known bug `AnswersBeforeCommit` applies entries before they are committed.
         let early = shared.applied.index > shared.raft.commit();
         if shared.applied.index <= self.taken_at || self.queue.is_busy() || early {
@@ -140,6 +140,7 @@ impl Snapshots {
         }
         self.taken_at = shared.applied.index;
         (self.applied_bytes, self.applied_work) = (0, 0);
+        shared.cache.expect_copies();
         self.pacing.begin_snapshot(&shared.cache);
         let covers = shared.applied;
         let membership = Arc::clone(shared.raft.membership_at(covers.index));

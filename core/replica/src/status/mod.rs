@@ -177,7 +177,7 @@ impl Replica {
         }
         if self.comparison.prepare_repair(&mut self.shared, now) {
             self.snapshots
-                .take(&self.shared, SnapshotReason::ServerDiffers, out);
+                .take(&mut self.shared, SnapshotReason::ServerDiffers, out);
         }
     }
 }
