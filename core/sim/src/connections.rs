@@ -127,9 +127,10 @@ impl World {
             client,
         )));
         let release = self.current_scenario().release;
+        let seed = self.current_scenario().seed;
         let has_reliable_links = self.has_reliable_links();
         let served = self.served.get_or_insert_with(client, || {
-            Served::new(client, rng, release, has_reliable_links).into()
+            Served::new(client, rng, release, has_reliable_links, seed).into()
         });
         let events = &mut self.connection_events;
         if let Err(node) = Arc::make_mut(served).act(now, action, &self.nodes, events) {

@@ -70,6 +70,8 @@ pub enum FormerBehavior {
     LateTransfersCount,
     /// SENTINEL lacks Valkey's names with PRIMARY.
     NoPrimaryNames,
+    /// Simulated clients have no dialogues on long strings.
+    NoLongStrings,
 }
 
 impl Release {
@@ -104,6 +106,7 @@ impl Release {
             | FormerBehavior::HoldsRequestsInOrder
             | FormerBehavior::DowntimeLostWhileAhead
             | FormerBehavior::LateTransfersCount
+            | FormerBehavior::NoLongStrings
             | FormerBehavior::NoPrimaryNames => Release::V0_4,
         };
         self <= last

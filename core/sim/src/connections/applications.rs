@@ -9,6 +9,7 @@ mod discovery;
 mod groups;
 mod jobs;
 mod lists;
+mod long_strings;
 mod others;
 mod transfers;
 mod wakeups;
@@ -45,6 +46,7 @@ pub(super) struct Program {
     rest: Option<Duration>,
     last_attempts: u32,
     uses_sentinel_port: bool,
+    has_long_strings: bool,
 }
 
 /// What a program needs to make up commands.
@@ -162,6 +164,7 @@ impl Program {
         (number, place): (u32, u32),
         mut rng: Rng,
         release: Release,
+        seed: u64,
     ) -> Option<Program> {
         let &Action::RunApplication {
             client,
@@ -185,6 +188,10 @@ impl Program {
             wakes_at: Some(now + Duration(rng.below(pause.0))),
             rest: None,
             last_attempts: 0,
+            // Every other run has them. On more connections, they would fill a small cache.
+            has_long_strings: seed % 2 == 1
+                && place == 0
+                && !release.has(FormerBehavior::NoLongStrings),
             uses_sentinel_port: application == Application::Discovery
                 && !release.has(FormerBehavior::NoSentinelPort)
                 && discovery::uses_sentinel_port(place, &mut rng),
@@ -297,7 +304,10 @@ impl Program {
             Application::CacheAside => others::cache_aside(draw, memory, replies),
             Application::Bulk => bulk::turn(draw),
             Application::Wakeups => wakeups::turn(draw, replies)?,
-            Application::Dialogues => dialogues::turn(draw, memory),
+            Application::Dialogues if self.has_long_strings => {
+                dialogues::turn(draw, memory, dialogues::fixed_or_long)
+            }
+            Application::Dialogues => dialogues::turn(draw, memory, dialogues::fixed),
         })
     }
 

@@ -32,6 +32,8 @@ pub(crate) struct Served {
     rng: Rng,
     release: Release,
     has_reliable_links: bool,
+    /// The seed of the run.
+    seed: u64,
     /// The server that it waits for if that is down. Otherwise it takes the next one.
     wanted: Option<NodeId>,
     /// The server that it has had last.
@@ -122,12 +124,14 @@ impl Served {
         rng: Rng,
         release: Release,
         has_reliable_links: bool,
+        seed: u64,
     ) -> Served {
         Served {
             client,
             rng,
             release,
             has_reliable_links,
+            seed,
             wanted: None,
             latest: None,
             reads: Consistency::Quorum,
@@ -204,8 +208,14 @@ impl Served {
                 for place in 0..connections {
                     self.last_program += 1;
                     let rng = Rng::new(self.rng.below(u64::MAX));
-                    let program =
-                        Program::new(now, action, (self.last_program, place), rng, self.release);
+                    let program = Program::new(
+                        now,
+                        action,
+                        (self.last_program, place),
+                        rng,
+                        self.release,
+                        self.seed,
+                    );
                     self.programs
                         .extend(program.map(|it| (self.last_program, it)));
                 }

@@ -1,14 +1,14 @@
 //! Dialogues on keys that no other connection uses, so each reply is known beforehand. The first command tells the
 //! check which ones to expect.
 
-use super::{Draw, Memory, Turn};
+use super::{Draw, Memory, Turn, long_strings};
 
 const DIALOGUES: &str = include_str!("dialogues.txt");
 
-pub(super) fn turn(draw: &mut Draw, memory: Memory) -> Turn {
+pub(super) fn turn(draw: &mut Draw, memory: Memory, next: fn(&mut Draw) -> String) -> Turn {
     let mut lines = match memory {
         Memory::Unsent(lines) => lines,
-        _ => dialogue(draw),
+        _ => commands(&next(draw), draw),
     };
     let unsent = lines.split_off(draw.one_of([1, 3, usize::MAX, usize::MAX]).min(lines.len()));
     if unsent.is_empty() {
@@ -20,13 +20,23 @@ pub(super) fn turn(draw: &mut Draw, memory: Memory) -> Turn {
     }
 }
 
-fn dialogue(draw: &mut Draw) -> Vec<String> {
+pub(super) fn fixed(draw: &mut Draw) -> String {
     let all = Vec::from_iter(
         DIALOGUES
             .lines()
             .filter(|it| !it.is_empty() && !it.starts_with('#')),
     );
-    let drawn = all[draw.rng.below(all.len() as u64) as usize];
+    all[draw.rng.below(all.len() as u64) as usize].into()
+}
+
+pub(super) fn fixed_or_long(draw: &mut Draw) -> String {
+    match draw.percent(20) {
+        true => long_strings::dialogue(draw),
+        false => fixed(draw),
+    }
+}
+
+fn commands(drawn: &str, draw: &mut Draw) -> Vec<String> {
     let prefix = format!("{}:", draw.value());
     let whole = format!("{drawn} | RESET > RESET").replace('@', &prefix);
     let (commands, replies): (Vec<_>, Vec<_>) = whole
