@@ -71,7 +71,8 @@ pub struct Voter {
     pub asks_too: bool,
 }
 
-/// Whether I vote for a candidate. `last` is the last entry of a log.
+/// Whether I vote for a candidate. `last` is the last entry of a log:
+/// its term and its index, lastLogTerm and lastLogIndex.
 pub fn vote(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     // The candidate's term is over (§5.1).
     if ask.term < me.term {
@@ -148,7 +149,8 @@ pub fn election(members: &Membership, votes: &[NodeId]) -> Election {
     if !has_majority(&members.voters) {
         return Election::TooFewVotes;
     }
-    // While the voters change, I need that of the old ones too (§6).
+    // While servers are added or removed, I also need a majority of
+    // the old set of voters (§6).
     if members.is_joint() && !has_majority(&members.outgoing) {
         return Election::TooFewOldVotes;
     }
@@ -201,8 +203,8 @@ pub fn merge(log: &Log, entries: &[Entry]) -> Merge {
         if sent.index > log.last().index {
             return Merge::AppendFrom(sent);
         }
-        // My entry has the same index but another term. It was never
-        // committed, so I remove it and all that follow it.
+        // My entry has the same index but another term. A leader has
+        // all committed entries, so I may remove mine and all after it.
         if log.term_at(sent.index).is_some_and(|held| held != sent.term) {
             return Merge::ReplaceFrom(sent);
         }
@@ -218,20 +220,20 @@ pub enum Follow {
     UpToLeader(Index),
 }
 
-/// How far I commit as a follower. `mine` and `leaders` are our commit
+/// How far I commit as a follower. `mine` and `theirs` are our commit
 /// indexes. The leader's message shows that our logs match to `matched`.
-pub fn follower_commit(mine: Index, leaders: Index, matched: Index) -> Follow {
+pub fn follower_commit(mine: Index, theirs: Index, matched: Index) -> Follow {
     // Nothing further is known to be committed, and I never go back.
-    if leaders.min(matched) <= mine {
+    if theirs.min(matched) <= mine {
         return Follow::NothingNew;
     }
     // The leader is further. But my entries after `matched` may differ
     // from its own, so I stop there (figure 2, AppendEntries, step 5).
-    if matched < leaders {
+    if matched < theirs {
         return Follow::UpToMatch(matched);
     }
     // I have all that the leader has committed, so I commit it (§5.3).
-    Follow::UpToLeader(leaders)
+    Follow::UpToLeader(theirs)
 }
 
 /// What a leader knows when it decides.
@@ -258,8 +260,9 @@ pub fn leader_commit(me: &Leading, stored: impl Fn(NodeId) -> Index) -> Commit {
     if index <= me.commit {
         return Commit::NoMajority;
     }
-    // An entry of an older term can still be replaced, even on a
-    // majority. It must wait for one of my term (§5.4.2, figure 8).
+    // An entry of an older term is not safe even on a majority: a server
+    // whose last entry is newer could still win, and replace it. It waits
+    // until a majority has an entry of my term (§5.4.2, figure 8).
     let term = me.log.term_at(index).expect("my log has this entry");
     if term != me.term {
         return Commit::OlderTerm(Position { term, index });
@@ -305,13 +308,13 @@ pub struct Lease {
     pub until: Option<Instant>,
 }
 
-/// How much longer I may answer reads alone (dissertation, 6.4.1). By
-/// answering my heartbeat, a voter promises to elect nobody else for an
-/// election timeout. `until` is just before a majority's promises end.
+/// Beyond figure 2: how long I may answer reads alone. A voter that answers
+/// my heartbeat promises to elect nobody else for an election timeout. At
+/// `until`, a majority's promises end (Ongaro's dissertation, 6.4.1).
 pub fn lease(me: &Leading, lease: &Lease, now: Instant)
     -> Result<Duration, LeaseRefusal>
 {
-    // With the setting `check_quorum` off, voters promise no such thing.
+    // The settings have switched these promises off.
     if !lease.is_on {
         return Err(LeaseRefusal::SwitchedOff);
     }
@@ -319,13 +322,13 @@ pub fn lease(me: &Leading, lease: &Lease, now: Instant)
     if me.commit < me.first_of_term {
         return Err(LeaseRefusal::NothingCommittedInTerm { term: me.term });
     }
-    // I have asked a successor to take over, and it gets votes at once.
+    // I have asked another server to lead, which cancels the promises.
     if lease.is_given_up {
         return Err(LeaseRefusal::GivenUp);
     }
-    // No majority has answered since my election, or my clock's last jump.
+    // No majority has promised since I was elected, or my clock went wrong.
     let until = lease.until.ok_or(LeaseRefusal::NotHeld)?;
-    // I sent the last heartbeat that a majority answered too long ago.
+    // The promises have run out.
     if now >= until {
         return Err(LeaseRefusal::Expired { since: until });
     }
@@ -342,15 +345,16 @@ pub enum Install {
     ReplaceLog,
 }
 
-/// What the leader's snapshot does to my log (§7, figure 13). It stands
-/// for all entries up to `covers`, which are committed.
+/// What the leader's snapshot does to my log (§7, figure 13). It is a
+/// copy of the state machine after all entries up to `covers`. The leader
+/// sends it in place of committed entries that it has deleted.
 pub fn install(log: &Log, commit: Index, covers: Position) -> Install {
     // I have committed all of that myself, so it tells me nothing new.
     if covers.index <= commit {
         return Install::Ignore;
     }
     // I have its last entry, so my log is right up to there. I keep the
-    // entries after it, because I may have acknowledged them.
+    // entries after it, because the leader may count on my copies.
     if log.term_at(covers.index) == Some(covers.term) {
         return Install::KeepSuffix;
     }
@@ -373,15 +377,16 @@ pub enum Stage {
     Learners(Membership),
 }
 
-/// With which entry I, the leader, begin a change of members (§6).
+/// How I, the leader, begin to add or remove servers (§6). New ones are first
+/// learners, which get the log but have no vote.
 pub fn change(me: &Leading, members: &Members, wanted: MembershipChange)
     -> Result<Stage, ChangeRefusal>
 {
-    // I append nothing while I hand over to another leader.
+    // I append nothing while I let another server take over as the leader.
     if members.is_handing_over {
         return Err(ChangeRefusal::HandingOver);
     }
-    // Until I commit in my term, an earlier leader's change may still win.
+    // Until I commit in my term, an earlier leader's change may be open.
     if me.commit < me.first_of_term {
         return Err(ChangeRefusal::NothingCommittedInTerm);
     }
@@ -391,12 +396,12 @@ pub fn change(me: &Leading, members: &Members, wanted: MembershipChange)
     }
     // I refuse if nothing would change, no voter is left, or an id is reused.
     let next = members.latest.begin(wanted)?;
-    // If I switched at once, old and new voters could each elect a leader.
-    // So first every decision needs a majority of both: joint consensus.
+    // A majority of the old voters and one of the new need not overlap. So
+    // until this entry is committed, all decisions need both of them.
     let adds_voters = next.learners_to_promote().next().is_some();
     if !adds_voters && let Some(old_and_new) = next.joint() {
         return Ok(Stage::Joint(old_and_new));
     }
-    // New servers first catch up as learners, which get the log but no vote.
+    // Learners catch up first. The step above then makes them voters.
     Ok(Stage::Learners(next))
 }

@@ -179,7 +179,10 @@ impl Server<'_> {
                 before => format!("{id} and {leader} agree up to entry {before}"),
             }),
             Event::LogTruncated { first, term, .. } => {
-                let numbers = format!("{id} has {}, the leader one of term {term}", entry(*first));
+                let numbers = format!(
+                    "entry {}: term {} on {id}, term {term} on the leader",
+                    first.index, first.term
+                );
                 Reason::ReplaceFrom
                     .with(numbers)
                     .remark_if(first.term == *term, FOREIGN)
@@ -231,7 +234,10 @@ impl Server<'_> {
                 previous.index
             )),
             AppendRefusal::TermConflict { previous, held } => {
-                let numbers = format!("{leader} has {}, {id} one of term {held}", entry(previous));
+                let numbers = format!(
+                    "entry {}: term {} on {leader}, term {held} on {id}",
+                    previous.index, previous.term
+                );
                 Reason::TermConflict
                     .with(numbers)
                     .remark_if(held == previous.term, FOREIGN)

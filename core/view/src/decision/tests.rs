@@ -122,7 +122,7 @@ fn decisions_have_their_reasons_and_numbers() {
     expect![[r#"
         append Missing: n5's log ends at 4, previous is 5
         append Ok: n3 and n1 agree up to entry 5
-        append TermConflict: n3 has entry 4 of term 1, n5 one of term 2
+        append TermConflict: entry 4: term 1 on n3, term 2 on n5
         change InProgress: it is entry 2, the commit index is 1
         change Joint: old: n1, n2 and n3; new: n1 and n2
         change Learners: learners: n3
@@ -134,7 +134,7 @@ fn decisions_have_their_reasons_and_numbers() {
         leader_commit OlderTerm: entry 4 of term 1, but n1 leads term 3
         leader_commit UpTo: stored: n1 to 6, n2 to 6 and n3 to 5; so index is 6
         lease Ok: 104.1 ms are left
-        merge ReplaceFrom: n5 has entry 4 of term 2, the leader one of term 1
+        merge ReplaceFrom: entry 4: term 2 on n5, term 1 on the leader
         message_term Current: n1 sent term 1, n2 had term 1
         message_term Newer: n1 sent term 1, n3 had term 0
         read Confirmed: n1 and n3: 2 of 3 voters
