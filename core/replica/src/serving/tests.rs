@@ -1,10 +1,10 @@
 use crate::internal::Input;
 use crate::test_bench::TestBench;
-use crate::{ClientId, Request, RequestBody};
+use crate::{ClientId, Outcome, Request, RequestBody, Response};
 use flotilla_cache::{Apply, Command, Operation, Sequence, SessionId};
 use flotilla_types::{CalendarTime, Duration, Level};
 
-/// One request for each size, numbered from 0. Returns those that have an answer after a second, in that order.
+/// One request for each size, numbered from 0. Returns those that have a final answer after a second, in that order.
 fn answered(bench: &mut TestBench, sizes: &[usize]) -> Vec<u64> {
     bench.wait(Duration::secs(1));
     bench.only_these_respond(&[]);
@@ -24,7 +24,9 @@ fn answered(bench: &mut TestBench, sizes: &[usize]) -> Vec<u64> {
     }
     bench.only_these_respond(&[2, 3]);
     bench.wait(Duration::secs(1));
-    bench.output.answers.iter().map(|it| it.id).collect()
+    let answers = bench.output.answers.iter();
+    let is_final = |it: &&Response| !matches!(it.outcome, Outcome::Busy(_));
+    answers.filter(is_final).map(|it| it.id).collect()
 }
 
 #[test]
@@ -37,8 +39,8 @@ fn a_small_write_overtakes_a_large_one_that_waits_for_another() {
         answered(&mut bench, sizes)
     };
     assert_eq!(order(&[6_000, 6_000, 10]), [0, 2, 1]);
-    // Small ones alone could keep it waiting for ever.
-    assert_eq!(order(&[10, 10_000, 10]), [0, 1, 2]);
+    // Small ones alone could keep it waiting for ever. Behind it, the last one must ask again.
+    assert_eq!(order(&[10, 10_000, 10]), [0, 1]);
 }
 
 /// The followers of the bench never tell the time.
