@@ -6,6 +6,7 @@
 pub(crate) mod disk;
 pub(crate) mod folder;
 mod inbox;
+mod known_members;
 pub mod model;
 mod operations;
 mod orders;
@@ -111,6 +112,9 @@ impl Host {
         clients: Arc<Registry>,
         operations: Operations,
     ) -> Host {
+        for (node, known) in &operations.known_members.all {
+            connections.announce(NodeId(*node), known.announcement());
+        }
         connections.announce(core.replica().id(), sentinel.announcement());
         Host {
             cluster,
@@ -315,6 +319,7 @@ impl Host {
                 self.pass_on(to, request);
             }
             if !self.inputs.is_empty(self.core.replica()) {
+                self.threads.repeater.begin_step();
                 now = self.core.step(&mut self.inputs);
                 self.follow_replica(now);
             } else if self.core.effects == Effects::default() {

@@ -312,9 +312,10 @@ test('every scenario runs to its end and meets what it expects', async ({ page }
     }, id ?? '');
     await expect(page.locator('[data-met="true"]'), id ?? '').not.toHaveCount(0);
     await expect(page.locator('[data-met="false"]'), id ?? '').toHaveCount(0);
-    // Where a known bug is on, a check fails.
+    // A known bug fails a check, unless it only stops progress.
     const fails = /-believed$|^lost-lock$/.test(id ?? '') ? /Check failed/ : /pass|alert/;
-    await expect(status, id ?? '').toHaveAccessibleName(fails);
+    const says = id === 'retry-storm' ? /Known bug is on/ : fails;
+    await expect(status, id ?? '').toHaveAccessibleName(says);
   }
 });
 

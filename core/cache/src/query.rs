@@ -142,7 +142,9 @@ pub struct Description {
 }
 
 impl Found {
-    pub(super) fn size(&self) -> u64 {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn size(&self) -> u64 {
         let of = |cached: &VersionedValue| cached.value.len() as u64;
         match self {
             Found::Value(value) => value.as_ref().map_or(0, of),

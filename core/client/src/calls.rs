@@ -16,6 +16,7 @@ pub use reads::ReadKind;
 use crate::{CallError, CallId, CallResult, Client, Event, Output, Reply};
 use flotilla_cache::internal::Raise;
 use flotilla_cache::{Answer, Command, Config, Found, Operation, Query, Refusal};
+use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Response};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
 use reply_room::ReplyRoom;
@@ -85,6 +86,8 @@ pub struct Calls<W> {
     /// See [`RELEASED_BYTES`].
     release_at: Option<Instant>,
     pub(crate) reply_room: ReplyRoom,
+    /// Also counts answers that came after the client had given up.
+    answered_writes: u64,
     /// See [`Calls::as_in_old_scenarios`].
     is_old: bool,
     output: Output,
@@ -130,6 +133,7 @@ impl<W> Calls<W> {
             series_length: MAX_TOGETHER,
             release_at: None,
             reply_room: ReplyRoom::default(),
+            answered_writes: 0,
             is_old: false,
             output: Output::default(),
             events: Vec::new(),
@@ -274,7 +278,15 @@ impl<W> Calls<W> {
         }
     }
 
+    pub(crate) fn client_writes(&self) -> ClientWrites {
+        ClientWrites {
+            are_waiting: self.writers() > 0,
+            answered: self.answered_writes,
+        }
+    }
+
     pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {
+        self.answered_writes += u64::from(matches!(response.outcome, Outcome::Applied { .. }));
         if let Some(window) = &mut self.window
             && let Some(call) = window.given_up(response.id)
         {

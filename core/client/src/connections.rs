@@ -37,6 +37,7 @@ use connection::Connection;
 use flotilla_cache::{ClusterSettings, Notice, Scripts};
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
+use flotilla_replica::internal::{ClientWrites, Health};
 use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
 use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng};
@@ -119,6 +120,7 @@ pub struct Connections<H> {
     /// A pop would take an element whose reply might not be sent.
     is_shutting_down: bool,
     has_neighbors: bool,
+    applies_nothing: bool,
 }
 
 /// What all connections use.
@@ -208,6 +210,7 @@ impl<H: ConnectionHost> Connections<H> {
             next_review: Instant::ZERO,
             is_shutting_down: false,
             has_neighbors: false,
+            applies_nothing: false,
         }
     }
 
@@ -341,6 +344,18 @@ impl<H: ConnectionHost> Connections<H> {
         self.has_neighbors = has_neighbors;
     }
 
+    /// After each update of the server's health.
+    #[doc(hidden)]
+    pub fn follow_health(&mut self, health: &Health) {
+        self.applies_nothing = health.applies_nothing();
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn client_writes(&self) -> ClientWrites {
+        self.shared.calls.client_writes()
+    }
+
     /// Does all that has become possible. `calendar` is what this server's calendar clock shows.
     pub fn advance(&mut self, now: Instant, calendar: CalendarTime, replica: &Replica) {
         (self.shared.now, self.shared.calendar) = (now, calendar);
@@ -453,6 +468,7 @@ impl<H: ConnectionHost> Connections<H> {
         // After that time, the others have ended its subscriptions.
         let timeout = cache.config().session_timeout;
         if metrics.standing == Standing::NonMember
+            || self.applies_nothing
             || metrics.leaderless_for.is_some_and(|time| time > timeout)
         {
             shared.waits.cut_off();

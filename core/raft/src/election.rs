@@ -24,7 +24,8 @@ use std::sync::Arc;
 impl Raft {
     /// The election timer ran out.
     pub(super) fn campaign(&mut self, now: Instant, out: &mut Output) {
-        if self.is_storing_vote() {
+        self.abstains_until.take_if(|until| *until <= now);
+        if self.is_storing_vote() || self.abstains_until.is_some() {
             return self.reset_election_timer(now);
         }
         let why = self.campaign_reason();

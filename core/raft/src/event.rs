@@ -274,6 +274,11 @@ open! {
             /// How much longer the server refuses to vote.
             sticks_for: Duration,
         },
+        /// The leader has given up its role unasked. It starts no election for a while, but votes.
+        SteppedDown {
+            term: Term,
+            abstains_for: Duration,
+        },
     }
 }
 

@@ -6,7 +6,7 @@
 
 use crate::internal::{Event, Output};
 use crate::window::{TimedHeartbeat, Window};
-use crate::{AppendRequest, FollowReason, Message, Progress, ProgressState, Raft, Role, Snapshot};
+use crate::{AppendRequest, Message, Progress, ProgressState, Raft, Role, Snapshot};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
@@ -284,31 +284,6 @@ impl Raft {
             commit: self.commit,
             round: follower.round,
         })
-    }
-
-    /// Steps down if the round trip to every majority is longer than the election timeout. Heartbeats still arrive without a gap,
-    /// so no follower would end this term. The others may be near each other.
-    #[doc(hidden)]
-    pub fn step_down_if_far(&mut self, now: Instant, out: &mut Output) {
-        let waited = self.config.election_timeout_max;
-        let is_far = |node| {
-            self.flow
-                .links
-                .get(node)
-                .is_some_and(|link| link.window.is_longer_than(waited))
-        };
-        if matches!(self.role, Role::Leader(_))
-            && !self.membership().quorum().is_quorum(|node| !is_far(node))
-        {
-            let mut heard = self.membership().all_voters();
-            heard.retain(|node| !is_far(*node));
-            self.become_follower(
-                now,
-                self.term,
-                FollowReason::QuorumLost { heard, waited },
-                out,
-            );
-        }
     }
 
     fn streaming(&self, node: NodeId) -> Option<&Progress> {

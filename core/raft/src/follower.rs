@@ -29,6 +29,23 @@ impl Raft {
         why: FollowReason,
         out: &mut Output,
     ) {
+        let leader = match why {
+            FollowReason::HigherTerm { .. }
+            | FollowReason::QuorumLost { .. }
+            | FollowReason::Removed => None,
+            FollowReason::LeaderOfTerm { leader } => Some(leader),
+        };
+        self.become_follower_of(now, term, leader, out);
+        out.events.push(Event::BecameFollower { term, why });
+    }
+
+    pub(super) fn become_follower_of(
+        &mut self,
+        now: Instant,
+        term: Term,
+        leader: Option<NodeId>,
+        out: &mut Output,
+    ) {
         assert!(
             term >= self.term,
             "terms never go back: {} to {term}",
@@ -38,12 +55,6 @@ impl Raft {
         if let Role::Leader(leader) = &self.role {
             self.led_at = leader.lease.confirmed().or(self.led_at);
         }
-        let leader = match why {
-            FollowReason::HigherTerm { .. }
-            | FollowReason::QuorumLost { .. }
-            | FollowReason::Removed => None,
-            FollowReason::LeaderOfTerm { leader } => Some(leader),
-        };
         if term > self.term {
             self.term = term;
             self.vote = None;
@@ -62,7 +73,6 @@ impl Raft {
             timer,
             reads,
         });
-        out.events.push(Event::BecameFollower { term, why });
     }
 
     /// An append or a heartbeat from the leader of this term.
@@ -118,6 +128,7 @@ impl Raft {
             Role::Follower(follower) if follower.leader == Some(leader) => {}
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
                 self.become_follower(now, self.term, FollowReason::LeaderOfTerm { leader }, out);
+                self.abstains_until = None;
             }
         }
         self.reset_election_timer(now);

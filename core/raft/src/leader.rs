@@ -7,7 +7,8 @@
 //! `heartbeat` keeps the followers from starting an election. Each heartbeat begins a numbered **round**,
 //! and each answer names its round. So the leader knows that a follower still followed it after a certain
 //! moment, which reads and leases rest on. If no majority answers for an election timeout,
-//! `step_down_without_quorum` ends the leadership.
+//! `step_down_without_quorum` ends the leadership. A leader that reaches a majority and still gets nothing
+//! done can't be recognized here, so the layer above calls `step_down`.
 
 use crate::flow_control::Links;
 use crate::internal::{Event, Output};
@@ -16,9 +17,12 @@ use crate::reads::LeaderReads;
 use crate::rules::Leading;
 use crate::{Entry, FollowReason, Leader, Payload, Persist, Progress, Raft, Role};
 use bytes::Bytes;
-use flotilla_types::{Index, Instant, NodeId, Position};
+use flotilla_types::{Duration, Index, Instant, NodeId, Position};
 use serde::Serialize;
 use std::sync::Arc;
+
+/// For how many of the longest election timeouts a leader that has stepped down starts no election.
+const ABSTAINS: u64 = 5;
 
 /// Why the leader refuses all of the proposals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
@@ -152,6 +156,25 @@ impl Raft {
         self.drop_unused_snapshot();
         self.remind_successor(out);
         self.stop_sending_to_removed(now);
+    }
+
+    /// Ends this leadership, and lets the others elect a successor. The server still votes. Later it campaigns
+    /// again, because its log may be the only one that can win.
+    ///
+    /// Its lease ends here, and its followers stick to it for as long as ever.
+    #[doc(hidden)]
+    pub fn step_down(&mut self, now: Instant, out: &mut Output) {
+        if let Role::Leader(_) = self.role {
+            let term = self.term;
+            let abstains_for = self.abstention();
+            self.become_follower_of(now, term, None, out);
+            self.abstains_until = Some(now + abstains_for);
+            out.events.push(Event::SteppedDown { term, abstains_for });
+        }
+    }
+
+    pub(super) fn abstention(&self) -> Duration {
+        self.config.election_timeout_max.times(ABSTAINS)
     }
 
     /// Steps down if no quorum answered for too long. The others may have elected another leader,

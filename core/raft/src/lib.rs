@@ -141,6 +141,6 @@ pub mod internal {
     pub use crate::flow_control::StoredEntries;
     pub use crate::mutants::BugEffect;
     pub use crate::output::Output;
-    pub use crate::release::ReleaseFour;
+    pub use crate::release::{ReleaseFive, ReleaseFour};
     pub use crate::rules::{Election, election};
 }

@@ -104,6 +104,9 @@ pub struct Raft {
     /// Set by a late timer: see `running_time.rs`.
     #[serde(skip)]
     pub(super) short_timers_until: Option<Instant>,
+    /// See [`Raft::step_down`].
+    #[serde(skip)]
+    pub(super) abstains_until: Option<Instant>,
 }
 
 impl Raft {
@@ -170,6 +173,7 @@ impl Raft {
             flow: FlowControl::default(),
             release: Release::NEWEST,
             short_timers_until: None,
+            abstains_until: None,
             config,
         };
         raft.reset_election_timer(now);

@@ -1,8 +1,9 @@
 //! Which release's behavior a server has, and the state that releases after 0.3.0 have added.
 
-use crate::Raft;
 use crate::flow_control::{FlowControl, Limits};
+use crate::internal::Output;
 use crate::window::Window;
+use crate::{FollowReason, Raft, Role};
 use flotilla_types::Instant;
 use flotilla_types::internal::{FormerBehavior, Release};
 use serde::{Deserialize, Serialize};
@@ -13,6 +14,13 @@ use serde::{Deserialize, Serialize};
 pub struct ReleaseFour {
     flow: FlowControl,
     short_timers_until: Option<Instant>,
+}
+
+/// The same for release 0.5.0.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct ReleaseFive {
+    abstains_until: Option<Instant>,
 }
 
 /// All that differs between today's flow control and [`FormerBehavior::FixedWindows`].
@@ -58,6 +66,31 @@ impl Raft {
         }
     }
 
+    /// For [`FormerBehavior::StallsByCause`]: steps down if the round trip to every majority is longer than the election
+    /// timeout.
+    #[doc(hidden)]
+    pub fn step_down_if_far(&mut self, now: Instant, out: &mut Output) {
+        let waited = self.config.election_timeout_max;
+        let is_far = |node| {
+            self.flow
+                .links
+                .get(node)
+                .is_some_and(|link| link.window.is_longer_than(waited))
+        };
+        if matches!(self.role, Role::Leader(_))
+            && !self.membership().quorum().is_quorum(|node| !is_far(node))
+        {
+            let mut heard = self.membership().all_voters();
+            heard.retain(|node| !is_far(*node));
+            self.become_follower(
+                now,
+                self.term,
+                FollowReason::QuorumLost { heard, waited },
+                out,
+            );
+        }
+    }
+
     #[doc(hidden)]
     #[must_use]
     pub fn release(&self) -> Release {
@@ -84,5 +117,17 @@ impl Raft {
     pub fn restore_release_four(&mut self, stored: ReleaseFour) {
         self.flow = stored.flow;
         self.short_timers_until = stored.short_timers_until;
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn release_five(&self) -> ReleaseFive {
+        let abstains_until = self.abstains_until;
+        ReleaseFive { abstains_until }
+    }
+
+    #[doc(hidden)]
+    pub fn restore_release_five(&mut self, stored: &ReleaseFive) {
+        self.abstains_until = stored.abstains_until;
     }
 }

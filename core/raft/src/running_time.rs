@@ -57,6 +57,8 @@ impl Raft {
             until: end(self.stickiness.until, self.config.election_timeout_min),
             why: StickinessReason::ClockJumped,
         };
+        let abstention = self.abstention();
+        self.abstains_until = (self.abstains_until).map(|until| end(until, abstention));
         match &mut self.role {
             Role::Leader(leader) => {
                 if let Some(hand_over) = &mut leader.hand_over {

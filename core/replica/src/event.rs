@@ -3,6 +3,7 @@
 use super::error::StopError;
 use super::eviction::AnswerFlaw;
 use super::io::{Busy, ClientId, ReadError, Staleness};
+use super::progress::Work;
 use flotilla_cache::eviction::Parameters;
 use flotilla_cache::internal::{LogCommand, Removed};
 use flotilla_cache::{Execution, Refusal, SessionId};
@@ -236,6 +237,16 @@ open! {
         /// The server has just stood still, so it does not follow this leader's request to take over.
         LateTransferIgnored {
             leader: NodeId,
+        },
+        /// The leader's work has made no progress, although the other voters could serve. It hands over or steps down.
+        MakesWay {
+            work: Work,
+            waited: Duration,
+        },
+        /// A follower that answers and stores makes no progress under this leader, so another one gets a try.
+        MakesWayFor {
+            follower: NodeId,
+            waited: Duration,
         },
     }
 }

@@ -2,6 +2,7 @@
 
 use super::codec;
 use super::event::Event;
+use super::progress::PeerProgress;
 use core::any::Any;
 use flotilla_cache::eviction::Sample;
 use flotilla_cache::{Answer, Candidate, Command, Configure, EntryId, Found, Query, Refusal};
@@ -37,6 +38,11 @@ open! {
         /// whenever the clock was set, as [`Inputs`](crate::internal::Inputs) does, or else never.
         Calendar(CalendarTime),
         [later]
+        /// From [`Health::take_inputs`](crate::internal::Health::take_inputs).
+        PeerProgress {
+            from: NodeId,
+            progress: PeerProgress,
+        },
         /// The host could not read a piece of this server's snapshot. The leader then writes a new one.
         #[serde(skip)]
         SnapshotUnreadable {

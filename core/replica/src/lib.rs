@@ -2,7 +2,7 @@
 //!
 //! This crate connects the three and knows none of their rules. Start with `io.rs` (inputs and effects) and
 //! `server.rs` (the order in which a step works). Then `serving.rs` (client requests), `applying.rs`, `commands.rs`,
-//! `log_queue.rs` (writes to the log) and `shutdown.rs`.
+//! `log_queue.rs` (writes to the log), `progress.rs` (when a leader makes way) and `shutdown.rs`.
 //!
 //! A replica has five parts, and each folder can be read without the others. A part has a struct with private fields.
 //! Its methods get what all parts read, which is in `shared.rs`, and return what they want from another part.
@@ -13,7 +13,7 @@
 //! | `snapshots/` | when snapshots are taken, stored and installed, and when writers wait for them |
 //! | `comparison/` | whether servers have the same results and contents |
 //! | `eviction/` | which reads the log reports, and what the learned policy learns |
-//! | `monitoring/` | metrics and alerts, which never change what the server does |
+//! | `monitoring/` | metrics, alerts, and whether the server is healthy |
 //!
 //! Level 2 adds `founding.rs`, `replicated_settings.rs`, and `status/`, through which the parts of different servers
 //! hear of each other. [`recording`] has the format in which a host keeps all that a replica got.
@@ -38,6 +38,7 @@ mod snapshots;
 mod status;
 mod time;
 
+mod former_stalls;
 mod founding;
 mod inputs;
 mod io;
@@ -48,6 +49,7 @@ mod member_order;
 mod mutants;
 mod notices;
 mod peer_report;
+mod progress;
 mod readiness;
 pub mod recording;
 #[cfg_attr(
@@ -110,7 +112,9 @@ pub mod internal {
     pub use crate::io::{Effects, Input};
     pub use crate::monitoring::Monitor;
     pub use crate::monitoring::{Alert, AlertKey, AlertKind};
-    pub use crate::sending::{MAX_UNSENT, encoded_size, has_room_behind};
+    pub use crate::monitoring::{ClientWrites, Connectivity, Health, HealthReport, StallCause};
+    pub use crate::progress::{PATIENCE, PeerProgress, Work};
+    pub use crate::sending::{MAX_UNSENT, SLOW_MESSAGE, encoded_size, has_room_behind};
 
     pub mod recording {
         pub use crate::recording::records::{Begin, Record, Step, Timed, digest, sent};

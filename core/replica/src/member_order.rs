@@ -2,6 +2,7 @@
 //!
 //! Raft accepts every change that is safe. These rules also refuse one that would leave the cluster without a majority.
 
+use super::monitoring::{Health, Impaired};
 use super::server::Replica;
 use flotilla_raft::quorum::Voters;
 use flotilla_raft::{MembershipChange, Role};
@@ -21,6 +22,8 @@ pub struct MemberOrder {
     pub unreachable: Vec<NodeId>,
     /// Those to add whose release lacks the cluster's level. They would stop at its first entry.
     pub too_old: Vec<NodeId>,
+    #[doc(hidden)]
+    pub impaired: Impaired,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
@@ -78,6 +81,7 @@ impl Replica {
         add: &[NodeId],
         remove: &[NodeId],
         highest_level: impl Fn(NodeId) -> Option<u8>,
+        health: &Health,
     ) -> MemberOrder {
         let is_connected = |node: &NodeId| highest_level(*node).is_some();
         let is_too_old =
@@ -90,6 +94,7 @@ impl Replica {
             connected: add.iter().copied().filter(is_connected).collect(),
             unreachable,
             too_old: add.iter().copied().filter(is_too_old).collect(),
+            impaired: health.impaired(self.id()),
         }
     }
 
@@ -118,19 +123,20 @@ impl Replica {
             let mut followers = leader.progress.iter();
             followers.any(|known| known.node == node && now.since(known.heard_at) < silence)
         };
-        // Raft lets new voters catch up first.
-        let is_missing = |node: &NodeId| {
-            *node != self.id()
-                && self.shared.raft.membership().is_voter(*node)
-                && (on_hold.contains(node) || order.unreachable.contains(node) || !answers(*node))
+        let is_silent = |node: NodeId| {
+            node != self.id()
+                && (on_hold.contains(&node) || order.unreachable.contains(&node) || !answers(node))
         };
+        // Raft lets new voters catch up first.
+        let mut staying = voters.clone();
+        staying.retain(|node| self.shared.raft.membership().is_voter(*node));
+        let missing = order.impaired.missing(&staying, is_silent);
         let quorum = Voters {
             incoming: &voters,
             outgoing: &[],
         };
         // Raft has its own refusal for a cluster without voters.
-        if !voters.is_empty() && !quorum.is_quorum(|node| !is_missing(&node)) {
-            let missing = voters.iter().copied().filter(is_missing).collect();
+        if !voters.is_empty() && !quorum.is_quorum(|node| !missing.contains(&node)) {
             return Err(OrderRefusal::NoMajority { voters, missing });
         }
         Ok(MembershipChange {

@@ -28,6 +28,9 @@ pub enum NotReady {
     CertificateEnded,
     /// Its disk hangs, and those of a majority don't.
     DiskStalled,
+    LeaderUnreachable,
+    /// Work has waited for 5 s, and none of it has moved.
+    NoProgress,
 }
 
 impl NotReady {
@@ -42,6 +45,8 @@ impl NotReady {
             NotReady::CatchesUp => "it is catching up",
             NotReady::CertificateEnded => "its certificate has ended",
             NotReady::DiskStalled => "its disk does not finish a write",
+            NotReady::LeaderUnreachable => "it can't reach its leader",
+            NotReady::NoProgress => "its work makes no progress",
         }
     }
 }
@@ -89,7 +94,8 @@ impl Readiness {
         let lacks_committed =
             !matches!(raft.role(), Role::Leader(_)) && raft.durable_last() < raft.commit();
         let limit = STALL.max(Duration(PeerReport::PAUSE.0 * self.slack as u64));
-        replica.disk_stall.is_slower_than_majority()
+        replica.waits.has_slowest_disk()
+            || replica.disk_stall.former.is_slower
             || (lacks_committed && replica.longest_write(now) >= Some(limit))
     }
 

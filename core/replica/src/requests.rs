@@ -115,6 +115,9 @@ pub(super) struct Reads {
     last: u64,
     confirming: NumberMap<(RequestOrigin, Query)>,
     ready: Map<(Index, ReadId), (RequestOrigin, Query)>,
+    /// Of the replies in this step.
+    #[serde(skip)]
+    pub(super) answered_bytes: u64,
 }
 
 impl Reads {
@@ -141,6 +144,14 @@ impl Reads {
         (self.confirming.len() + self.ready.len()) as u64
     }
 
+    pub(super) fn finished(&self) -> u64 {
+        self.last - self.len()
+    }
+
+    pub(super) fn has_answerable(&self, applied: Index) -> bool {
+        (self.ready.first()).is_some_and(|((index, _), _)| *index <= applied)
+    }
+
     pub(super) fn take_waiting(&mut self) -> Vec<RequestOrigin> {
         let confirming = std::mem::take(&mut self.confirming);
         let ready = std::mem::take(&mut self.ready);
@@ -149,8 +160,7 @@ impl Reads {
     }
 
     pub(super) fn next_answerable(&mut self, applied: Index) -> Option<(RequestOrigin, Query)> {
-        let ((index, _), _) = self.ready.first()?;
-        if *index > applied {
+        if !self.has_answerable(applied) {
             return None;
         }
         self.ready.pop_first().map(|(_, read)| read)

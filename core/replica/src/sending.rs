@@ -6,7 +6,7 @@ use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_raft::Message;
 use flotilla_raft::internal::StoredEntries;
-use flotilla_types::NodeId;
+use flotilla_types::{Duration, NodeId};
 use postcard::ser_flavors::Size;
 use serde::Serialize;
 
@@ -15,6 +15,9 @@ const FRAME_BYTES: u64 = 5;
 
 /// Messages to a server that does not read them are dropped beyond this.
 pub const MAX_UNSENT: u64 = 32 << 20;
+
+/// The bytes of a message that takes longer than this count as progress while they arrive.
+pub const SLOW_MESSAGE: Duration = Duration::millis(100);
 
 /// The bytes that a message, request or response takes on a connection.
 pub fn encoded_size(message: &impl Serialize) -> u64 {

@@ -14,6 +14,7 @@ use super::io::{DiskQueue, Effects, Envelope, Input, ModelResponse, OperatorComm
 use super::monitoring::Monitoring;
 use super::mutants;
 use super::notices::Notices;
+use super::progress::Waits;
 use super::requests::{Proposals, Reads};
 use super::shared::Shared;
 use super::snapshots::Snapshots;
@@ -24,6 +25,7 @@ use flotilla_raft::internal::Output;
 use flotilla_raft::{Message, ReadOutcome};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{DiskError, Quarantine};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Address, CalendarTime, Instant, KnownBug, Position, earlier};
 use std::sync::Arc;
 
@@ -47,6 +49,7 @@ pub struct Replica {
     pub(super) time: Time,
     pub(super) snapshots: Snapshots,
     pub(super) disk_stall: DiskStall,
+    pub(super) waits: Waits,
     pub(super) comparison: Comparison,
     pub(super) eviction: Eviction,
     pub(super) monitoring: Monitoring,
@@ -69,6 +72,7 @@ impl Replica {
         inputs: impl IntoIterator<Item = Input>,
         out: &mut Effects,
     ) {
+        self.reads.answered_bytes = 0;
         let mut inputs = inputs.into_iter().peekable();
         let calendar_before = self.own_calendar(self.shared.called_at);
         if let Some(Input::Calendar(time)) = inputs.next_if(|it| matches!(it, Input::Calendar(_))) {
@@ -114,6 +118,7 @@ impl Replica {
             }
             Input::ReadFailed(failed) => self.snapshots.on_read_failed(shared, now, failed, out),
             Input::Calendar(time) => self.on_calendar(now, time),
+            Input::PeerProgress { from, progress } => self.on_peer_progress(from, progress),
         }
     }
 
@@ -130,7 +135,10 @@ impl Replica {
             return;
         }
         if self.shared.superseded.is_none() {
-            self.hand_over_if_stalled(now, out);
+            match self.shared.release.has(FormerBehavior::StallsByCause) {
+                true => self.hand_over_if_stalled(now, out),
+                false => self.make_way_if_stalled(now, out),
+            }
             self.release_writes(now, out);
             self.advance_time_if_due(now);
             self.eviction.ask_model_if_due(&self.shared, now, out);
@@ -197,8 +205,10 @@ impl Replica {
         let shutdown = shared.shutdown.as_ref().and_then(|shutdown| shutdown.until);
         let deadlines = earlier(shared.raft.deadline(), shutdown);
         let late = self.eviction.deadline();
-        let at_once = (shared.has_more_to_apply || self.snapshots.may_release(shared))
-            .then_some(shared.called_at);
+        let has_more = shared.has_more_to_apply
+            || self.snapshots.may_release(shared)
+            || self.reads.has_answerable(shared.applied.index);
+        let at_once = has_more.then_some(shared.called_at);
         let others = earlier(
             self.time.advance_at(shared, shared.called_at),
             earlier(late, at_once),
@@ -238,6 +248,7 @@ impl Replica {
         if matches!(message, Message::TimeoutNow(_)) && self.may_transfer_be_late(now) {
             return out.events.push(Event::LateTransferIgnored { leader: node });
         }
+        self.waits.on_message(node, &message);
         let from = Address { node, incarnation };
         let Shared { raft, output, .. } = &mut self.shared;
 

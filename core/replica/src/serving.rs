@@ -2,6 +2,7 @@
 
 use super::event::{Event, OperatorRefusal};
 use super::io::{Busy, Consistency, Effects, Outcome, Request, RequestBody, Staleness};
+use super::progress::Work;
 use super::requests::RequestOrigin;
 use super::server::Replica;
 use flotilla_cache::internal::{LogCommand, StampedCommand};
@@ -9,6 +10,9 @@ use flotilla_cache::{Command, Configure, Found, Query, Refusal};
 use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Index, Instant, Level, LogTime, Position};
+
+/// After so many bytes of replies, confirmed reads wait for the next step. The host counts and sends the replies first.
+const STEP_REPLY_BYTES: u64 = 8 << 20;
 
 impl Replica {
     pub(super) fn on_request(&mut self, now: Instant, request: Request, out: &mut Effects) {
@@ -112,6 +116,7 @@ impl Replica {
     pub(super) fn release_writes(&mut self, now: Instant, out: &mut Effects) {
         let mut room = self.shared.config.raft.append_bytes;
         while let Some((origin, command)) = self.snapshots.release(&self.shared, &mut room) {
+            self.waits.on_progress(Work::HeldWrites);
             match self.shared.shutdown {
                 Some(_) => self.shared.redirect(origin, out),
                 None => self.propose(now, origin, command, out),
@@ -180,13 +185,25 @@ impl Replica {
 
     pub(super) fn serve_reads(&mut self, now: Instant, out: &mut Effects) {
         for read in self.time.take_reads_due(&self.shared, out) {
-            self.answer_read(now, read, None, out);
+            if self.has_room_for_replies() {
+                self.answer_read(now, read, None, out);
+            } else {
+                let read = self.reads.insert(read.0, read.1);
+                self.reads.ready_at(read, self.shared.applied.index);
+            }
         }
-        while let Some(read) = self.next_answerable(out) {
+        while self.has_room_for_replies()
+            && let Some(read) = self.next_answerable(out)
+        {
             if let Some(read) = self.time.delay_if_expired(&self.shared, now, read, out) {
                 self.answer_read(now, read, None, out);
             }
         }
+    }
+
+    fn has_room_for_replies(&self) -> bool {
+        self.reads.answered_bytes < STEP_REPLY_BYTES
+            || self.shared.release.has(FormerBehavior::ReadsAnsweredAtOnce)
     }
 
     /// How many servers have the entry on their disks. `None` unless this one leads.
@@ -231,6 +248,7 @@ impl Replica {
                 return out.answers.push(origin.response(refused));
             }
         };
+        self.reads.answered_bytes += found.size();
         if !matches!(
             query,
             Query::Redis(_) | Query::Watch { .. } | Query::Copies(_)

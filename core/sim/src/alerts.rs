@@ -9,7 +9,7 @@ use super::node::{Node, Status};
 use super::step::{Place, SimEventKind};
 use super::world::World;
 use flotilla_raft::Standing;
-use flotilla_replica::internal::{Alert, Monitor};
+use flotilla_replica::internal::{Alert, Health, HealthReport, Monitor};
 use flotilla_replica::{DiskUsage, HostFacts, NotReady, PeerReport, Readiness, Replica};
 use flotilla_types::internal::{Convertible, FormerBehavior};
 use flotilla_types::{Instant, Level, NodeId, open};
@@ -39,6 +39,12 @@ open! {
     }
 }
 
+pub(super) struct Report {
+    pub(super) from: NodeId,
+    peer: PeerReport,
+    health: HealthReport,
+}
+
 impl Alerts {
     /// Marks the alerts for a new check.
     pub(super) fn mark_stale(&mut self) {
@@ -53,23 +59,20 @@ impl Alerts {
         self.stale || self.due.is_some_and(|due| due <= now)
     }
 
+    pub(super) fn health(&self) -> &Health {
+        &self.monitor.health
+    }
+
     /// `now` is by the server's own clock.
-    fn hear(
-        &mut self,
-        replica: &Replica,
-        now: Instant,
-        reports: &[(NodeId, PeerReport)],
-        bootstraps_with: Option<u32>,
-    ) {
-        for (from, report) in reports {
-            if !report.has_other_founding(replica) {
-                self.readiness.on_report(report);
+    fn hear(&mut self, replica: &Replica, now: Instant, reports: Vec<Report>, mut host: HostFacts) {
+        for Report { from, peer, health } in reports {
+            if !peer.has_other_founding(replica) {
+                self.readiness.on_report(&peer);
+                (self.monitor.health).on_report(from, peer.commit, health, now);
             }
-            self.monitor.on_report(*from, report, now);
+            self.monitor.on_report(from, &peer, now);
         }
-        let mut host = HostFacts::default();
-        (host.bootstraps_with, host.is_removed) =
-            (bootstraps_with, self.readiness.is_removed(replica));
+        host.is_removed = self.readiness.is_removed(replica);
         self.of_cluster = self.monitor.cluster_alerts(replica, now, &host).to_vec();
     }
 
@@ -114,8 +117,8 @@ impl World {
             {
                 continue;
             }
-            let (id, bootstraps_with) = (node.id, self.bootstraps_with(node.id));
-            let reports = hears_reports.then(|| self.reports_to(id));
+            let (id, is_replay) = (node.id, self.is_replay());
+            let news = hears_reports.then(|| (self.reports_to(id), self.host_facts(id)));
             let node = &mut self.nodes[place];
             let Status::Up(replica) = &node.status else {
                 // The crash event says enough: a server that is down has no alerts.
@@ -145,9 +148,12 @@ impl World {
                     false => alerts.monitor.replica_alerts(replica, clock_now, usage),
                 };
             }
-            if let Some(reports) = reports {
+            if let Some((reports, host)) = news {
                 alerts.next_reports = now + PeerReport::PAUSE;
-                alerts.hear(replica, clock_now, &reports, bootstraps_with);
+                alerts.hear(replica, clock_now, reports, host);
+                // They join the server's next step. A recording has them already.
+                let inputs = alerts.monitor.health.take_inputs().into_iter();
+                (inputs.filter(|_| !is_replay)).for_each(|input| node.inputs.push(input));
             }
             if !is_uncorrected && alerts.of_cluster.contains(&Alert::Removed) {
                 alerts.of_replica.clear();
@@ -164,7 +170,44 @@ impl World {
     pub fn not_ready(&self, id: NodeId) -> Option<NotReady> {
         let node = self.node(id);
         let now = node.clock.at(self.now());
-        node.alerts.readiness.not_ready(node.replica()?, now)
+        let (alerts, replica) = (&node.alerts, node.replica()?);
+        (alerts.readiness.not_ready(replica, now)).or_else(|| alerts.health().not_ready(replica))
+    }
+
+    fn host_facts(&self, id: NodeId) -> HostFacts {
+        let mut host = HostFacts::default();
+        host.bootstraps_with = self.bootstraps_with(id);
+        if self.has(FormerBehavior::StallsByCause) || self.is_replay() {
+            return host;
+        }
+        let seen = &mut host.connectivity;
+        seen.writes = self.client_writes(id);
+        let is_cut = |from, to| (self.network).is_cut(Address::Node(from), Address::Node(to));
+        let delay = |from, to| {
+            let own = self.network.limits(from, to).latency;
+            (own.as_ref())
+                .unwrap_or(&self.current_scenario().network.latency)
+                .shortest()
+        };
+        for other in self
+            .nodes
+            .iter()
+            .filter(|it| it.id != id && it.replica().is_some())
+        {
+            let other = other.id;
+            if is_cut(id, other) || is_cut(other, id) {
+                seen.unreachable.push(other);
+                continue;
+            }
+            seen.round_trips
+                .push((other, delay(id, other) + delay(other, id)));
+            seen.working.extend(
+                self.network
+                    .carries_large(other, id, self.now())
+                    .then_some(other),
+            );
+        }
+        host
     }
 
     /// See [`PeerReport::bootstraps_with`].
@@ -174,8 +217,8 @@ impl World {
         (scenario.bootstrap && id.0 <= listed).then_some(listed)
     }
 
-    /// Of the servers that can reach it. Reports decide only alerts, so they are no messages of the simulated network.
-    pub(super) fn reports_to(&self, to: NodeId) -> Vec<(NodeId, PeerReport)> {
+    /// Of the servers that can reach it. Reports are no messages of the simulated network.
+    pub(super) fn reports_to(&self, to: NodeId) -> Vec<Report> {
         let reaches = |from: &&Node| {
             from.id != to
                 && !from.input_queue.is_paused()
@@ -194,7 +237,11 @@ impl World {
             report.founding = replica.founding();
             report.bootstraps_with = self.bootstraps_with(from.id);
             report.has_removed_receiver = replica.removed_members().contains(&to);
-            Some((from.id, report))
+            Some(Report {
+                from: from.id,
+                peer: report,
+                health: from.alerts.health().report().clone(),
+            })
         };
         self.nodes
             .iter()

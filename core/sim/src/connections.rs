@@ -23,6 +23,7 @@ use crate::step::ActionRefusal;
 use crate::world::World;
 use bytes::Bytes;
 use flotilla_client::ConnectionState;
+use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{ClientId, Response};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Fingerprint, Instant, KnownBug, NodeId, Rng, SmallMap};
@@ -145,6 +146,18 @@ impl World {
         // A client that goes through a server by `clients.connections` has high numbers too.
         let is_own = self.current_scenario().clients.connections > 0 && !served.has_asked(request);
         served.server_of_request(request).filter(|_| !is_own)
+    }
+
+    /// Of all clients whose connections end at this server.
+    pub(crate) fn client_writes(&self, server: NodeId) -> ClientWrites {
+        let all = self
+            .served
+            .values()
+            .filter_map(|it| it.client_writes(server));
+        all.fold(ClientWrites::default(), |sum, one| ClientWrites {
+            are_waiting: sum.are_waiting || one.are_waiting,
+            answered: sum.answered + one.answered,
+        })
     }
 
     /// See [`flotilla_client::ConnectionsConfig::has_reliable_links`].

@@ -19,6 +19,12 @@ pub enum Latency {
 }
 
 impl Latency {
+    pub(crate) fn shortest(&self) -> Duration {
+        let (Latency::Constant(min) | Latency::Uniform(min, _) | Latency::LongTail { min, .. }) =
+            self;
+        *min
+    }
+
     pub const MAX: Duration = Duration::secs(3_600);
 
     pub fn draw(&self, rng: &mut Rng) -> Duration {

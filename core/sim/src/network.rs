@@ -15,7 +15,7 @@ pub use limits::{LinkLimits, Route, Sites};
 pub use usage::LinkUsage;
 
 use super::latency::Latency;
-use flotilla_replica::internal::{encoded_size, has_room_behind};
+use flotilla_replica::internal::{SLOW_MESSAGE, encoded_size, has_room_behind};
 use flotilla_replica::{ClientId, Envelope, ModelRequest, ModelResponse, Request, Response};
 use flotilla_types::{
     ConfigError, Duration, Fingerprint, Instant, NodeId, NumberMap, Rng, Settings, SmallMap,
@@ -249,6 +249,11 @@ impl Network {
     #[must_use]
     pub fn usage(&self, route: &Route, now: Instant) -> Option<LinkUsage> {
         self.queues.usage(route, now)
+    }
+
+    /// Whether bytes move that take long to arrive.
+    pub(super) fn carries_large(&self, from: NodeId, to: NodeId, now: Instant) -> bool {
+        self.queues.is_busy_until((from, to), now + SLOW_MESSAGE)
     }
 
     /// Follows a change of the limits: messages that have not left use the new bandwidth. Returns each with its old

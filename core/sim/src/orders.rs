@@ -17,10 +17,10 @@ impl World {
         let highest_level = |node| {
             reports
                 .iter()
-                .any(|(from, _)| *from == node)
+                .any(|report| report.from == node)
                 .then_some(Level::NEWEST.number())
         };
-        let order = replica.member_order(add, remove, highest_level);
+        let order = replica.member_order(add, remove, highest_level, node.alerts.health());
         match replica.plan_change(node.clock.at(self.now()), &order) {
             Ok(change) => {
                 let (add, remove, voters) = (order.add, order.remove, change.voters.clone());

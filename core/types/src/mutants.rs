@@ -202,7 +202,7 @@ known_bugs! {
         "Flotilla 0.3.0; docs/raft.md: clocks";
     HangingLeaderStays: Replication, "hanging-leader-stays",
         "A leader whose disk hangs keeps its leadership, so writes stop although the other servers are healthy.",
-        "Flotilla 0.3.0; docs/raft.md: a disk that hangs";
+        "Flotilla 0.3.0; docs/raft.md: a leader without progress";
     RepeatsUnderLoad: Replication, "repeats-under-load",
         "A server sends all writes of its Redis clients at once, and repeats each after a second, so an overloaded cluster replicates mostly copies.",
         "Flotilla 0.4.0; Bronson and others, Metastable Failures in Distributed Systems, 2021";

@@ -72,6 +72,12 @@ pub enum FormerBehavior {
     NoPrimaryNames,
     /// Simulated clients have no dialogues on long strings.
     NoLongStrings,
+    /// A leader makes way only if its log's disk hangs or it is far from all others, and a server's health ignores progress.
+    StallsByCause,
+    /// A status that takes longer than an election timeout tells nothing: no level, and no time for stale reads.
+    SlowStatusesIgnored,
+    /// One step answers all reads that are confirmed, however large their replies are.
+    ReadsAnsweredAtOnce,
 }
 
 impl Release {
@@ -107,6 +113,9 @@ impl Release {
             | FormerBehavior::DowntimeLostWhileAhead
             | FormerBehavior::LateTransfersCount
             | FormerBehavior::NoLongStrings
+            | FormerBehavior::StallsByCause
+            | FormerBehavior::SlowStatusesIgnored
+            | FormerBehavior::ReadsAnsweredAtOnce
             | FormerBehavior::NoPrimaryNames => Release::V0_4,
         };
         self <= last

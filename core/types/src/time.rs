@@ -110,6 +110,12 @@ pub struct Duration(pub u64);
 impl Duration {
     pub const ZERO: Duration = Duration(0);
 
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn times(self, factor: u64) -> Duration {
+        Duration(self.0.saturating_mul(factor))
+    }
+
     /// What a duration looks like, for error messages.
     pub const FORMAT: &str = "a number and its unit, one of us, ms, s, min: 150ms, 1.5s";
 

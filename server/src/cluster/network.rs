@@ -9,7 +9,7 @@ use crate::clients::registry::lock;
 use crate::host::Inbox;
 use crate::security::tls::{self, Reader, Tls, Writer};
 use flotilla_types::{ClusterId, NodeId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -35,6 +35,8 @@ pub struct Network {
     pub tls: Option<Arc<Tls>>,
     addresses: Mutex<BTreeMap<NodeId, Destination>>,
     failures: Mutex<BTreeMap<u32, NoConnection>>,
+    /// See [`Connectivity::working`](flotilla_replica::internal::Connectivity::working).
+    working: Mutex<BTreeSet<NodeId>>,
 }
 
 impl Network {
@@ -66,6 +68,7 @@ impl Network {
             tls,
             addresses: Mutex::default(),
             failures: Mutex::default(),
+            working: Mutex::default(),
         })
     }
 
@@ -119,6 +122,14 @@ impl Network {
 
     pub fn failures(&self) -> BTreeMap<u32, NoConnection> {
         lock(&self.failures).clone()
+    }
+
+    pub fn note_working(&self, node: NodeId) {
+        lock(&self.working).insert(node);
+    }
+
+    pub fn take_working(&self) -> Vec<NodeId> {
+        Vec::from_iter(std::mem::take(&mut *lock(&self.working)))
     }
 
     pub fn hello(&self, to: NodeId, traffic: Traffic) -> Hello {

@@ -2,12 +2,14 @@
 //! ignores a note that it can't read, and takes a missing field for empty.
 
 use super::peer::{Frame, Link};
+use super::round_trips::Times;
 use crate::clients::announce::SentinelReport;
 use crate::operators::catch_up::CatchUp;
 use crate::operators::info;
 use crate::operators::limits::Limits;
 use flotilla_raft::Standing;
 use flotilla_replica::PeerReport;
+use flotilla_replica::internal::HealthReport;
 use flotilla_types::{ClusterId, Index, Level};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -20,6 +22,8 @@ pub enum Note {
     /// For the leader, with a number for the answer.
     Order(u64, Order),
     Done(u64, Result<(), String>),
+    /// The server's loop runs a long command, so it sends no reports.
+    LongStep,
 }
 
 /// What an operator asks of the leader.
@@ -80,6 +84,10 @@ pub struct Report {
     pub limits: Option<Limits>,
     /// In seconds since 1970.
     pub certificate_end: Option<u64>,
+    /// Releases before 0.5.0 don't say these two.
+    pub health: Option<HealthReport>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub times: Option<Times>,
 }
 
 impl Report {
@@ -120,9 +128,11 @@ impl Note {
     /// It may get lost. Release 0.1.0 gets none.
     pub fn send(&self, link: &mut Link) {
         if link.knows_level_two() {
-            link.send(&Frame::Note(
-                serde_json::to_string(self).expect("every note can be encoded"),
-            ));
+            link.send(&self.frame());
         }
+    }
+
+    pub fn frame(&self) -> Frame {
+        Frame::Note(serde_json::to_string(self).expect("every note can be encoded"))
     }
 }

@@ -20,7 +20,7 @@ use crate::clients::registry::lock;
 use crate::host::{Event, Inbox};
 use crate::security::tls::{self, Caller};
 use bytes::{Buf, BytesMut};
-use flotilla_replica::internal::has_room_behind;
+use flotilla_replica::internal::{SLOW_MESSAGE, has_room_behind};
 use flotilla_replica::{Envelope, Outcome, Request, Response};
 use flotilla_types::{ClusterId, NodeId};
 pub(crate) use outgoing::connect;
@@ -249,6 +249,8 @@ struct Reader {
     silence: Option<u32>,
     ticks: Interval,
     writer: Option<AbortHandle>,
+    /// Who is told that bytes of a slow frame arrive, and from which server.
+    watcher: Option<(Arc<Network>, NodeId)>,
 }
 
 impl Drop for Reader {
@@ -265,6 +267,7 @@ impl Reader {
             silence: None,
             ticks: ticks(),
             writer: None,
+            watcher: None,
         }
     }
 
@@ -282,10 +285,18 @@ impl Reader {
     }
 
     async fn next(&mut self) -> io::Result<Option<Frame>> {
+        let mut began = None;
         loop {
             let frame = decode(&mut self.input);
             if let Some(frame) = frame.map_err(io::Error::other)? {
                 return Ok(Some(frame));
+            }
+            if !self.input.is_empty()
+                && began.get_or_insert_with(Instant::now).elapsed()
+                    > Duration::from_micros(SLOW_MESSAGE.0)
+                && let Some((network, from)) = &self.watcher
+            {
+                network.note_working(*from);
             }
             if !self.read().await? {
                 return Ok(None);
@@ -374,7 +385,7 @@ async fn greet(own: Hello, reader: &mut Reader) -> io::Result<(Hello, u8)> {
 }
 
 async fn receive(
-    network: &Network,
+    network: &Arc<Network>,
     socket: TcpStream,
     connection: Connection,
     inbox: &Inbox,
@@ -401,6 +412,7 @@ async fn receive(
     if traffic == Traffic::Messages {
         network.heard_from(from);
     }
+    reader.watcher = Some((Arc::clone(network), from));
     reader.silence = (version > FIRST_RELEASED).then_some(SILENCE_ACCEPTED);
     let mut next = reader.next().await?;
     let echoes = next == Some(Frame::Echo);

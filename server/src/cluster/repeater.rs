@@ -3,12 +3,15 @@
 //!
 //! Some steps take longer than an election timeout: a new policy for millions of keys, or a lower capacity. The other
 //! servers would take that for a failure. A network may duplicate any message, so the copies break no rule. They have
-//! old rounds, and extend no lease.
+//! old rounds, and extend no lease. A step can't block, because the core does no I/O. A loop that stands outside its steps
+//! may be blocked, so it gets only the patience that any leader without progress gets.
 
 use super::network::Network;
+use super::note::Note;
 use super::peer::{self, Frame, Traffic};
 use crate::security::tls::Writer;
 use flotilla_replica::Envelope;
+use flotilla_replica::internal::PATIENCE;
 use flotilla_types::{NodeId, Term};
 use std::collections::BTreeMap;
 use std::io;
@@ -22,6 +25,9 @@ use tokio::time::{sleep, timeout};
 /// A loop that is busy for longer may never continue, so the others should elect a leader.
 const LONGEST_STEP: Duration = Duration::from_secs(10);
 
+/// From then on, the other servers are told why they get no report.
+const LONG_STEP: Duration = Duration::from_millis(250);
+
 /// After its last use. The other server would close a silent connection soon after.
 const KEEP_CONNECTION: Duration = Duration::from_secs(5);
 
@@ -31,9 +37,17 @@ pub struct Repeater(Arc<Mutex<Latest>>);
 struct Latest {
     /// The loop runs at least once in each heartbeat interval.
     turn: Instant,
+    /// When its latest step began or ended.
+    moved_at: Instant,
+    is_in_step: bool,
     leader: (Term, Option<NodeId>),
     /// Each with whether a later one waits behind a large entry.
     messages: BTreeMap<NodeId, (Envelope, bool)>,
+}
+
+struct Repeated {
+    envelope: Envelope,
+    is_in_long_step: bool,
 }
 
 fn lock(latest: &Mutex<Latest>) -> MutexGuard<'_, Latest> {
@@ -46,6 +60,8 @@ impl Repeater {
     pub fn start(network: Arc<Network>, interval: Duration) -> io::Result<Repeater> {
         let latest = Arc::new(Mutex::new(Latest {
             turn: Instant::now(),
+            moved_at: Instant::now(),
+            is_in_step: false,
             leader: Default::default(),
             messages: BTreeMap::new(),
         }));
@@ -62,9 +78,15 @@ impl Repeater {
         lock(&self.0).turn = Instant::now();
     }
 
+    pub fn begin_step(&self) {
+        let mut latest = lock(&self.0);
+        (latest.moved_at, latest.is_in_step) = (Instant::now(), true);
+    }
+
     /// After each step, with the server's term and its leader.
     pub fn follow(&self, leader: (Term, Option<NodeId>)) {
         let mut latest = lock(&self.0);
+        (latest.moved_at, latest.is_in_step) = (Instant::now(), false);
         if std::mem::replace(&mut latest.leader, leader) != leader {
             latest.messages.clear();
         }
@@ -82,11 +104,17 @@ impl Repeater {
 
 impl Latest {
     /// What to send now, and when to look again.
-    fn take_due(&mut self, interval: Duration) -> (Vec<Envelope>, Duration) {
+    fn take_due(&mut self, interval: Duration) -> (Vec<Repeated>, Duration) {
         let (busy, late) = (self.turn.elapsed(), interval * 3 / 2);
-        let is_late = (late..LONGEST_STEP).contains(&busy);
+        let standing = busy.min(self.moved_at.elapsed());
+        let may_run = self.is_in_step || standing < Duration::from_micros(PATIENCE.0);
+        let is_late = (late..LONGEST_STEP).contains(&busy) && may_run;
+        let is_in_long_step = self.is_in_step && standing > LONG_STEP;
         let due = self.messages.values_mut().filter_map(|(envelope, is_due)| {
-            (std::mem::take(is_due) || is_late).then(|| envelope.clone())
+            (std::mem::take(is_due) || is_late).then(|| Repeated {
+                envelope: envelope.clone(),
+                is_in_long_step,
+            })
         });
         let until_late = late.checked_sub(busy).unwrap_or(interval);
         (due.collect(), until_late.min(interval))
@@ -96,27 +124,27 @@ impl Latest {
 async fn run(network: Arc<Network>, interval: Duration, latest: Weak<Mutex<Latest>>) {
     let mut senders = BTreeMap::new();
     while let Some((due, pause)) = (latest.upgrade()).map(|it| lock(&it).take_due(interval)) {
-        for envelope in due {
+        for repeated in due {
             // Each server has a task, so that a slow one delays no other.
-            let sender = senders.entry(envelope.to).or_insert_with(|| {
+            let sender = senders.entry(repeated.envelope.to).or_insert_with(|| {
                 let (sender, messages) = mpsc::channel(1);
                 tokio::spawn(send_all(Arc::clone(&network), messages));
                 sender
             });
             // It may still be busy with an earlier copy.
-            let _ = sender.try_send(envelope);
+            let _ = sender.try_send(repeated);
         }
         sleep(pause).await;
     }
 }
 
 /// To one server, over a connection of its own, because the loop's thread serves the others.
-async fn send_all(network: Arc<Network>, mut messages: mpsc::Receiver<Envelope>) {
+async fn send_all(network: Arc<Network>, mut messages: mpsc::Receiver<Repeated>) {
     let mut socket = None;
     loop {
         socket = match timeout(KEEP_CONNECTION, messages.recv()).await {
-            Ok(Some(envelope)) => {
-                let sent = timeout(peer::DIAL_TIMEOUT, send(&network, socket, envelope)).await;
+            Ok(Some(repeated)) => {
+                let sent = timeout(peer::DIAL_TIMEOUT, send(&network, socket, repeated)).await;
                 sent.ok().and_then(Result::ok)
             }
             Ok(None) => return,
@@ -125,7 +153,8 @@ async fn send_all(network: Arc<Network>, mut messages: mpsc::Receiver<Envelope>)
     }
 }
 
-async fn send(network: &Network, socket: Option<Writer>, envelope: Envelope) -> io::Result<Writer> {
+async fn send(network: &Network, socket: Option<Writer>, repeated: Repeated) -> io::Result<Writer> {
+    let envelope = repeated.envelope;
     let (mut socket, mut bytes) = match socket {
         Some(socket) => (socket, Vec::new()),
         None => {
@@ -135,6 +164,9 @@ async fn send(network: &Network, socket: Option<Writer>, envelope: Envelope) -> 
         }
     };
     peer::encode(&Frame::Message(envelope), &mut bytes);
+    if repeated.is_in_long_step {
+        peer::encode(&Note::LongStep.frame(), &mut bytes);
+    }
     socket.write_all(&bytes).await?;
     socket.flush().await?;
     Ok(socket)
@@ -149,17 +181,12 @@ mod tests {
     use std::io::Read as _;
     use std::net::TcpListener;
 
-    #[test]
-    fn while_the_loop_is_busy_the_latest_answer_is_sent_again() -> io::Result<()> {
-        let other = TcpListener::bind("127.0.0.1:0")?;
-        let network = Network::new(ClusterId(1), NodeId(2), None);
-        network.set_address(NodeId(1), &other.local_addr()?.to_string());
-        let repeater = Repeater::start(network, Duration::from_millis(20))?;
+    fn answer() -> Envelope {
         let (clock, outcome) = (
             flotilla_types::Instant::ZERO,
             AppendOutcome::Accepted { matched: Index(5) },
         );
-        let answer = Envelope {
+        Envelope {
             cluster: ClusterId(1),
             from: NodeId(2),
             from_incarnation: Incarnation::FIRST,
@@ -171,7 +198,16 @@ mod tests {
                 clock,
                 outcome,
             }),
-        };
+        }
+    }
+
+    #[test]
+    fn while_the_loop_is_busy_the_latest_answer_is_sent_again() -> io::Result<()> {
+        let other = TcpListener::bind("127.0.0.1:0")?;
+        let network = Network::new(ClusterId(1), NodeId(2), None);
+        network.set_address(NodeId(1), &other.local_addr()?.to_string());
+        let repeater = Repeater::start(network, Duration::from_millis(20))?;
+        let answer = answer();
         repeater.note(answer.clone(), false);
         let (mut socket, mut bytes) = (other.accept()?.0, [0; 100]);
         socket.read_exact(&mut bytes)?;
@@ -189,5 +225,28 @@ mod tests {
         repeater.follow((Term(2), None));
         assert!(lock(&repeater.0).messages.is_empty());
         Ok(())
+    }
+
+    #[test]
+    fn only_a_loop_in_a_step_is_vouched_for_beyond_the_patience() {
+        let repeats = |seconds, is_in_step| {
+            let then = Instant::now() - Duration::from_secs(seconds);
+            let mut latest = Latest {
+                turn: then,
+                moved_at: then,
+                is_in_step,
+                leader: Default::default(),
+                messages: [(NodeId(1), (answer(), false))].into(),
+            };
+            let (due, _) = latest.take_due(Duration::from_millis(20));
+            due.first().map(|it| it.is_in_long_step)
+        };
+        let all = [
+            repeats(1, false),
+            repeats(4, false),
+            repeats(4, true),
+            repeats(11, true),
+        ];
+        assert_eq!(all, [Some(false), None, Some(true), None]);
     }
 }

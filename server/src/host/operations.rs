@@ -1,14 +1,17 @@
 //! The loop's work for operators: reports between servers, alerts, readiness and backups.
 
 use super::folder::FolderWatch;
+use super::known_members::KnownMembers;
 use super::orders::Orders;
 use super::timed::calendar;
 use super::{Asker, Host, Inbox, Inquiry, folder};
 use crate::cli::settings::ServerSettings;
 use crate::clients::announce::announcement;
+use crate::cluster::duplicates::Duplicates;
 use crate::cluster::network::Network;
 use crate::cluster::note::{Note, Report};
 use crate::cluster::peer::Traffic;
+use crate::cluster::round_trips::RoundTrips;
 use crate::operators::backup::Backup;
 use crate::operators::catch_up::CatchUps;
 use crate::operators::http::{Observed, Probe};
@@ -19,9 +22,9 @@ use crate::operators::{advice, alerts, info, metrics};
 use crate::security::renewal::Renewal;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::internal::{Event, Monitor};
+use flotilla_replica::internal::{Event, HealthReport, Monitor};
 use flotilla_replica::{Founders, HostFacts, NotReady, PeerReport, Readiness, Replica, StopError};
-use flotilla_types::{Index, Instant, NodeId};
+use flotilla_types::{Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
@@ -40,7 +43,10 @@ pub struct Operations {
     readiness: Readiness,
     next_report: Instant,
     facts: HostFacts,
-    monitor: Monitor,
+    pub(super) monitor: Monitor,
+    round_trips: RoundTrips,
+    duplicates: Duplicates,
+    pub(super) known_members: KnownMembers,
     renewal: Renewal,
     limits: LimitsLog,
     catch_ups: CatchUps,
@@ -68,6 +74,9 @@ impl Operations {
             inbox,
             facts,
             monitor,
+            round_trips: RoundTrips::default(),
+            duplicates: Duplicates::default(),
+            known_members: KnownMembers::read(&settings.dir),
             renewal,
             clients_use_tls: settings.tls_clients,
             founded_at: folder::prepared_at(&settings.dir),
@@ -93,7 +102,16 @@ impl Operations {
         facts.certificate_end = self.network.tls.as_ref().map(|tls| tls.credentials().end);
         facts.renewal_failure = self.renewal.failure();
         facts.is_removed = self.readiness.is_removed(replica);
+        facts.duplicates = self.duplicates.found(now);
+        let seen = &mut facts.connectivity;
+        seen.unreachable = self.network.failures().into_keys().map(NodeId).collect();
+        seen.working = self.network.take_working();
+        seen.round_trips = self.round_trips.measured(now);
         self.monitor.update(replica, now, facts);
+        // At an earlier level, the folder has only the files of that level's release.
+        if replica.level() >= Level::FIVE {
+            self.known_members.store_if_changed();
+        }
         alerts::log_changes(&before, self.monitor.alerts());
         self.limits.follow(replica);
         self.catch_ups.follow(now, &replica.metrics(now));
@@ -199,6 +217,7 @@ impl Host {
             Note::Report(report) => self.on_report(from, *report),
             Note::Order(id, order) => self.on_passed_order(from, id, order),
             Note::Done(id, result) => self.operations.orders.done(id, result),
+            Note::LongStep => self.operations.network.note_working(from),
         }
     }
 
@@ -217,6 +236,18 @@ impl Host {
         operations
             .network
             .learn(from, &report.address, &operations.inbox);
+        let now = self.core.now();
+        operations.duplicates.on_report(now, from, &report.address);
+        if let Some(sentinel) = &report.sentinel {
+            operations.known_members.on_report(from.0, sentinel);
+        }
+        let health = report.health.clone();
+        let health = health.unwrap_or_else(|| HealthReport::assumed_by(self.node));
+        if let Some(times) = &report.times {
+            let is_link_full = health.working.contains(&self.node)
+                || operations.facts.connectivity.working.contains(&from);
+            (operations.round_trips).on_report(now, self.node, from, times, is_link_full);
+        }
         let mut peer = PeerReport::from(&report);
         peer.has_removed_receiver = report.removed.contains(&self.node.0);
         if let Some(announcement) = announcement(&report) {
@@ -228,6 +259,7 @@ impl Host {
         let replica = self.core.replica();
         if !peer.has_other_founding(replica) {
             operations.readiness.on_report(&peer);
+            (operations.monitor.health).on_report(from, peer.commit, health, now);
         }
         if peer.founding.is_some() && peer.founding == replica.founding() {
             operations.founded_at = operations
@@ -236,8 +268,8 @@ impl Host {
                 .chain(report.founded_at)
                 .min();
         }
-        operations.monitor.on_report(from, &peer, self.core.now());
-        operations.reports.insert(from, (self.core.now(), report));
+        operations.monitor.on_report(from, &peer, now);
+        operations.reports.insert(from, (now, report));
     }
 
     pub(super) fn on_report_time(&mut self) {
@@ -247,13 +279,21 @@ impl Host {
         }
         let operations = &mut self.operations;
         operations.next_report = now + PeerReport::PAUSE;
+        operations.facts.connectivity.writes = self.connections.client_writes();
         operations.observe(self.core.replica(), now);
+        let health = &mut operations.monitor.health;
+        (health.take_inputs().into_iter()).for_each(|input| self.inputs.push(input));
+        self.connections.follow_health(health);
         operations.orders.give_up(now);
         self.send_reports();
     }
 
     pub(super) fn send_reports(&mut self) {
-        let note = Note::Report(self.report().into());
+        let times = Some(self.operations.round_trips.times(self.core.now()));
+        let note = Note::Report(Box::new(Report {
+            times,
+            ..self.report()
+        }));
         let links = self
             .peers
             .iter_mut()
@@ -264,6 +304,7 @@ impl Host {
     fn not_ready(&self) -> Option<&'static str> {
         let (replica, now) = (self.core.replica(), self.core.now());
         let why = self.operations.readiness.not_ready(replica, now);
+        let why = why.or_else(|| self.operations.monitor.health.not_ready(replica));
         let facts = &self.operations.facts;
         let has_ended = facts
             .certificate_end
@@ -337,6 +378,7 @@ impl Host {
             data_bytes: Some(replica.cache().bytes()),
             limits: (metrics.applied > Index::ZERO).then(|| Limits::of(replica.cache())),
             certificate_end: facts.certificate_end.map(|end| end.0 / 1_000_000),
+            health: Some(operations.monitor.health.report().clone()),
             ..Report::of_this_release()
         }
     }

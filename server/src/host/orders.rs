@@ -127,10 +127,12 @@ impl Host {
             let report = self.operations.report_of(node, now)?;
             Some(report.highest_level.unwrap_or(Level::TWO.number()))
         };
-        let order = self
-            .core
-            .replica()
-            .member_order(&nodes(add), &nodes(remove), highest_level);
+        let order = self.core.replica().member_order(
+            &nodes(add),
+            &nodes(remove),
+            highest_level,
+            &self.operations.monitor.health,
+        );
         let planned = self.core.replica().plan_change(now, &order);
         let failures = self.operations.network.failures();
         let mut of_added = add.iter().filter_map(|node| failures.get(node));

@@ -103,6 +103,35 @@ pub fn text(alert: &Alert) -> String {
             size(bound.bytes),
             bound.setting
         ),
+        Alert::NoProgress {
+            work,
+            lasting,
+            cause,
+        } => format!(
+            "this server has waited {} without progress for {work}{}",
+            span(*lasting),
+            cause
+                .as_ref()
+                .map(|cause| format!(": {cause}"))
+                .unwrap_or_default()
+        ),
+        Alert::TooFar {
+            server,
+            round_trip,
+            timeout,
+            advised,
+        } => format!(
+            "the round trip to {server} takes {} ms, which is too long for raft.election_timeout_max={timeout}. Restart all \
+             servers with raft.election_timeout_min={advised} and raft.election_timeout_max={}",
+            round_trip.0 / 1_000,
+            advised.times(2)
+        ),
+        Alert::DuplicateServer {
+            server,
+            addresses: [one, other],
+        } => {
+            format!("two servers run as {server}, at {one} and at {other}: stop one of them")
+        }
         #[allow(unreachable_patterns, reason = "an alert needs no line here")]
         other => other.kind().cause(),
     }

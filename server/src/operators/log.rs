@@ -38,10 +38,13 @@ pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
             );
         }
         Event::DiskFailed { error } => error!("{error}"),
-        Event::OwnDiskStalled { own, others, .. } => warn!(
-            "hands over leadership: a write to its disk is not done after {}, and a majority has needed {}",
-            span(*own),
-            span(*others)
+        Event::MakesWay { work, waited } => warn!(
+            "gives up leadership: it has waited {} without progress for {work}",
+            span(*waited)
+        ),
+        Event::MakesWayFor { follower, waited } => warn!(
+            "hands over leadership: {follower} has made no progress for {}",
+            span(*waited)
         ),
         Event::EntriesUnreadable(failed) => error!("{failed}; sends a snapshot instead"),
         Event::Superseded { by } => {
@@ -103,6 +106,9 @@ fn raft_event(event: &RaftEvent) {
             term,
             why: FollowReason::QuorumLost { heard, .. },
         } => warn!("steps down in term {term}: it reaches only {}", list(heard)),
+        RaftEvent::SteppedDown { term, .. } => {
+            warn!("steps down in term {term}: no follower could take over")
+        }
         RaftEvent::SnapshotInstalled { .. } => info!("installed the leader's snapshot"),
         RaftEvent::SnapshotDamaged { covers } => warn!(
             "the leader's snapshot up to entry {} has a wrong checksum. If this repeats, the \

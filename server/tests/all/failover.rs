@@ -63,3 +63,20 @@ fn a_server_without_a_leader_closes_its_clients_and_names_another_member() -> Re
     ensure!(refusal.contains("run `flotilla transfer`"), "{refusal}");
     Ok(())
 }
+
+#[test]
+fn a_server_that_restarts_alone_names_a_member_that_it_knew_before() -> Result<()> {
+    let (mut cluster, _place) = three(&[])?;
+    wait_for("the addresses to be stored", || {
+        let stored = std::fs::read_to_string(cluster.folder(1).join("members.json")).ok()?;
+        (stored.matches("host").count() == 2).then_some(())
+    })?;
+    cluster.nodes().try_for_each(|node| cluster.kill(node))?;
+    cluster.start(1)?;
+    let others = [2, 3].map(|node| format!(r#"["127.0.0.1" "{}"]"#, cluster.port(node)));
+    wait_for("a master", || {
+        let mut client = Connection::to(cluster.port(1)).ok()?;
+        let master = client.text("SENTINEL GET-MASTER-ADDR-BY-NAME flotilla");
+        others.contains(&master.ok()?).then_some(())
+    })
+}

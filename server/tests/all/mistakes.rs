@@ -133,3 +133,23 @@ fn a_server_stops_if_its_folder_is_deleted_or_replaced() -> Result<()> {
     cluster.start(1).and(cluster.start(2))?;
     cluster.wait_until_whole()
 }
+
+#[test]
+fn a_second_server_with_the_same_number_is_reported_with_both_addresses() -> Result<()> {
+    let (mut cluster, place) = three(&[])?;
+    cluster.grow();
+    let servers = [1, 2, 4].map(|node| format!("127.0.0.1:{}", cluster.peer_port(node)));
+    let settings = [
+        format!("servers={}", servers.join(",")),
+        format!("dir={}", place.path().join("second").display()),
+        "node=3".into(),
+    ];
+    let flags = Vec::from_iter(settings.iter().flat_map(|it| ["--set", it]));
+    cluster.start_with(4, &flags)?;
+    let mut both = [3, 4].map(|node| format!("127.0.0.1:{}", cluster.peer_port(node)));
+    both.sort();
+    cluster.wait_for_log(
+        1,
+        &format!("two servers run as n3, at {}", both.join(" and at ")),
+    )
+}

@@ -317,6 +317,25 @@ fn rare() -> Vec<SimEvent> {
                 lasting: Duration::secs(2),
             },
         },
+        SimEventKind::Replica(replica::internal::Event::MakesWayFor {
+            follower: second,
+            waited: Duration::secs(3),
+        }),
+        SimEventKind::AlertRaised {
+            alert: replica::internal::Alert::NoProgress {
+                work: replica::internal::Work::Committing,
+                lasting: Duration::secs(5),
+                cause: Some(replica::internal::StallCause::Disks(vec![second])),
+            },
+        },
+        SimEventKind::AlertRaised {
+            alert: replica::internal::Alert::TooFar {
+                server: second,
+                round_trip: Duration::millis(240),
+                timeout: Duration::millis(200),
+                advised: Duration::millis(500),
+            },
+        },
         SimEventKind::DiskResumed { syncs: 1 },
         SimEventKind::StartFailed {
             error: StartError::UnknownEntry { position: covers },

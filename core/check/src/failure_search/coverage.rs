@@ -156,11 +156,13 @@ impl Coverage {
             .map(|mark| (*mark, self.count(*mark)))
     }
 
-    /// How often each alert was raised that a correct simulated server can have. It has no certificates, and applying an
+    /// How often each alert was raised that a correct simulated server can have. It has no addresses and no certificates, and applying an
     /// entry takes it no time.
     #[doc(hidden)]
     pub fn alerts(&self) -> impl Iterator<Item = (AlertKind, u64)> + '_ {
-        use AlertKind::{ApplyStalled, CertificateEnded, CertificateEndsSoon, RenewalFailed};
+        use AlertKind::{
+            ApplyStalled, CertificateEnded, CertificateEndsSoon, DuplicateServer, RenewalFailed,
+        };
         let counts = self.0[CoverageMark::ALL.len()..].iter().copied();
         AlertKind::ALL
             .iter()
@@ -169,7 +171,11 @@ impl Coverage {
             .filter(|(kind, _)| {
                 !matches!(
                     kind,
-                    ApplyStalled | CertificateEndsSoon | CertificateEnded | RenewalFailed
+                    ApplyStalled
+                        | DuplicateServer
+                        | CertificateEndsSoon
+                        | CertificateEnded
+                        | RenewalFailed
                 )
             })
     }

@@ -96,7 +96,7 @@ impl<W> Calls<W> {
     }
 
     /// How many waiters have asked for writes, sent or not.
-    fn writers(&self) -> usize {
+    pub(super) fn writers(&self) -> usize {
         let sent = self.in_flight.values().map(|call| match call {
             InFlight::Writes(waiters) => waiters.len(),
             InFlight::Reads(_) | InFlight::Limits(_) => 0,

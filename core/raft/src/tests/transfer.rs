@@ -259,3 +259,18 @@ fn a_non_member_ignores_the_request_to_take_over() {
     assert!(matches!(server.role(), Role::Follower(_)));
     assert_eq!(server.term(), Term(1));
 }
+
+#[test]
+fn a_leader_that_steps_down_abstains_and_then_campaigns_again() {
+    let mut cluster = leading();
+    cluster.isolated = vec![N2, N3];
+    cluster.propose(N1, "x");
+    cluster.with(N1, |server, now, out| server.step_down(now, out));
+    cluster.deliver();
+    assert_eq!(cluster.server(N1).lease_until(), None);
+    let until = cluster.now + default_config().election_timeout_max.times(5);
+    while matches!(cluster.server(N1).role(), Role::Follower(_)) {
+        cluster.wake(N1);
+    }
+    assert!(cluster.now >= until, "it campaigns at {}", cluster.now);
+}

@@ -1,7 +1,9 @@
 //! The table of all alerts. `monitor.rs` raises them.
 
 use super::cache_bound::CacheBound;
+use super::health::{NO_PROGRESS_SECONDS, StallCause};
 use crate::disk_stall::STALL;
+use crate::progress::Work;
 use flotilla_raft::{ClockJump, ClockRate};
 use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId, open};
 use serde::Serialize;
@@ -80,8 +82,8 @@ alerts! {
             certificate.";
     QuorumAtRisk(QuorumCount):
         "quorum-at-risk", Warning, "one failure from stopping",
-        "The leader has heard from so few voters within `alerts.follower_silence` that one more failure would \
-            stop the cluster.",
+        "One more failure would stop the cluster. A voter counts as down if the leader has not heard from it within \
+            `alerts.follower_silence`, or if it can't store, makes no progress or can't reach the others.",
         "Bring back or [replace](#members) the missing server, and stop no other.";
     QuorumLost(QuorumCount):
         "quorum-lost", Critical, "no majority",
@@ -184,8 +186,29 @@ alerts! {
     DiskStalled { lasting: Duration }:
         "disk-stalled", Warning, "disk stalled",
         "The server's disk has not finished a write for {STALL_SECONDS} seconds.",
-        "Look at the disk and its file system. If [only this disk hangs](raft.md#a-disk-that-hangs), the others go on \
+        "Look at the disk and its file system. If [only this disk hangs](raft.md#a-leader-without-progress), the others go on \
             without the server: repair or [replace](#members) it.";
+    NoProgress { work: Work, lasting: Duration, cause: Option<StallCause> }:
+        "no-progress", Critical, "no progress",
+        "Work has waited at this server for {NO_PROGRESS_SECONDS} seconds without [progress](raft.md#a-leader-without-progress), \
+            so the server is not ready.",
+        "The alert names the cause if it is known. Otherwise look at the network, also at whether it passes large packets.";
+    TooFar {
+        server: NodeId,
+        round_trip: Duration,
+        /// The longest election timeout.
+        timeout: Duration,
+        /// A shortest election timeout that works, if the longest is twice as long.
+        advised: Duration,
+    }:
+        "too-far", Warning, "server too far",
+        "The round trip to a member takes more than three quarters of `raft.election_timeout_max`.",
+        "Restart all servers with the election timeouts that the alert names. Until then, elections that need both \
+            servers may fail.";
+    DuplicateServer { server: NodeId, addresses: [String; 2] }:
+        "duplicate-server", Critical, "two servers with one number",
+        "Two running servers have the same `node`.",
+        "Stop the one that should not run. Together they could vote twice.";
 }
 
 open! {
@@ -212,6 +235,8 @@ impl Alert {
                 follower: server, ..
             }
             | Alert::OtherFounding { server }
+            | Alert::TooFar { server, .. }
+            | Alert::DuplicateServer { server, .. }
             | Alert::BootstrapUnsafe { server, .. }
             | Alert::WallClockDiffers { server, .. } => Some(*server),
             _ => None,
@@ -244,7 +269,7 @@ pub struct QuorumCount {
     pub reachable: u64,
     /// The size of the smallest majority.
     pub needed: u64,
-    /// The others, and those whose vote is on hold.
+    /// The others: they are silent or count as down, or their vote is on hold.
     pub silent: Vec<NodeId>,
 }
 

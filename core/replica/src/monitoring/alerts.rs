@@ -1,8 +1,8 @@
 //! Problems that a server can detect itself. [`Monitoring::alerts`] derives them from its state; they
 //! never change what it does.
 
-use super::Monitoring;
 use super::alert::{Alert, DiskUsage, QuorumCount};
+use super::{Impaired, Monitoring};
 use crate::shared::Shared;
 use flotilla_raft::{Leader, Membership, Progress, Role, Standing};
 use flotilla_types::{Duration, Instant, NodeId};
@@ -15,6 +15,7 @@ impl Monitoring {
         now: Instant,
         disk: Option<DiskUsage>,
         answered: &dyn Fn(&Progress) -> Instant,
+        impaired: &Impaired,
     ) -> Vec<Alert> {
         let mut alerts = Vec::new();
         if shared.has_stopped() {
@@ -29,7 +30,7 @@ impl Monitoring {
         }
         if let Role::Leader(leader) = shared.raft.role() {
             let silence = |progress: &Progress| now.since(answered(progress));
-            self.quorum_alerts(shared, leader, &silence, &mut alerts);
+            self.quorum_alerts(shared, leader, &silence, impaired, &mut alerts);
             for progress in &leader.progress {
                 self.follower_alerts(shared, now, progress, silence(progress), &mut alerts);
             }
@@ -124,6 +125,7 @@ impl Monitoring {
         shared: &Shared,
         leader: &Leader,
         silence: &dyn Fn(&Progress) -> Duration,
+        impaired: &Impaired,
         alerts: &mut Vec<Alert>,
     ) {
         let limit = shared.config.alerts.follower_silence;
@@ -133,13 +135,17 @@ impl Monitoring {
             let known = known.filter(|_| !on_hold.contains(&node));
             node == shared.member.node || known.is_some_and(|p| silence(p) < limit)
         };
-        match membership.quorum().failures_tolerated(is_reachable) {
-            None => alerts.push(Alert::QuorumLost(count_voters(membership, is_reachable))),
-            // A cluster that survives no failure even when all voters run is not at risk.
-            Some(0) if membership.quorum().failures_tolerated(|_| true) > Some(0) => {
-                alerts.push(Alert::QuorumAtRisk(count_voters(membership, is_reachable)));
-            }
-            Some(_) => {}
+        let quorum = membership.quorum();
+        if quorum.failures_tolerated(is_reachable).is_none() {
+            return alerts.push(Alert::QuorumLost(count_voters(membership, is_reachable)));
+        }
+        let missing = impaired.missing(&membership.all_voters(), |node| !is_reachable(node));
+        let is_able = |node| !missing.contains(&node);
+        // A cluster that survives no failure even when all voters run is not at risk.
+        if quorum.failures_tolerated(is_able) <= Some(0)
+            && quorum.failures_tolerated(|_| true) > Some(0)
+        {
+            alerts.push(Alert::QuorumAtRisk(count_voters(membership, is_able)));
         }
     }
 

@@ -2,12 +2,13 @@
 //!
 //! It doesn't know how a host shows them. Start with `observations.rs`, which has what is kept from step to step.
 //! `metrics.rs` and `alerts.rs` derive the present numbers and alerts, and `metric.rs` and `alert.rs` explain each.
-//! A host has a [`Monitor`], which adds what only the host knows.
+//! A host has a [`Monitor`], which adds what only the host knows, and judges progress in `health.rs`.
 
 mod alert;
 mod alerts;
 mod cache_bound;
 mod config;
+mod health;
 pub mod metric;
 mod metrics;
 mod monitor;
@@ -17,6 +18,7 @@ pub(crate) use alert::NEARLY_FULL_PERCENT;
 pub use alert::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
 pub use cache_bound::CacheBound;
 pub use config::AlertsConfig;
+pub use health::{ClientWrites, Connectivity, Health, HealthReport, Impaired, StallCause};
 pub(crate) use metrics::Waiting;
 pub use metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
 pub use monitor::{HostFacts, Monitor};

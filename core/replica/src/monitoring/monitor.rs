@@ -1,10 +1,11 @@
 //! Decides which alerts a server has. [`Replica::present_alerts`] sees only the present state of one replica. This adds what
-//! came before, what the other servers report, and what only the host knows. It never changes what a replica does.
+//! came before, what the other servers report, and what only the host knows.
 
 use super::alert::{
     Alert, AlertKind, CERTIFICATE_DAYS, DiskUsage, EVICTION_MINUTES, NEARLY_FULL_PERCENT,
 };
 use super::cache_bound::CacheBound;
+use super::health::{Connectivity, Health};
 use crate::bootstrap::Bootstrap;
 use crate::peer_report::PeerReport;
 use crate::server::Replica;
@@ -26,11 +27,18 @@ pub struct HostFacts {
     pub bootstraps_with: Option<u32>,
     /// See [`Readiness::is_removed`](crate::Readiness::is_removed).
     pub is_removed: bool,
+    #[doc(hidden)]
+    pub connectivity: Connectivity,
+    /// The servers that report from two addresses.
+    #[doc(hidden)]
+    pub duplicates: Vec<(NodeId, [String; 2])>,
 }
 
 /// A host has one for each run of its server.
 #[derive(Clone, Debug, Default)]
 pub struct Monitor {
+    /// It is updated with [`Monitor::cluster_alerts`].
+    pub health: Health,
     /// When the start was complete, or last made progress.
     started: Instant,
     /// What the server has applied, up to what its disk calls committed. Applying these belongs to the start.
@@ -114,10 +122,16 @@ impl Monitor {
         host: &HostFacts,
     ) -> &[Alert] {
         if host.is_removed {
+            self.health = Health::default();
             self.of_cluster = vec![Alert::Removed];
             return &self.of_cluster;
         }
-        let mut alerts = Vec::new();
+        self.health.update(replica, now, &host.connectivity);
+        let mut alerts = self.health.alerts(replica, &host.connectivity);
+        let duplicates = host.duplicates.iter().cloned();
+        alerts.extend(
+            duplicates.map(|(server, addresses)| Alert::DuplicateServer { server, addresses }),
+        );
         self.founding_alerts(replica, now, host, &mut alerts);
         let alert = |(server, by, is_ahead)| Alert::WallClockDiffers {
             server,
@@ -162,7 +176,8 @@ impl Monitor {
         }
         self.follow_contacts(replica);
         let answered = |progress: &Progress| self.contacts[&progress.node].answered;
-        let mut alerts = replica.alerts_by(now, disk, &answered);
+        let impaired = self.health.impaired(replica.id());
+        let mut alerts = replica.alerts_by(now, disk, &answered, &impaired);
         alerts.retain(|alert| !self.is_caused_by_start(alert, replica, now));
         let has_vote = |node| {
             self.reports

@@ -27,6 +27,9 @@ const LEVEL_THREE: &[u8] = &[0, 0];
 /// Precedes [`format::ReleaseFour`]. No snapshot has this format either.
 const RELEASE_FOUR: &[u8] = &[0, 4];
 
+/// Precedes [`format::ReleaseFive`].
+const RELEASE_FIVE: &[u8] = &[0, 5];
+
 /// A piece stays in the processor's cache until it is copied.
 const PIECE_BYTES: usize = 32 << 10;
 
@@ -44,6 +47,10 @@ impl Replica {
             if self.shared.release >= Release::V0_4 {
                 head.extend_from_slice(RELEASE_FOUR);
                 encode(&self.release_four(), &mut head);
+            }
+            if self.shared.release >= Release::V0_5 {
+                head.extend_from_slice(RELEASE_FIVE);
+                encode(&self.release_five(), &mut head);
             }
             let mut writer = SnapshotWriter::new(&self.shared.cache);
             let pieces = iter::from_fn(move || writer.next_piece(PIECE_BYTES));
@@ -91,6 +98,15 @@ impl Replica {
         format::ReleaseFour {
             raft: self.shared.raft.release_four(),
             disk_stall: self.disk_stall.clone(),
+        }
+    }
+
+    fn release_five(&self) -> format::ReleaseFive {
+        let slow = self.status.heard.iter().filter(|(_, heard)| heard.was_slow);
+        format::ReleaseFive {
+            raft: self.shared.raft.release_five(),
+            waits: self.waits.clone(),
+            heard_slowly: slow.map(|(node, _)| *node).collect(),
         }
     }
 
@@ -186,6 +202,12 @@ impl Replica {
             of_release = take(&mut bytes)?;
             stored.raft.restore_release_four(of_release.raft);
         }
+        let mut five = format::ReleaseFive::default();
+        if let Some(rest) = bytes.strip_prefix(RELEASE_FIVE) {
+            bytes = rest;
+            five = take(&mut bytes)?;
+            stored.raft.restore_release_five(&five.raft);
+        }
         stored.log_queue.commit_waits_since = added.commit_waits_since;
         let status = stored.status;
         let readings = status
@@ -205,6 +227,7 @@ impl Replica {
         let heard = status.heard.into_iter().map(|(node, heard)| {
             let heard = Heard {
                 at: heard.at,
+                was_slow: five.heard_slowly.contains(&node),
                 highest_level: heard.highest_level,
                 settings: heard.settings,
             };
@@ -241,6 +264,7 @@ impl Replica {
                 refusals: stored.snapshot_refusals,
             }),
             disk_stall: of_release.disk_stall,
+            waits: five.waits,
             comparison: Comparison::restored(comparison::Stored {
                 results: stored.comparison,
                 contents: added.contents,
@@ -296,9 +320,8 @@ mod tests {
         bench.replica = restored.expect("it was just written");
         assert_eq!(bench.replica.deadline(), deadline);
         assert_eq!(bench.replica.raft(), &shared.raft);
-        let is_probe = |event: &Event| matches!(event, Event::DisksProbed { .. });
-        bench.only_these_respond(&[2]);
-        bench.wait(Duration::millis(500));
-        assert!(bench.output.events.iter().any(is_probe));
+        let makes_way = |event: &Event| matches!(event, Event::MakesWay { .. });
+        bench.wait(Duration::millis(1_800));
+        assert!(bench.output.events.iter().any(makes_way));
     }
 }

@@ -6,6 +6,7 @@ use crate::eviction::{ModelClient, ReadDigest};
 use crate::founding::{Founded, Foundings};
 use crate::log_queue::LogQueue;
 use crate::monitoring::Observations;
+use crate::progress::Waits;
 use crate::requests::{Proposals, Reads};
 use crate::snapshots::{Pacing, Refusals, SnapshotQueue};
 use crate::time::{FollowerTime, LogClock, Reading, TimeAdvance};
@@ -60,11 +61,19 @@ pub(super) struct LevelThree {
     pub(super) shadows: Option<Box<Shadows>>,
 }
 
-/// From release 0.4.0 on, at every level, it stands last before the snapshot.
+/// From release 0.4.0 on, at every level, it stands before the snapshot.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct ReleaseFour {
     pub(super) raft: flotilla_raft::internal::ReleaseFour,
     pub(super) disk_stall: DiskStall,
+}
+
+/// From release 0.5.0 on, it follows [`ReleaseFour`].
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct ReleaseFive {
+    pub(super) raft: flotilla_raft::internal::ReleaseFive,
+    pub(super) waits: Waits,
+    pub(super) heard_slowly: Vec<NodeId>,
 }
 
 #[derive(Serialize, Deserialize)]

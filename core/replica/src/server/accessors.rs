@@ -6,7 +6,7 @@ use crate::config::Config;
 use crate::disk_stall::STALL;
 use crate::error::StopError;
 use crate::eviction::ModelState;
-use crate::monitoring::{Alert, DiskUsage, KeyStats, Metrics, Waiting};
+use crate::monitoring::{Alert, DiskUsage, Impaired, KeyStats, Metrics, Waiting};
 use crate::snapshots;
 use flotilla_cache::Cache;
 use flotilla_cache::eviction::Shadows;
@@ -162,7 +162,7 @@ impl Replica {
     #[doc(hidden)]
     pub fn present_alerts(&self, now: Instant, disk: Option<DiskUsage>) -> Vec<Alert> {
         let heard_at = |progress: &Progress| progress.heard_at;
-        self.alerts_by(now, disk, &heard_at)
+        self.alerts_by(now, disk, &heard_at, &Impaired::default())
     }
 
     /// `answered` says when a follower was last heard.
@@ -171,8 +171,11 @@ impl Replica {
         now: Instant,
         disk: Option<DiskUsage>,
         answered: &dyn Fn(&Progress) -> Instant,
+        impaired: &Impaired,
     ) -> Vec<Alert> {
-        let mut alerts = self.monitoring.alerts(&self.shared, now, disk, answered);
+        let mut alerts = self
+            .monitoring
+            .alerts(&self.shared, now, disk, answered, impaired);
         let stalled = self.longest_write(now).filter(|it| *it >= STALL);
         alerts.extend(stalled.map(|lasting| Alert::DiskStalled { lasting }));
         alerts

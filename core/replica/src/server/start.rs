@@ -13,6 +13,7 @@ use crate::io::Effects;
 use crate::log_queue::LogQueue;
 use crate::monitoring::Monitoring;
 use crate::notices::Notices;
+use crate::progress::Waits;
 use crate::requests::{Proposals, Reads};
 use crate::shared::Shared;
 use crate::snapshots::{RestoredState, Snapshots, restore_file};
@@ -133,6 +134,7 @@ impl Replica {
             time: Time::new(shared.cache.time(), now),
             snapshots: Snapshots::new(&shared, awaits_repairs),
             disk_stall: DiskStall::default(),
+            waits: Waits::default(),
             comparison,
             eviction: Eviction::new(seed),
             monitoring: Monitoring::default(),

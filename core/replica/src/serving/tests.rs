@@ -1,7 +1,7 @@
 use crate::internal::Input;
 use crate::test_bench::TestBench;
-use crate::{ClientId, Outcome, Request, RequestBody, Response};
-use flotilla_cache::{Apply, Command, Operation, Sequence, SessionId};
+use crate::{ClientId, Consistency, Outcome, Request, RequestBody, Response};
+use flotilla_cache::{Answer, Apply, Command, Operation, Query, Sequence, SessionId};
 use flotilla_types::{CalendarTime, Duration, Level};
 
 /// One request for each size, numbered from 0. Returns those that have a final answer after a second, in that order.
@@ -49,4 +49,52 @@ fn a_leader_that_does_not_know_the_time_holds_a_bounded_number_of_bytes() {
     let mut bench = TestBench::new(3, |config| config.level = Level::NEWEST);
     bench.step(Input::Calendar(CalendarTime(1)));
     assert_eq!(answered(&mut bench, &[16 << 20; 5]), [3, 4]);
+}
+
+#[test]
+fn large_replies_to_confirmed_reads_take_one_step_each() {
+    let mut bench = TestBench::new(3, |config| {
+        config.cache.value_bytes = 16 << 20;
+        config.cache.batch_bytes = 32 << 20;
+        config.cache.capacity_bytes = 1 << 30;
+    });
+    bench.wait(Duration::secs(1));
+    bench.write(1);
+    let Outcome::Applied {
+        answer: Answer::SessionOpened(session),
+        ..
+    } = bench.output.answers[0].outcome
+    else {
+        panic!("no session");
+    };
+    let put = RequestBody::Command(Command::Apply(Apply {
+        session,
+        sequence: Sequence(1),
+        acknowledged: Sequence(1),
+        operation: Operation::Put {
+            key: "k".into(),
+            value: vec![0; 9 << 20].into(),
+            ttl: None,
+        },
+    }));
+    let get = RequestBody::Read {
+        query: Query::Get { key: "k".into() },
+        consistency: Consistency::Quorum,
+    };
+    let request = |id, body| {
+        let client = ClientId(1);
+        Input::Request(Request { client, id, body })
+    };
+    bench.step(request(1, put));
+    bench.only_these_respond(&[]);
+    (2..6).for_each(|id| bench.step(request(id, get.clone())));
+    bench.output.answers.clear();
+    bench.only_these_respond(&[2]);
+    while bench.output.answers.is_empty() {
+        bench.now = bench.replica.deadline().expect("it leads");
+        bench.step(Input::Deadline);
+    }
+    assert!(bench.output.answers.len() < 4);
+    bench.wait(Duration::ZERO);
+    assert_eq!(bench.output.answers.len(), 4);
 }

@@ -15,6 +15,7 @@ pub(crate) use holding::Held;
 
 use crate::event::SnapshotReason;
 use crate::io::{Effects, Request};
+use crate::progress::Work;
 use crate::replicated_settings::marked;
 use crate::requests::RequestOrigin;
 use crate::server::Replica;
@@ -34,8 +35,16 @@ pub(crate) const ANSWER_LASTS: Duration = Duration(3 * INTERVAL.0);
 #[derive(Clone, Debug)]
 pub(crate) struct Heard {
     pub(crate) at: Instant,
+    /// It took too long to tell the time.
+    pub(crate) was_slow: bool,
     pub(crate) highest_level: Level,
     pub(crate) settings: Arc<NamedSettings>,
+}
+
+impl Heard {
+    fn tells_time(&self, now: Instant) -> bool {
+        !self.was_slow && now.since(self.at) <= ANSWER_LASTS
+    }
 }
 
 /// Outside this folder, only checkpoints use the fields.
@@ -151,6 +160,7 @@ impl Replica {
             self.status.report_settings_at = Some(commit);
         }
         self.time.learn(source);
+        self.waits.on_progress(Work::LearningTime);
     }
 
     /// Ends a step in which everything else is done. It needs no deadline: heartbeats come more often.

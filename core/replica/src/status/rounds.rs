@@ -1,7 +1,7 @@
 //! The leader's rounds: it asks, hands the answers to the parts, and proposes what they conclude.
 
 use super::encoding::{Addition, Asked, Question, Report};
-use super::{ANSWER_LASTS, Heard, INTERVAL};
+use super::{Heard, INTERVAL};
 use crate::comparison::{Judgement, Subject};
 use crate::event::Event;
 use crate::io::Effects;
@@ -9,6 +9,7 @@ use crate::server::Replica;
 use crate::time::{Reading, Source};
 use flotilla_cache::internal::LogCommand;
 use flotilla_raft::{Message, Role};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Instant, Level, NodeId};
 use std::sync::Arc;
 
@@ -18,24 +19,32 @@ impl Replica {
         if let Some(digest) = report.digest {
             self.comparison.hear_results(from, digest);
         }
-        // A slow answer says too little about the clock.
-        let longest = self.shared.config.raft.election_timeout_max;
-        let is_fresh =
-            |asked: Asked| asked.period == self.status.period && now.since(asked.at) <= longest;
-        let Some(answer) = report.answer.filter(|answer| is_fresh(answer.asked)) else {
+        let Some(answer) = (report.answer).filter(|it| it.asked.period == self.status.period)
+        else {
             return;
         };
-        let (after, before) = (answer.asked.at, now);
-        let reading = answer.calendar.map(|time| Reading {
-            time,
-            after,
-            before,
-        });
-        self.time.hear(from, reading);
+        // A slow answer says too little about the clock, but it tells the level and the settings.
+        let was_slow = now.since(answer.asked.at) > self.shared.config.raft.election_timeout_max;
+        if was_slow {
+            let known = self.status.heard.get(&from);
+            if known.is_some_and(|it| it.tells_time(now))
+                || self.shared.release.has(FormerBehavior::SlowStatusesIgnored)
+            {
+                return;
+            }
+        } else {
+            let (after, before) = (answer.asked.at, now);
+            let reading = answer.calendar.map(|time| Reading {
+                time,
+                after,
+                before,
+            });
+            self.time.hear(from, reading);
+        }
         let heard = Heard {
             at: now,
+            was_slow,
             highest_level: answer.highest_level,
-
             settings: Arc::new(answer.settings),
         };
         self.status.heard.insert(from, heard);
@@ -58,11 +67,7 @@ impl Replica {
         self.advance_raise(now, out);
         if !self.may_know_time(now) {
             self.time.lose_majority();
-            // Answers that are always too slow would make requests wait for ever.
-            self.shared
-                .raft
-                .step_down_if_far(now, &mut self.shared.output);
-            if self.shared.leads_in().is_none() {
+            if self.steps_down_if_far(now) {
                 return self.advance_status(now, out);
             }
         } else if !self.time.is_known() {
@@ -120,7 +125,7 @@ impl Replica {
         let Role::Leader(leader) = self.shared.raft.role() else {
             return false;
         };
-        let is_recent = |heard: &Heard| now.since(heard.at) <= ANSWER_LASTS;
+        let is_recent = |heard: &Heard| heard.tells_time(now);
         let has_answered = |node| {
             node == self.shared.member.node || self.status.heard.get(&node).is_some_and(is_recent)
         };

@@ -11,6 +11,7 @@ use super::Time;
 use super::log_clock::LogClock;
 use crate::shared::Shared;
 use crate::status::ANSWER_LASTS;
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{CalendarTime, Duration, Instant, Level, LogTime};
 use serde::{Deserialize, Serialize};
 
@@ -47,7 +48,8 @@ impl Time {
         measures.then(|| *self.follower.asked.insert(now))
     }
 
-    /// The leader has returned the reading `asked`. Returns whether that tells the time.
+    /// The leader has returned the reading `asked`. Returns whether that tells the time. A slow measurement does so
+    /// only for stale reads.
     pub(crate) fn measure_time(
         &mut self,
         shared: &Shared,
@@ -57,10 +59,16 @@ impl Time {
     ) -> bool {
         let own = &mut self.follower;
         let is_quick = now.since(asked) <= shared.config.raft.election_timeout_max;
-        if own.asked.take_if(|own| *own == asked).is_none() || !is_quick {
+        if own.asked.take_if(|own| *own == asked).is_none() {
             return false;
         }
-        own.measured = Some((asked, now));
+        if is_quick {
+            own.measured = Some((asked, now));
+        } else if shared.release.has(FormerBehavior::SlowStatusesIgnored)
+            || (own.clock.is_some() && own.estimate(now) >= time)
+        {
+            return false;
+        }
         self.set_follower_clock(shared, time, now);
         true
     }

@@ -14,6 +14,7 @@ use flotilla_client::{
     ConnectionsConfig, Event, Sent,
 };
 use flotilla_redis::split_line;
+use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{ClientId, Consistency, PeerReport, Response};
 use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{Duration, Instant, NodeId, Rng, SmallMap};
@@ -147,6 +148,11 @@ impl Served {
 
     pub(super) fn server(&self) -> Option<NodeId> {
         self.serving.as_ref().map(|serving| serving.server)
+    }
+
+    pub(super) fn client_writes(&self, server: NodeId) -> Option<ClientWrites> {
+        let serving = self.serving.as_ref().filter(|it| it.server == server)?;
+        Some(serving.connections.client_writes())
     }
 
     pub(super) fn server_of_request(&self, request: u64) -> Option<NodeId> {
@@ -512,6 +518,7 @@ impl Served {
             connections.shut_down();
         }
         connections.set_neighbors(has_neighbors);
+        connections.follow_health(node.alerts.health());
         connections.advance(own_time, node.setup.calendar(now), replica);
         serving.deadline = connections.deadline();
         for output in connections.take_output() {

@@ -86,6 +86,18 @@ impl Queues {
         (begins, left)
     }
 
+    /// Whether the link will carry its messages for at least so long.
+    pub(super) fn is_busy_until(&self, link: (NodeId, NodeId), until: Instant) -> bool {
+        self.0.values().any(|queue| {
+            let later = queue
+                .waiting
+                .iter()
+                .rev()
+                .take_while(|(_, left)| *left > until);
+            later.into_iter().any(|(message, _)| message.link == link)
+        })
+    }
+
     pub(super) fn usage(&self, route: &Route, now: Instant) -> Option<LinkUsage> {
         let queues = self.0.iter().filter(|((its, _), _)| its == route);
         let all =

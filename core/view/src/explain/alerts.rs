@@ -36,6 +36,7 @@ fn setting(kind: AlertKind) -> Option<&'static str> {
         AlertKind::DiskNearlyFull => "alerts.disk_percent",
         AlertKind::ClockBeyondBound => "raft.clock_drift_ppm",
         AlertKind::ClockJumped => "alerts.clock_jump",
+        AlertKind::TooFar => "raft.election_timeout_max",
         _ => return None,
     })
 }
@@ -58,8 +59,15 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             format!("Writes sent to {node} wait until it has a leader."),
         ),
         Alert::QuorumAtRisk(count) => (
-            format!("{} One more failure stops writes.", reaches(node, count)),
-            silent(count),
+            format!(
+                "{node} can count on {} of {} voters. One more failure stops writes.",
+                number(count.reachable),
+                number(count.voters)
+            ),
+            format!(
+                "It can't count on {}. A voter must answer, store, and reach the others.",
+                list(&count.silent)
+            ),
         ),
         Alert::QuorumLost(count) => (
             format!("{} Writes must wait.", reaches(node, count)),
@@ -202,8 +210,24 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             format!("{node}'s disk has not finished a write for {}.", span(*lasting)),
             format!("Whatever {node} must store first has to wait. The other servers go on if they are a majority."),
         ),
-        // Simulated servers have no certificates.
-        Alert::CertificateEndsSoon { .. } | Alert::CertificateEnded { .. } | Alert::RenewalFailed { .. } => {
+        Alert::NoProgress { work, lasting, cause } => (
+            format!("{node}'s work has made no progress for {}.", span(*lasting)),
+            format!(
+                "It waits for {work}{}. So it is not ready.",
+                cause.as_ref().map(|cause| format!(", and {cause}")).unwrap_or_default()
+            ),
+        ),
+        Alert::TooFar { server, round_trip, timeout, advised } => (
+            format!("{server} is too far from {node}: a round trip takes {}.", span(*round_trip)),
+            format!(
+                "A vote may come after the election timeout of at most {}. Timeouts from {} to {} would work.",
+                span(*timeout),
+                span(*advised),
+                span(advised.times(2))
+            ),
+        ),
+        // Simulated servers have no addresses and no certificates.
+        Alert::DuplicateServer { .. } | Alert::CertificateEndsSoon { .. } | Alert::CertificateEnded { .. } | Alert::RenewalFailed { .. } => {
             (format!("{node}: {}.", alert.kind().title()), alert.kind().cause())
         }
     }
@@ -291,7 +315,7 @@ mod tests {
         let lines: Vec<String> = lines.map(|(what, why)| format!("{what} {why}")).collect();
         expect![[r#"
             n1 has had no leader for more than 1 s. Writes sent to n1 wait until it has a leader.
-            n1 reaches two of three voters. One more failure stops writes. It does not hear from n3.
+            n1 can count on two of three voters. One more failure stops writes. It can't count on n3. A voter must answer, store, and reach the others.
             n1 reaches only one of three voters. Writes must wait. It does not hear from n2 and n3. It needs two to commit.
             n1 has not heard from n3 for more than 1 s. n3 may be down, or the network between them.
             n3 lacks 120 entries of n1's log. It has lacked more than 100 entries for over 1234.5 ms.

@@ -326,6 +326,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         Event::LeaseRead { index, left } => leases::read(node, *index, *left),
         Event::LeaseReadRefused { why } => leases::refused(node, why),
         Event::ClockJumped { jump } => leases::jumped(node, *jump),
+        Event::SteppedDown { abstains_for, .. } => super::stalls::stepped_down(node, *abstains_for),
         Event::TimersContinued { skipped, sticks_for } => leases::continued(node, *skipped, *sticks_for),
         Event::MembershipAdopted { index, membership } => {
             membership::adopted(node, *index, membership)

@@ -8,7 +8,6 @@ pub(crate) mod causes;
 mod comparison;
 mod connections;
 mod consensus;
-mod disk_stall;
 mod eviction;
 pub(crate) mod faults;
 mod known_bugs;
@@ -25,6 +24,7 @@ pub(crate) mod requests;
 pub(crate) mod rules;
 pub(crate) mod search;
 pub(crate) mod server;
+mod stalls;
 pub(crate) mod world;
 
 use super::model::{Rule, Weight};

@@ -2,8 +2,8 @@
 
 use super::cache::command_text;
 use super::comparison;
-use super::disk_stall;
 use super::operators;
+use super::stalls;
 use super::{
     Explanation, consensus, count, detail, dissertation, end, ends, entry, eviction, known_bugs,
     ms, paper, quote, recovery, rejoin, sentence, size, story, trace,
@@ -99,9 +99,11 @@ Event::ParametersChanged { parameters } => eviction::new_parameters(node, *param
         Event::ComparisonGivenUp { index } => comparison::given_up(node, *index),
         Event::ContentsAgree { index, servers } => comparison::agree(node, *index, servers),
         Event::ContentsDiffer { server, index } => comparison::differ(node, *server, *index),
-        Event::DisksProbed { index, waited } => disk_stall::probed(node, *index, *waited),
+        Event::MakesWay { work, waited } => stalls::makes_way(node, *work, *waited),
+        Event::MakesWayFor { follower, waited } => stalls::makes_way_for(node, *follower, *waited),
+        Event::DisksProbed { index, waited } => stalls::probed(node, *index, *waited),
         Event::LateTransferIgnored { leader } => operators::late_transfer(node, *leader),
-        Event::OwnDiskStalled { index, own, others } => disk_stall::stalled(node, *index, *own, *others),
+        Event::OwnDiskStalled { index, own, others } => stalls::stalled(node, *index, *own, *others),
         Event::Diverged { index } => operators::diverged(node, *index),
         Event::ShutDown => story(
             "shut-down",

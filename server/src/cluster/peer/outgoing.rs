@@ -45,7 +45,8 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
         };
         failures += 1;
         let failure = match opened {
-            Ok((link, reader)) => {
+            Ok((link, mut reader)) => {
+                reader.watcher = Some((Arc::clone(&network), to));
                 if reports {
                     network.set_failure(to, None);
                 }

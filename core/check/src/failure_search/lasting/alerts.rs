@@ -300,7 +300,9 @@ impl Alerts {
                     "its disk works",
                 )
             }
+            Alert::NoProgress { .. } | Alert::TooFar { .. } => return None,
             Alert::DiskNearlyFull { .. }
+            | Alert::DuplicateServer { .. }
             | Alert::OtherFounding { .. }
             | Alert::BootstrapUnsafe { .. }
             | Alert::CertificateEndsSoon { .. }

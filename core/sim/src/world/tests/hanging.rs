@@ -1,9 +1,9 @@
-//! What servers do about disks that hang or are slow.
+//! What servers do about disks that hang or are slow, and about other faults that stop their progress.
 
 use super::{at, run};
-use crate::internal::{Action, Scenario, SimEventKind, Step};
-use crate::{Operation, World};
-use flotilla_replica::internal::{AlertKind, Event};
+use crate::internal::{Action, Scenario, SimEventKind, Step, TimedAction};
+use crate::{ClosedBy, ConnectionEvent, Operation, Traffic, World};
+use flotilla_replica::internal::{Alert, AlertKind, Event, StallCause, Work};
 use flotilla_replica::{ClientId, NotReady};
 use flotilla_types::{Duration, Index, NodeId};
 
@@ -39,9 +39,66 @@ fn commit(world: &World) -> Index {
     leader.replica().expect("it runs").raft().commit()
 }
 
+fn alert(world: &World, node: NodeId, kind: AlertKind) -> Option<Alert> {
+    let raised = world.node(node).raised_alerts().iter();
+    raised
+        .map(|it| it.alert.clone())
+        .find(|it| it.kind() == kind)
+}
+
 fn has_alert(world: &World, node: NodeId) -> bool {
-    let mut raised = world.node(node).raised_alerts().iter();
-    raised.any(|raised| raised.alert.kind() == AlertKind::DiskStalled)
+    alert(world, node, AlertKind::DiskStalled).is_some()
+}
+
+/// Adds actions as they are written in a file, in which L is the leader, and F and G are its followers.
+fn plan(world: &mut World, actions: &str) {
+    let leader = world.leader().expect("there is one").0;
+    let mut actions = actions.to_owned();
+    for (name, place) in [("= L", 2), ("= F", 0), ("= G", 1)] {
+        actions = actions.replace(name, &format!("= {}", (leader + place) % 3 + 1));
+    }
+    let text = format!("flotilla = 5\nname = 'x'\nend = '99s'\nnodes = 3\nactions = [{actions}]");
+    for action in Scenario::parse(&text).expect("well-formed").actions {
+        world.add_action(action);
+    }
+}
+
+/// With the timeouts of real servers, and this delay each way.
+fn like_real(level: u8, latency: &str) -> (World, NodeId) {
+    let raft = "heartbeat_interval = '25ms'\nelection_timeout_min = '100ms'\nelection_timeout_max = '200ms'";
+    let raft = format!("{raft}\nclock_jump_bound = '50ms'\ninflight_appends = 1");
+    elected(
+        level,
+        &format!("{MENDED}\n[raft]\n{raft}\n[network]\nlatency = '{latency}'"),
+    )
+}
+
+fn followers(leader: NodeId) -> [NodeId; 2] {
+    [0, 1].map(|place| NodeId((leader.0 + place) % 3 + 1))
+}
+
+/// What Redis clients got, and `closed` for each connection that their server has cut off.
+fn replies(steps: &[Step]) -> String {
+    let events = steps.iter().flat_map(|step| &step.events);
+    String::from_iter(events.filter_map(|event| match &event.kind {
+        SimEventKind::Connection(ConnectionEvent { traffic, .. }) => match traffic {
+            Traffic::Reply(reply) => Some(String::from_utf8_lossy(reply).replace("\r\n", " ")),
+            Traffic::Closed(ClosedBy::CutOff(_)) => Some("closed ".into()),
+            _ => None,
+        },
+        _ => None,
+    }))
+}
+
+/// Whether the leader accepts the order.
+fn removes(world: &World, node: NodeId) -> bool {
+    let mut world = world.clone();
+    let (at, add, remove) = (world.now(), Vec::new(), vec![node]);
+    let action = Action::OrderMembers { add, remove };
+    world.add_action(TimedAction { at, action });
+    let steps = run(&mut world, Duration(at.0 + 10_000));
+    let mut events = steps.iter().flat_map(|step| &step.events);
+    events.any(|it| matches!(it.kind, SimEventKind::OrderAccepted { .. }))
 }
 
 /// The servers that have the alert, and those that are not ready.
@@ -53,22 +110,13 @@ fn troubled(world: &World) -> [Vec<NodeId>; 2] {
     ]
 }
 
-fn probes(steps: &[Step]) -> Vec<Index> {
-    let events = steps.iter().flat_map(|step| &step.events);
-    let probes = events.filter_map(|event| match event.kind {
-        SimEventKind::Replica(Event::DisksProbed { index, .. }) => Some(index),
-        _ => None,
-    });
-    probes.collect()
-}
-
 #[test]
 fn a_leader_whose_disk_hangs_hands_over_at_every_level_and_recovers_with_its_disk() {
-    for level in 1..=3 {
+    for level in 1..=5 {
         let (mut world, node) = elected(level, MENDED);
         world.add_action(at(1_000, Action::HangDisk { node }));
         write(&mut world, [1_001, 6_000]);
-        run(&mut world, Duration::secs(4));
+        run(&mut world, Duration::millis(4_800));
         assert!(
             world.leader().is_some_and(|next| next != node),
             "level {level}"
@@ -133,9 +181,13 @@ fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
     run(&mut world, Duration::millis(1_500));
     let replica = world.node(node).replica().expect("it runs");
     assert!(is_writing(&world) && replica.log_write().is_none());
-    world.add_action(at(1_500, Action::HangDisk { node }));
-    let steps = run(&mut world, Duration::millis(6_500));
-    assert_eq!((probes(&steps).len(), world.elections()), (2, 2));
+    let steps = run(&mut world, Duration::secs(5));
+    let mut events = steps.iter().flat_map(|step| &step.events);
+    let work = events.find_map(|it| match it.kind {
+        SimEventKind::Replica(Event::MakesWay { work, .. }) => Some(work),
+        _ => None,
+    });
+    assert_eq!((work, world.elections()), (Some(Work::HeldWrites), 2));
 }
 
 #[test]
@@ -160,6 +212,12 @@ fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
         (world.leader(), troubled(&world)),
         (Some(leader), [vec![node], vec![node]])
     );
+    run(&mut world, Duration::millis(4_500));
+    assert!(alert(&world, leader, AlertKind::QuorumAtRisk).is_some());
+    assert_eq!(
+        followers(leader).map(|it| removes(&world, it)),
+        [true, false]
+    );
 }
 
 #[test]
@@ -172,14 +230,14 @@ fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
             ms,
             Action::SlowDisk {
                 node,
-                factor: 2_500,
+                factor: 1_900,
             },
         ));
     }
     write(&mut world, [1_100, 1_300, 4_000]);
-    let (mut probed, mut alerts) = (Vec::new(), 0);
+    let mut alerts = 0;
     for tenths in 20..300 {
-        let steps = run(&mut world, Duration::millis(100 * tenths));
+        run(&mut world, Duration::millis(100 * tenths));
         let [with_alert, not_ready] = troubled(&world);
         assert_eq!(
             (world.leader(), not_ready),
@@ -187,12 +245,9 @@ fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
             "{}",
             world.now()
         );
-        probed.extend(probes(&steps));
         alerts += with_alert.len();
     }
-    assert!(probed.len() > 1 && alerts > 0);
-    let causes_next = |pair: &[Index]| pair[0].next() == pair[1];
-    assert!(!probed.windows(2).any(causes_next), "{probed:?}");
+    assert!(alerts > 0);
 }
 
 #[test]
@@ -208,9 +263,9 @@ fn if_all_disks_hang_each_server_says_so_and_the_leader_hands_over_once_the_othe
     run(&mut world, Duration::secs(9));
     assert_eq!(
         (world.leader(), troubled(&world)),
-        (Some(leader), [ALL.to_vec(), vec![]])
+        (Some(leader), [ALL.to_vec(), ALL.to_vec()])
     );
-    run(&mut world, Duration::secs(11));
+    run(&mut world, Duration::secs(19));
     assert!(world.leader().is_some_and(|next| next != leader));
 }
 
@@ -235,7 +290,7 @@ fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() 
             1_100,
             Action::SlowDisk {
                 node,
-                factor: 2_500,
+                factor: 1_900,
             },
         ));
     }
@@ -248,4 +303,141 @@ fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() 
         lag += u64::from(ALL.into_iter().any(|node| applied(node) < commit(&world)));
     }
     assert!(lag > 30, "some follower lags in {lag} tenths of a second");
+}
+
+#[test]
+fn if_the_disks_of_both_followers_hang_the_leader_stays_and_names_them() {
+    let (mut world, leader) = like_real(5, "1ms");
+    plan(
+        &mut world,
+        "{ at = '1s', do = 'hang_disk', node = F }, { at = '1s', do = 'hang_disk', node = G }",
+    );
+    write(&mut world, [1_001]);
+    run(&mut world, Duration::secs(8));
+    assert_eq!(
+        (world.leader(), &troubled(&world)[1]),
+        (Some(leader), &ALL.to_vec())
+    );
+    let Some(Alert::NoProgress { work, cause, .. }) = alert(&world, leader, AlertKind::NoProgress)
+    else {
+        panic!("{leader} has no alert");
+    };
+    let mut hanging = followers(leader).to_vec();
+    hanging.sort();
+    assert_eq!(
+        (work, cause),
+        (Work::Committing, Some(StallCause::Disks(hanging)))
+    );
+}
+
+#[test]
+fn waiting_clients_are_cut_off_from_a_follower_that_applies_nothing() {
+    let (mut world, _) = like_real(5, "1ms");
+    plan(
+        &mut world,
+        "{ at = '1s', do = 'send', client = 1, node = F, lines = ['BLPOP jobs 0'] },
+        { at = '2s', do = 'hang_disk', node = F },
+        { at = '3s', do = 'send', client = 2, node = L, lines = ['SET k v'] },
+        { at = '4s', do = 'send', client = 2, node = L, lines = ['RPUSH jobs a'] }",
+    );
+    let replies = replies(&run(&mut world, Duration::secs(12)));
+    assert!(
+        replies.starts_with("+OK :1 ") && replies.len() > 7,
+        "{replies}"
+    );
+}
+
+#[test]
+fn a_throttled_leader_makes_way_and_if_all_are_throttled_the_next_change_waits() {
+    let throttle = |node| {
+        format!("{{ at = '1s', do = 'throttle', node = {node}, runs = '30ms', stands = '90ms' }},")
+    };
+    for level in 2..=5 {
+        let (mut world, leader) = like_real(level, "20ms");
+        let write = "{ at = '2s', do = 'send', client = 1, node = F, lines = ['SET k v'] }";
+        plan(&mut world, &(throttle("L") + write));
+        assert_eq!(
+            replies(&run(&mut world, Duration::secs(5))),
+            "+OK ",
+            "level {level}"
+        );
+        assert_ne!(world.leader(), Some(leader));
+    }
+    let (mut world, _) = like_real(5, "20ms");
+    plan(&mut world, &["L", "F", "G"].map(throttle).concat());
+    let steps = run(&mut world, Duration::secs(50));
+    let events = steps.iter().flat_map(|step| &step.events);
+    let changes =
+        events.filter(|it| matches!(it.kind, SimEventKind::Replica(Event::MakesWay { .. })));
+    assert_eq!(changes.count(), 1);
+}
+
+#[test]
+fn the_bytes_of_an_entry_on_slow_links_are_progress() {
+    let (mut world, leader) = like_real(5, "1ms");
+    let slow = |to| {
+        format!("{{ at = '1s', do = 'set_link', from = L, to = {to}, bandwidth = '50 kbit/s' }},")
+    };
+    let value = "v".repeat(60_000);
+    let write = format!("{{ at = '2s', do = 'put', client = 1, key = 'k', value = '{value}' }}");
+    plan(&mut world, &(slow("F") + &slow("G") + &write));
+    run(&mut world, Duration::secs(2));
+    let before = commit(&world);
+    for second in 3..11 {
+        run(&mut world, Duration::secs(second));
+        assert_eq!(
+            (world.leader(), &troubled(&world)[1]),
+            (Some(leader), &vec![]),
+            "{second} s"
+        );
+    }
+    assert_eq!(commit(&world), before);
+}
+
+#[test]
+fn a_follower_that_cannot_reach_its_leader_is_not_ready() {
+    let (mut world, leader) = like_real(5, "1ms");
+    plan(&mut world, "{ at = '1s', do = 'cut', from = F, to = L }");
+    run(&mut world, Duration::secs(2));
+    let not_ready = followers(leader).map(|it| world.not_ready(it));
+    assert_eq!(not_ready, [Some(NotReady::LeaderUnreachable), None]);
+}
+
+#[test]
+fn followers_that_cannot_reach_each_other_put_the_majority_at_risk() {
+    let (mut world, leader) = like_real(5, "1ms");
+    plan(&mut world, "{ at = '3s', do = 'cut', from = F, to = G }");
+    run(&mut world, Duration::secs(3));
+    assert!(removes(&world, leader));
+    run(&mut world, Duration::secs(5));
+    assert!(alert(&world, leader, AlertKind::QuorumAtRisk).is_some());
+    assert!(!removes(&world, leader));
+    assert_eq!(
+        followers(leader).map(|it| removes(&world, it)),
+        [true, true]
+    );
+}
+
+#[test]
+fn a_distant_follower_is_named_answers_stale_reads_and_lets_the_level_rise() {
+    let (mut world, leader) = like_real(4, "1ms");
+    plan(
+        &mut world,
+        "{ at = '1s', do = 'set_link', from = F, to = L, latency = '120ms' },
+        { at = '1s', do = 'set_link', from = F, to = G, latency = '120ms' },
+        { at = '1s', do = 'kill', node = F },
+        { at = '2s', do = 'restart', node = F },
+        { at = '5s', do = 'get', client = 1, key = 'k', node = F, path = 'stale' },
+        { at = '6s', do = 'send', client = 2, node = L, lines = ['CONFIG SET level 5'] }",
+    );
+    run(&mut world, Duration::millis(5_100));
+    assert_eq!(world.clients()[0].in_flight(), 0);
+    assert_eq!(replies(&run(&mut world, Duration::secs(8))), "+OK ");
+    let expected = Alert::TooFar {
+        server: followers(leader)[0],
+        round_trip: Duration::millis(240),
+        timeout: Duration::millis(200),
+        advised: Duration::millis(500),
+    };
+    assert_eq!(alert(&world, leader, AlertKind::TooFar), Some(expected));
 }

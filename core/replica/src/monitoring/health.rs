@@ -1,0 +1,443 @@
+//! One judgment of a server's health, for its readiness, its alerts and operators' orders.
+//!
+//! A server is healthy if its work makes progress. `progress.rs` measures the work of a leader. This adds what only a host
+//! sees: its clients' writes, bytes that move, and the reports of the others. Start with [`Health::update`].
+
+use super::alert::Alert;
+use crate::disk_stall::STALL;
+use crate::io::Input;
+use crate::peer_report::PeerReport;
+use crate::progress::{PeerProgress, SLOW_WRITE, Work};
+use crate::readiness::NotReady;
+use crate::server::Replica;
+use core::fmt;
+use flotilla_raft::Standing;
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::words::list;
+use flotilla_types::{Duration, Fingerprint, Index, Instant, NodeId};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// A leader that makes way has a successor by then, so that raises no alert.
+const BEYOND_PATIENCE: Duration = Duration::secs(2);
+pub(super) const NO_PROGRESS_SECONDS: u64 =
+    (crate::progress::PATIENCE.0 + BEYOND_PATIENCE.0) / 1_000_000;
+
+/// A report that is older says nothing about progress.
+const RECENT: Duration = PeerReport::PAUSE.times(2);
+
+/// A client may pause so long between its attempts.
+const LONGEST_GAP: Duration = Duration::secs(2);
+
+/// What a host has seen since the last update.
+#[derive(Clone, Debug, Default)]
+pub struct Connectivity {
+    /// The servers to which it has no connection.
+    pub unreachable: Vec<NodeId>,
+    /// Those from which bytes of a large message have arrived, or that run a long command.
+    pub working: Vec<NodeId>,
+    /// While nothing waits on the links.
+    pub round_trips: Vec<(NodeId, Duration)>,
+    pub writes: ClientWrites,
+}
+
+/// Of the clients of one server.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ClientWrites {
+    pub are_waiting: bool,
+    /// How many the cluster has answered so far, also with an error such as `OOM`.
+    pub answered: u64,
+}
+
+/// What a server tells the others.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HealthReport {
+    /// Of the work that has been without progress for the longest time.
+    pub stalled_for: Duration,
+    /// It leads, and works through a queue of writes.
+    pub is_busy: bool,
+    pub longest_write: Duration,
+    /// As in [`Connectivity`].
+    pub working: Vec<NodeId>,
+    pub unreachable: Vec<NodeId>,
+}
+
+impl HealthReport {
+    /// A release before 0.5.0 does not say whether it makes progress, so `receiver` assumes that it does.
+    #[must_use]
+    pub fn assumed_by(receiver: NodeId) -> HealthReport {
+        HealthReport {
+            is_busy: true,
+            working: vec![receiver],
+            ..HealthReport::default()
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum StallCause {
+    OwnDisk,
+    /// The process is throttled or paused again and again.
+    Pauses,
+    Disks(Vec<NodeId>),
+    Distance,
+    LeaderUnreachable(NodeId),
+    LeaderStalled(NodeId),
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Health {
+    updated_at: Instant,
+    peers: BTreeMap<NodeId, Peer>,
+    catching_up: Wait,
+    writes: Wait,
+    own: HealthReport,
+    /// Work has waited for too long.
+    stall: Option<(Work, Duration)>,
+    applies_nothing: bool,
+    limit: Duration,
+    /// For the replica.
+    inputs: Vec<Input>,
+}
+
+#[derive(Clone, Debug)]
+struct Peer {
+    report: HealthReport,
+    commit: Index,
+    at: Instant,
+    /// Since when its reports have come without a gap.
+    since: Instant,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Wait {
+    mark: u64,
+    lasting: Duration,
+    /// Since there last was work.
+    gap: Duration,
+}
+
+impl Wait {
+    /// `mark` changes with each progress.
+    fn advance(&mut self, span: Duration, has_work: bool, mark: u64) {
+        self.gap = if has_work {
+            Duration::ZERO
+        } else {
+            self.gap + span
+        };
+        if std::mem::replace(&mut self.mark, mark) != mark || self.gap > LONGEST_GAP {
+            self.lasting = Duration::ZERO;
+        } else if has_work {
+            self.lasting = self.lasting + span;
+        }
+    }
+}
+
+impl Health {
+    /// Only for a server with the same founding.
+    pub fn on_report(&mut self, from: NodeId, commit: Index, report: HealthReport, now: Instant) {
+        let earlier = self
+            .peers
+            .get(&from)
+            .filter(|it| now.since(it.at) <= RECENT);
+        let peer = Peer {
+            report,
+            commit,
+            at: now,
+            since: earlier.map_or(now, |it| it.since),
+        };
+        self.peers.insert(from, peer);
+    }
+
+    fn peers_within(&self, age: Duration) -> impl Iterator<Item = (NodeId, &Peer)> {
+        let peers = self.peers.iter().map(|(node, peer)| (*node, peer));
+        peers.filter(move |(_, peer)| self.updated_at.since(peer.at) <= age)
+    }
+
+    fn recent_report(&self, of: NodeId) -> Option<&HealthReport> {
+        let mut peers = self.peers_within(RECENT);
+        peers.find_map(|(node, peer)| (node == of).then_some(&peer.report))
+    }
+
+    /// After each [`PeerReport::PAUSE`].
+    pub(super) fn update(&mut self, replica: &Replica, now: Instant, seen: &Connectivity) {
+        // A longer span was a pause, or a long command.
+        let span = now.since(std::mem::replace(&mut self.updated_at, now));
+        let span = span.min(RECENT);
+        if replica.shared.release.has(FormerBehavior::StallsByCause) {
+            return;
+        }
+        let (id, raft) = (replica.id(), replica.raft());
+        let leads = replica.shared.leads_in().is_some();
+        let leader = raft.leader();
+        let of_leader = leader.and_then(|leader| self.recent_report(leader));
+        let is_leader_working = leader.is_some_and(|leader| seen.working.contains(&leader));
+        let is_leader_busy = replica.waits.is_busy()
+            || of_leader.is_some_and(|report| report.is_busy || report.working.contains(&id));
+
+        let commit = (self.peers_within(PeerReport::LIFE).map(|(_, it)| it.commit)).max();
+        let is_member = raft.standing() != Standing::NonMember && !replica.shared.has_stopped();
+        let is_behind = is_member && !leads && commit > Some(replica.applied().index);
+        self.catching_up
+            .advance(span, is_behind, catch_up_mark(replica));
+        let writes = seen.writes;
+        self.writes
+            .advance(span, is_member && writes.are_waiting, writes.answered);
+        if is_leader_working || !is_behind {
+            self.catching_up.lasting = Duration::ZERO;
+        }
+        if is_leader_working || is_leader_busy {
+            self.writes.lasting = Duration::ZERO;
+        }
+
+        let storing = replica.disk_stall.log.in_progress().filter(|_| is_member);
+        let waits = [
+            Some((Work::ClientWrites, self.writes.lasting)),
+            Some((Work::CatchingUp, self.catching_up.lasting)),
+            storing.map(|lasting| (Work::Storing, lasting)),
+            replica.waits.stall(),
+        ];
+        let longest = waits.into_iter().flatten().max_by_key(|(_, it)| *it);
+        self.limit = replica.patience() + BEYOND_PATIENCE;
+        self.stall = longest.filter(|(_, lasting)| *lasting >= self.limit);
+        self.applies_nothing = self.catching_up.lasting >= self.limit;
+        self.own = HealthReport {
+            stalled_for: longest.map_or(Duration::ZERO, |(_, lasting)| lasting),
+            is_busy: replica.waits.is_busy(),
+            longest_write: replica.longest_write(now).unwrap_or_default(),
+            working: seen.working.clone(),
+            unreachable: seen.unreachable.clone(),
+        };
+        let others = raft.membership().members().into_iter();
+        self.inputs = Vec::from_iter(others.filter_map(|from| self.input_about(from, replica)));
+    }
+
+    /// `None` if there is nothing to tell.
+    fn input_about(&self, from: NodeId, replica: &Replica) -> Option<Input> {
+        let report = self.recent_report(from);
+        let at_least = |least, time: Option<Duration>| time.filter(|it| *it >= least);
+        let receives = report.is_some_and(|it| it.working.contains(&replica.id()));
+        let progress = PeerProgress {
+            is_working: replica.shared.leads_in().is_some()
+                && (receives || self.own.working.contains(&from)),
+            slow_write: at_least(SLOW_WRITE, report.map(|it| it.longest_write)).unwrap_or_default(),
+            stalled_for: at_least(STALL, report.map(|it| it.stalled_for)).unwrap_or_default(),
+        };
+        (progress != PeerProgress::default()).then_some(Input::PeerProgress { from, progress })
+    }
+
+    /// The host passes them to the replica.
+    pub fn take_inputs(&mut self) -> Vec<Input> {
+        std::mem::take(&mut self.inputs)
+    }
+
+    #[must_use]
+    pub fn report(&self) -> &HealthReport {
+        &self.own
+    }
+
+    /// Beside the reasons of [`Readiness`](crate::Readiness).
+    #[must_use]
+    pub fn not_ready(&self, replica: &Replica) -> Option<NotReady> {
+        let leader = replica.raft().leader();
+        let is_cut_off = leader.is_some_and(|leader| self.own.unreachable.contains(&leader));
+        let stalled = self.stall.map(|_| NotReady::NoProgress);
+        is_cut_off
+            .then_some(NotReady::LeaderUnreachable)
+            .or(stalled)
+    }
+
+    /// Clients that wait for elements or messages would miss them here.
+    #[must_use]
+    pub fn applies_nothing(&self) -> bool {
+        self.applies_nothing
+    }
+
+    pub(super) fn alerts(&self, replica: &Replica, seen: &Connectivity) -> Vec<Alert> {
+        if replica.shared.release.has(FormerBehavior::StallsByCause) {
+            return Vec::new();
+        }
+        let members = replica.raft().membership().members();
+        let timeout = replica.config().raft.election_timeout_max;
+        let far = (seen.round_trips.iter()).filter(|(server, round_trip)| {
+            members.contains(server) && round_trip.times(4) > timeout.times(3)
+        });
+        let mut alerts = Vec::from_iter(far.map(|&(server, round_trip)| Alert::TooFar {
+            server,
+            round_trip,
+            timeout,
+            advised: Duration::millis(round_trip.times(2).0.div_ceil(100_000) * 100),
+        }));
+        let has_no_leader = |it: Duration| it >= replica.config().alerts.leaderless;
+        // The alert `no-leader` says more.
+        let is_leaderless =
+            (replica.metrics(self.updated_at).leaderless_for).is_some_and(has_no_leader);
+        if let Some((work, lasting)) = self.stall.filter(|_| !is_leaderless) {
+            let cause = self.cause(replica, !alerts.is_empty());
+            alerts.push(Alert::NoProgress {
+                work,
+                lasting,
+                cause,
+            });
+        }
+        alerts
+    }
+
+    fn cause(&self, replica: &Replica, is_far: bool) -> Option<StallCause> {
+        let hanging = (self.peers_within(PeerReport::LIFE))
+            .filter_map(|(node, peer)| (peer.report.longest_write >= STALL).then_some(node));
+        let hanging = Vec::from_iter(hanging);
+        let jump = replica.monitoring.clock_jump();
+        let was_paused = jump.is_some_and(|(at, _)| self.updated_at.since(at) < RECENT);
+        let leader = replica.raft().leader();
+        let is_stalled = |node: &NodeId| {
+            self.recent_report(*node)
+                .is_some_and(|it| it.stalled_for >= STALL)
+        };
+        let causes = [
+            (self.own.longest_write >= STALL).then_some(StallCause::OwnDisk),
+            was_paused.then_some(StallCause::Pauses),
+            leader
+                .filter(|it| self.own.unreachable.contains(it))
+                .map(StallCause::LeaderUnreachable),
+            (!hanging.is_empty()).then_some(StallCause::Disks(hanging)),
+            is_far.then_some(StallCause::Distance),
+            leader.filter(is_stalled).map(StallCause::LeaderStalled),
+        ];
+        causes.into_iter().flatten().next()
+    }
+
+    /// `own` is this server.
+    #[must_use]
+    pub fn impaired(&self, own: NodeId) -> Impaired {
+        let peers = self.peers_within(PeerReport::LIFE);
+        let reports = Vec::from_iter(peers.map(|(node, peer)| (node, &peer.report)));
+        let is_impaired =
+            |it: &HealthReport| it.longest_write >= STALL || it.stalled_for > self.limit;
+        let all = reports.iter().copied().chain([(own, &self.own)]);
+        // The others may not have connected yet to a server that has just started.
+        let has_run = |node: &&NodeId| {
+            (self.peers.get(node)).is_some_and(|it| it.at.since(it.since) >= PeerReport::LIFE)
+        };
+        let cuts = reports.iter().flat_map(|(from, report)| {
+            report
+                .unreachable
+                .iter()
+                .filter(has_run)
+                .map(|to| (*from, *to))
+        });
+        Impaired {
+            servers: all
+                .filter_map(|(node, it)| is_impaired(it).then_some(node))
+                .collect(),
+            cuts: cuts.collect(),
+        }
+    }
+}
+
+/// It changes whenever a follower gets, stores or applies something.
+fn catch_up_mark(replica: &Replica) -> u64 {
+    let raft = replica.raft();
+    Fingerprint::of(&(
+        replica.applied(),
+        raft.log().last(),
+        raft.durable_last(),
+        raft.incoming().map(|it| it.data.len()),
+        replica.snapshots.write_in_progress(),
+    ))
+}
+
+/// Servers that answer their leader, and on which a majority still can't count.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Impaired {
+    /// They can't store, or make no progress.
+    servers: Vec<NodeId>,
+    /// The first can't reach the second.
+    cuts: Vec<(NodeId, NodeId)>,
+}
+
+impl Impaired {
+    /// Those of `voters` that count as down. All that remain reach each other.
+    pub(crate) fn missing(
+        &self,
+        voters: &[NodeId],
+        is_silent: impl Fn(NodeId) -> bool,
+    ) -> Vec<NodeId> {
+        let mut able = voters.to_vec();
+        able.retain(|node| !is_silent(*node) && !self.servers.contains(node));
+        loop {
+            let cuts = self.cuts.iter();
+            let cuts = cuts.filter(|(from, to)| able.contains(from) && able.contains(to));
+            let ends = Vec::from_iter(cuts.flat_map(|(from, to)| [*to, *from]));
+            let cuts_at = |node: &&NodeId| ends.iter().filter(|end| end == node).count();
+            let Some(worst) = ends.iter().max_by_key(cuts_at) else {
+                return voters
+                    .iter()
+                    .copied()
+                    .filter(|it| !able.contains(it))
+                    .collect();
+            };
+            able.retain(|node| node != worst);
+        }
+    }
+}
+
+impl fmt::Display for Work {
+    /// As in "It has waited for …".
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Work::Storing => "its disk to store the log",
+            Work::Committing => "a majority to store an entry",
+            Work::LearningTime => "a majority to tell it the time",
+            Work::HeldWrites => "the snapshot that holds back its writes",
+            Work::Reads => "a majority to confirm its reads",
+            Work::CatchingUp => "the entries that it lacks",
+            Work::ClientWrites => "an answer to its clients' writes",
+        })
+    }
+}
+
+impl fmt::Display for StallCause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            StallCause::OwnDisk => f.write_str("its disk hangs"),
+            StallCause::Pauses => f.write_str("its process is throttled or paused"),
+            StallCause::Disks(nodes) if nodes.len() == 1 => {
+                write!(f, "the disk of {} hangs", nodes[0])
+            }
+            StallCause::Disks(nodes) => write!(f, "the disks of {} hang", list(nodes)),
+            StallCause::Distance => {
+                f.write_str("the servers are too far apart for their election timeout")
+            }
+            StallCause::LeaderUnreachable(leader) => {
+                write!(f, "it can't reach the leader {leader}")
+            }
+            StallCause::LeaderStalled(leader) => write!(f, "the leader {leader} makes no progress"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Impaired;
+    use flotilla_types::NodeId;
+
+    #[test]
+    fn as_few_voters_as_possible_count_as_down_for_their_cut_links() {
+        let missing = |voters: &[u32], cuts: &[(u32, u32)]| {
+            let impaired = Impaired {
+                servers: vec![NodeId(5)],
+                cuts: cuts
+                    .iter()
+                    .map(|(from, to)| (NodeId(*from), NodeId(*to)))
+                    .collect(),
+            };
+            let voters = Vec::from_iter(voters.iter().copied().map(NodeId));
+            Vec::from_iter(impaired.missing(&voters, |_| false).iter().map(|it| it.0))
+        };
+        assert_eq!(missing(&[1, 2, 3], &[(2, 3)]), [2]);
+        assert_eq!(missing(&[1, 3], &[(2, 3)]), [0; 0]);
+        assert_eq!(missing(&[1, 2, 3, 4, 5], &[(2, 4), (3, 4)]), [4, 5]);
+    }
+}

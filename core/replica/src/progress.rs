@@ -1,0 +1,404 @@
+//! A leader keeps its place by progress. If it has work and gets none of it done, it makes way, whatever the cause.
+//!
+//! Heartbeats only show that a leader runs. So it looks at each kind of [`Work`] ten times a second. A wait counts against
+//! the leader only while the other voters could do better: they answer, their disks work, and they are a majority.
+//! Start with [`Replica::make_way_if_stalled`].
+
+use crate::disk_stall::STALL;
+use crate::event::{BugEffect, Event};
+use crate::io::Effects;
+use crate::server::Replica;
+use flotilla_raft::{AppendOutcome, Leader, Message, Progress, ProgressState, Role};
+use flotilla_types::{Duration, Fingerprint, Index, Instant, KnownBug, NodeId, SmallMap, Term};
+use serde::{Deserialize, Serialize};
+
+/// With the election that follows, it fits into the default `request_timeout`.
+pub const PATIENCE: Duration = Duration::secs(3);
+const LOOK_EVERY: Duration = Duration::millis(100);
+
+/// Between a change of the leader that has not helped and the next one.
+const REST: Duration = Duration::secs(60);
+
+/// For so long, a report of another server is taken to describe the present.
+const REPORT_LASTS: Duration = Duration::secs(2);
+
+/// A disk that needs this long for a write may be as slow as the leader's.
+pub(crate) const SLOW_WRITE: Duration = Duration::millis(500);
+/// The leader's own write may have begun just before that one ended. With [`PATIENCE`], this stays below 10 s.
+const LONGEST_EXCUSE: Duration = Duration::secs(5);
+
+/// What may wait at a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum Work {
+    /// A write to its own log.
+    Storing,
+    /// Entries that a leader has not applied yet.
+    Committing,
+    /// A leader serves no request before that.
+    LearningTime,
+    /// Writes that a leader holds back for a snapshot.
+    HeldWrites,
+    Reads,
+    /// A follower lacks committed entries.
+    CatchingUp,
+    /// The writes of its own clients.
+    ClientWrites,
+}
+
+const OF_LEADER: [Work; 5] = [
+    Work::Storing,
+    Work::Committing,
+    Work::LearningTime,
+    Work::HeldWrites,
+    Work::Reads,
+];
+
+/// What the host knows of another server, beyond the messages of Raft.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct PeerProgress {
+    /// Bytes of a large message move between the two servers, or it runs a long command.
+    pub is_working: bool,
+    /// How long its disk's present write has taken, if that is long.
+    pub slow_write: Duration,
+    /// How long its work has waited without progress, if that is long.
+    pub stalled_for: Duration,
+}
+
+/// Its times count only while the server runs, so a jump of the clock changes none.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Waits {
+    looked_at: Instant,
+    term: Term,
+    leads: bool,
+    /// In the order of [`OF_LEADER`].
+    all: [Option<Wait>; 5],
+    peers: SmallMap<NodeId, Peer>,
+    /// While this is left, a new leadership follows one that has stalled.
+    stall_seen_for: Duration,
+    /// While this is left, the leader does not make way. It ends as soon as the leader can serve.
+    rests_for: Duration,
+    /// It hands over, and steps down if that fails.
+    is_leaving: bool,
+}
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+struct Wait {
+    /// It changes with each progress.
+    mark: u64,
+    has_moved: bool,
+    /// The last entry that is ahead of this work, or part of it.
+    behind: Index,
+    age: Duration,
+    /// Since the last progress.
+    lasting: Duration,
+    /// The part of that in which the others could have done better.
+    counted: Duration,
+}
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+struct Peer {
+    /// Since it first answered that it is storing.
+    storing_for: Option<Duration>,
+    /// While this is left, its disk counts as slow.
+    slow_for: Duration,
+    stall: Option<PeerStall>,
+}
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+struct PeerStall {
+    lasting: Duration,
+    reported_ago: Duration,
+    /// Another leader has been tried, so the fault is probably its own.
+    was_tried: bool,
+}
+
+fn less(span: Duration, by: Duration) -> Duration {
+    Duration(span.0.saturating_sub(by.0))
+}
+
+impl Peer {
+    fn on_slow_write(&mut self, lasting: Duration) {
+        if lasting >= SLOW_WRITE {
+            let excuse = (lasting + SLOW_WRITE.times(2)).min(LONGEST_EXCUSE);
+            self.slow_for = self.slow_for.max(excuse);
+        }
+    }
+
+    fn advance(&mut self, span: Duration) {
+        self.storing_for = self.storing_for.map(|it| it + span);
+        self.slow_for = less(self.slow_for, span);
+        if let Some(stall) = &mut self.stall {
+            stall.reported_ago = stall.reported_ago + span;
+        }
+        self.stall.take_if(|it| it.reported_ago > REST);
+    }
+
+    fn present_stall(&self) -> Option<PeerStall> {
+        self.stall.filter(|it| it.reported_ago < REPORT_LASTS)
+    }
+}
+
+impl Waits {
+    pub(crate) fn on_progress(&mut self, work: Work) {
+        if let Some(wait) = &mut self.all[work as usize] {
+            wait.has_moved = true;
+        }
+    }
+
+    pub(crate) fn on_message(&mut self, from: NodeId, message: &Message) {
+        if let Message::AppendResponse(response) = message {
+            let peer = self.peers.get_or_default(from);
+            let is_storing = response.outcome == AppendOutcome::Storing;
+            peer.storing_for = is_storing.then(|| peer.storing_for.unwrap_or_default());
+            peer.on_slow_write(peer.storing_for.unwrap_or_default());
+        }
+    }
+
+    fn longest(&self, by: impl Fn(&Wait) -> Duration) -> Option<(Work, Duration)> {
+        let waits = OF_LEADER.into_iter().zip(&self.all);
+        let waits = waits.filter_map(|(work, wait)| Some((work, by(wait.as_ref()?))));
+        waits.rev().max_by_key(|(_, time)| *time)
+    }
+
+    /// The leader's work that has been without progress for the longest time.
+    pub(crate) fn stall(&self) -> Option<(Work, Duration)> {
+        self.longest(|wait| wait.lasting)
+    }
+
+    /// Whether the leader has a queue of writes, and works through it.
+    pub(crate) fn is_busy(&self) -> bool {
+        let queues = [Work::Committing, Work::HeldWrites].map(|work| self.all[work as usize]);
+        let moves = |wait: &Wait| wait.age >= SLOW_WRITE && wait.lasting < wait.age;
+        queues.iter().flatten().any(moves)
+            && (self.stall()).is_none_or(|(_, lasting)| lasting < SLOW_WRITE.times(2))
+    }
+
+    /// Whether the leader's disk hangs, and those of a majority don't.
+    pub(crate) fn has_slowest_disk(&self) -> bool {
+        self.all[Work::Storing as usize].is_some_and(|wait| wait.counted >= STALL)
+    }
+
+    fn follow_role(&mut self, term: Term, leads: bool) {
+        if std::mem::replace(&mut self.term, term) != term {
+            for peer in self.peers.values_mut() {
+                peer.storing_for = None;
+                peer.stall.iter_mut().for_each(|it| it.was_tried = true);
+            }
+        } else if self.leads == leads {
+            return;
+        }
+        (self.leads, self.is_leaving) = (leads, false);
+        self.all = Default::default();
+        self.rests_for = match self.stall_seen_for {
+            Duration::ZERO => Duration::ZERO,
+            _ => REST,
+        };
+    }
+}
+
+impl Replica {
+    /// Long election timeouts mean long round trips, and those are no stall.
+    pub(crate) fn patience(&self) -> Duration {
+        PATIENCE.max(self.shared.config.raft.election_timeout_max.times(4))
+    }
+
+    pub(crate) fn on_peer_progress(&mut self, from: NodeId, progress: PeerProgress) {
+        let raft = &self.shared.raft;
+        let is_needed = |it: &Progress| it.node == from && self.is_needed(it);
+        if matches!(raft.role(), Role::Leader(leader) if leader.progress.iter().any(is_needed))
+            && progress.is_working
+        {
+            self.waits.on_progress(Work::Committing);
+        }
+        let peer = self.waits.peers.get_or_default(from);
+        peer.on_slow_write(progress.slow_write);
+        if progress.stalled_for > Duration::ZERO {
+            let stall = peer.stall.get_or_insert_default();
+            (stall.lasting, stall.reported_ago) = (progress.stalled_for, Duration::ZERO);
+            if raft.leader() == Some(from) {
+                self.note_stalled_leader();
+            }
+        }
+    }
+
+    /// It outlasts the time for which that leader abstains.
+    fn note_stalled_leader(&mut self) {
+        self.waits.stall_seen_for = self.patience().times(2);
+    }
+
+    /// Whether a voter lacks the first entry that is not committed.
+    fn is_needed(&self, follower: &Progress) -> bool {
+        let raft = &self.shared.raft;
+        follower.matched <= raft.commit() && raft.membership().is_voter(follower.node)
+    }
+
+    /// In each step.
+    pub(crate) fn make_way_if_stalled(&mut self, now: Instant, out: &mut Effects) {
+        let leads = self.shared.leads_in().is_some() && self.shared.shutdown.is_none();
+        self.waits.follow_role(self.term(), leads);
+        let is_handing_over = self.shared.raft.handing_over_to().is_some();
+        if self.waits.is_leaving && !is_handing_over {
+            self.shared.raft.step_down(now, &mut self.shared.output);
+            return self.waits.follow_role(self.term(), false);
+        }
+        let span = now.since(self.waits.looked_at);
+        if span < LOOK_EVERY && self.waits.looked_at <= now {
+            return;
+        }
+        self.waits.looked_at = now;
+        // A longer span was a pause, or a long command.
+        let span = span.min(LOOK_EVERY + self.shared.config.raft.election_timeout_max);
+        let waits = &mut self.waits;
+        waits.peers.values_mut().for_each(|it| it.advance(span));
+        waits.stall_seen_for = less(waits.stall_seen_for, span);
+        waits.rests_for = less(waits.rests_for, span);
+        if !leads {
+            return;
+        }
+        let able = self.able_followers(now);
+        let quorum = self.shared.raft.membership().quorum();
+        let are_majority = quorum.is_quorum(|node| able.contains(&node));
+        self.measure_waits(span, are_majority);
+        if are_majority && !is_handing_over && self.waits.rests_for == Duration::ZERO {
+            self.judge_waits(now, &able, out);
+        }
+    }
+
+    /// Those that answer and store, with votes that are not on hold. The best successor is the last.
+    fn able_followers(&self, now: Instant) -> Vec<NodeId> {
+        let raft = &self.shared.raft;
+        let Role::Leader(leader) = raft.role() else {
+            return Vec::new();
+        };
+        let peer = |node| self.waits.peers.get(&node).copied().unwrap_or_default();
+        let silence = self.shared.config.raft.election_timeout_max.times(4);
+        let on_hold = raft.votes_on_hold();
+        let mut able = Vec::from_iter(leader.progress.iter().filter(|it| {
+            now.since(it.heard_at) < silence
+                && peer(it.node).slow_for == Duration::ZERO
+                && raft.membership().is_voter(it.node)
+                && !on_hold.contains(&it.node)
+        }));
+        able.sort_by_key(|it| (peer(it.node).stall.is_none(), it.matched, it.round));
+        able.into_iter().map(|it| it.node).collect()
+    }
+
+    /// `None` unless such work waits. The number changes when it makes progress.
+    fn mark(&self, leader: &Leader, work: Work) -> Option<u64> {
+        let (shared, raft) = (&self.shared, &self.shared.raft);
+        match work {
+            Work::Storing => shared.log_queue.in_progress(),
+            Work::Committing => (shared.applied.index < raft.log().last().index).then(|| {
+                let needed = leader.progress.iter().filter(|it| self.is_needed(it));
+                let sent = Vec::from_iter(needed.map(|it| match &it.state {
+                    ProgressState::Snapshot(transfer) => (it.matched, transfer.acknowledged),
+                    ProgressState::Probe { .. } | ProgressState::Replicate { .. } => {
+                        (it.matched, 0)
+                    }
+                }));
+                Fingerprint::of(&(shared.applied.index, sent))
+            }),
+            Work::LearningTime => self.lacks_time().then_some(0),
+            Work::HeldWrites => (self.snapshots.held_writes() > 0)
+                .then(|| self.snapshots.write_in_progress().unwrap_or(0)),
+            Work::Reads => (self.reads.len() > 0).then(|| self.reads.finished()),
+            Work::CatchingUp | Work::ClientWrites => None,
+        }
+    }
+
+    fn lacks_time(&self) -> bool {
+        self.shared.founded.is_some() && self.time.has_calendar() && !self.time.is_known()
+    }
+
+    fn measure_waits(&mut self, span: Duration, is_counted: bool) {
+        let Role::Leader(leader) = self.shared.raft.role() else {
+            return;
+        };
+        let last = self.shared.raft.log().last().index;
+        let applied = self.shared.applied.index;
+        let done = applied.min(self.shared.raft.durable_last());
+        if done >= leader.first_of_term && !self.lacks_time() {
+            self.waits.rests_for = Duration::ZERO;
+        }
+        for work in OF_LEADER {
+            let mark = self.mark(leader, work);
+            let place = &mut self.waits.all[work as usize];
+            place
+                .take_if(|it| mark.is_none() || (work == Work::Committing && applied >= it.behind));
+            let (Some(mark), Some(wait)) = (mark, &mut *place) else {
+                *place = mark.map(|mark| Wait {
+                    mark,
+                    behind: last,
+                    ..Wait::default()
+                });
+                continue;
+            };
+            wait.age = wait.age + span;
+            let has_moved = std::mem::take(&mut wait.has_moved) || wait.mark != mark;
+            // Requests wait for the entries before them, and these are judged themselves.
+            let is_request = !matches!(work, Work::Storing | Work::Committing);
+            if has_moved || (is_request && done < wait.behind) {
+                (wait.mark, wait.lasting, wait.counted) = (mark, Duration::ZERO, Duration::ZERO);
+            } else {
+                wait.lasting = wait.lasting + span;
+                wait.counted = wait.counted + if is_counted { span } else { Duration::ZERO };
+            }
+        }
+    }
+
+    /// `able` are a majority.
+    fn judge_waits(&mut self, now: Instant, able: &[NodeId], out: &mut Effects) {
+        let patience = self.patience();
+        let own = self.waits.longest(|wait| wait.counted);
+        let own = own.filter(|(_, waited)| *waited >= patience);
+        let event = match own {
+            Some((work, waited)) => Event::MakesWay { work, waited },
+            None => match self.take_stalled_follower(able) {
+                Some((follower, waited)) => Event::MakesWayFor { follower, waited },
+                None => return,
+            },
+        };
+        if self.stays_by_known_bug(now, out) {
+            return;
+        }
+        out.events.push(event);
+        // A follower's stall may be its own fault, so a hand-over that fails then ends no leadership.
+        if own.is_some() {
+            self.waits.is_leaving = true;
+            self.note_stalled_leader();
+        }
+        let voters = &self.shared.raft.membership().voters;
+        let to = able.iter().copied().rfind(|node| voters.contains(node));
+        // If it is refused, the next step ends the leadership.
+        let _ = (self.shared.raft).begin_transfer(now, to, &mut self.shared.output);
+    }
+
+    /// A leader does not see the requests that never reach it, or that a follower gets no entries although it answers.
+    fn take_stalled_follower(&mut self, able: &[NodeId]) -> Option<(NodeId, Duration)> {
+        let patience = self.patience();
+        able.iter().find_map(|node| {
+            let peer = self.waits.peers.get_mut(node)?;
+            let stall = peer.present_stall()?;
+            (stall.lasting >= patience && !stall.was_tried).then(|| {
+                peer.stall.iter_mut().for_each(|it| it.was_tried = true);
+                (*node, stall.lasting)
+            })
+        })
+    }
+
+    fn stays_by_known_bug(&mut self, now: Instant, out: &mut Effects) -> bool {
+        let mutant = KnownBug::HangingLeaderStays;
+        let stays = self.shared.has_mutant(mutant) && self.longest_write(now) >= Some(STALL);
+        if stays {
+            let effect = BugEffect::StalledDiskIgnored;
+            out.events.push(Event::KnownBug { mutant, effect });
+            // The next look would report it again.
+            (self.waits.all.iter_mut().flatten()).for_each(|it| it.counted = Duration::ZERO);
+        }
+        stays
+    }
+}
