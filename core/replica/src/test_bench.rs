@@ -137,7 +137,7 @@ impl TestBench {
                     matched: Index(append.previous.index.0 + append.entries.len() as u64),
                 },
             }),
-            Message::StatusRequest(_) => return None,
+            Message::StatusRequest(_) | Message::TimeoutNow(_) => return None,
             other => panic!("the bench has no answer to {other:?}"),
         };
         let (cluster, from, to) = (sent.cluster, sent.to, sent.from);

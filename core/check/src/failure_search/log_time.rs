@@ -58,7 +58,8 @@ impl LogTimes {
                 // Among several inputs, it is not known in which role it applied an entry.
                 SimEventKind::Replica(Event::Raft(
                     flotilla_raft::internal::Event::BecameLeader { .. }
-                    | flotilla_raft::internal::Event::BecameFollower { .. },
+                    | flotilla_raft::internal::Event::BecameFollower { .. }
+                    | flotilla_raft::internal::Event::SteppedDown { .. },
                 )) if world.current_scenario().network.gather.0 > 0 => {
                     self.servers.remove(&node);
                 }

@@ -22,7 +22,7 @@ const MAX_CHOICES: usize = 6;
 const MAX_MARKS: usize = 9;
 
 /// The kinds of events that a step can wait for, as the event log names them.
-pub(super) const EVENTS: [&str; 25] = [
+pub(super) const EVENTS: [&str; 26] = [
     "asks",
     "answered",
     "retries",
@@ -48,6 +48,7 @@ pub(super) const EVENTS: [&str; 25] = [
     "snapshot-sent",
     "snapshot-installed",
     "vote-restored",
+    "makes-way",
 ];
 
 described! {

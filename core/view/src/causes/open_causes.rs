@@ -610,7 +610,8 @@ impl ServerCauses {
             flotilla_raft::internal::Event::CommitAdvanced { to, .. } => {
                 self.proposed.retain(|(_, last, _)| last > to);
             }
-            flotilla_raft::internal::Event::BecameFollower { .. } => {
+            flotilla_raft::internal::Event::BecameFollower { .. }
+            | flotilla_raft::internal::Event::SteppedDown { .. } => {
                 self.votes.clear();
                 self.proposed.clear();
             }

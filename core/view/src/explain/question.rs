@@ -52,6 +52,7 @@ fn of_raft(event: &Raft) -> Option<String> {
             FollowReason::LeaderOfTerm { leader } => format!("follow {leader}"),
             FollowReason::QuorumLost { .. } | FollowReason::Removed => "step down".into(),
         },
+        Raft::SteppedDown { .. } => "step down".into(),
         Raft::StaleTermRefused { from, .. } => format!("reject a message from {from}"),
         Raft::AppendRejected { leader, .. } => format!("reject {leader}'s message"),
         Raft::EntriesAppended { first, last, .. } => {
@@ -106,6 +107,7 @@ fn of_replica(event: &Replica) -> Option<String> {
             format!("remove {}", count(removed.len() as u64, "key", "keys"))
         }
         Replica::ModelAsked { .. } => "ask the model".into(),
+        Replica::MakesWay { .. } | Replica::MakesWayFor { .. } => "make way".into(),
         Replica::Superseded { .. } => "restart".into(),
         _ => return None,
     })
