@@ -57,7 +57,9 @@ fn plan(world: &mut World, actions: &str) {
     for (name, place) in [("= L", 2), ("= F", 0), ("= G", 1)] {
         actions = actions.replace(name, &format!("= {}", (leader + place) % 3 + 1));
     }
-    let text = format!("flotilla = 5\nname = 'x'\nend = '99s'\nnodes = 3\nactions = [{actions}]");
+    let text = format!(
+        "flotilla = 5\nname = 'x'\nend = '99s'\nnodes = 3\nclients.count = 2\nactions = [{actions}]"
+    );
     for action in Scenario::parse(&text).expect("well-formed").actions {
         world.add_action(action);
     }
@@ -69,7 +71,7 @@ fn like_real(level: u8, latency: &str) -> (World, NodeId) {
     let raft = format!("{raft}\nclock_jump_bound = '50ms'\ninflight_appends = 1");
     elected(
         level,
-        &format!("{MENDED}\n[raft]\n{raft}\n[network]\nlatency = '{latency}'"),
+        &format!("{MENDED}\nclients.count = 2\n[raft]\n{raft}\n[network]\nlatency = '{latency}'"),
     )
 }
 
@@ -282,8 +284,9 @@ fn a_single_server_that_cannot_store_its_vote_says_so() {
 /// As on real servers, it gets further entries only when it has stored the last ones.
 #[test]
 fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() {
-    let settings =
-        format!("seed = 2\n{MENDED}\n[raft]\ninflight_appends = 1\n[clients]\ntimeout = '1s'");
+    let settings = format!(
+        "seed = 2\n{MENDED}\n[raft]\ninflight_appends = 1\n[clients]\ntimeout = '1s'\n[disk]\nsync_latency = '1ms to 2ms'"
+    );
     let (mut world, _) = elected(3, &settings);
     for node in ALL {
         world.add_action(at(
@@ -341,10 +344,7 @@ fn waiting_clients_are_cut_off_from_a_follower_that_applies_nothing() {
         { at = '4s', do = 'send', client = 2, node = L, lines = ['RPUSH jobs a'] }",
     );
     let replies = replies(&run(&mut world, Duration::secs(12)));
-    assert!(
-        replies.starts_with("+OK :1 ") && replies.len() > 7,
-        "{replies}"
-    );
+    assert!(replies.starts_with("+OK :1 -CLUSTERDOWN"), "{replies}");
 }
 
 #[test]
@@ -381,8 +381,6 @@ fn the_bytes_of_an_entry_on_slow_links_are_progress() {
     let value = "v".repeat(60_000);
     let write = format!("{{ at = '2s', do = 'put', client = 1, key = 'k', value = '{value}' }}");
     plan(&mut world, &(slow("F") + &slow("G") + &write));
-    run(&mut world, Duration::secs(2));
-    let before = commit(&world);
     for second in 3..11 {
         run(&mut world, Duration::secs(second));
         assert_eq!(
@@ -391,7 +389,11 @@ fn the_bytes_of_an_entry_on_slow_links_are_progress() {
             "{second} s"
         );
     }
-    assert_eq!(commit(&world), before);
+    let raft = world.node(leader).replica().expect("it runs").raft();
+    assert!(
+        raft.commit() < raft.log().last().index,
+        "the entry has arrived"
+    );
 }
 
 #[test]
