@@ -165,25 +165,30 @@ impl<H: ConnectionHost> Connection<H> {
     /// The cluster has not got the questions, and never will.
     pub(super) fn on_overload(&mut self, shared: &mut Shared) {
         let asked = std::mem::take(&mut self.asked);
-        let error = Value::from(Error(OVERLOADED.into()));
-        for question in Vec::from_iter(self.questions.drain(..asked)) {
-            let reply = error.encoded(self.slot(question.number).version);
-            self.answered(question, Answer::Reply(reply), shared);
-        }
+        self.fail_first(asked, |_| Error(OVERLOADED.into()), shared);
     }
 
     fn fail(&mut self, asked: usize, error: &CallError, shared: &mut Shared) {
         self.leaves_at_cut_off = true;
-        for question in Vec::from_iter(self.questions.drain(..asked)) {
-            let error = match question.writes {
-                true => error.clone(),
-                // A read that went through the log with writes has changed nothing.
-                false => CallError::DeadlineExceeded {
-                    may_have_been_applied: false,
-                },
-            };
+        let error_of = |question: &CommandQuestion| match question.writes {
+            true => Error::from(error.clone()),
+            // A read that went through the log with writes has changed nothing.
+            false => Error::from(CallError::DeadlineExceeded {
+                may_have_been_applied: false,
+            }),
+        };
+        self.fail_first(asked, error_of, shared);
+    }
+
+    fn fail_first(
+        &mut self,
+        count: usize,
+        error_of: impl Fn(&CommandQuestion) -> Error,
+        shared: &mut Shared,
+    ) {
+        for question in Vec::from_iter(self.questions.drain(..count)) {
             let version = self.slot(question.number).version;
-            let reply = Value::from(Error::from(error)).encoded(version);
+            let reply = Value::from(error_of(&question)).encoded(version);
             self.answered(question, Answer::Reply(reply), shared);
         }
     }
