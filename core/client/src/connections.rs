@@ -397,12 +397,11 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Requests to send to these servers.
     pub fn take_requests(&mut self) -> Vec<(NodeId, Request)> {
-        let mut requests = self.shared.calls.take_requests();
         // An answer that waited during a standstill may have caused a retry, before the deadline was noticed.
         if std::mem::take(&mut self.shared.unread.may_have_expired_requests) {
-            requests.retain(|(_, request)| self.client().awaits(request.id));
+            self.shared.calls.drop_expired_requests();
         }
-        requests
+        self.shared.calls.take_requests()
     }
 
     pub fn take_output(&mut self) -> Vec<ConnectionOutput> {

@@ -83,16 +83,18 @@ impl<W> Calls<W> {
     }
 
     /// In bytes, unless the first question of this queue may be sent whole. Pipelines that don't fit into the window
-    /// get equal shares, so all of them slow down before one of them fails.
-    fn share_of_first(&self, size: Size) -> Option<u64> {
+    /// get equal shares, so all of them slow down before one of them fails. `queued` keeps the bytes of the queue once
+    /// they are counted, because it may hold thousands of pipelines.
+    fn share_of_first(&self, size: Size, queued: &mut Option<u64>) -> Option<u64> {
         let (window, queue) = (self.window.as_ref()?, &self.writes[size as usize]);
         let first = queue.front().filter(|first| first.parts.len() > 1)?;
         if window.is_overloaded() {
             return Some(window.bytes() / self.writers() as u64);
         }
         let share = window.bytes() / queue.len() as u64;
-        let all = queue.iter().map(|one| bytes_of(&one.parts));
-        (bytes_of(&first.parts) > share && all.sum::<u64>() > window.bytes()).then_some(share)
+        let count = || queue.iter().map(|one| bytes_of(&one.parts)).sum();
+        (bytes_of(&first.parts) > share && *queued.get_or_insert_with(count) > window.bytes())
+            .then_some(share)
     }
 
     /// How many waiters have asked for writes, sent or not.
@@ -125,6 +127,33 @@ impl<W> Calls<W> {
         if let Some(window) = &mut self.window {
             window.forget_unanswered(now);
         }
+    }
+
+    /// Tells these waiters to ask again for the writes that wait for the window.
+    pub(crate) fn hand_back_writes(&mut self, is_meant: impl Fn(&W) -> bool) {
+        if self.window.is_none() {
+            return;
+        }
+        for queue in [Size::Small, Size::Large].map(|size| size as usize) {
+            for question in core::mem::take(&mut self.writes[queue]) {
+                match is_meant(&question.waiter) {
+                    true => self.answer(question.waiter, Ok(Vec::new()), Index::ZERO),
+                    false => self.writes[queue].push_back(question),
+                }
+            }
+        }
+    }
+
+    /// Drops the requests that were given up before the host took them. No answer will free their room in the window.
+    pub(crate) fn drop_expired_requests(&mut self) {
+        self.output.requests.retain(|(_, request)| {
+            if let Some(window) = &mut self.window
+                && let Some(call) = window.given_up(request.id)
+            {
+                window.on_failed(call, None);
+            }
+            self.client.awaits(request.id)
+        });
     }
 
     pub(super) fn update_window(&mut self, now: Instant, event: &Event) {
@@ -176,8 +205,11 @@ impl<W> Calls<W> {
             .map_or(u64::MAX, WriteWindow::series_bytes);
         let (mut all, mut waiters) = (Vec::new(), Vec::new());
         let (mut oldest, mut count, mut bytes) = (now, 0, 0);
+        let mut queued = None;
         while bytes < most_bytes && !self.writes[queue].is_empty() {
-            if let Some(share) = self.share_of_first(size) {
+            let share = self.share_of_first(size, &mut queued);
+            queued = queued.map(|all| all - bytes_of(&self.writes[queue][0].parts));
+            if let Some(share) = share {
                 keep_bytes(&mut self.writes[queue][0].parts, share);
             }
             let next = &self.writes[queue][0];
@@ -344,55 +376,97 @@ impl<W> Calls<W> {
 
 #[cfg(test)]
 mod tests {
-    use crate::Asked;
     use crate::testing::calls;
+    use crate::{Asked, Calls};
     use flotilla_cache::{Answer, Command, Operation, SessionId};
     use flotilla_replica::{Outcome, RequestBody, Response};
-    use flotilla_types::{CalendarTime, Index, Instant};
+    use flotilla_types::{CalendarTime, Index, Instant, NodeId};
 
-    /// How many operations each entry gets, if each of `waiters` asks for a batch.
-    fn entries(waiters: u32, (keys, bytes): (usize, usize)) -> Vec<usize> {
-        let (now, mut calls) = (Instant::ZERO, calls());
-        let put = Operation::Put {
+    fn put(bytes: usize) -> Operation {
+        Operation::Put {
             key: "k".into(),
             value: vec![0; bytes].into(),
             ttl: None,
-        };
-        for waiter in 0..waiters {
-            calls.ask(
-                (now, CalendarTime(0)),
-                Asked::Write(vec![Operation::Batch(vec![put.clone(); keys])]),
-                waiter,
-            );
         }
-        calls.send(now);
+    }
+
+    fn ask(calls: &mut Calls<u32>, now: Instant, writes: Vec<Operation>) {
+        calls.ask((now, CalendarTime(0)), Asked::Write(writes), 0);
+    }
+
+    /// Sends what was asked at first, and answers the request for a session at `now`.
+    fn open_session(calls: &mut Calls<u32>, now: Instant) {
+        calls.send(Instant::ZERO);
         let (to, opening) = calls.take_requests().remove(0);
         let outcome = Outcome::Applied {
             index: Index(1),
             answer: Answer::SessionOpened(SessionId(1)),
         };
-        calls.on_response(
-            now,
-            to,
-            Response {
-                client: opening.client,
-                id: opening.id,
-                outcome,
-            },
-        );
-        let counts = calls
-            .take_requests()
-            .into_iter()
-            .map(|(_, request)| match request.body {
-                RequestBody::Command(Command::Apply(apply)) => apply.operation.count(),
-                other => panic!("{other:?}"),
-            });
+        let response = Response {
+            client: opening.client,
+            id: opening.id,
+            outcome,
+        };
+        calls.on_response(now, to, response);
+    }
+
+    /// How many operations each request has.
+    fn take_counts(calls: &mut Calls<u32>) -> Vec<usize> {
+        let requests = calls.take_requests().into_iter();
+        let counts = requests.map(|(_, request)| match request.body {
+            RequestBody::Command(Command::Apply(apply)) => apply.operation.count(),
+            other => panic!("{other:?}"),
+        });
         counts.collect()
+    }
+
+    /// How many operations each entry gets, if each of `waiters` asks for a batch.
+    fn entries(waiters: u32, (keys, bytes): (usize, usize)) -> Vec<usize> {
+        let mut calls = calls();
+        for _ in 0..waiters {
+            let batch = Operation::Batch(vec![put(bytes); keys]);
+            ask(&mut calls, Instant::ZERO, vec![batch]);
+        }
+        open_session(&mut calls, Instant::ZERO);
+        take_counts(&mut calls)
     }
 
     #[test]
     fn writes_share_an_entry_up_to_its_bounds() {
         assert_eq!(entries(51, (50, 1)), [vec![100; 25], vec![50]].concat());
         assert_eq!(entries(5, (1, 200_000)), [2, 2, 1]);
+    }
+
+    /// The window has 32,768 bytes, and a series ends at 4,096.
+    #[test]
+    fn pipelines_get_shares_until_the_rest_fits_into_the_window() {
+        let mut calls = calls();
+        calls.trust_connections();
+        let hundred_bytes = put(100 - put(0).size() as usize);
+        for length in [vec![10; 6], vec![1; 280]].concat() {
+            ask(
+                &mut calls,
+                Instant::ZERO,
+                vec![hundred_bytes.clone(); length],
+            );
+        }
+        open_session(&mut calls, Instant::ZERO);
+        assert_eq!(take_counts(&mut calls), [1 + 1 + 4 * 10]);
+    }
+
+    #[test]
+    fn a_request_that_expired_before_it_left_frees_its_room() {
+        let mut calls = calls();
+        calls.trust_connections();
+        calls.client.set_leader(Some(NodeId(1)));
+        ask(&mut calls, Instant::ZERO, vec![put(100_000)]);
+        let late = Instant(1_000_000);
+        open_session(&mut calls, Instant(late.0 - 1));
+        calls.on_deadline(late);
+        calls.drop_expired_requests();
+        assert!(calls.take_requests().is_empty());
+        ask(&mut calls, late, vec![put(100_000)]);
+        calls.send(late);
+        assert_eq!(take_counts(&mut calls), [1]);
     }
 }

@@ -8,7 +8,7 @@
 
 use super::connection::Connection;
 use super::host::{ConnectionHost, ConnectionId};
-use super::{Connections, Shared};
+use super::{Connections, Shared, Waiter};
 use bytes::Bytes;
 use flotilla_cache::Answer;
 use flotilla_redis::{Error, Value};
@@ -81,6 +81,9 @@ impl<H: ConnectionHost> Connections<H> {
         let unread = &mut self.shared.unread;
         (unread.stood, unread.may_have_expired_requests) = (stood, true);
         unread.backlogs += 1;
+        // A write that waits for the window has not begun either.
+        let is_connection = |waiter: &Waiter| matches!(waiter, Waiter::Connection(_));
+        self.shared.calls.hand_back_writes(is_connection);
         for id in Vec::from_iter(self.all.keys().copied()) {
             self.change(id, Connection::hold);
         }

@@ -7,7 +7,7 @@ use crate::{Answers, CallError, Delivery};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Config, Found, NamedSettings, Operation, Refusal, Seen};
 use flotilla_redis::{Error, ServerCommand, Value, Version, split_line};
-use flotilla_types::{Index, Level, NodeId, Rng};
+use flotilla_types::{Duration, Index, Level, NodeId, Rng};
 use std::sync::Arc;
 
 const ID: ConnectionId = ConnectionId(1);
@@ -42,8 +42,11 @@ struct Client {
 
 impl Client {
     fn new() -> Client {
-        let config = ConnectionsConfig::new(NodeId(1), 1, Config::default());
-        let mut connections = Connections::new(&config, Rng::new(1));
+        Client::with(&ConnectionsConfig::new(NodeId(1), 1, Config::default()))
+    }
+
+    fn with(config: &ConnectionsConfig) -> Client {
+        let mut connections = Connections::new(config, Rng::new(1));
         connections.open(ID, Host);
         Client {
             connections,
@@ -214,6 +217,26 @@ fn only_a_write_that_was_sent_is_uncertain() {
         .replies();
     let codes = Vec::from_iter(replies.split(' ').filter(|word| word.starts_with('-')));
     assert_eq!(codes, ["-UNCERTAIN", "-CLUSTERDOWN", "-UNCERTAIN"]);
+}
+
+#[test]
+fn after_a_standstill_a_write_that_waited_for_the_window_needs_its_client() {
+    let mut config = ConnectionsConfig::new(NodeId(1), 1, Config::default());
+    config.has_reliable_links = true;
+    for has_left in [true, false] {
+        let mut client = Client::with(&config);
+        client.send("SET a 1\n");
+        client.connections.on_standstill(Duration::secs(1));
+        client.connections.pass_answers();
+        if has_left {
+            client.send("").connections.end_input(ID);
+        }
+        client.connections.on_socket_read(ID);
+        let replies = client.send("").replies();
+        let is_refused = replies.starts_with("-CLUSTERDOWN this server stood still");
+        assert_eq!(is_refused, has_left, "{replies}");
+        assert_eq!(client.connections.are_idle(), has_left);
+    }
 }
 
 #[test]
