@@ -20,7 +20,7 @@ use crate::clients::registry::lock;
 use crate::host::{Event, Inbox};
 use crate::security::tls::{self, Caller};
 use bytes::{Buf, BytesMut};
-use flotilla_replica::internal::{SLOW_MESSAGE, has_room_behind};
+use flotilla_replica::internal::{SLOW_MESSAGE, encoded_size, has_room_behind};
 use flotilla_replica::{Envelope, Outcome, Request, Response};
 use flotilla_types::{ClusterId, NodeId};
 pub(crate) use outgoing::connect;
@@ -66,6 +66,10 @@ const ECHO_INTERVAL: Duration = Duration::from_millis(250);
 const SILENCE_CONNECTED: u32 = 4;
 const SILENCE_ACCEPTED: u32 = 40;
 const CONGESTED_BYTES: usize = 1 << 20;
+/// Enough for the replies to a series of ordinary writes.
+const SMALL_ANSWER_BYTES: u64 = 16 << 10;
+/// Small answers may wait behind so many bytes. That is more than large ones can fill.
+const MAX_BEFORE_SMALL_ANSWER: usize = 2 * MAX_FRAME;
 const READ_BYTES: usize = 64 << 10;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -161,20 +165,28 @@ impl Link {
     }
 
     /// The other server waits for as long as the connection lasts. So if there is no room, it is told to ask again.
+    /// Small answers have more room: replacing one saves little, and repeats a write.
     pub(crate) fn answer(&mut self, mut response: Response) {
-        if !self.has_room() {
+        let fits = self.has_room()
+            || (self.waiting_bytes() < MAX_BEFORE_SMALL_ANSWER
+                && encoded_size(&response) <= SMALL_ANSWER_BYTES);
+        if !fits {
             response.outcome = Outcome::Unknown;
         }
         encode(&Frame::Response(response), &mut self.buffer);
     }
 
+    fn waiting_bytes(&self) -> usize {
+        self.unsent.load(Ordering::Relaxed) + self.buffer.len()
+    }
+
     pub(crate) fn has_room(&self) -> bool {
-        has_room_behind((self.unsent.load(Ordering::Relaxed) + self.buffer.len()) as u64)
+        has_room_behind(self.waiting_bytes() as u64)
     }
 
     /// Whether a heartbeat would wait behind a large entry.
     pub(crate) fn is_congested(&self) -> bool {
-        self.unsent.load(Ordering::Relaxed) + self.buffer.len() > CONGESTED_BYTES
+        self.waiting_bytes() > CONGESTED_BYTES
     }
 
     pub(crate) fn knows_level_two(&self) -> bool {
@@ -449,4 +461,44 @@ async fn receive(
         next = reader.next().await?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Frame, Link, MAX_BEFORE_SMALL_ANSWER, MAX_FRAME, Outcome, Response, decode};
+    use flotilla_cache::Answer;
+    use flotilla_replica::ClientId;
+    use flotilla_replica::internal::MAX_UNSENT;
+    use flotilla_types::Index;
+    use std::sync::Arc;
+
+    fn is_sent_whole(reply_bytes: usize, unsent: usize) -> bool {
+        let mut link = Link {
+            buffer: Vec::new(),
+            to_writer: tokio::sync::mpsc::unbounded_channel().0,
+            unsent: Arc::new(unsent.into()),
+            version: 3,
+        };
+        link.answer(Response {
+            client: ClientId(1),
+            id: 1,
+            outcome: Outcome::Applied {
+                index: Index(1),
+                answer: Answer::Reply(vec![0; reply_bytes].into()),
+            },
+        });
+        match decode(&mut link.buffer[..].into()) {
+            Ok(Some(Frame::Response(response))) => response.outcome != Outcome::Unknown,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    #[test]
+    fn a_full_link_replaces_large_answers_before_small_ones() {
+        let full = MAX_UNSENT as usize;
+        assert!(is_sent_whole(20_000, full - 1));
+        assert!(!is_sent_whole(20_000, full));
+        assert!(is_sent_whole(1_000, full + MAX_FRAME));
+        assert!(!is_sent_whole(1_000, MAX_BEFORE_SMALL_ANSWER));
+    }
 }
