@@ -57,7 +57,7 @@ export class RuleSource {
       ]);
       if (left === undefined || opened !== shown.opened) return;
       if (!(await this.#showIgnored(decision.bug))) {
-        const remark = 'The known bug is on, but has not changed this decision.';
+        const remark = 'The known bug is on, but no recent step was found in which it skips a rule.';
         this.panel.drop('why');
         this.#show({ rule: decision.rule, decision: { ...decision, numbers: '', remark } });
       }

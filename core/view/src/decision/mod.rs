@@ -67,6 +67,13 @@ pub(crate) fn of_event(world: &World, step: &Step, at: usize) -> Option<Decision
             let numbers = format!("entry {index} is not committed");
             Some(Reason::NoMajority.with(numbers).ignored_by(*mutant))
         }
+        SimEventKind::Replica(Event::KnownBug {
+            mutant,
+            effect: BugEffect::LostDataIgnored,
+        }) => {
+            let numbers = format!("{id} has lost data, but keeps its incarnation");
+            Some(Reason::VoteOnHold.with(numbers).ignored_by(*mutant))
+        }
         SimEventKind::Replica(Event::Recovery(finding)) => {
             Some(of_case(finding.case(), String::new()))
         }

@@ -8,7 +8,7 @@ use flotilla_types::KnownBug;
 macro_rules! reasons {
     ($($rule:ident { $($reason:ident: $name:literal $(, $bug:ident)?;)+ })+) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        #[expect(dead_code, reason = "a rule that changes nothing causes no event")]
+        #[expect(dead_code, reason = "no event is mapped to some reasons, but each needs its row")]
         pub(super) enum Reason {
             $($($reason,)+)+
         }

@@ -23,6 +23,18 @@ actions = [
   { at = "900ms", do = "change_membership", voters = [1, 2, 3] },
 ]
 "#;
+const LOST_DISK: &str = r#"flotilla = 5
+name = "x"
+seed = 11
+end = "3s"
+nodes = 3
+actions = [
+  { at = "500ms", do = "crash", node = 3 },
+  { at = "510ms", do = "wipe_disk", node = 3 },
+  { at = "520ms", do = "crash", node = 1 },
+  { at = "530ms", do = "restart", node = 3 },
+]
+"#;
 
 fn rule_names() -> impl Iterator<Item = &'static str> {
     let heads = RULES.lines().filter_map(|it| it.strip_prefix("pub fn "));
@@ -178,6 +190,22 @@ fn a_branch_with_the_matching_bug_ignores_the_same_lines() {
         all.retain(|(event, it)| event.step == ignored.step && it.rule == wrong.rule);
         assert!(all.iter().all(|(_, it)| *it == wrong), "{all:?}");
     }
+}
+
+#[test]
+fn a_branch_that_ignores_lost_data_skips_the_vote_on_hold() {
+    let mut session = played(LOST_DISK, 3_000);
+    let mut all = decisions(&session).into_iter();
+    let (event, right) = all.find(|(_, it)| it.reason == "VoteOnHold").unwrap();
+    let bug = right.bug.unwrap();
+    session.branch_with_bug(&bug).unwrap();
+    session.run_until(Instant(event.time), u64::MAX);
+    let ignored = session.last_ignored(&bug).unwrap();
+    let wrong = session.decision(ignored.id).unwrap();
+    assert!(
+        wrong.is_ignored && wrong.reason == right.reason,
+        "{wrong:?}"
+    );
 }
 
 #[test]
