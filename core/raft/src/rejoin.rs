@@ -114,6 +114,7 @@ impl Raft {
         membership.is_voter(self.id) && !membership.counts(self.address())
     }
 
+    /// Safety doesn't need this shortcut: it only skips searches that would find no other server.
     fn knows_only_first_incarnations(&self) -> bool {
         self.heard_incarnations.is_empty() && self.membership().incarnations.is_empty()
     }
@@ -122,7 +123,8 @@ impl Raft {
         membership.counts(self.address())
     }
 
-    /// As far as this server knows.
+    /// As far as this server knows. Safety doesn't need it to judge itself by its own incarnation,
+    /// because it starts no election while its vote is on hold, and so never counts itself.
     #[must_use]
     pub fn votes_on_hold(&self) -> Vec<NodeId> {
         let membership = self.membership();
@@ -293,9 +295,15 @@ fn needs_own_vote(message: &Message) -> bool {
 impl Raft {
     /// The next membership on the way to count every vote again. The present one must be committed.
     ///
-    /// Safety doesn't depend on the order of the servers, or on taking one at a time. Nor does it need
-    /// the wait until a server has caught up: a server that counts its vote has the entry that restored it,
-    /// and so all earlier ones. The wait makes sure that a restored voter can help to commit at once.
+    /// Safety needs only that a vote is restored after the entry that put it on hold is committed. It
+    /// doesn't need:
+    ///
+    /// - the naming of a new incarnation: until the log names it, it counts nowhere.
+    /// - the restoring: a vote that stays on hold only makes quorums harder to find.
+    /// - that only voters are restored: quorums ask nobody else.
+    /// - the order of the servers, or one at a time: each quorum is a majority of the same voters.
+    /// - the wait until a server has caught up: a server that counts its vote has the entry that restored
+    ///   it, and so all earlier ones. The wait makes sure that a restored voter can help to commit at once.
     pub(super) fn next_rejoin_step(&self, now: Instant, out: &mut Output) -> Option<Membership> {
         if self.knows_only_first_incarnations() {
             return None;
