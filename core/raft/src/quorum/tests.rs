@@ -1,6 +1,8 @@
 //! Tables of quorums, and the arithmetic beside deliberately naive twins.
 
 use super::{VoteResult, Voters, majority};
+use crate::Membership;
+use crate::rules::{Election, election};
 use VoteResult::{Lost, Pending, Won};
 use flotilla_types::{Index, NodeId};
 
@@ -198,6 +200,10 @@ fn the_arithmetic_agrees_with_naive_counting() {
             incoming: &incoming,
             outgoing: &outgoing,
         };
+        let members = Membership {
+            outgoing: outgoing.clone(),
+            ..Membership::of_voters(&incoming)
+        };
         for code in 0..81u64 {
             let digits = [code % 3, code / 3 % 3, code / 9 % 3, code / 27 % 3];
             let held = voters.committed(|node| Index(digits[node.0 as usize - 1]));
@@ -207,6 +213,10 @@ fn the_arithmetic_agrees_with_naive_counting() {
             assert_eq!(found, naive_result(sets, &votes), "{sets:?} {votes:?}");
             let agrees = |node: NodeId| votes[node.0 as usize - 1] == Some(true);
             assert_eq!(voters.is_quorum(agrees), found == Won);
+            // The rule counts for itself, so that it can be read alone.
+            let yes = Vec::from_iter((1..=4).map(NodeId).filter(|node| agrees(*node)));
+            let has_won = election(&members, &yes) == Election::Won;
+            assert_eq!(has_won, voters.is_quorum(agrees), "{sets:?} {yes:?}");
             cases += 1;
         }
     }
