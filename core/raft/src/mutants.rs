@@ -6,10 +6,11 @@
 
 use crate::internal::{Event, Output};
 use crate::quorum::majority;
+use crate::reads::Reader;
 use crate::rules::{self, Ask, Commit, Leading, Merge, Voter};
 use crate::{
-    AppendOutcome, AppendRefusal, AppendResponse, Entry, Membership, Message, Raft, Role,
-    StickinessReason, VoteRefusal, voting,
+    AppendOutcome, AppendRefusal, AppendResponse, ClockJump, Entry, Membership, Message, Raft,
+    Role, StickinessReason, VoteRefusal, voting,
 };
 use flotilla_types::open;
 use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
@@ -252,6 +253,14 @@ impl Raft {
         self.acts(KnownBug::VoteRestoredEarly, effect, out)
     }
 
+    /// Reports waits that begin again after this jump, although they should continue.
+    pub(super) fn report_restarted_timers(&self, jump: ClockJump, out: &mut Output) {
+        if matches!(jump, ClockJump::Forward { .. }) {
+            let effect = || BugEffect::TimersRestarted;
+            self.acts(KnownBug::LateTimerRestarts, effect, out);
+        }
+    }
+
     /// Whether a candidate without a majority wins, because it counts removed servers too.
     pub(super) fn bug_winning(&self, votes: &[NodeId], out: &mut Output) -> bool {
         let effect = || BugEffect::RemovedVotersCounted {
@@ -394,6 +403,14 @@ impl Raft {
         Some(rules::leader_commit(&me, counted))
     }
 
+    /// Reports the bytes of a snapshot that are sent again while they are in flight.
+    pub(super) fn report_repeated_pieces(&self, follower: NodeId, bytes: u64, out: &mut Output) {
+        if bytes > 0 {
+            let effect = || BugEffect::PiecesRepeated { follower, bytes };
+            self.acts(KnownBug::SnapshotRestarts, effect, out);
+        }
+    }
+
     /// The entries that stay although a snapshot replaces the log.
     pub(super) fn bug_keeping_suffix(&self, covered: Index, out: &mut Output) -> Vec<Entry> {
         let first = covered.next();
@@ -449,6 +466,17 @@ impl Raft {
             let effect = || BugEffect::ReadBeforeOwnTerm { term: self.term };
             self.acts(KnownBug::ReadsBeforeOwnTerm, effect, out);
         }
+    }
+
+    /// The readers of the round under way, if a new read joins them although that round began before it.
+    pub(super) fn bug_joining_round(&mut self, out: &mut Output) -> Option<&mut Vec<Reader>> {
+        let bug = KnownBug::ReadJoinsEarlierRound;
+        let (true, Role::Leader(leader)) = (self.has_mutant(bug), &mut self.role) else {
+            return None;
+        };
+        let round = leader.reads.confirming.as_mut()?;
+        out.report_bug(bug, BugEffect::ReadJoinedEarlierRound);
+        Some(&mut round.readers)
     }
 
     /// Whether reads are answered that no majority has confirmed.

@@ -28,19 +28,19 @@ pub enum Reader {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaderReads {
     /// Reads that the current round will confirm.
-    confirming: Option<Confirming>,
+    pub(super) confirming: Option<Confirming>,
     /// Reads for the next round, or for when the term's first entry is committed.
     queued: Vec<Reader>,
 }
 
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-struct Confirming {
+pub(super) struct Confirming {
     /// A later round, of a heartbeat, confirms these reads as well.
     round: u64,
     /// The commit index when the round began.
     index: Index,
-    readers: Vec<Reader>,
+    pub(super) readers: Vec<Reader>,
 }
 
 /// Reads of a follower that wait for the leader's answer, with the time of the request.
@@ -175,15 +175,12 @@ impl Raft {
         if via == ReadVia::Lease && self.reads_by_lease(now, out) {
             return self.answer_reader(reader, self.commit, out);
         }
-        let joins = self.has_mutant(KnownBug::ReadJoinsEarlierRound);
+        if let Some(readers) = self.bug_joining_round(out) {
+            return readers.push(reader);
+        }
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
-        if joins && let Some(confirming) = &mut leader.reads.confirming {
-            let effect = BugEffect::ReadJoinedEarlierRound;
-            out.report_bug(KnownBug::ReadJoinsEarlierRound, effect);
-            return confirming.readers.push(reader);
-        }
         leader.reads.queued.push(reader);
         if leader.reads.queued.len() == 1 {
             self.report_early_read(out);

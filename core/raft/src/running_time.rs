@@ -7,7 +7,7 @@
 //! A throttled server may never run for a whole election timeout at once. So after a late timer it
 //! sets short ones for a while: each that is on time adds to the count.
 
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
 use crate::{ClockJump, LeaderStickiness, Raft, Role, StickinessReason};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Instant, KnownBug};
@@ -29,10 +29,7 @@ impl Raft {
     pub(super) fn correct_waits(&mut self, before: Instant, jump: ClockJump, out: &mut Output) {
         let now = self.latest;
         if !self.continues_waits_after(jump) {
-            let mutant = KnownBug::LateTimerRestarts;
-            if self.has_mutant(mutant) && matches!(jump, ClockJump::Forward { .. }) {
-                out.report_bug(mutant, BugEffect::TimersRestarted);
-            }
+            self.report_restarted_timers(jump, out);
             self.short_timers_until = None;
             self.move_waits(|_| now);
             return self.reset_election_timer(now);

@@ -4,7 +4,7 @@
 //! gap. If that is less than was sent before the heartbeat, the leader continues from there.
 
 use crate::flow_control::Link;
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
 use crate::{
     Leader, Message, Progress, ProgressState, Raft, Role, Snapshot, SnapshotOutcome,
     SnapshotRequest, SnapshotResponse, SnapshotTransfer,
@@ -223,14 +223,7 @@ impl Raft {
         if self.restarts_snapshots() {
             let has_stood = |moved_at| now.since(moved_at) >= self.config.heartbeat_interval;
             if transfer.moved_at.is_some_and(has_stood) {
-                let follower = follower.node;
-                let bytes = transfer.in_flight();
-                if self.has_mutant(KnownBug::SnapshotRestarts) && bytes > 0 {
-                    out.report_bug(
-                        KnownBug::SnapshotRestarts,
-                        BugEffect::PiecesRepeated { follower, bytes },
-                    );
-                }
+                self.report_repeated_pieces(follower.node, transfer.in_flight(), out);
                 transfer.rewind();
             }
             if transfer.moved_at.is_some() || (now >= paced_until && !is_silent) {
