@@ -126,10 +126,10 @@ jobs:
           printf 'SET color blue\r\nGET color\r\nQUIT\r\n' >&3
           grep blue <&3
       - name: A scenario has the fingerprint that it has on Linux
-        working-directory: tests/released
+        working-directory: tests
         run: |
-          read -r scenario fingerprint < 0.3.0/fingerprints.txt
-          flotilla-tools run "$scenario" | grep "fingerprint $fingerprint"
+          read -r scenario fingerprint < fingerprints.txt
+          flotilla-tools run "scenarios/$scenario.toml" | grep "fingerprint $fingerprint"
 
   # Switch Pages on once: in the repository's Settings, under Pages, choose the source "GitHub Actions".
   publish:

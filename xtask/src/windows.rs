@@ -44,7 +44,7 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     try_restart(sh)?;
     try_restore(sh)?;
     try_server_that_cant_run(sh)?;
-    try_fingerprint(sh, &root.join("tests/released"))?;
+    try_fingerprint(sh, &root.join("tests"))?;
     try_starter(sh)?;
     println!(
         "These work under Wine: `flotilla dev`, Lua, a restart, a backup, a fingerprint and the Python starter."
@@ -206,12 +206,11 @@ fn try_server_that_cant_run(sh: &Shell) -> Result<()> {
     dev.wait_for("Stops the servers").map(drop)
 }
 
-fn try_fingerprint(sh: &Shell, released: &Path) -> Result<()> {
-    let scenario = "0.3.0/scenarios/applications.toml";
-    let all = sh.read_file(released.join("0.3.0/fingerprints.txt"))?;
-    let expected = all.lines().find_map(|line| line.strip_prefix(scenario));
-    let expected = expected.context("the scenario has no fingerprint")?.trim();
-    sh.copy_file(released.join(scenario), "scenario.toml")?;
+fn try_fingerprint(sh: &Shell, tests: &Path) -> Result<()> {
+    let all = sh.read_file(tests.join("fingerprints.txt"))?;
+    let expected = all.lines().find_map(|it| it.strip_prefix("cache-aside "));
+    let expected = expected.context("the scenario has no fingerprint")?;
+    sh.copy_file(tests.join("scenarios/cache-aside.toml"), "scenario.toml")?;
     let run = cmd!(sh, "wine flotilla-tools run scenario.toml");
     expect(run, 0, &format!("fingerprint {expected}"))
 }
