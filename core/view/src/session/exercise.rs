@@ -10,6 +10,7 @@ use flotilla_sim::internal::{Action, Scenario, TimedAction, own_actions};
 use flotilla_sim::{
     Client, Exercise, Expect, Expectation, Task, World, check_expect, observed_expectations,
 };
+use flotilla_types::words::count_in_digits;
 use flotilla_types::{ConfigError, Instant};
 use std::sync::Arc;
 
@@ -58,9 +59,8 @@ pub fn goals(task: &Task, own: usize, world: &World, checker: &Checker) -> Vec<E
         });
     }
     if let Some(max) = task.actions_at_most {
-        let plural = if max == 1 { "" } else { "s" };
         goals.push(Expectation {
-            what: format!("at most {max} action{plural} added"),
+            what: format!("at most {} added", count_in_digits(max, "action")),
             met: own as u64 <= max,
             found: own.to_string(),
         });
