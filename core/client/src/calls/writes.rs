@@ -464,7 +464,10 @@ mod tests {
         open_session(&mut calls, Instant(late.0 - 1));
         calls.on_deadline(late);
         calls.drop_expired_requests();
-        assert!(calls.take_requests().is_empty());
+        // Only a keep-alive is left.
+        for (_, request) in calls.take_requests() {
+            assert!(calls.client().awaits(request.id), "{request:?}");
+        }
         ask(&mut calls, late, vec![put(100_000)]);
         calls.send(late);
         assert_eq!(take_counts(&mut calls), [1]);
