@@ -66,6 +66,19 @@ test('a skipped rule is struck out on a branch, and leads to the check that fail
   await expect(page.locator('[data-status="bad"]')).toBeVisible();
 });
 
+test('a vote on hold is skipped where the server starts without its data', async ({ page }) => {
+  const lost = `${SMALL.replace('seed = 5', 'seed = 11').replace('60s', '3s')}actions = [
+  { at = "500ms", do = "crash", node = 3 },
+  { at = "510ms", do = "wipe_disk", node = 3 },
+  { at = "520ms", do = "crash", node = 1 },
+  { at = "530ms", do = "restart", node = 3 },
+]
+`;
+  await showRule(page, lost, 'pre-vote-refused', 770_000);
+  await button(page, 'What if it skipped this?').click();
+  await expect(page.locator('.ignored .answer')).toContainText('VoteOnHold');
+});
+
 test('on a phone the lines wrap, and a skip without harm leads to a search', async ({ page }) => {
   await page.setViewportSize({ width: 360, height: 640 });
   const change = 'actions = [{ at = "500ms", do = "change_membership", voters = [1, 2] }]';
