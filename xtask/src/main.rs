@@ -47,7 +47,8 @@ Usage: cargo xtask COMMAND
   sweep           Try random runs until a check fails, then shrink that run
   mutants         Try random runs with each known bug until a check catches it
   long            Run one cluster for days of simulated time
-  soak            Kill, pause and wipe real servers under load, and check every answer
+  soak            Kill, pause and wipe real servers under load, and check every answer.
+                  With --lasting: faults that last, such as a disk that hangs
   upgrade         Replace the servers of each earlier release one by one under load, and
                   check every answer. Also runs `interface`
   interface       Compare the public Rust interface of the libraries with each release from

@@ -7,6 +7,7 @@ use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, built_server};
 use flotilla_soak::faults::{Fault, max_silence, round};
 use flotilla_soak::jobs::{self, Failure, Plan};
+use flotilla_soak::lasting;
 use flotilla_soak::lock::Lockers;
 use flotilla_soak::sentinel::Sentinel;
 use flotilla_soak::usage::Usage;
@@ -25,7 +26,7 @@ struct Cli {
     /// A setting of the servers, like raft.heartbeat_interval=20ms. Repeat it for more
     #[arg(long, value_name = "NAME=VALUE")]
     set: Vec<String>,
-    /// Draws the order of the faults
+    /// Draws the order of the faults, or with --lasting their distance and load
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// Only load, and fail at an election
@@ -40,6 +41,12 @@ struct Cli {
     /// Run it on three Redis servers with three Sentinels. --set then names settings of Redis
     #[arg(long, requires = "jobs", conflicts_with = "servers")]
     sentinel: bool,
+    /// Faults that last, such as a disk that hangs, with distance and overload. Each has its turn, however few the minutes. Needs Linux
+    #[arg(long, conflicts_with_all = ["no_faults", "jobs", "servers"])]
+    lasting: bool,
+    /// Only the rounds whose names contain this, like "throttled, leader" or "at 20 ms, overload". Repeat it for more
+    #[arg(long, value_name = "TEXT", requires = "lasting")]
+    only: Vec<String>,
 }
 
 /// In bytes.
@@ -50,6 +57,14 @@ const PERIOD: Duration = Duration::from_secs(300);
 
 fn main() -> Result<()> {
     let cli = Cli::parse();
+    if cli.lasting {
+        return lasting::run(&lasting::Plan {
+            time: Duration::from_secs(cli.minutes * 60),
+            seed: cli.seed,
+            only: &cli.only,
+            set: &cli.set,
+        });
+    }
     if !cli.no_faults {
         run_jobs(&cli)?;
     }

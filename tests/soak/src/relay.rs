@@ -1,19 +1,21 @@
-//! A link with a bandwidth and a delay, in front of one server.
+//! Links with a bandwidth, a delay and faults, in front of one server.
 //!
 //! The other servers connect to the relay, and it connects to the server. That server's own connections go past the
-//! relay. So the whole round trip is spent on the way to it, which the others can't tell from two halves.
+//! relay. To reach these too, put every server behind one.
 
 use crate::cluster::{Cluster, free_ports};
 use anyhow::Result;
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
 /// A connection has the link for so long, before the next one's turn. A late thread may catch up as much.
 const TURN: Duration = Duration::from_millis(10);
+/// In bytes.
+const SMALL_WRITE: usize = 4_000;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Link {
@@ -22,96 +24,208 @@ pub struct Link {
     pub round_trip: Duration,
 }
 
+/// As in TCP, a write that does not pass holds up all later ones, and nothing is lost.
+#[derive(Clone, Copy, Debug)]
+pub enum Passes {
+    All,
+    /// As with a wrong MTU.
+    SmallWrites,
+    Nothing,
+}
+
+/// Carries the connections that one server opens to another.
+#[derive(Default)]
+pub struct Route {
+    there: Arc<Direction>,
+    back: Arc<Direction>,
+}
+
+impl Route {
+    /// Each direction has the whole bandwidth, and half of the round trip.
+    pub fn set_link(&self, link: Link) {
+        for direction in [&self.there, &self.back] {
+            direction.set(link.bits_per_second, link.round_trip / 2);
+        }
+    }
+
+    pub fn set_passes(&self, passes: Passes) {
+        for direction in [&self.there, &self.back] {
+            direction.state().passes = passes;
+        }
+    }
+}
+
+#[derive(Default)]
+struct Direction {
+    state: Mutex<State>,
+    bytes: AtomicU64,
+}
+
+struct State {
+    bytes_per_second: f64,
+    delay: Duration,
+    passes: Passes,
+    /// When the link has carried all that it has taken.
+    free_at: Instant,
+}
+
+impl Default for State {
+    fn default() -> State {
+        State {
+            bytes_per_second: f64::INFINITY,
+            delay: Duration::ZERO,
+            passes: Passes::All,
+            free_at: Instant::now(),
+        }
+    }
+}
+
+impl Direction {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn set(&self, bits_per_second: u64, delay: Duration) {
+        let mut state = self.state();
+        (state.bytes_per_second, state.delay) = (bits_per_second as f64 / 8.0, delay);
+    }
+
+    fn passes(&self, bytes: usize) -> bool {
+        match self.state().passes {
+            Passes::All => true,
+            Passes::SmallWrites => bytes <= SMALL_WRITE,
+            Passes::Nothing => false,
+        }
+    }
+
+    /// Waits until the link has carried these bytes, and returns when they arrive.
+    fn carry(&self, bytes: usize) -> Instant {
+        while !self.passes(bytes) {
+            thread::sleep(5 * TURN);
+        }
+        let (carried_at, delay) = {
+            let mut state = self.state();
+            state.free_at = state.free_at.max(Instant::now() - TURN)
+                + Duration::from_secs_f64(bytes as f64 / state.bytes_per_second);
+            (state.free_at, state.delay)
+        };
+        sleep_until(carried_at);
+        self.bytes.fetch_add(bytes as u64, Relaxed);
+        Instant::now() + delay
+    }
+}
+
 /// It accepts connections until it is dropped.
 pub struct Relay {
     port: u16,
-    shared: Arc<Shared>,
-}
-
-struct Shared {
-    link: Link,
-    /// When the link has carried all that it has taken.
-    free_at: Mutex<Instant>,
-    bytes: AtomicU64,
-    is_dropped: AtomicBool,
+    behind: u16,
+    /// From n1, n2 and so on. The first also serves all callers that have none.
+    routes: Arc<[Route]>,
+    is_dropped: Arc<AtomicBool>,
 }
 
 impl Relay {
-    /// Starts a server that is down, behind a new relay.
+    /// Starts a server that is down, behind a new relay with one link for all callers. The whole round trip is spent on
+    /// the way to that server, which the others can't tell from two halves.
     pub fn start(cluster: &mut Cluster, node: usize, link: Link) -> Result<Relay> {
-        let (port, behind) = (cluster.peer_port(node), free_ports(1)[0]);
+        let relay = Relay::listen(cluster.peer_port(node), 1)?;
+        relay.routes[0]
+            .there
+            .set(link.bits_per_second, link.round_trip);
+        cluster.start_with(node, &["--set", &relay.setting()])?;
+        Ok(relay)
+    }
+
+    /// Takes the port at which the others look for a server. Each of `callers` servers gets a route without limits.
+    pub fn listen(port: u16, callers: usize) -> Result<Relay> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
-        let shared = Arc::new(Shared {
-            link,
-            free_at: Mutex::new(Instant::now()),
-            bytes: AtomicU64::new(0),
-            is_dropped: AtomicBool::new(false),
-        });
+        let behind = free_ports(1)[0];
+        let routes: Arc<[Route]> = (0..callers).map(|_| Route::default()).collect();
+        let is_dropped = Arc::new(AtomicBool::new(false));
         let relay = Relay {
             port,
-            shared: Arc::clone(&shared),
+            behind,
+            routes: Arc::clone(&routes),
+            is_dropped: Arc::clone(&is_dropped),
         };
         thread::spawn(move || {
             let sockets = listener.incoming().flatten();
-            for socket in sockets.take_while(|_| !shared.is_dropped.load(Relaxed)) {
-                // The server may be down.
-                let _ = connect(socket, behind, &shared);
+            for socket in sockets.take_while(|_| !is_dropped.load(Relaxed)) {
+                let routes = Arc::clone(&routes);
+                // It fails while the server is down.
+                thread::spawn(move || connect(socket, behind, &routes));
             }
         });
-        cluster.start_with(node, &["--set", &format!("peer_listen=127.0.0.1:{behind}")])?;
         Ok(relay)
+    }
+
+    /// What the server behind it must be started with.
+    #[must_use]
+    pub fn setting(&self) -> String {
+        format!("peer_listen=127.0.0.1:{}", self.behind)
+    }
+
+    #[must_use]
+    pub fn route_from(&self, node: usize) -> &Route {
+        &self.routes[node - 1]
     }
 
     /// That it has carried to the server.
     #[must_use]
     pub fn bytes(&self) -> u64 {
-        self.shared.bytes.load(Relaxed)
+        let carried = |route: &Route| route.there.bytes.load(Relaxed);
+        self.routes.iter().map(carried).sum()
     }
 }
 
 impl Drop for Relay {
     fn drop(&mut self) {
-        self.shared.is_dropped.store(true, Relaxed);
+        self.is_dropped.store(true, Relaxed);
         // Wakes the thread that accepts.
         let _ = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port));
     }
 }
 
-fn connect(mut caller: TcpStream, port: u16, shared: &Arc<Shared>) -> io::Result<()> {
-    let mut server = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
+fn connect(caller: TcpStream, port: u16, routes: &[Route]) -> io::Result<()> {
+    let server = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
     caller.set_nodelay(true).and(server.set_nodelay(true))?;
-    let (from, to, shared) = (caller.try_clone()?, server.try_clone()?, Arc::clone(shared));
-    let (on_the_way, arrivals) = mpsc::channel();
-    thread::spawn(move || carry(from, &on_the_way, &shared));
-    thread::spawn(move || deliver(&arrivals, to));
-    thread::spawn(move || {
-        // Either side may have left.
-        let _ = io::copy(&mut server, &mut caller);
-        caller.shutdown(Shutdown::Both)
-    });
+    let route = place_of(&caller).and_then(|place| routes.get(place));
+    let Route { there, back } = route.unwrap_or(&routes[0]);
+    forward(caller.try_clone()?, server.try_clone()?, Arc::clone(there));
+    forward(server, caller, Arc::clone(back));
     Ok(())
+}
+
+/// The caller's number less one, from its greeting (`server/src/cluster/peer.rs`), which it sends in one write.
+fn place_of(caller: &TcpStream) -> Option<usize> {
+    /// `MAGIC`, the length of the frame, and its kind.
+    const BEFORE_CLUSTER: usize = 9 + 4 + 1;
+    let mut greeting = [0; 32];
+    let len = caller.peek(&mut greeting).ok()?;
+    let hello = greeting.get(BEFORE_CLUSTER..len)?;
+    // Only the last byte of a number lacks the highest bit.
+    let end_of_cluster = hello.iter().position(|byte| *byte < 0x80)?;
+    usize::from(*hello.get(end_of_cluster + 1)?).checked_sub(1)
 }
 
 /// Bytes, and when they arrive.
 type Piece = (Vec<u8>, Instant);
 
-fn carry(mut from: TcpStream, on_the_way: &mpsc::Sender<Piece>, shared: &Shared) {
-    let bytes_per_second = shared.link.bits_per_second as f64 / 8.0;
-    let mut buffer = vec![0; (bytes_per_second * TURN.as_secs_f64()).clamp(1.0, 1e6) as usize];
-    while let Ok(read @ 1..) = from.read(&mut buffer) {
-        let carried_at = {
-            let mut free_at = (shared.free_at.lock()).unwrap_or_else(PoisonError::into_inner);
-            *free_at = (*free_at).max(Instant::now() - TURN)
-                + Duration::from_secs_f64(read as f64 / bytes_per_second);
-            *free_at
-        };
-        sleep_until(carried_at);
-        shared.bytes.fetch_add(read as u64, Relaxed);
-        let arrives_at = Instant::now() + shared.link.round_trip;
-        if on_the_way
-            .send((buffer[..read].into(), arrives_at))
-            .is_err()
-        {
+fn forward(from: TcpStream, to: TcpStream, direction: Arc<Direction>) {
+    let (on_the_way, arrivals) = mpsc::channel();
+    thread::spawn(move || take(from, &on_the_way, &direction));
+    thread::spawn(move || deliver(&arrivals, to));
+}
+
+fn take(mut from: TcpStream, on_the_way: &mpsc::Sender<Piece>, direction: &Direction) {
+    let mut buffer = vec![0; 1_000_000];
+    loop {
+        let turn = direction.state().bytes_per_second * TURN.as_secs_f64();
+        let turn = (turn as usize).clamp(1, buffer.len());
+        // The end of the connection travels like a piece without bytes.
+        let read = from.read(&mut buffer[..turn]).unwrap_or(0);
+        let piece = (buffer[..read].into(), direction.carry(read));
+        if on_the_way.send(piece).is_err() || read == 0 {
             return;
         }
     }
