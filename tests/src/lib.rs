@@ -78,6 +78,7 @@ pub const FILES: &[File] = files![
     "rolling-restart",
     "rough-weather",
     "slow-disk-elections",
+    "small-messages",
     "snapshot-in-pieces",
     "snapshots-in-turn",
     "story-catch-up",

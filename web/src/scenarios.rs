@@ -40,7 +40,7 @@ pub(crate) const ALL: &[File] = menu![
         "concurrent-writes",
         "retry-storm",
     ],
-    "Partitions": ["minority-leader", "symmetric-partition", "one-way-partition", "one-broken-link"],
+    "Partitions": ["minority-leader", "symmetric-partition", "one-way-partition", "one-broken-link", "small-messages"],
     "Reads": ["four-ways-to-read", "lease-expiry"],
     "The cache": ["exactly-once", "expiry", "cache-aside", "full-cache-restarts", "job-queue"],
     "A model that advises": [

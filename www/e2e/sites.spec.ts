@@ -64,6 +64,10 @@ test('a disk hangs, a server is throttled, and a crashed one is replaced', async
     await choose(page, fault);
   }
   await expect(server(page, id)).toHaveAccessibleName(/disk hangs, throttled/);
+  await page.getByRole('button', { name: 'Break something' }).click();
+  await choose(page, 'Limit messages');
+  await expect(server(page, id)).toHaveAccessibleName(/messages limited/);
+  await expect(panel(page)).toContainText('A message above 200 bytes stalls its connection.');
   await panel(page).getByRole('button', { name: 'Crash' }).click();
   await panel(page).getByRole('button', { name: 'Replace with a new server' }).click();
   await goTo(page, 2_000_000);

@@ -138,6 +138,8 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::SlowDisk { node, factor } => world.slow_disk(*node, *factor),
         Action::LimitDisk { node, bandwidth } => world.limit_disk(*node, *bandwidth),
         Action::HangDisk { node } => world.hang_disk(*node),
+        Action::HangDiskPart { node, part } => world.hang_disk_part(*node, *part),
+        Action::LimitMessages { node, to, bytes } => world.limit_messages(*node, *to, *bytes),
         Action::ResumeDisk { node } => world.resume_disk(*node),
         Action::FailSyncs { node, count } => world.fail_syncs(*node, *count),
         Action::KeepImage { node, image } => world.keep_image(*node, image),

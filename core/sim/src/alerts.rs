@@ -227,6 +227,7 @@ impl World {
                 && !self
                     .network
                     .is_cut(Address::Node(from.id), Address::Node(to))
+                && !self.network.is_stalled(from.id, to, self.now())
         };
         let report = |from: &Node| {
             let (replica, mut report) = (from.replica()?, PeerReport::default());

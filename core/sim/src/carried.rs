@@ -36,6 +36,7 @@ impl Action {
             | Action::Init { node }
             | Action::AlterState { node, .. }
             | Action::HangDisk { node }
+            | Action::HangDiskPart { node, .. }
             | Action::LimitDisk { node, .. }
             | Action::ResumeDisk { node }
             | Action::Throttle { node, .. }
@@ -56,6 +57,7 @@ impl Action {
                     | Operation::Redis { node, .. },
                 ..
             } => node.iter_mut().collect(),
+            Action::LimitMessages { node, to, .. } => [node].into_iter().chain(to).collect(),
             Action::Partition { groups } => groups.iter_mut().flatten().collect(),
             Action::RecreateCluster { except } => except.iter_mut().collect(),
             Action::ChangeMembership {

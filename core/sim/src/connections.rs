@@ -186,11 +186,27 @@ impl World {
 
     /// The message is lost, and a connection loses nothing without ending.
     pub(crate) fn break_connection(&mut self, from: Address, to: Address, lost: &Payload) {
+        if let Some((client, server)) = self.relies_on(from, to, lost) {
+            self.end_connection(client, server);
+        }
+    }
+
+    /// The client that relies on a connection for this message, and the server at the other end.
+    pub(crate) fn relies_on(
+        &self,
+        from: Address,
+        to: Address,
+        payload: &Payload,
+    ) -> Option<(ClientId, NodeId)> {
+        let ((Address::Node(server), _) | (_, Address::Node(server))) = (from, to) else {
+            return None;
+        };
+        Some((self.passed_on_for(payload)?, server))
+    }
+
+    pub(crate) fn end_connection(&mut self, client: ClientId, server: NodeId) {
         let now = self.now();
-        if let Some(client) = self.passed_on_for(lost)
-            && let (Address::Node(server), _) | (_, Address::Node(server)) = (from, to)
-            && let Some(served) = self.served.get_mut(&client)
-        {
+        if let Some(served) = self.served.get_mut(&client) {
             Arc::make_mut(served).on_loss(now, server);
         }
     }

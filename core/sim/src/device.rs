@@ -4,11 +4,11 @@ mod driving;
 
 use super::disk::{CrashReport, SimDisk, Survivors, Unsynced};
 use super::network::Bandwidth;
-use super::scenario::{DiskConfig, Keep};
+use super::scenario::{DiskConfig, DiskPart, Keep};
 use super::stored::StoredState;
 use flotilla_replica::{DiskQueue, Write, WriteId};
 use flotilla_storage::{DiskError, DiskOp};
-use flotilla_types::{Duration, Rng};
+use flotilla_types::{Duration, Rng, SmallSet};
 use std::sync::{Arc, OnceLock};
 
 #[derive(Clone, Debug)]
@@ -22,6 +22,7 @@ pub struct Device {
     /// How many times as long as configured a sync takes.
     slowness: u32,
     hangs: bool,
+    hanging_parts: SmallSet<DiskPart>,
     /// Of each lane.
     bandwidth: Option<Bandwidth>,
     /// The random stream of sync latencies.
@@ -67,6 +68,7 @@ impl Device {
             config,
             slowness: 1,
             hangs: false,
+            hanging_parts: SmallSet::new(),
             bandwidth: None,
             latencies,
             crashes,
@@ -121,6 +123,26 @@ impl Device {
     #[must_use]
     pub fn hangs(&self) -> bool {
         self.hangs
+    }
+
+    /// Also if that is because no sync returns.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn hangs_in(&self, part: DiskPart) -> bool {
+        self.hanging_parts.contains(&part) || (self.hangs && part != DiskPart::Reads)
+    }
+
+    /// Those that were made to hang one by one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn hanging_parts(&self) -> &SmallSet<DiskPart> {
+        &self.hanging_parts
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn hangs_anywhere(&self) -> bool {
+        self.hangs || !self.hanging_parts.is_empty()
     }
 
     /// Returns true if the lane was idle, so that the caller must drive it.

@@ -166,6 +166,11 @@ impl World {
             self.submit(id, write);
         }
         for envelope in effects.messages {
+            if matches!(&envelope.message, Message::SnapshotRequest(it) if it.to_read > 0)
+                && self.read_hangs(id, envelope.to)
+            {
+                continue;
+            }
             let Some(envelope) = self.with_piece(id, envelope) else {
                 continue;
             };
@@ -177,6 +182,7 @@ impl World {
         }
         for read in effects.reads {
             match read.complete(self.node(id).device.disk()) {
+                Ok(envelope) if self.read_hangs(id, envelope.to) => {}
                 Ok(envelope) => {
                     let to = Address::Node(envelope.to);
                     self.send(Address::Node(id), to, Payload::Peer(envelope));

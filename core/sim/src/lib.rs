@@ -102,10 +102,10 @@ pub mod internal {
     pub use crate::branch::{Branch, branch_point};
     pub use crate::client::shown::{WORD_BYTES, operation as shown_operation};
     pub use crate::nemesis::FaultKind;
-    pub use crate::network::{Bandwidth, LinkLimits, LinkUsage, Route, Sites};
+    pub use crate::network::{Bandwidth, LinkLimits, LinkUsage, Route, STALL_LASTS, Sites};
     pub use crate::scenario::editing;
     pub use crate::scenario::{
-        Action, AsCommand, LinkChange, Scenario, Story, TimedAction, WhatIf, own_actions,
+        Action, AsCommand, DiskPart, LinkChange, Scenario, Story, TimedAction, WhatIf, own_actions,
     };
     pub use crate::step::{ActionRefusal, Cause, SimEvent, SimEventKind, Step};
     pub use crate::throttle::Throttle;

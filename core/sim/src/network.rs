@@ -2,16 +2,18 @@
 //! now.
 //!
 //! A message takes its link's delay. If the link's bandwidth is limited (`limits.rs`), it first waits for those before it,
-//! and for the time of its own bytes (`queues.rs`).
+//! and for the time of its own bytes (`queues.rs`). A link may also pass only small messages (`stalls.rs`).
 
 mod bandwidth;
 mod delivery;
 mod limits;
 mod queues;
+mod stalls;
 mod usage;
 
 pub use bandwidth::Bandwidth;
 pub use limits::{LinkLimits, Route, Sites};
+pub use stalls::STALL_LASTS;
 pub use usage::LinkUsage;
 
 use super::latency::Latency;
@@ -24,6 +26,7 @@ use flotilla_types::{
 use limits::Limits;
 use queues::{Queues, Traffic, Unsent};
 use serde::{Deserialize, Serialize};
+use stalls::Stalls;
 use std::sync::Arc;
 
 settings! {
@@ -166,6 +169,7 @@ pub struct Network {
     cuts: SmallSet<(NodeId, NodeId)>,
     limits: Arc<Limits>,
     queues: Queues,
+    stalls: Stalls,
 }
 
 /// The two servers whose link a message uses; `None` for a client or the model that has a machine of its own.
@@ -211,6 +215,7 @@ impl Network {
             cuts: SmallSet::new(),
             limits: Arc::default(),
             queues: Queues::default(),
+            stalls: Stalls::default(),
         }
     }
 

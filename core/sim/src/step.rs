@@ -5,7 +5,7 @@ use super::connections::ConnectionEvent;
 use super::disk::LostData;
 use super::message_kind::MessageKind;
 use super::network::{Address, Bandwidth, LinkLimits, MessageId, Route};
-use super::scenario::Action;
+use super::scenario::{Action, DiskPart};
 use super::service::ServiceMode;
 use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_replica::internal::{Alert, AlertKey};
@@ -416,6 +416,33 @@ open! {
         DiskLimited {
             bandwidth: Option<Bandwidth>,
         },
+        DiskPartHangs {
+            part: DiskPart,
+        },
+        /// The message for which the server reads its disk is never sent.
+        ReadHangs {
+            to: NodeId,
+        },
+        MessagesLimited {
+            /// `None` for all links of the server.
+            to: Option<NodeId>,
+            bytes: Option<u64>,
+        },
+        /// The server has sent a message that is too large for its link. It is never in flight.
+        ConnectionStalled {
+            kind: MessageKind,
+            to: NodeId,
+            bytes: u64,
+            limit: u64,
+        },
+        /// The same for a later message of that connection, whatever its size.
+        MessageStuck {
+            kind: MessageKind,
+            to: NodeId,
+        },
+        StalledConnectionClosed {
+            to: NodeId,
+        },
     }
 }
 
@@ -428,6 +455,7 @@ impl SimEventKind {
             }
             SimEventKind::NetworkCut { cuts } => !cuts.is_empty(),
             SimEventKind::LinkChanged { limits, .. } => **limits != LinkLimits::default(),
+            SimEventKind::MessagesLimited { bytes, .. } => bytes.is_some(),
             SimEventKind::StateAltered { .. } => true,
             _ => matches!(
                 self,
@@ -452,6 +480,7 @@ impl SimEventKind {
                     | SimEventKind::ModelServiceChanged { .. }
                     | SimEventKind::Paused
                     | SimEventKind::DiskHangs
+                    | SimEventKind::DiskPartHangs { .. }
                     | SimEventKind::DiskLimited { .. }
                     | SimEventKind::Throttled { .. }
                     | SimEventKind::ServerSlowed { .. }

@@ -158,6 +158,7 @@ impl World {
         self.events.reserve(USUAL_EVENTS);
         self.connection_events.clear();
         let cause = self.handle(next)?;
+        self.replace_stalled_connections();
         self.follow_servers();
         self.serve_connections();
         self.update_alerts(time);

@@ -7,7 +7,7 @@ use flate2::read::DeflateDecoder;
 use flotilla_core::cache::eviction::Parameters;
 use flotilla_core::raft::{self, CommittedConflict, Membership};
 use flotilla_core::replica::{self, ClientId, StartError, StopError};
-use flotilla_core::sim::internal::{Scenario, SimEvent, SimEventKind};
+use flotilla_core::sim::internal::{DiskPart, Scenario, SimEvent, SimEventKind};
 use flotilla_core::sim::{
     Address, ConnectionEvent, Expect, LossReason, MessageId, MessageKind, Place, Traffic, World,
 };
@@ -303,6 +303,15 @@ fn rare() -> Vec<SimEvent> {
             nodes: vec![first, second],
         },
         SimEventKind::DiskHangs,
+        SimEventKind::DiskPartHangs {
+            part: DiskPart::Snapshot,
+        },
+        SimEventKind::ReadHangs { to: second },
+        SimEventKind::MessagesLimited {
+            to: Some(second),
+            bytes: Some(1_000),
+        },
+        SimEventKind::StalledConnectionClosed { to: second },
         SimEventKind::Replica(replica::internal::Event::DisksProbed {
             index: Index(13),
             waited: Duration::secs(2),

@@ -187,6 +187,14 @@ const rows = $derived(
       {#if faultContext.machine?.isThrottled}
         <p class="soft">n{node.id} is throttled: it runs and pauses in turn.</p>
       {/if}
+      {#each faultContext.machine?.hangingParts ?? [] as part (part)}
+        <p class="soft">n{node.id}'s {part} hang.</p>
+      {/each}
+      {#if faultContext.machine?.messageLimit}
+        <p class="soft">
+          A message above {formatBytes(faultContext.machine.messageLimit)} stalls its connection.
+        </p>
+      {/if}
       {#if up}
         <dl class="numbers">
           {#each numbers as [name, value, hint] (name)}

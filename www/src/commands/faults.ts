@@ -2,6 +2,7 @@
 import Camera from '@lucide/svelte/icons/camera';
 import Clock from '@lucide/svelte/icons/clock';
 import Copy from '@lucide/svelte/icons/copy';
+import Funnel from '@lucide/svelte/icons/funnel';
 import Gauge from '@lucide/svelte/icons/gauge';
 import HardDrive from '@lucide/svelte/icons/hard-drive';
 import Hourglass from '@lucide/svelte/icons/hourglass';
@@ -43,6 +44,7 @@ export type ServerFault = FaultType<
   | 'slow'
   | 'throttle'
   | 'isolate'
+  | 'limit'
   | 'clock'
   | 'disk'
   | 'hang'
@@ -92,6 +94,18 @@ export const SERVER_FAULTS: readonly ServerFault[] = [
   },
   { id: 'isolate', name: 'Isolate', key: 'I', icon: Unplug, on: 'server' },
   {
+    id: 'limit',
+    name: 'Limit messages',
+    tip: 'As with a wrong MTU: heartbeats pass, and a larger message stalls its connection',
+    icon: Funnel,
+    on: 'server',
+    choices: [
+      { id: '200', name: 'to 200 bytes' },
+      { id: '1400', name: 'to 1.4 kB' },
+      { id: 'none', name: 'no limit' },
+    ],
+  },
+  {
     id: 'clock',
     name: 'Change clock',
     key: 'T',
@@ -125,6 +139,12 @@ export const SERVER_FAULTS: readonly ServerFault[] = [
     tip: 'No fsync returns, and none fails, until you resume the disk',
     icon: Snowflake,
     on: 'server',
+    choices: [
+      { id: 'all', name: 'all writes' },
+      { id: 'log', name: 'only log writes' },
+      { id: 'snapshot', name: 'only snapshot writes' },
+      { id: 'reads', name: 'only reads for followers' },
+    ],
   },
   {
     id: 'foreign',
@@ -175,12 +195,23 @@ const cutsAt = ({ node, cuts }: FaultContext): CutView[] =>
 export const isIsolated = (context: FaultContext): boolean =>
   context.servers > 1 && cutsAt(context).length >= 2 * (context.servers - 1);
 
+/** Whether its disk hangs, or a part of it. */
+export const hasHangingDisk = (machine: StageServer | undefined): boolean =>
+  machine !== undefined && (machine.diskHangs || machine.hangingParts.length > 0);
+
+/** A disk is resumed as a whole. */
+export const faultChoices = (
+  { id, choices }: ServerFault,
+  { machine }: FaultContext,
+): readonly Choice[] | undefined =>
+  id === 'hang' && hasHangingDisk(machine) ? undefined : choices;
+
 /** Some faults are undone by using them again, so their name changes. */
 export function faultName({ id, name }: ServerFault, context: FaultContext): string {
   if ((id === 'crash' || id === 'kill') && context.node.status !== 'up') return 'Restart';
   if (id === 'pause' && context.node.paused) return 'Resume';
   if (id === 'throttle' && context.machine?.isThrottled) return 'Stop throttling';
-  if (id === 'hang' && context.machine?.diskHangs) return 'Resume disk';
+  if (id === 'hang' && hasHangingDisk(context.machine)) return 'Resume disk';
   return id === 'isolate' && isIsolated(context) ? 'Heal its links' : name;
 }
 
@@ -210,7 +241,13 @@ export function serverActions(
       if (machine?.isThrottled) return [{ do: 'stop_throttling', node: node.id }];
       return [{ do: 'throttle', node: node.id, runs: '75ms', stands: '250ms' }];
     case 'hang':
-      return [{ do: machine?.diskHangs ? 'resume_disk' : 'hang_disk', node: node.id }];
+      if (hasHangingDisk(machine)) return [{ do: 'resume_disk', node: node.id }];
+      return choice === 'log' || choice === 'snapshot' || choice === 'reads'
+        ? [{ do: 'hang_disk_part', node: node.id, part: choice }]
+        : [{ do: 'hang_disk', node: node.id }];
+    case 'limit':
+      if (choice === 'none') return [{ do: 'limit_messages', node: node.id }];
+      return [{ do: 'limit_messages', node: node.id, bytes: Number(choice) }];
     case 'clock':
       return [clockAction(node.id, choice)];
     case 'disk':

@@ -19,6 +19,7 @@ import { flat, phone } from '../ui/phone';
 import { memberItems, setCut } from './cluster';
 import { CLUSTER_SIZES, command, isOffered } from './commands';
 import {
+  faultChoices,
   faultName,
   MESSAGE_FAULTS,
   messageAction,
@@ -139,7 +140,8 @@ const VERBS: Readonly<Record<string, readonly Action['do'][]>> = {
   pause: ['pause', 'resume'],
   slow: ['slow_server'],
   throttle: ['throttle', 'stop_throttling'],
-  hang: ['hang_disk', 'resume_disk'],
+  hang: ['hang_disk', 'hang_disk_part', 'resume_disk'],
+  limit: ['limit_messages'],
   link: ['set_link', 'set_connection'],
   clock: ['drift_clock', 'jump_clock'],
   disk: ['corrupt', 'fail_syncs', 'resize_disk', 'slow_disk'],
@@ -180,7 +182,7 @@ export function breakMenu(page: Page): MenuEntry[] {
     ...group('Elections', 'align', 'spread'),
   ];
   const right = [
-    ...group('Network', 'partition', 'cut', 'link', 'heal'),
+    ...group('Network', 'partition', 'cut', 'link', 'limit', 'heal'),
     ...group('Messages', 'drop', 'delay', 'duplicate', 'deliver'),
     ...(isAllowed('foreign') ? [{ ...item(page, 'foreign'), wide: true }] : []),
   ];
@@ -228,21 +230,24 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
   const context = session.shown.placeOf(node);
   const act = (action: Action) => () => session.actions.act(action);
   const up = node.status === 'up';
-  const fault = (one: ServerFault): Item => ({
-    name: faultName(one, context),
-    icon: one.icon,
-    key: one.key,
-    tip: up ? one.tip : undefined,
-    disabled: !up && needsRunning(one),
-    ...(one.choices
-      ? {
-          entries: one.choices.map(({ id, name }) => ({
-            name,
-            run: () => tool.useOnServer(one, node, id),
-          })),
-        }
-      : { run: () => tool.useOnServer(one, node, '') }),
-  });
+  const fault = (one: ServerFault): Item => {
+    const choices = faultChoices(one, context);
+    return {
+      name: faultName(one, context),
+      icon: one.icon,
+      key: one.key,
+      tip: up ? one.tip : undefined,
+      disabled: !up && needsRunning(one),
+      ...(choices
+        ? {
+            entries: choices.map(({ id, name }) => ({
+              name,
+              run: () => tool.useOnServer(one, node, id),
+            })),
+          }
+        : { run: () => tool.useOnServer(one, node, '') }),
+    };
+  };
   const faults = SERVER_FAULTS.filter(({ id }) => isOffered(page, id) && (up || id !== 'kill'));
   const first = [{ heading: session.shown.nameOf(node.id) }, ...faults.map(fault)];
   if (session.shown.trace)

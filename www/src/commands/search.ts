@@ -21,7 +21,7 @@ import { SCENARIO_KEYWORDS } from '../stories/keywords';
 import type { Icon } from '../ui/icon';
 import { clusterResults } from './cluster';
 import { COMMANDS, command, hasKey, isOffered, takeBackName } from './commands';
-import { faultName, SERVER_FAULTS } from './faults';
+import { faultChoices, faultName, SERVER_FAULTS } from './faults';
 
 export interface SearchResult {
   name: string;
@@ -63,7 +63,8 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
     if (!isOffered(page, fault.id)) return [];
     const name = faultName(fault, context);
     const { icon, key } = fault;
-    if (!fault.choices) {
+    const choices = faultChoices(fault, context);
+    if (!choices) {
       const run = (): unknown => tool.useOnServer(fault, node, '');
       const own = session.shown.selectedNode?.id === node.id ? key : undefined;
       const [verb, ...more] = fault.id === 'foreign' ? name.split(' ') : [name];
@@ -77,7 +78,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
         },
       ];
     }
-    return fault.choices.map(({ id, name: choice }) => ({
+    return choices.map(({ id, name: choice }) => ({
       name: `${name}${fault.id === 'slow' ? '' : ' of'} n${node.id}: ${choice}`,
       icon,
       keywords: leads,

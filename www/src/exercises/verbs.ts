@@ -17,6 +17,8 @@ const WORDS: Readonly<Record<string, string>> = {
   slow_server: 'slow down a server',
   slow_disk: 'slow down a disk',
   hang_disk: 'make a disk hang',
+  hang_disk_part: 'make a part of a disk hang',
+  limit_messages: 'limit the size of messages',
   resume_disk: 'resume a disk',
   throttle: 'throttle a server',
   set_link: 'change a link',

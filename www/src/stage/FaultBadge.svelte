@@ -1,25 +1,28 @@
 <script lang="ts">
 import Clock from '@lucide/svelte/icons/clock';
+import Funnel from '@lucide/svelte/icons/funnel';
 import HardDrive from '@lucide/svelte/icons/hard-drive';
 import { capitalize } from '../drawing/words';
 
-/** What is wrong with a server's disk or clock, on its left or right edge. */
+/** What is wrong with a server's disk, clock or messages, on its left, right or upper left edge. */
 interface Props {
-  part: 'disk' | 'clock';
+  part: 'disk' | 'clock' | 'messages';
   /** `slow` */
   word: string;
   radius: number;
 }
 let { part, word, radius }: Props = $props();
 
-const Icon = $derived(part === 'disk' ? HardDrive : Clock);
+const Icon = $derived({ disk: HardDrive, clock: Clock, messages: Funnel }[part]);
 /** A small server has room for the icon alone. */
-const worded = $derived(radius > 40);
+const worded = $derived(radius > 40 && part !== 'messages');
 const half = $derived(word.length > 4 ? 22 : 18);
 const x = $derived((part === 'disk' ? -1 : 1) * (radius + (worded ? half - 14 : 2)));
+const corner = $derived(-radius * 0.76);
+const place = $derived(part === 'messages' ? `${corner} ${corner}` : `${x} 0`);
 </script>
 
-<g transform="translate({x} 0)" data-fault-badge="{part} {word}">
+<g transform="translate({place})" data-fault-badge="{part} {word}">
   <title>{capitalize(part)}: {word}</title>
   {#if worded}
     <rect x={-half} y="-19" width={2 * half} height="38" rx="9" />

@@ -1,4 +1,5 @@
 <script lang="ts">
+import { hasHangingDisk } from '../commands/faults';
 import type { DiskView, NodeView, StageServer, StageView } from '../core/core';
 import { diskFault } from '../drawing/disk';
 import { cutName, widthOf } from '../drawing/fit';
@@ -105,7 +106,8 @@ const speed = $derived(
 const faults = $derived.by(() => {
   const { driftPpm } = node.clock;
   const words = [
-    ['disk', machine?.diskHangs ? 'hangs' : disk && diskFault(disk)],
+    ['disk', hasHangingDisk(machine) ? 'hangs' : disk && diskFault(disk)],
+    ['messages', machine?.messageLimit ? 'limited' : undefined],
     ['clock', driftPpm === 0 ? undefined : driftPpm > 0 ? 'fast' : 'slow'],
   ] as const;
   return words.flatMap(([part, word]) => (word === undefined ? [] : [{ part, word }]));

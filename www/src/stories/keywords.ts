@@ -9,6 +9,7 @@ export const SCENARIO_KEYWORDS: Readonly<Record<string, string>> = {
   'two-data-centers': 'data center datacenter region zone site wan geo latency disaster outage',
   'never-catches-up': 'slow follower lagging replica lag bandwidth snapshot loop InstallSnapshot',
   'hanging-disk': 'hung stalled frozen stuck disk fsync gray failure',
+  'small-messages': 'mtu black hole jumbo frames stuck connection gray failure',
   'distant-site': 'replace a dead server failed node add new member learner data center',
   'behind-a-compacted-log': 'InstallSnapshot lastIncludedIndex compaction slow follower',
   'older-disk': 'stale snapshot restore backup',

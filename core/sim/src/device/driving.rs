@@ -2,13 +2,14 @@
 
 use super::Progress;
 use crate::network::Bandwidth;
+use crate::scenario::DiskPart;
 use crate::step::{ActionRefusal, Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_replica::internal::Input;
 use flotilla_replica::{DiskQueue, Write};
 use flotilla_storage::DiskOp;
 use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Level, NodeId};
+use flotilla_types::{Level, NodeId, SmallSet};
 
 impl World {
     pub(crate) fn submit(&mut self, id: NodeId, write: Write) {
@@ -73,7 +74,11 @@ impl World {
         if node.runs != run || node.replica().is_none() {
             return;
         }
-        if node.device.hangs {
+        let part = match lane {
+            DiskQueue::Log => DiskPart::Log,
+            DiskQueue::Snapshot => DiskPart::Snapshot,
+        };
+        if node.device.hangs_in(part) {
             node.device.lane(lane).is_overdue = true;
             return;
         }
@@ -95,10 +100,29 @@ impl World {
         self.record(Place::Node(id), SimEventKind::DiskHangs);
     }
 
+    pub(crate) fn hang_disk_part(&mut self, id: NodeId, part: DiskPart) {
+        if self.node(id).device.hangs_in(part) {
+            return self.refuse(ActionRefusal::DiskHangs { node: id });
+        }
+        self.node_mut(id).device.hanging_parts.insert(part);
+        self.record(Place::Node(id), SimEventKind::DiskPartHangs { part });
+    }
+
+    /// Returns true if a read for a message to `to` never completes.
+    pub(crate) fn read_hangs(&mut self, id: NodeId, to: NodeId) -> bool {
+        let hangs = self.node(id).device.hangs_in(DiskPart::Reads);
+        if hangs {
+            self.record(Place::Node(id), SimEventKind::ReadHangs { to });
+        }
+        hangs
+    }
+
     pub(crate) fn resume_disk(&mut self, node: NodeId) {
-        if !std::mem::take(&mut self.node_mut(node).device.hangs) {
+        let device = &mut self.node_mut(node).device;
+        if !device.hangs_anywhere() {
             return self.refuse(ActionRefusal::DiskDoesNotHang { node });
         }
+        (device.hangs, device.hanging_parts) = (false, SmallSet::new());
         let (run, mut syncs) = (self.node(node).runs, 0);
         for lane in [DiskQueue::Log, DiskQueue::Snapshot] {
             if std::mem::take(&mut self.node_mut(node).device.lane(lane).is_overdue) {

@@ -491,7 +491,14 @@ pub(super) fn undo_everything(world: &World) -> Vec<Action> {
                 bandwidth: None,
             });
         }
-        if node.device().hangs() {
+        if world.network().message_limit_at(id).is_some() {
+            actions.push(Action::LimitMessages {
+                node: id,
+                to: None,
+                bytes: None,
+            });
+        }
+        if node.device().hangs_anywhere() {
             actions.push(Action::ResumeDisk { node: id });
         }
         if node.throttle().is_some() {

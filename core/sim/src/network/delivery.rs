@@ -14,6 +14,9 @@ use std::sync::Arc;
 impl World {
     pub(crate) fn send(&mut self, from: Address, to: Address, payload: Payload) {
         payload.hash(&mut self.fingerprint);
+        if self.sticks(from, to, &payload) {
+            return;
+        }
         let (kind, now, step) = (payload.kind(), self.now(), self.steps());
         let servers = match self.network.limits.is_empty() {
             true => None,
@@ -55,6 +58,7 @@ impl World {
             .network
             .unsent(Some((from, to)), Traffic::Messages, now)
             == 0
+            && !self.network.is_stalled(from, to, now)
         {
             return;
         }
@@ -123,7 +127,7 @@ impl World {
     }
 
     /// A client that goes through a server shares that server's links.
-    fn machine(&self, address: Address, payload: &Payload) -> Address {
+    pub(super) fn machine(&self, address: Address, payload: &Payload) -> Address {
         let Address::Client(id) = address else {
             return address;
         };

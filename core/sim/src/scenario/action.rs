@@ -329,7 +329,44 @@ described! {
             /// Such as "8 Mbit/s"; unlimited if left out.
             bandwidth: Option<Bandwidth> = None,
         },
+        /// A server's links pass only small messages, both ways, as with a wrong MTU. A larger one stalls its connection for 10 s.
+        LimitMessages {
+            node: NodeId,
+            /// Only the link to this server; all links if left out.
+            to: Option<NodeId> = None,
+            /// The largest message that passes, at least 200; unlimited if left out.
+            bytes: Option<u64> = None,
+        },
+        /// One part of a server's disk hangs until `resume_disk`: the fsyncs of its log or of its snapshots, or its reads for followers.
+        HangDiskPart { node: NodeId, part: DiskPart },
     }
+}
+
+/// What can hang while the rest of a disk works.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    IntoStaticStr,
+    VariantArray,
+    VariantNames,
+)]
+#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+#[strum(serialize_all = "snake_case")]
+#[serde(rename_all = "snake_case")]
+pub enum DiskPart {
+    /// The syncs of the log.
+    Log,
+    /// The syncs of snapshots.
+    Snapshot,
+    /// The reads of old entries and of snapshots, which a leader sends to its followers.
+    Reads,
 }
 
 /// Everything that `do` can say, including requests.

@@ -212,7 +212,8 @@ choices!(
     PolicyKind,
     Gaps,
     Distribution,
-    Application
+    Application,
+    super::DiskPart
 );
 
 impl<T: FieldValue> FieldValue for Option<T> {

@@ -47,7 +47,7 @@ mod typescript {
     pub type Delays = String;
 }
 
-pub use action::{Action, Keep, ReadPath, TimedAction};
+pub use action::{Action, DiskPart, Keep, ReadPath, TimedAction};
 pub use application::Application;
 pub use as_command::AsCommand;
 pub use described::{Field, FieldKind, Verb};

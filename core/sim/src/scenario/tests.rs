@@ -678,6 +678,10 @@ fn fault() -> impl Strategy<Value = Action> {
         node().prop_map(|node| Action::Pause { node }),
         node().prop_map(|node| Action::Resume { node }),
         node().prop_map(|node| Action::HangDisk { node }),
+        (node(), proptest::sample::select(<super::DiskPart as strum::VariantArray>::VARIANTS))
+            .prop_map(|(node, part)| Action::HangDiskPart { node, part }),
+        (node(), proptest::option::of(node()), proptest::option::of(200u64..=1 << 20))
+            .prop_map(|(node, to, bytes)| Action::LimitMessages { node, to: to.filter(|to| *to != node), bytes }),
         node().prop_map(|node| Action::ResumeDisk { node }),
         (node(), 1u64..=3_600_000, 1u64..=3_600_000).prop_map(|(node, runs, stands)| {
             Action::Throttle { node, runs: Duration::millis(runs), stands: Duration::millis(stands) }

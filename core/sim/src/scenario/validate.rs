@@ -57,6 +57,7 @@ impl Action {
             | Action::CorrectCluster { node }
             | Action::Init { node }
             | Action::HangDisk { node }
+            | Action::HangDiskPart { node, .. }
             | Action::ResumeDisk { node }
             | Action::StopThrottling { node }
             | Action::Pause { node }
@@ -263,6 +264,17 @@ impl Action {
                 server("node", *node)?;
                 let bandwidth = bandwidth.unwrap_or(Bandwidth::MAX);
                 check_range("bandwidth", bandwidth, Bandwidth::MIN, Bandwidth::MAX)
+            }
+            Action::LimitMessages { node, to, bytes } => {
+                server("node", *node)?;
+                to.map_or(Ok(()), |to| server("to", to))?;
+                if *to == Some(*node) {
+                    return Err(ConfigError::new("to", node.0, "another server than `node`"));
+                }
+                // Every heartbeat passes.
+                bytes.map_or(Ok(()), |bytes| {
+                    check_range("bytes", bytes, 200, bounds::DISK)
+                })
             }
             Action::PauseClient { client: id } => client(*id),
             Action::StopWorkload { client: id } => id.map_or(Ok(()), client),

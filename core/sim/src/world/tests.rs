@@ -16,6 +16,7 @@ mod throttled;
 
 use super::World;
 use crate::internal::{Action, Cause, Scenario, SimEventKind, Step, TimedAction, Timeline};
+use crate::scenario::DiskPart;
 use crate::{
     Clock, DuplicationReason, Keep, Latency, MessageId, Operation, Place, ReadPath, Workload,
     expectations,
@@ -131,7 +132,7 @@ fn any_action(rng: &mut Rng, world: &World) -> Action {
 
 /// An action that pauses, slows or reorders.
 fn any_pace(rng: &mut Rng, node: NodeId, message: MessageId) -> Action {
-    match rng.below(12) {
+    match rng.below(14) {
         0 | 1 => Action::Pause { node },
         2 | 3 => Action::Resume { node },
         4 => Action::SlowServer {
@@ -148,6 +149,15 @@ fn any_pace(rng: &mut Rng, node: NodeId, message: MessageId) -> Action {
             stands: Duration::millis(rng.between(1, 200)),
         },
         10 => Action::StopThrottling { node },
+        11 => Action::HangDiskPart {
+            node,
+            part: [DiskPart::Log, DiskPart::Snapshot, DiskPart::Reads][rng.below(3) as usize],
+        },
+        12 => Action::LimitMessages {
+            node,
+            to: None,
+            bytes: rng.chance(500_000).then_some(200),
+        },
         _ => Action::Deliver { message },
     }
 }

@@ -18,6 +18,7 @@ enum Kind {
     Throttled,
     Cut,
     Link,
+    SmallMessages,
     SlowDisk,
     HungDisk,
     SmallDisk,
@@ -62,7 +63,8 @@ fn lasting(action: &Action) -> Option<(Kind, bool)> {
         }
         Action::SlowDisk { factor, .. } => (Kind::SlowDisk, *factor == 1),
         Action::LimitDisk { bandwidth, .. } => (Kind::SlowDisk, bandwidth.is_none()),
-        Action::HangDisk { .. } => (Kind::HungDisk, false),
+        Action::LimitMessages { bytes, .. } => (Kind::SmallMessages, bytes.is_none()),
+        Action::HangDisk { .. } | Action::HangDiskPart { .. } => (Kind::HungDisk, false),
         Action::ResumeDisk { .. } => (Kind::HungDisk, true),
         Action::ResizeDisk { bytes, .. } => (Kind::SmallDisk, bytes.is_none()),
         Action::FailSyncs { count, .. } => (Kind::FailingSyncs, *count == 0),

@@ -28,6 +28,13 @@ pub(crate) fn label(action: &Action) -> String {
             None => format!("{node}'s disk no longer limited"),
         },
         Action::HangDisk { node } => format!("{node}'s disk hung"),
+        Action::HangDiskPart { node, part } => {
+            format!("{node}'s {} hung", super::faults::disk_part(*part))
+        }
+        Action::LimitMessages { node, bytes, .. } => match bytes {
+            Some(_) => format!("{node}'s messages limited"),
+            None => format!("{node}'s messages no longer limited"),
+        },
         Action::ResumeDisk { node } => format!("{node}'s disk resumed"),
         Action::AlignTimers {} => "election timers aligned".into(),
         Action::SpreadTimers {} => "election timers spread".into(),
@@ -124,6 +131,12 @@ pub(crate) fn sentence(action: &Action) -> String {
             caption(node, &SimEventKind::DiskLimited { bandwidth })
         }
         Action::HangDisk { node } => caption(*node, &SimEventKind::DiskHangs),
+        &Action::HangDiskPart { node, part } => {
+            caption(node, &SimEventKind::DiskPartHangs { part })
+        }
+        &Action::LimitMessages { node, to, bytes } => {
+            caption(node, &SimEventKind::MessagesLimited { to, bytes })
+        }
         Action::ResumeDisk { node } => caption(*node, &SimEventKind::DiskResumed { syncs: 0 }),
         Action::Simulate {} => "A simulation takes over from the recording.".into(),
         Action::AlignTimers {} => "The election timers run out together.".into(),
@@ -307,6 +320,7 @@ pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         | Action::WipeDisk { node, .. }
         | Action::AddForeignSnapshot { node, .. }
         | Action::HangDisk { node }
+        | Action::HangDiskPart { node, .. }
         | Action::LimitDisk { node, .. }
         | Action::ResumeDisk { node }
         | Action::RestoreImage { node, .. } => (Place::Node(node), Some(MarkerKind::Disk)),
@@ -339,6 +353,7 @@ pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         | Action::Cut { .. }
         | Action::Mend { .. }
         | Action::SetLink { .. }
+        | Action::LimitMessages { .. }
         | Action::SetConnection { .. }
         | Action::Heal { .. } => (Place::World, Some(MarkerKind::Network)),
         Action::RecreateCluster { .. } => (Place::World, Some(MarkerKind::Disk)),

@@ -1,6 +1,7 @@
 //! What happens to machines and their disks, in words.
 
 use super::{Explanation, count, detail, list, number, story};
+use flotilla_sim::internal::DiskPart;
 use flotilla_sim::{LostData, NameChange, Place};
 use flotilla_types::{ClusterId, NodeId};
 
@@ -121,4 +122,31 @@ pub(crate) fn name_change(change: &NameChange) -> String {
         NameChange::Renamed { from, to } => format!("{from} renamed to {to}"),
         NameChange::Removed { file } => format!("{file} removed"),
     }
+}
+
+pub(crate) fn disk_part(part: DiskPart) -> &'static str {
+    match part {
+        DiskPart::Log => "log writes",
+        DiskPart::Snapshot => "snapshot writes",
+        DiskPart::Reads => "disk reads",
+    }
+}
+
+pub(super) fn part_hangs(place: Place, part: DiskPart) -> Explanation {
+    let reason = match part {
+        DiskPart::Log => {
+            "No fsync of its log returns until the disk is resumed. Snapshots are still stored."
+        }
+        DiskPart::Snapshot => {
+            "No snapshot is stored until the disk is resumed, so its log can't be compacted."
+        }
+        DiskPart::Reads => {
+            "Until the disk is resumed, it can send a follower only what it has in memory."
+        }
+    };
+    story(
+        "disk",
+        format!("{place}'s {} hang.", disk_part(part)),
+        Some(reason.into()),
+    )
 }

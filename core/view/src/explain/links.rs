@@ -3,7 +3,7 @@
 use super::world::{a_message, name};
 use super::{Explanation, detail, list, quote, sentence, size, span, story, trace};
 use flotilla_replica::internal::MAX_UNSENT;
-use flotilla_sim::internal::{LinkLimits, Route};
+use flotilla_sim::internal::{LinkLimits, Route, STALL_LASTS};
 use flotilla_sim::{Address, MessageId, MessageKind, Place};
 use flotilla_types::{Duration, NodeId, Position};
 
@@ -78,6 +78,62 @@ pub(super) fn queue_full(place: Place, kind: MessageKind, to: Address, unsent: u
         sentence(format!("{from} drops {} to {to}", a_message(kind))),
         Some(reason),
     )
+}
+
+pub(super) fn messages_limited(
+    place: Place,
+    to: Option<NodeId>,
+    bytes: Option<u64>,
+) -> Explanation {
+    let links = match to {
+        Some(to) => format!("The link between {place} and {to} passes"),
+        None => format!("{place}'s links pass"),
+    };
+    let Some(bytes) = bytes else {
+        return story(
+            "link-changed",
+            format!("{links} messages of any size again."),
+            None,
+        );
+    };
+    let reason =
+        "As with a wrong MTU, heartbeats pass, and a larger message stalls its connection.";
+    story(
+        "link-changed",
+        format!("{links} only messages up to {}.", size(bytes)),
+        Some(reason.into()),
+    )
+}
+
+pub(super) fn stalled(
+    place: Place,
+    kind: MessageKind,
+    to: NodeId,
+    (bytes, limit): (u64, u64),
+) -> Explanation {
+    let caption = sentence(format!(
+        "{} from {place} to {to} is too large and gets stuck",
+        a_message(kind)
+    ));
+    let reason = format!(
+        "It has {}, and the link passes only {}. TCP keeps the order, so nothing behind it arrives. The connection is replaced after {}.",
+        size(bytes),
+        size(limit),
+        span(STALL_LASTS)
+    );
+    story("link-full", caption, Some(reason))
+}
+
+pub(super) fn stuck(place: Place, kind: MessageKind, to: NodeId) -> Explanation {
+    let caption = sentence(format!("{} from {place} to {to} is stuck", a_message(kind)));
+    let reason = "It waits behind a message that is too large for the link.";
+    trace("link-full", caption, Some(reason.into()))
+}
+
+pub(super) fn stalled_closed(place: Place, to: NodeId) -> Explanation {
+    let caption = format!("The stalled connection from {place} to {to} is closed.");
+    let reason = "All that was stuck in it is lost. A new connection works until a message is too large again.";
+    detail("link-changed", caption, Some(reason.into()))
 }
 
 const SOURCE: &str = "docs/raft.md, flow control";

@@ -27,6 +27,8 @@ pub(crate) mod server;
 mod stalls;
 pub(crate) mod world;
 
+pub(crate) use faults::disk_part;
+
 use super::model::{Rule, Weight};
 use flotilla_cache::Execution;
 use flotilla_raft::CommitReason;
@@ -70,6 +72,7 @@ pub(crate) fn weight(event: &SimEvent) -> Weight {
         | SimEventKind::WriteDurable { .. }
         | SimEventKind::InputQueued { .. }
         | SimEventKind::MessageQueued { .. }
+        | SimEventKind::MessageStuck { .. }
         | SimEventKind::HeartbeatOvertakes { .. }
         | SimEventKind::Connection(_)
         | SimEventKind::Replica(

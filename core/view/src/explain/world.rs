@@ -207,6 +207,21 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             format!("{place}'s disk hangs."),
             Some("No fsync returns, and none fails, until the disk is resumed.".into()),
         ),
+        SimEventKind::DiskPartHangs { part } => faults::part_hangs(place, *part),
+        SimEventKind::ReadHangs { to } => detail(
+            "disk",
+            format!("{place} can't read what {to} lacks."),
+            Some("It is no longer in memory, and reads from the disk hang.".into()),
+        ),
+        SimEventKind::MessagesLimited { to, bytes } => links::messages_limited(place, *to, *bytes),
+        SimEventKind::ConnectionStalled {
+            kind,
+            to,
+            bytes,
+            limit,
+        } => links::stalled(place, *kind, *to, (*bytes, *limit)),
+        SimEventKind::MessageStuck { kind, to } => links::stuck(place, *kind, *to),
+        SimEventKind::StalledConnectionClosed { to } => links::stalled_closed(place, *to),
         SimEventKind::DiskResumed { syncs } => story(
             "disk",
             format!("{place}'s disk stores data again."),

@@ -52,6 +52,10 @@ border! {
     pub struct StageServer {
         pub id: u32,
         pub disk_hangs: bool,
+        /// What hangs while the rest of its disk works: `log writes`, `snapshot writes`, `disk reads`.
+        pub hanging_parts: Vec<String>,
+        /// The largest message that one of its links passes, in bytes.
+        pub message_limit: Option<u64>,
         pub is_throttled: bool,
         pub catch_up: Option<CatchUpView>,
     }

@@ -302,7 +302,9 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
         SimEventKind::Crashed { .. } => (MarkerKind::Crash, format!("{place} crashed")),
         // They would fill the timeline.
         _ if step.is_of_throttle(event) => return None,
-        SimEventKind::DiskHangs => (MarkerKind::Disk, format!("{place}'s disk hung")),
+        SimEventKind::DiskHangs | SimEventKind::DiskPartHangs { .. } => {
+            (MarkerKind::Disk, format!("{place}'s disk hung"))
+        }
         SimEventKind::DiskResumed { .. } => (MarkerKind::Disk, format!("{place}'s disk resumed")),
         SimEventKind::Paused => (MarkerKind::Crash, format!("{place} paused")),
         SimEventKind::Resumed { .. } => (MarkerKind::Restart, format!("{place} resumed")),

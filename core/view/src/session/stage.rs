@@ -50,6 +50,13 @@ impl Session {
         let server = |node: &Node| StageServer {
             id: node.id().0,
             disk_hangs: node.device().hangs(),
+            hanging_parts: Vec::from_iter(
+                node.device()
+                    .hanging_parts()
+                    .iter()
+                    .map(|it| crate::explain::disk_part(*it).into()),
+            ),
+            message_limit: world.network().message_limit_at(node.id()),
             is_throttled: node.throttle().is_some(),
             catch_up: recent.catch_ups.view(world, node.id(), now),
         };

@@ -124,6 +124,8 @@ pub(super) fn stage(run: &Run, step: usize) -> StageView {
     let server = |id| StageServer {
         id,
         disk_hangs: false,
+        hanging_parts: Vec::new(),
+        message_limit: None,
         is_throttled: false,
         catch_up: None,
     };

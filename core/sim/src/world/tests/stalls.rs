@@ -1,4 +1,4 @@
-//! Disks that hang, and processes that are throttled.
+//! Disks that hang, connections that stall, and processes that are throttled.
 
 use super::run;
 use crate::internal::{ActionRefusal, Scenario, SimEventKind, Step};
@@ -107,4 +107,87 @@ fn what_has_no_effect_or_no_sense_is_refused() {
     assert_eq!(refusals.collect::<Vec<_>>(), expected);
     let error = parse(&THROTTLE.replace("75ms", "0ms")).expect_err("it would never run");
     assert!(error.to_string().contains("runs"), "{error}");
+}
+
+/// As in release 0.4.0, n1 leads from 1 s on, whatever happens to it.
+fn led_by_n1(actions: &str, settings: &str, ms: u64) -> Vec<Step> {
+    let text = format!(
+        "flotilla = 4\nrelease = '0.4.0'\nname = 'x'\nend = '30s'\nnodes = 3
+        actions = [{{ at = '700ms', do = 'transfer_leadership', to = 1 }}, {actions}]\n{settings}"
+    );
+    let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
+    run(&mut world, Duration::millis(ms))
+}
+
+#[test]
+fn a_large_message_stalls_its_connection_until_that_is_replaced_or_the_limit_ends() {
+    let (n2, large) = (NodeId(2), "x".repeat(2_000));
+    let lift = "{ at = '4s', do = 'limit_messages', node = 2 }";
+    for (end, closed) in [("", 12_000..12_200), (lift, 4_000..4_001)] {
+        let actions = format!(
+            "{{ at = '1s', do = 'limit_messages', node = 2, to = 1, bytes = 1000 }},
+            {{ at = '1s', do = 'put', client = 1, key = 'a', value = 'small' }},
+            {{ at = '2s', do = 'put', client = 1, key = 'a', value = '{large}' }}, {end}"
+        );
+        let steps = led_by_n1(&actions, "", 12_200);
+        let stalled = times(&steps, |it| {
+            matches!(it, SimEventKind::ConnectionStalled { .. })
+        });
+        assert!(matches!(stalled[0], 2_000..2_100), "{stalled:?}");
+        let ends = times(&steps, |it| {
+            *it == SimEventKind::StalledConnectionClosed { to: n2 }
+        });
+        assert!(matches!(ends[..], [at] if closed.contains(&at)), "{ends:?}");
+
+        let meanwhile = |is: &dyn Fn(&SimEventKind) -> bool| {
+            let all = times(&steps, is).into_iter();
+            all.filter(|at| (stalled[0] + 1..ends[0]).contains(at))
+                .count()
+        };
+        let sent = meanwhile(
+            &|it| matches!(it, SimEventKind::Sent { to, .. } if *to == crate::Address::Node(n2)),
+        );
+        let overtaking = meanwhile(&|it| matches!(it, SimEventKind::HeartbeatOvertakes { .. }));
+        assert!(sent == overtaking && sent > 10, "{sent}, {overtaking}");
+        assert!(meanwhile(&|it| matches!(it, SimEventKind::MessageStuck { .. })) > 10);
+        let to_n3 =
+            |it: &SimEventKind| matches!(it, SimEventKind::MessageStuck { to: NodeId(3), .. });
+        assert_eq!(meanwhile(&to_n3), 0);
+    }
+}
+
+#[test]
+fn one_part_of_a_disk_hangs_while_the_others_work() {
+    use flotilla_replica::DiskQueue;
+    for (part, expected) in [
+        ("log", [false, true, true]),
+        ("snapshot", [true, false, true]),
+        ("reads", [true, true, false]),
+    ] {
+        let actions = format!(
+            "{{ at = '1s', do = 'isolate', node = 3 }},
+            {{ at = '1s', do = 'write', client = 1, keys = 5, prefix = 'k' }},
+            {{ at = '3s', do = 'hang_disk_part', node = 1, part = '{part}' }},
+            {{ at = '3s', do = 'take_snapshot', node = 1 }},
+            {{ at = '3s', do = 'heal' }},
+            {{ at = '3s', do = 'write', client = 1, keys = 5, prefix = 'k' }},
+            {{ at = '4s', do = 'resume_disk', node = 1 }}"
+        );
+        let steps = led_by_n1(&actions, "raft = { memory_bytes = 0 }", 6_000);
+        let stored = |queue| {
+            times(
+                &steps,
+                |it| matches!(it, SimEventKind::WriteDurable { write } if write.queue == queue),
+            )
+        };
+        let hung = times(&steps, |it| matches!(it, SimEventKind::ReadHangs { .. }));
+        let works = |queue| stored(queue).iter().any(|at| (3_000..4_000).contains(at));
+        let seen = [
+            works(DiskQueue::Log),
+            works(DiskQueue::Snapshot),
+            hung.is_empty(),
+        ];
+        assert_eq!(seen, expected, "{part}");
+        assert!(!stored(DiskQueue::Snapshot).is_empty() && hung.iter().all(|at| *at <= 4_000));
+    }
 }

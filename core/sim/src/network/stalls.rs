@@ -1,0 +1,144 @@
+//! Links that pass only small messages, as with a wrong MTU.
+//!
+//! TCP sends a packet that is too large again and again, and delivers nothing behind it. So one large message stalls its
+//! connection until the servers replace that, and all that was sent over it meanwhile is lost.
+
+use super::queues::Traffic;
+use super::{Address, Network, Payload, servers};
+use crate::step::{Place, SimEventKind};
+use crate::world::World;
+use flotilla_replica::ClientId;
+use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
+
+/// A real server closes a connection that it has accepted after so much silence.
+pub const STALL_LASTS: Duration = Duration::secs(10);
+
+/// One direction of a connection.
+type Connection = (NodeId, NodeId, Traffic);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Stalls {
+    /// In bytes. Each holds both ways: for the link between two servers, or for all links of one.
+    limits: SmallMap<(NodeId, Option<NodeId>), u64>,
+    stalled: SmallMap<Connection, Stall>,
+}
+
+#[derive(Clone, Debug)]
+struct Stall {
+    until: Instant,
+    /// The Redis clients whose requests or answers are stuck, each with the server that it has asked.
+    waiting: SmallSet<(ClientId, NodeId)>,
+}
+
+impl Network {
+    /// The largest message that passes between these servers, in bytes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn message_limit(&self, one: NodeId, other: NodeId) -> Option<u64> {
+        let keys = [(one, None), (other, None), key(one, Some(other))];
+        let limits = keys.iter().filter_map(|it| self.stalls.limits.get(it));
+        limits.copied().min()
+    }
+
+    /// The lowest limit that was set for this server, or for one of its links.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn message_limit_at(&self, node: NodeId) -> Option<u64> {
+        let own = self.stalls.limits.iter().filter(|(it, _)| names(it, node));
+        own.map(|(_, bytes)| *bytes).min()
+    }
+
+    /// Whether the messages of consensus are stuck in this direction.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_stalled(&self, from: NodeId, to: NodeId, now: Instant) -> bool {
+        let stall = self.stalls.stalled.get(&(from, to, Traffic::Messages));
+        stall.is_some_and(|it| now < it.until)
+    }
+}
+
+fn key(node: NodeId, to: Option<NodeId>) -> (NodeId, Option<NodeId>) {
+    to.map_or((node, None), |to| (node.min(to), Some(node.max(to))))
+}
+
+fn names((one, other): &(NodeId, Option<NodeId>), node: NodeId) -> bool {
+    *one == node || *other == Some(node)
+}
+
+impl World {
+    pub(crate) fn limit_messages(&mut self, node: NodeId, to: Option<NodeId>, bytes: Option<u64>) {
+        let limits = &mut self.network.stalls.limits;
+        limits.retain(|it, _| match to {
+            Some(_) => *it != key(node, to),
+            None => !names(it, node),
+        });
+        limits.extend(bytes.map(|bytes| (key(node, to), bytes)));
+        self.record(
+            Place::Node(node),
+            SimEventKind::MessagesLimited { to, bytes },
+        );
+    }
+
+    /// Returns true if the message gets stuck, and so is never in flight.
+    pub(super) fn sticks(&mut self, from: Address, to: Address, payload: &Payload) -> bool {
+        if self.network.stalls.limits.is_empty() {
+            return false;
+        }
+        let ends = (self.machine(from, payload), self.machine(to, payload));
+        let Some((sender, receiver)) = servers(ends.0, ends.1) else {
+            return false;
+        };
+        let (connection, kind) = ((sender, receiver, payload.traffic()), payload.kind());
+        let event = if self.network.stalls.stalled.contains_key(&connection) {
+            SimEventKind::MessageStuck { kind, to: receiver }
+        } else {
+            let is_connected =
+                self.node(receiver).replica().is_some() && !self.network.is_cut(ends.0, ends.1);
+            let limit = self.network.message_limit(sender, receiver);
+            let Some(limit) = limit.filter(|limit| is_connected && payload.size() > *limit) else {
+                return false;
+            };
+            SimEventKind::ConnectionStalled {
+                kind,
+                to: receiver,
+                bytes: payload.size(),
+                limit,
+            }
+        };
+        self.record(Place::Node(sender), event);
+        let (until, waiting) = (self.now() + STALL_LASTS, self.relies_on(from, to, payload));
+        let stall = self
+            .network
+            .stalls
+            .stalled
+            .get_or_insert_with(connection, || Stall {
+                until,
+                waiting: SmallSet::new(),
+            });
+        stall.waiting.extend(waiting);
+        true
+    }
+
+    /// At the end of each step. A connection also ends with its limit, and with the process of either server.
+    pub(crate) fn replace_stalled_connections(&mut self) {
+        let is_over = |((from, to, _), stall): &(&Connection, &Stall)| {
+            stall.until <= self.now()
+                || self.network.message_limit(*from, *to).is_none()
+                || [from, to]
+                    .iter()
+                    .any(|it| self.node(**it).replica().is_none())
+        };
+        let over = self.network.stalls.stalled.iter().filter(is_over);
+        for (connection, stall) in Vec::from_iter(over.map(|(it, stall)| (*it, stall.clone()))) {
+            self.network.stalls.stalled.remove(&connection);
+            for (client, server) in stall.waiting.iter() {
+                self.end_connection(*client, *server);
+            }
+            let (from, to, _) = connection;
+            self.record(
+                Place::Node(from),
+                SimEventKind::StalledConnectionClosed { to },
+            );
+        }
+    }
+}
