@@ -71,11 +71,13 @@ pub(super) fn is_served(world: &World, client: ClientId) -> bool {
 impl Applications {
     /// `None` for a mode without applications.
     pub(super) fn of(mode: Option<RunMode>) -> Option<Applications> {
-        mode.filter(|mode| mode.is_shipped() || *mode == RunMode::Overload)
-            .map(|mode| Applications {
-                is_calm: mode == RunMode::ShippedCalm,
-                ..Applications::default()
-            })
+        mode.filter(|mode| {
+            mode.is_shipped() || matches!(mode, RunMode::Overload | RunMode::HalfBroken)
+        })
+        .map(|mode| Applications {
+            is_calm: mode == RunMode::ShippedCalm,
+            ..Applications::default()
+        })
     }
 
     /// The error has the name of the check that fails, and what it saw.

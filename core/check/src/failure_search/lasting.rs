@@ -19,6 +19,7 @@ mod service;
 #[cfg(test)]
 mod tests;
 mod work;
+mod writes;
 
 use super::folders;
 use flotilla_sim::World;
@@ -43,6 +44,7 @@ pub(super) struct Lasting {
     expired: expired::Expired,
     late_writes: late_writes::LateWrites,
     overload: overload::Overload,
+    writes: writes::Writes,
     pub repair: repair::Repair,
 }
 
@@ -58,6 +60,7 @@ impl Lasting {
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<(&'static str, String)> {
         self.health.observe(world, step);
         self.service.observe(step);
+        self.writes.observe(world, step);
         self.catch_up.observe(step);
         self.alerts.observe(world, step);
         let wrong = first([
@@ -81,6 +84,8 @@ impl Lasting {
         let health = &self.health;
         first([
             ("Service", self.service.look(world, health)),
+            ("Writes", self.writes.unserved(world, health)),
+            ("Readiness", self.writes.unreported(world, health)),
             ("Catch-up", self.catch_up.look(world, health)),
             ("Elections", self.elections.look(world, health)),
             ("True alerts", self.alerts.look(world, health)),

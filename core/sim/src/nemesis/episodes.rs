@@ -4,6 +4,7 @@
 //! A seed draws one [`Theme`] of its mode. `cluster.rs` draws the settings for it, and each other file its episodes.
 
 mod cluster;
+mod half_broken;
 mod links;
 mod minority;
 mod orders;
@@ -45,6 +46,7 @@ enum Theme {
     Orders,
     Safeguards,
     Overload,
+    HalfBroken,
 }
 
 impl Theme {
@@ -69,6 +71,7 @@ impl Theme {
             RunMode::Orders => &[T::Orders],
             RunMode::Safeguards => &[T::Safeguards],
             RunMode::Overload => &[T::Overload],
+            RunMode::HalfBroken => &[T::HalfBroken],
             _ => &[],
         }
     }
@@ -151,6 +154,7 @@ impl Episodes {
             Theme::Orders => orders::order(&mut episode),
             Theme::Safeguards => safeguards::need_each(&mut episode),
             Theme::Overload => overload::overload(&mut episode),
+            Theme::HalfBroken => half_broken::break_some(&mut episode),
         }
         let repeats = matches!(self.theme, Theme::Wipes | Theme::Leases | Theme::Orders);
         self.next = Some(episode.at + RETRY).filter(|next| repeats && *next < FAULTS_END);

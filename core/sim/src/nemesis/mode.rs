@@ -225,6 +225,8 @@ pub enum RunMode {
     Safeguards,
     /// Ten times as many Redis clients write as the links or the disks can serve.
     Overload,
+    /// Any lasting fault hits any server, also with distance and overload. A healthy majority must serve Redis clients.
+    HalfBroken,
 }
 
 impl RunMode {
@@ -245,6 +247,7 @@ impl RunMode {
         RunMode::Orders,
         RunMode::Safeguards,
         RunMode::Overload,
+        RunMode::HalfBroken,
     ];
 
     #[must_use]
@@ -266,6 +269,7 @@ impl RunMode {
             RunMode::Orders => "orders",
             RunMode::Safeguards => "safeguards",
             RunMode::Overload => "overload",
+            RunMode::HalfBroken => "half-broken",
         }
     }
 
@@ -314,6 +318,9 @@ impl RunMode {
             RunMode::Overload => {
                 "Ten times as many Redis clients write as the links or the disks can serve"
             }
+            RunMode::HalfBroken => {
+                "A server half works for good, also with distance and overload, and the majority must serve"
+            }
         }
     }
 
@@ -342,6 +349,7 @@ impl RunMode {
                 | RunMode::Orders
                 | RunMode::Safeguards
                 | RunMode::Overload
+                | RunMode::HalfBroken
         )
     }
 
@@ -367,7 +375,8 @@ impl RunMode {
             | RunMode::Throttled
             | RunMode::Orders
             | RunMode::Safeguards
-            | RunMode::Overload => &[],
+            | RunMode::Overload
+            | RunMode::HalfBroken => &[],
             RunMode::Shipped => &[
                 F::Crash,
                 F::CrashLeader,

@@ -2,9 +2,9 @@
 
 use super::health::{Health, are_majority, has_vote, memberships, runs_freely};
 use flotilla_raft::{Message, Role};
-use flotilla_replica::Replica;
 use flotilla_replica::internal::{Alert, AlertKey, AlertKind};
-use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_replica::{DiskQueue, Replica};
+use flotilla_sim::internal::{DiskPart, SimEventKind, Step};
 use flotilla_sim::{MessageId, MessageKind, Node, Payload, Place, World};
 use flotilla_types::{Duration, Incarnation, Instant, NodeId, SmallMap, SmallSet, Term};
 
@@ -132,8 +132,10 @@ impl Alerts {
                         self.replicated.insert((to, *from), now);
                     }
                 }
-                (Place::Node(node), SimEventKind::WriteIssued { .. })
-                    if world.node(node).device().hangs() =>
+                (Place::Node(node), SimEventKind::WriteIssued { write, .. })
+                    if world.node(node).device().hangs()
+                        || (write.queue == DiskQueue::Log
+                            && world.node(node).device().hangs_in(DiskPart::Log)) =>
                 {
                     self.stuck.get_or_insert_with(node, || now);
                 }

@@ -3,6 +3,7 @@
 use super::health::{Health, Link, are_majority, times};
 use super::service::HANDS_OVER;
 use flotilla_raft::Role;
+use flotilla_sim::internal::DiskPart;
 use flotilla_sim::{Latency, Node, World};
 use flotilla_types::{Duration, Instant, NodeId, Term};
 
@@ -72,7 +73,7 @@ impl Elections {
                 let link = Link::round_trip(world, *leader, node);
                 health.majority.contains_key(&node) && !link.is_cut && !link.is_lossy
             };
-            world.node(*leader).device().hangs()
+            world.node(*leader).device().hangs_in(DiskPart::Log)
                 && are_majority(world, |node| {
                     reaches(node) && stored(node) > stored(*leader)
                 })
@@ -91,7 +92,7 @@ impl Elections {
                 let is_paused =
                     node.input_queue().is_paused() && !node.input_queue().is_paused_by_throttle();
                 node.replica().is_some()
-                    && !node.device().hangs()
+                    && !node.device().hangs_anywhere()
                     && !is_paused
                     && throttle.runs >= times(2, raft.heartbeat_interval)
             }

@@ -38,6 +38,7 @@ pub(super) struct Link {
     pub delay: Duration,
     /// Its share, if the servers of a site share it.
     bandwidth: Option<Bandwidth>,
+    /// It loses messages at random, or the large ones.
     pub is_lossy: bool,
     pub is_cut: bool,
 }
@@ -54,7 +55,8 @@ impl Link {
             delay: longest(limits.latency.as_ref().unwrap_or(&scenario.network.latency))
                 + scenario.network.gather,
             bandwidth: limits.bandwidth.map(|whole| Bandwidth(whole.0 / sharing)),
-            is_lossy: limits.loss_ppm.unwrap_or(scenario.network.loss_ppm) > 0,
+            is_lossy: limits.loss_ppm.unwrap_or(scenario.network.loss_ppm) > 0
+                || world.network().message_limit(from, to).is_some(),
             is_cut: world
                 .network()
                 .is_cut(Address::Node(from), Address::Node(to)),
@@ -100,7 +102,7 @@ pub(super) fn runs_freely(node: &Node) -> bool {
 
 /// Its disk may be slow.
 fn is_well(node: &Node) -> bool {
-    runs_freely(node) && !node.device().hangs()
+    runs_freely(node) && !node.device().hangs_anywhere()
 }
 
 /// The members at the newest commit, and those in the log of a server that knows of it.

@@ -2,7 +2,7 @@
 //! the amounts of data are smaller.
 
 use super::links::{Link, limit};
-use super::{FAULTS_END, FIRST, Theme};
+use super::{FAULTS_END, FIRST, Theme, half_broken};
 use crate::latency::Latency;
 use crate::nemesis::{IDLE_WITHIN, pick, shipped};
 use crate::network::{Bandwidth, LinkLimits, Route};
@@ -24,6 +24,7 @@ pub(super) fn draw(
     let nodes = match theme {
         Theme::Orders => 6,
         Theme::Safeguards | Theme::Wipes => 3,
+        Theme::HalfBroken => pick(rng, &[3, 3, 3, 5]).unwrap_or(3),
         _ => pick(rng, &[3, 3, 5]).unwrap_or(3),
     };
     let mut scenario = Scenario::new("", seed, nodes);
@@ -33,7 +34,10 @@ pub(super) fn draw(
     shipped::as_real_servers(level, &mut scenario);
     sizes(theme, &mut scenario, rng);
     delays(theme, &mut scenario, rng);
-    let links = bandwidths(theme, &mut scenario, rng);
+    let links = match theme {
+        Theme::HalfBroken => half_broken::distance(&mut scenario, rng),
+        _ => bandwidths(theme, &mut scenario, rng),
+    };
     clients(theme, &mut scenario);
     let mut workloads = Vec::from_iter((1..=nodes).map(|client| probing(theme, client, rng)));
     match theme {
@@ -47,7 +51,7 @@ pub(super) fn draw(
             ));
             workloads.push(filling(nodes + 2, (rate * rng.between(1, 3)).min(500_000)));
         }
-        Theme::Overload => workloads.clear(),
+        Theme::Overload | Theme::HalfBroken => workloads.clear(),
         _ => {}
     }
     let start = |workload| TimedAction {
@@ -59,6 +63,10 @@ pub(super) fn draw(
         action,
     });
     scenario.actions = links.chain(workloads.into_iter().map(start)).collect();
+    if theme == Theme::HalfBroken {
+        let writers = (1..=nodes).map(|node| half_broken::writers(NodeId(node), CLIENTS_BEGIN));
+        scenario.actions.extend(writers);
+    }
     scenario
 }
 
@@ -80,6 +88,10 @@ fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
         Theme::Minority => server.raft.uncommitted_bytes = 8 << 10 << rng.below(3),
         // Snapshots are as rare as on real servers, beside what is in flight.
         Theme::Overload => server.snapshot.log_bytes = 512 << 10,
+        // A leader that stores no snapshot holds its writers within seconds, and a follower soon needs entries from the disk.
+        Theme::HalfBroken => {
+            (server.snapshot.log_bytes, server.raft.memory_bytes) = (96 << 10, 32 << 10)
+        }
         // Expired keys stay for many entries.
         Theme::Safeguards => server.cache.expired_per_entry = 1,
         _ => {}
@@ -150,7 +162,7 @@ fn clients(theme: Theme, scenario: &mut Scenario) {
     // Only other clients choose the server and the path of a read.
     clients.connections = u32::from(!matches!(
         theme,
-        Theme::Leases | Theme::Safeguards | Theme::Overload
+        Theme::Leases | Theme::Safeguards | Theme::Overload | Theme::HalfBroken
     ));
     (clients.timeout, clients.deadline) = (Duration::secs(1), Duration::secs(20));
     (clients.backoff_min, clients.backoff_max) = (Duration::millis(5), Duration::millis(100));

@@ -29,7 +29,7 @@ pub(super) fn weaken(episode: &mut Episode) {
     }
 }
 
-fn fail(episode: &mut Episode, node: NodeId) {
+pub(super) fn fail(episode: &mut Episode, node: NodeId) {
     match episode.rng.below(9) {
         0..3 => episode.act(Action::HangDisk { node }),
         3 => Link::slow(episode.rng).put_before(episode, node),

@@ -55,7 +55,7 @@ fn limit_links(episode: &mut Episode, bandwidth: Bandwidth) {
     }
 }
 
-fn limit_disks(episode: &mut Episode, bandwidth: Bandwidth) {
+pub(super) fn limit_disks(episode: &mut Episode, bandwidth: Bandwidth) {
     let bandwidth = Some(bandwidth);
     for node in episode.servers() {
         episode.act(Action::LimitDisk { node, bandwidth });

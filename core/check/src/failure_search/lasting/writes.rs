@@ -1,0 +1,168 @@
+//! The Redis clients of a healthy majority get small and large writes done, and a server at which none succeeds says so.
+//!
+//! It judges the application `bulk`, by its commands and their replies. An error is no answer here.
+
+use super::health::{Health, runs_freely};
+use flotilla_replica::{ClientId, Severity};
+use flotilla_sim::internal::Step;
+use flotilla_sim::{Node, Traffic, World};
+use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
+
+const SERVES_WITHIN: Duration = Duration::secs(10);
+const SAYS_SO_WITHIN: Duration = Duration::secs(10);
+/// In all. A server looks twice a second, and is rightly ready just before its first write succeeds.
+const MAY_SEEM_WELL: Duration = Duration::millis(1_500);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Size {
+    Small,
+    Large,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Writes {
+    /// The connections that wait for replies.
+    open: SmallMap<(ClientId, u32), Open>,
+    /// When the first write was sent after the last success.
+    failing: SmallMap<(NodeId, Size), Instant>,
+    silences: SmallMap<NodeId, Silence>,
+    /// Those that have led from outside the healthy majority since the latest action.
+    faulty_leaders: SmallSet<NodeId>,
+    looked_at: Instant,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Open {
+    server: NodeId,
+    replies: u32,
+    /// `None` unless it writes.
+    size: Option<Size>,
+}
+
+/// No write has succeeded at a server that runs freely.
+#[derive(Clone, Copy, Debug)]
+struct Silence {
+    since: Instant,
+    /// For how long it has seemed well while a write waited, after it should have said so.
+    hidden: Duration,
+}
+
+impl Writes {
+    pub(super) fn observe(&mut self, world: &World, step: &Step) {
+        for event in step.traffic() {
+            let connection = (event.client, event.connection);
+            match (&event.traffic, world.server_of(event.client)) {
+                (Traffic::Sent(words), Some(server)) => {
+                    let new = || Open {
+                        server,
+                        replies: 0,
+                        size: None,
+                    };
+                    let open = self.open.get_or_insert_with(connection, new);
+                    open.replies += 1;
+                    if words.get(1).is_some_and(|key| key.ends_with(b"bulk")) {
+                        let size = match &words[0][..] {
+                            b"SET" => Size::Large,
+                            b"RPUSH" => open.size.unwrap_or(Size::Small),
+                            _ => continue,
+                        };
+                        open.size = Some(size);
+                        self.failing
+                            .get_or_insert_with((server, size), || step.time);
+                    }
+                }
+                (Traffic::Reply(reply), _) => self.on_reply(connection, reply),
+                (Traffic::Closed(_), _) => {
+                    self.open.remove(&connection);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn on_reply(&mut self, connection: (ClientId, u32), reply: &[u8]) {
+        let Some(open) = self.open.get_mut(&connection) else {
+            return;
+        };
+        open.replies -= 1;
+        let Open {
+            server,
+            replies,
+            size,
+        } = *open;
+        if replies > 0 {
+            return;
+        }
+        self.open.remove(&connection);
+        if let Some(size) = size.filter(|_| !reply.starts_with(b"-")) {
+            self.failing.remove(&(server, size));
+            self.silences.remove(&server);
+        }
+    }
+
+    fn waits(&self, server: NodeId, is_meant: impl Fn(Size) -> bool) -> bool {
+        let mut open = self.open.values();
+        open.any(|it| it.server == server && it.size.is_some_and(&is_meant))
+    }
+
+    /// Returns at which server of a healthy majority writes fail for too long.
+    pub(super) fn unserved(&mut self, world: &World, health: &Health) -> Option<String> {
+        let now = world.now();
+        if health.acted_at >= now {
+            self.faulty_leaders = SmallSet::new();
+        }
+        let faulty = health.leader.filter(|_| !health.has_healthy_leader());
+        self.faulty_leaders.extend(faulty.map(|(leader, _)| leader));
+        // After a change of leader that brought no progress, the next one waits for a minute.
+        if faulty.is_some() && self.faulty_leaders.len() > 1 {
+            return None;
+        }
+        let owed_since = health.majority_since.max(health.acted_at);
+        self.failing.iter().find_map(|((server, size), first)| {
+            let since = owed_since.max(*first).max(*health.majority.get(server)?);
+            (now > since + SERVES_WITHIN && self.waits(*server, |it| it == *size)).then(|| {
+                let majority = flotilla_types::words::list(health.majority.keys());
+                let size = match size {
+                    Size::Small => "small",
+                    Size::Large => "large",
+                };
+                format!("no {size} write has succeeded at {server} since {since}, and {majority} are healthy")
+            })
+        })
+    }
+
+    /// Returns which server hides that its writes wait.
+    pub(super) fn unreported(&mut self, world: &World, health: &Health) -> Option<String> {
+        let now = world.now();
+        let passed = now.since(std::mem::replace(&mut self.looked_at, now));
+        self.silences
+            .retain(|node, it| runs_freely(world.node(*node)) && it.since >= health.acted_at);
+        let mut raised = world.nodes().iter().flat_map(Node::raised_alerts);
+        let is_critical = raised.any(|it| it.alert.kind().severity() == Severity::Critical);
+        world.nodes().iter().map(Node::id).find_map(|id| {
+            if !self.waits(id, |_| true) {
+                return None;
+            }
+            let new = || Silence {
+                since: now,
+                hidden: Duration::ZERO,
+            };
+            let silence = self.silences.get_or_insert_with(id, new);
+            if now <= silence.since + SAYS_SO_WITHIN {
+                return None;
+            }
+            let wrong = match (world.not_ready(id), is_critical) {
+                (None, _) => "it is ready",
+                (_, false) => "no server has a critical alert",
+                (Some(_), true) => return None,
+            };
+            silence.hidden = silence.hidden + passed;
+            (silence.hidden > MAY_SEEM_WELL).then(|| {
+                format!(
+                    "no write has succeeded at {id} since {}, and {wrong}",
+                    silence.since
+                )
+            })
+        })
+    }
+}

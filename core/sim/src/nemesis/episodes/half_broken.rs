@@ -1,0 +1,204 @@
+//! Episodes in which a server half works for good, while Redis clients write small and large values at every server.
+//!
+//! The seed chooses the fault, so that few seeds have them all. Its server, the distance and the load are drawn.
+
+use super::cluster::pairs;
+use super::links::limit;
+use super::{Episode, FAULTS_END, minority, overload};
+use crate::latency::Latency;
+use crate::nemesis::pick;
+use crate::network::{Bandwidth, LinkLimits, Route};
+use crate::scenario::{Action, Application, DiskPart, ReadPath, Scenario, TimedAction};
+use flotilla_client::ConnectionsConfig;
+use flotilla_replica::ClientId;
+use flotilla_types::{Duration, Instant, NodeId, Rng};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fault {
+    SmallMessages,
+    /// As under a CPU limit of 0.3.
+    Throttle,
+    Hangs(DiskPart),
+    /// So many that the others are no majority.
+    FollowersHang,
+    FollowersCut,
+    /// One direction of one link.
+    OneWayCut,
+    SmallMessagesOnOneLink,
+    /// All servers are far apart, and have the default timeouts.
+    Distance,
+    /// One of the mode `minority`.
+    Minority,
+}
+
+/// Their number is no multiple of 3, so each meets every level.
+const FAULTS: [Fault; 13] = [
+    Fault::SmallMessages,
+    Fault::Throttle,
+    Fault::Hangs(DiskPart::Snapshot),
+    Fault::Hangs(DiskPart::Log),
+    Fault::Hangs(DiskPart::Reads),
+    Fault::FollowersHang,
+    Fault::FollowersCut,
+    Fault::OneWayCut,
+    Fault::SmallMessagesOnOneLink,
+    Fault::Distance,
+    Fault::Minority,
+    Fault::Minority,
+    Fault::Minority,
+];
+
+/// The last reads come after all faults are undone.
+const WRITES_END: Instant = Instant(FAULTS_END.0 + 1_200_000);
+
+fn fault_of(scenario: &Scenario) -> Fault {
+    FAULTS[(scenario.seed % FAULTS.len() as u64) as usize]
+}
+
+fn servers_of(scenario: &Scenario) -> Vec<NodeId> {
+    Vec::from_iter((1..=scenario.nodes).map(NodeId))
+}
+
+fn all_links(scenario: &Scenario, limits: &LinkLimits) -> Vec<Action> {
+    let routes = pairs(&servers_of(scenario), Route::Link).into_iter();
+    routes.map(|it| limit(it, limits.clone())).collect()
+}
+
+fn delayed(millis: u64) -> LinkLimits {
+    LinkLimits {
+        latency: Some(Latency::Constant(Duration::millis(millis))),
+        ..LinkLimits::default()
+    }
+}
+
+/// Sets timeouts that suit the distance, and returns the actions that give it to the links.
+pub(super) fn distance(scenario: &mut Scenario, rng: &mut Rng) -> Vec<Action> {
+    let delay = match fault_of(scenario) {
+        Fault::Distance => 1,
+        _ => pick(rng, &[1, 1, 20, 20, 50, 100, 150]).unwrap_or(1),
+    };
+    let raft = &mut scenario.server.raft;
+    raft.election_timeout_min = raft.election_timeout_min.max(Duration::millis(4 * delay));
+    raft.election_timeout_max = raft.election_timeout_min + raft.election_timeout_min;
+    // Only a client's own server is reached without a link.
+    scenario.network.client_latency = Latency::Constant(Duration::micros(100));
+    all_links(scenario, &delayed(delay))
+}
+
+/// One connection writes small values, and one large ones.
+pub(super) fn writers(node: NodeId, at: Instant) -> TimedAction {
+    let action = bulk(node, 2, WRITES_END.since(at), Duration::secs(1));
+    TimedAction { at, action }
+}
+
+fn bulk(node: NodeId, connections: u32, duration: Duration, pause: Duration) -> Action {
+    Action::RunApplication {
+        client: ClientId(node.0),
+        application: Application::Bulk,
+        duration,
+        connections,
+        node: Some(node),
+        path: ReadPath::Quorum,
+        timeout: ConnectionsConfig::REQUEST_TIMEOUT,
+        pause,
+        burst: None,
+    }
+}
+
+pub(super) fn break_some(episode: &mut Episode) {
+    let fault = fault_of(episode.world.current_scenario());
+    if fault != Fault::Distance && episode.percent(20) {
+        add_load(episode);
+    }
+    let node = match episode.percent(65) {
+        true => episode.leader,
+        false => episode.follower(),
+    };
+    episode.wait(0, 300);
+    cause(episode, fault, node);
+    let others = episode.others(node);
+    if others.len() >= 4 && fault != Fault::Distance && episode.percent(50) {
+        // These concern only one server.
+        let second = pick(episode.rng, &FAULTS[..5]).zip(pick(episode.rng, &others));
+        if let Some((fault, node)) = second {
+            cause(episode, fault, node);
+        }
+    }
+}
+
+/// Clients of one server write more than the links or the disks take. One value needs 80 to 160 ms.
+fn add_load(episode: &mut Episode) {
+    let bandwidth = Bandwidth(episode.rng.between(10, 20) * 100_000);
+    if episode.percent(50) {
+        overload::limit_disks(episode, bandwidth);
+    } else {
+        let limits = LinkLimits {
+            bandwidth: Some(bandwidth),
+            ..episode.world.network().limits(NodeId(1), NodeId(2))
+        };
+        for action in all_links(episode.world.current_scenario(), &limits) {
+            episode.act(action);
+        }
+    }
+    let servers = episode.servers();
+    let node = pick(episode.rng, &servers).unwrap_or(episode.leader);
+    let lasts = FAULTS_END.since(episode.at);
+    episode.act(bulk(node, 12, lasts, Duration::millis(200)));
+}
+
+fn cause(episode: &mut Episode, fault: Fault, node: NodeId) {
+    let (leader, followers) = (episode.leader, episode.others(episode.leader));
+    // With `node`, it makes a link of the leader.
+    let other = match node == leader {
+        true => episode.follower(),
+        false => leader,
+    };
+    match fault {
+        Fault::SmallMessages | Fault::SmallMessagesOnOneLink => {
+            let to = (fault == Fault::SmallMessagesOnOneLink).then_some(other);
+            let bytes = pick(episode.rng, &[1_400, 4_000]);
+            episode.act(Action::LimitMessages { node, to, bytes });
+        }
+        Fault::Throttle => {
+            let (runs, stands) = (Duration::millis(30), Duration::millis(70));
+            episode.act(Action::Throttle { node, runs, stands });
+        }
+        Fault::Hangs(part) => {
+            episode.act(Action::HangDiskPart { node, part });
+            if part == DiskPart::Reads {
+                // It falls behind, and then needs what the leader no longer has in memory.
+                let node = if node == leader { other } else { node };
+                episode.act(Action::Kill { node });
+                episode.wait(700, 1_200);
+                episode.act(Action::Restart { node });
+            }
+        }
+        Fault::FollowersHang => {
+            for node in followers.iter().copied().take(followers.len() / 2 + 1) {
+                episode.act(Action::HangDisk { node });
+            }
+        }
+        Fault::FollowersCut => {
+            for (from, to) in [(followers[0], followers[1]), (followers[1], followers[0])] {
+                episode.act(Action::Cut { from, to });
+            }
+        }
+        Fault::OneWayCut => episode.act(Action::Cut {
+            from: node,
+            to: other,
+        }),
+        Fault::Distance => move_apart(episode),
+        Fault::Minority => minority::fail(episode, node),
+    }
+}
+
+/// The servers come close again at the end, or the cluster might never become idle.
+fn move_apart(episode: &mut Episode) {
+    let far = episode.rng.between(80, 150);
+    for (at, delay) in [(episode.at, far), (FAULTS_END - Duration::millis(1), 1)] {
+        episode.at = at;
+        for action in all_links(episode.world.current_scenario(), &delayed(delay)) {
+            episode.act(action);
+        }
+    }
+}
