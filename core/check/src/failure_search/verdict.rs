@@ -204,6 +204,7 @@ fn is_justified(world: &World, alert: &Alert) -> bool {
     match alert {
         Alert::ClockJumped { .. }
         | Alert::Removed
+        | Alert::TooFar { .. }
         | Alert::BootstrapUnsafe { .. }
         | Alert::QueueEvicted { .. }
         | Alert::CacheNearlyFull(_) => true,

@@ -1,6 +1,6 @@
 //! Each alert's claim agrees with what the simulator knows, and a fault that lasts has its alert.
 
-use super::health::{Health, are_majority, has_vote, memberships, runs_freely};
+use super::health::{Health, Link, are_majority, has_vote, memberships, runs_freely, times};
 use flotilla_raft::{Message, Role};
 use flotilla_replica::internal::{Alert, AlertKey, AlertKind};
 use flotilla_replica::{DiskQueue, Replica};
@@ -16,6 +16,10 @@ const RAISED_WITHIN: Duration = Duration::secs(1);
 const DISK_STALLS: Duration = Duration::secs(5);
 /// When all servers have been throttled for so long, one must name that.
 const THROTTLING_LASTS: Duration = Duration::secs(3);
+/// When nothing stops its work any more, a server gets some done, and the others learn of that, within this time.
+const RECOVERS_WITHIN: Duration = Duration::secs(3);
+/// A disk that needs longer for a sync may rightly count as one that makes no progress.
+const SLOWEST_SYNC: Duration = Duration::secs(2);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Alerts {
@@ -33,6 +37,10 @@ pub(super) struct Alerts {
     behind: SmallMap<NodeId, Instant>,
     /// Since when each has been throttled so hard that it misses every timer.
     throttled: SmallMap<NodeId, Instant>,
+    /// Since when nothing but load has been able to hold up the work of each, under this leader.
+    unhindered: SmallMap<NodeId, ((NodeId, Term), Instant)>,
+    /// When a server that answers its leader may last have been of no use to a majority.
+    impaired_at: Option<Instant>,
     /// What has ever happened.
     stood_still: SmallSet<NodeId>,
     wiped: SmallSet<NodeId>,
@@ -46,6 +54,7 @@ impl Alerts {
     pub(super) fn look(&mut self, world: &World, health: &Health) -> Option<String> {
         self.follow_roles(world);
         self.follow_lags(world);
+        self.follow_hindrances(world, health);
         let now = world.now();
         let mut false_since = SmallMap::new();
         for node in world
@@ -75,7 +84,7 @@ impl Alerts {
         world
             .nodes()
             .iter()
-            .find_map(|node| self.missing(world, node))
+            .find_map(|node| self.missing(world, node).or_else(|| self.missing_warning(world, health, node)))
             .or_else(|| self.unnamed_throttling(world))
     }
 
@@ -209,6 +218,35 @@ impl Alerts {
             .collect();
     }
 
+    fn follow_hindrances(&mut self, world: &World, health: &Health) {
+        let (now, raft) = (world.now(), &world.current_scenario().server.raft);
+        let ids = || world.nodes().iter().map(Node::id);
+        let since = |id| {
+            let leader = health.leader?;
+            let link = |node| Link::round_trip(world, leader.0, node);
+            let works = |node| {
+                health.well.contains_key(&node)
+                    && health.longest_sync(node) < SLOWEST_SYNC
+                    && (node == leader.0 || !(link(node).is_cut || link(node).is_lossy))
+            };
+            let is_near = |node| node == leader.0 || link(node).delay < raft.election_timeout_min;
+            let is_unhindered = works(leader.0) && works(id) && are_majority(world, |it| works(it) && is_near(it));
+            let known = self.unhindered.get(&id).filter(|it| it.0 == leader);
+            is_unhindered.then(|| (id, known.copied().unwrap_or((leader, now))))
+        };
+        self.unhindered = ids().filter_map(since).collect();
+
+        // The alerts that it relies on are judged themselves.
+        let is_impaired = |node: &Node| {
+            let mut kinds = node.raised_alerts().iter().map(|it| it.alert.kind());
+            kinds.any(|it| matches!(it, AlertKind::NoProgress | AlertKind::NoLeader | AlertKind::DiskStalled))
+                || node.device().hangs_anywhere()
+        };
+        if world.network().cuts().next().is_some() || world.nodes().iter().any(is_impaired) {
+            self.impaired_at = Some(now);
+        }
+    }
+
     /// What is true instead, if the alert is false. The faults of these runs found no second cluster, touch no calendar, and
     /// fill no disk and no cache.
     fn contradiction(
@@ -242,6 +280,7 @@ impl Alerts {
         let has_leader = health.leader.is_some_and(|(leader, _)| {
             leader == id || hears(leader, config.raft.election_timeout_min)
         });
+        let has_recovered = |at: Instant| at + RECOVERS_WITHIN < world.now();
         let (is_false, truth) = match alert {
             Alert::NoLeader { .. } => {
                 let had_leader = world
@@ -252,8 +291,8 @@ impl Alerts {
             }
             Alert::QuorumLost(_) => (are_majority(world, counts), "a majority answers"),
             Alert::QuorumAtRisk(_) => (
-                newest.all_voters().into_iter().all(counts),
-                "all voters answer",
+                newest.all_voters().into_iter().all(counts) && self.impaired_at.is_none_or(has_recovered),
+                "all voters answer, store and reach each other",
             ),
             Alert::FollowerSilent { follower, .. } => (answers(*follower), "that follower answers"),
             Alert::FollowerBehind {
@@ -302,7 +341,15 @@ impl Alerts {
                     "its disk works",
                 )
             }
-            Alert::NoProgress { .. } | Alert::TooFar { .. } => return None,
+            Alert::NoProgress { .. } => (
+                self.unhindered.get(&id).is_some_and(|(_, since)| has_recovered(*since)),
+                "nothing stops its work",
+            ),
+            Alert::TooFar { server, .. } => (
+                times(4, Link::round_trip(world, id, *server).delay) <= times(3, config.raft.election_timeout_max)
+                    && health.acted_at + RAISED_WITHIN < world.now(),
+                "that server is near",
+            ),
             Alert::DiskNearlyFull { .. }
             | Alert::DuplicateServer { .. }
             | Alert::OtherFounding { .. }
@@ -327,6 +374,37 @@ impl Alerts {
         .then(|| {
             format!("all servers have been throttled since {since}, and none has an alert for that")
         })
+    }
+
+    /// Of a distant voter, and of voters that answer their leader and can't stand in for each other.
+    fn missing_warning(&self, world: &World, health: &Health, node: &Node) -> Option<String> {
+        let (id, members) = (node.id(), node.replica()?.raft().membership());
+        let (leads, since) = *self.roles.get(&id)?;
+        let since = since.max(health.acted_at);
+        if world.now() < since + DISK_STALLS + RAISED_WITHIN || members.is_joint() || !members.is_voter(id) {
+            return None;
+        }
+        let has = |kind| node.raised_alerts().iter().any(|it| it.alert.kind() == kind);
+        let link = |one, other| Link::round_trip(world, one, other);
+        let mut others = members.voters.clone();
+        others.retain(|it| *it != id && runs_freely(world.node(*it)) && !link(id, *it).is_cut && !link(id, *it).is_lossy);
+
+        let timeout = world.current_scenario().server.raft.election_timeout_max;
+        let far = others.iter().find(|it| link(id, **it).delay > timeout);
+        if let Some(far) = far.filter(|_| !has(AlertKind::TooFar)) {
+            return Some(format!("{id} is too far from {far}, and has no alert for that"));
+        }
+        if leads.is_none() || has(AlertKind::QuorumAtRisk) || has(AlertKind::QuorumLost) {
+            return None;
+        }
+        let has_hung = |it: &&NodeId| self.stuck.get(it).is_some_and(|at| *at + DISK_STALLS < world.now());
+        let spare = (members.voters.len() - 1) / 2;
+        let why = match others[..] {
+            _ if others.iter().filter(has_hung).count() >= spare.max(1) => "can't store",
+            [one, other] if spare == 1 && members.voters.len() == 3 && link(one, other).is_cut => "can't reach each other",
+            _ => return None,
+        };
+        Some(format!("{id} has followers that {why}, and no alert for that"))
     }
 
     /// Only a server that runs freely must raise it.

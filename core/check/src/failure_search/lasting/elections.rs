@@ -1,11 +1,11 @@
 //! A healthy leader stays, one whose disk hangs does not, and a majority that runs at all elects one.
 
-use super::health::{Health, Link, are_majority, times};
+use super::health::{Health, Link, are_majority, runs_freely, times};
 use super::service::HANDS_OVER;
 use flotilla_raft::Role;
 use flotilla_sim::internal::DiskPart;
 use flotilla_sim::{Latency, Node, World};
-use flotilla_types::{Duration, Instant, NodeId, Term};
+use flotilla_types::{Duration, Instant, NodeId, SmallSet, Term};
 
 /// In running time. Throttled servers answer late, so more elections fail than otherwise.
 const ELECTION_TIMEOUTS: u64 = 12;
@@ -16,6 +16,8 @@ const TAKES_OVER: Duration = Duration::millis(500);
 pub(super) struct Elections {
     /// A leader that must stay once it has settled, and since when.
     healthy: Option<((NodeId, Term), Instant)>,
+    /// The followers for whose sake a healthy leader has handed over since the latest action.
+    tried_for: SmallSet<NodeId>,
     /// Since when the leader has lacked an entry that a healthy majority has stored.
     overtaken: Option<Instant>,
     /// Since when a majority could have elected a leader.
@@ -33,6 +35,9 @@ impl Elections {
 
     fn needless(&mut self, world: &World, health: &Health) -> Option<String> {
         let (now, raft) = (world.now(), &world.current_scenario().server.raft);
+        if health.acted_at >= now {
+            self.tried_for = SmallSet::new();
+        }
         // Messages of the election before, or of a transfer, may still arrive.
         let settling = times(2, raft.election_timeout_max + raft.transfer_timeout);
         let has_settled = |since: Instant| {
@@ -42,7 +47,7 @@ impl Elections {
             .healthy
             .filter(|(leader, _)| may_stay(world, health, leader.0))
         {
-            if has_settled(since) && health.leader != Some((leader, term)) {
+            if has_settled(since) && health.leader != Some((leader, term)) && !self.tries_another(world, leader) {
                 return Some(format!(
                     "{leader} has led a healthy majority since {since}, and its term {term} ends"
                 ));
@@ -59,6 +64,19 @@ impl Elections {
         }
         self.healthy = health.leader.map(|leader| (leader, now));
         None
+    }
+
+    /// A follower whose disk works may get nothing done by its own fault or by the leader's. One hand-over shows which.
+    fn tries_another(&mut self, world: &World, leader: NodeId) -> bool {
+        let may_stall = |node: &&Node| {
+            let link = Link::round_trip(world, leader, node.id());
+            node.id() != leader
+                && node.replica().is_some()
+                && !node.device().hangs_in(DiskPart::Log)
+                && (link.is_cut || link.is_lossy || !runs_freely(node))
+        };
+        let mut stalled = world.nodes().iter().filter(may_stall);
+        stalled.any(|node| self.tried_for.insert(node.id()))
     }
 
     fn hanging(&mut self, world: &World, health: &Health) -> Option<String> {
@@ -80,7 +98,9 @@ impl Elections {
         });
         self.overtaken = leader.map(|_| self.overtaken.unwrap_or(world.now()));
         let (leader, since) = leader.zip(self.overtaken)?;
-        (world.now() > since.max(health.acted_at) + HANDS_OVER + TAKES_OVER)
+        // Distant servers have long timeouts, and wait for four of them.
+        let timeout = world.current_scenario().server.raft.election_timeout_max;
+        (world.now() > since.max(health.acted_at) + HANDS_OVER.max(times(6, timeout)) + TAKES_OVER)
             .then(|| format!("{leader} still leads, and since {since} a majority has stored what its disk has not"))
     }
 

@@ -25,14 +25,36 @@ fn assert_found(mode: RunMode, name: &str, words: &str) {
 }
 
 fn assert_found_in(release: Release, mode: RunMode, name: &str, words: &str) {
-    let is_found = (0..40).any(|seed| {
-        let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
-        while run.world().now() < run.ends() && run.take_step().is_some() {}
-        let mut scenario = (**run.world().current_scenario()).clone();
-        scenario.release = release;
-        failure(scenario, (name, run.ends())).is_some_and(|seen| seen.contains(words))
-    });
+    let is_found = (0..40).any(|seed| is_found(release, (mode, seed), name, words));
     assert!(is_found, "{name}: {words}");
+}
+
+fn is_found(release: Release, (mode, seed): (RunMode, u64), name: &str, words: &str) -> bool {
+    let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
+    while run.world().now() < run.ends() && run.take_step().is_some() {}
+    let mut scenario = (**run.world().current_scenario()).clone();
+    scenario.release = release;
+    failure(scenario, (name, run.ends())).is_some_and(|seen| seen.contains(words))
+}
+
+/// Every 13th seed has the same fault, so it tries only those from `first` on.
+#[test]
+fn each_half_broken_server_of_release_0_4_is_found() {
+    let rows = [
+        ("small messages", 0, "Writes", "write has succeeded"),
+        ("throttled leader", 1, "Writes", "write has succeeded"),
+        ("hanging snapshot", 2, "Writes", "write has succeeded"),
+        ("one hanging follower", 3, "True alerts", "can't store"),
+        ("hanging followers", 5, "Readiness", "it is ready"),
+        ("followers cut", 6, "True alerts", "can't reach each other"),
+        ("cut from the leader", 7, "Readiness", "it is ready"),
+        ("distance", 9, "True alerts", "is too far"),
+    ];
+    let missed = Vec::from_iter(rows.iter().filter(|(_, first, name, words)| {
+        let mut seeds = (*first..260).step_by(13);
+        !seeds.any(|seed| is_found(Release::V0_4, (RunMode::HalfBroken, seed), name, words))
+    }));
+    assert!(missed.is_empty(), "{missed:?}");
 }
 
 #[test]
