@@ -104,6 +104,8 @@ struct Peer {
     storing_for: Option<Duration>,
     /// While this is left, its disk counts as slow.
     slow_for: Duration,
+    /// For so long it has answered this leader and stored. What it could not do before that is not the leader's fault.
+    able_for: Duration,
     stall: Option<PeerStall>,
 }
 
@@ -185,7 +187,7 @@ impl Waits {
     fn follow_role(&mut self, term: Term, leads: bool) {
         if std::mem::replace(&mut self.term, term) != term {
             for peer in self.peers.values_mut() {
-                peer.storing_for = None;
+                (peer.storing_for, peer.able_for) = (None, Duration::ZERO);
                 peer.stall.iter_mut().for_each(|it| it.was_tried = true);
             }
         } else if self.leads == leads {
@@ -218,7 +220,8 @@ impl Replica {
         peer.on_slow_write(progress.slow_write);
         if progress.stalled_for > Duration::ZERO {
             let stall = peer.stall.get_or_insert_default();
-            (stall.lasting, stall.reported_ago) = (progress.stalled_for, Duration::ZERO);
+            stall.lasting = progress.stalled_for.min(peer.able_for);
+            stall.reported_ago = Duration::ZERO;
             if raft.leader() == Some(from) {
                 self.note_stalled_leader();
             }
@@ -260,6 +263,13 @@ impl Replica {
             return;
         }
         let able = self.able_followers(now);
+        for node in self.shared.raft.membership().all_voters() {
+            let peer = self.waits.peers.get_or_default(node);
+            peer.able_for = match able.contains(&node) {
+                true => peer.able_for + span,
+                false => Duration::ZERO,
+            };
+        }
         let quorum = self.shared.raft.membership().quorum();
         let are_majority = quorum.is_quorum(|node| able.contains(&node));
         self.measure_waits(span, are_majority);
@@ -310,7 +320,7 @@ impl Replica {
         }
     }
 
-    fn lacks_time(&self) -> bool {
+    pub(crate) fn lacks_time(&self) -> bool {
         self.shared.founded.is_some() && self.time.has_calendar() && !self.time.is_known()
     }
 

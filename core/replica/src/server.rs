@@ -206,7 +206,7 @@ impl Replica {
         let deadlines = earlier(shared.raft.deadline(), shutdown);
         let late = self.eviction.deadline();
         let has_more = shared.has_more_to_apply
-            || self.snapshots.may_release(shared)
+            || self.may_release_writes()
             || self.reads.has_answerable(shared.applied.index);
         let at_once = has_more.then_some(shared.called_at);
         let others = earlier(

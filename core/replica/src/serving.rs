@@ -112,10 +112,22 @@ impl Replica {
         }
     }
 
+    /// After a pause, they also wait until the leader knows the time again. Otherwise a key would expire early.
+    pub(super) fn may_release_writes(&self) -> bool {
+        let shared = &self.shared;
+        let needs_time = shared.leads_in().is_some()
+            && shared.shutdown.is_none()
+            && self.level() > Level::ONE
+            && !shared.release.has(FormerBehavior::StallsByCause);
+        self.snapshots.may_release(shared) && !(needs_time && self.lacks_time())
+    }
+
     /// Proposes the commands that had to wait and may continue, oldest first.
     pub(super) fn release_writes(&mut self, now: Instant, out: &mut Effects) {
         let mut room = self.shared.config.raft.append_bytes;
-        while let Some((origin, command)) = self.snapshots.release(&self.shared, &mut room) {
+        while self.may_release_writes()
+            && let Some((origin, command)) = self.snapshots.release(&self.shared, &mut room)
+        {
             self.waits.on_progress(Work::HeldWrites);
             match self.shared.shutdown {
                 Some(_) => self.shared.redirect(origin, out),
