@@ -7,7 +7,9 @@ use flotilla_raft::{Message, Role};
 use flotilla_replica::internal::Event;
 use flotilla_replica::{ClientId, Outcome, Request, RequestBody};
 use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
-use flotilla_sim::{Address, Client, ClientEvent, MessageId, Node, Payload, Place, World};
+use flotilla_sim::{
+    Address, Client, ClientEvent, MessageId, MessageKind, Node, Payload, Place, World,
+};
 use flotilla_types::{Duration, Index, Instant, NodeId, SmallMap};
 
 #[derive(Clone, Debug, Default)]
@@ -58,6 +60,11 @@ impl Late {
                 (place, SimEventKind::Sent { message, to, .. }) => {
                     self.on_sent(world, (place, *to), *message);
                 }
+                (
+                    Place::Node(node),
+                    SimEventKind::ConnectionStalled { kind, to, .. }
+                    | SimEventKind::MessageStuck { kind, to },
+                ) => self.on_stuck(world, (node, *to), *kind),
                 (_, SimEventKind::MessageDuplicated { message, copy, .. }) => {
                     let known = self.in_flight.get(message).copied();
                     self.in_flight.extend(known.map(|known| (*copy, known)));
@@ -142,6 +149,19 @@ impl Late {
             {
                 self.sent.insert((node, to), now);
             }
+            _ => {}
+        }
+    }
+
+    /// The server has sent it, although it is never in flight.
+    fn on_stuck(&mut self, world: &World, (from, to): (NodeId, NodeId), kind: MessageKind) {
+        match kind {
+            MessageKind::Append | MessageKind::Heartbeat | MessageKind::Snapshot => {
+                self.sent.insert((from, to), world.now());
+            }
+            MessageKind::Response => self
+                .unanswered
+                .retain(|(at, client, _), _| *at != from || world.server_of(*client) != Some(to)),
             _ => {}
         }
     }

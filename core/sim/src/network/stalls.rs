@@ -3,7 +3,6 @@
 //! TCP sends a packet that is too large again and again, and delivers nothing behind it. So one large message stalls its
 //! connection until the servers replace that, and all that was sent over it meanwhile is lost.
 
-use super::queues::Traffic;
 use super::{Address, Network, Payload, servers};
 use crate::step::{Place, SimEventKind};
 use crate::world::World;
@@ -14,7 +13,23 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
 pub const STALL_LASTS: Duration = Duration::secs(10);
 
 /// One direction of a connection.
-type Connection = (NodeId, NodeId, Traffic);
+type Connection = (NodeId, NodeId, Carries);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Carries {
+    Messages,
+    Requests,
+    /// They come back over the connection of the server that has asked.
+    Answers,
+}
+
+fn carries(payload: &Payload) -> Carries {
+    match payload {
+        Payload::Peer(_) => Carries::Messages,
+        Payload::Request(_) | Payload::Question(_) => Carries::Requests,
+        Payload::Response(_) | Payload::Advice(_) => Carries::Answers,
+    }
+}
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Stalls {
@@ -52,7 +67,7 @@ impl Network {
     #[doc(hidden)]
     #[must_use]
     pub fn is_stalled(&self, from: NodeId, to: NodeId, now: Instant) -> bool {
-        let stall = self.stalls.stalled.get(&(from, to, Traffic::Messages));
+        let stall = self.stalls.stalled.get(&(from, to, Carries::Messages));
         stall.is_some_and(|it| now < it.until)
     }
 }
@@ -88,7 +103,7 @@ impl World {
         let Some((sender, receiver)) = servers(ends.0, ends.1) else {
             return false;
         };
-        let (connection, kind) = ((sender, receiver, payload.traffic()), payload.kind());
+        let (connection, kind) = ((sender, receiver, carries(payload)), payload.kind());
         let event = if self.network.stalls.stalled.contains_key(&connection) {
             SimEventKind::MessageStuck { kind, to: receiver }
         } else {

@@ -69,7 +69,14 @@ impl Alerts {
                 if let Some(truth) = self.contradiction(world, health, replica, &raised.alert) {
                     let key = (node.id(), raised.alert.key());
                     let since = self.false_since.get(&key).copied().unwrap_or(now);
-                    if now > since + CLEARED_WITHIN {
+                    // The news of what a follower has stored has to arrive first.
+                    let news = match raised.alert {
+                        Alert::FollowerBehind { follower, .. } => {
+                            Link::of(world, follower, node.id()).delay
+                        }
+                        _ => Duration::ZERO,
+                    };
+                    if now > since + news + CLEARED_WITHIN {
                         return Some(format!(
                             "{} has the alert {}, but {truth}",
                             node.id(),
@@ -84,7 +91,10 @@ impl Alerts {
         world
             .nodes()
             .iter()
-            .find_map(|node| self.missing(world, node).or_else(|| self.missing_warning(world, health, node)))
+            .find_map(|node| {
+                self.missing(world, node)
+                    .or_else(|| self.missing_warning(world, health, node))
+            })
             .or_else(|| self.unnamed_throttling(world))
     }
 
@@ -230,7 +240,8 @@ impl Alerts {
                     && (node == leader.0 || !(link(node).is_cut || link(node).is_lossy))
             };
             let is_near = |node| node == leader.0 || link(node).delay < raft.election_timeout_min;
-            let is_unhindered = works(leader.0) && works(id) && are_majority(world, |it| works(it) && is_near(it));
+            let is_unhindered =
+                works(leader.0) && works(id) && are_majority(world, |it| works(it) && is_near(it));
             let known = self.unhindered.get(&id).filter(|it| it.0 == leader);
             is_unhindered.then(|| (id, known.copied().unwrap_or((leader, now))))
         };
@@ -239,8 +250,12 @@ impl Alerts {
         // The alerts that it relies on are judged themselves.
         let is_impaired = |node: &Node| {
             let mut kinds = node.raised_alerts().iter().map(|it| it.alert.kind());
-            kinds.any(|it| matches!(it, AlertKind::NoProgress | AlertKind::NoLeader | AlertKind::DiskStalled))
-                || node.device().hangs_anywhere()
+            kinds.any(|it| {
+                matches!(
+                    it,
+                    AlertKind::NoProgress | AlertKind::NoLeader | AlertKind::DiskStalled
+                )
+            }) || node.device().hangs_anywhere()
         };
         if world.network().cuts().next().is_some() || world.nodes().iter().any(is_impaired) {
             self.impaired_at = Some(now);
@@ -291,7 +306,8 @@ impl Alerts {
             }
             Alert::QuorumLost(_) => (are_majority(world, counts), "a majority answers"),
             Alert::QuorumAtRisk(_) => (
-                newest.all_voters().into_iter().all(counts) && self.impaired_at.is_none_or(has_recovered),
+                newest.all_voters().into_iter().all(counts)
+                    && self.impaired_at.is_none_or(has_recovered),
                 "all voters answer, store and reach each other",
             ),
             Alert::FollowerSilent { follower, .. } => (answers(*follower), "that follower answers"),
@@ -342,11 +358,14 @@ impl Alerts {
                 )
             }
             Alert::NoProgress { .. } => (
-                self.unhindered.get(&id).is_some_and(|(_, since)| has_recovered(*since)),
+                self.unhindered
+                    .get(&id)
+                    .is_some_and(|(_, since)| has_recovered(*since)),
                 "nothing stops its work",
             ),
             Alert::TooFar { server, .. } => (
-                times(4, Link::round_trip(world, id, *server).delay) <= times(3, config.raft.election_timeout_max)
+                times(4, Link::round_trip(world, id, *server).delay)
+                    <= times(3, config.raft.election_timeout_max)
                     && health.acted_at + RAISED_WITHIN < world.now(),
                 "that server is near",
             ),
@@ -381,30 +400,52 @@ impl Alerts {
         let (id, members) = (node.id(), node.replica()?.raft().membership());
         let (leads, since) = *self.roles.get(&id)?;
         let since = since.max(health.acted_at);
-        if world.now() < since + DISK_STALLS + RAISED_WITHIN || members.is_joint() || !members.is_voter(id) {
+        if world.now() < since + DISK_STALLS + RAISED_WITHIN
+            || members.is_joint()
+            || !members.is_voter(id)
+        {
             return None;
         }
-        let has = |kind| node.raised_alerts().iter().any(|it| it.alert.kind() == kind);
+        let has = |kind| {
+            node.raised_alerts()
+                .iter()
+                .any(|it| it.alert.kind() == kind)
+        };
         let link = |one, other| Link::round_trip(world, one, other);
         let mut others = members.voters.clone();
-        others.retain(|it| *it != id && runs_freely(world.node(*it)) && !link(id, *it).is_cut && !link(id, *it).is_lossy);
+        others.retain(|it| {
+            *it != id
+                && runs_freely(world.node(*it))
+                && !link(id, *it).is_cut
+                && !link(id, *it).is_lossy
+        });
 
         let timeout = world.current_scenario().server.raft.election_timeout_max;
         let far = others.iter().find(|it| link(id, **it).delay > timeout);
         if let Some(far) = far.filter(|_| !has(AlertKind::TooFar)) {
-            return Some(format!("{id} is too far from {far}, and has no alert for that"));
+            return Some(format!(
+                "{id} is too far from {far}, and has no alert for that"
+            ));
         }
         if leads.is_none() || has(AlertKind::QuorumAtRisk) || has(AlertKind::QuorumLost) {
             return None;
         }
-        let has_hung = |it: &&NodeId| self.stuck.get(it).is_some_and(|at| *at + DISK_STALLS < world.now());
+        let has_hung = |it: &&NodeId| {
+            self.stuck
+                .get(it)
+                .is_some_and(|at| *at + DISK_STALLS < world.now())
+        };
         let spare = (members.voters.len() - 1) / 2;
         let why = match others[..] {
             _ if others.iter().filter(has_hung).count() >= spare.max(1) => "can't store",
-            [one, other] if spare == 1 && members.voters.len() == 3 && link(one, other).is_cut => "can't reach each other",
+            [one, other] if spare == 1 && members.voters.len() == 3 && link(one, other).is_cut => {
+                "can't reach each other"
+            }
             _ => return None,
         };
-        Some(format!("{id} has followers that {why}, and no alert for that"))
+        Some(format!(
+            "{id} has followers that {why}, and no alert for that"
+        ))
     }
 
     /// Only a server that runs freely must raise it.

@@ -47,7 +47,10 @@ impl Elections {
             .healthy
             .filter(|(leader, _)| may_stay(world, health, leader.0))
         {
-            if has_settled(since) && health.leader != Some((leader, term)) && !self.tries_another(world, leader) {
+            if has_settled(since)
+                && health.leader != Some((leader, term))
+                && !self.tries_another(world, leader)
+            {
                 return Some(format!(
                     "{leader} has led a healthy majority since {since}, and its term {term} ends"
                 ));
