@@ -174,6 +174,11 @@ impl Late {
         }
         let config = &world.current_scenario().server.raft;
         if let Role::Leader(_) = raft.role() {
+            // A leader may hold requests, and answers them when it has lost its place.
+            let held = self
+                .unanswered
+                .range_mut((id, ClientId(0), 0)..=(id, ClientId(u32::MAX), u64::MAX));
+            held.iter_mut().for_each(|(_, since)| *since = now);
             let others = raft.membership().members().into_iter();
             let mut silent = others.filter(|other| *other != id).filter_map(|other| {
                 let sent = *self.sent.get_or_insert_with((id, other), || now);

@@ -55,6 +55,15 @@ impl Elections {
                     "{leader} has led a healthy majority since {since}, and its term {term} ends"
                 ));
             }
+            // That hand-over may end after the fault for which it began.
+            let own = world.node(leader).replica();
+            if has_settled(since)
+                && own.is_some_and(|it| it.raft().handing_over_to().is_some())
+                && self.tries_another(world, leader)
+            {
+                self.healthy = None;
+                return None;
+            }
             // A server that got its term before may still depose it.
             let is_newest = world
                 .nodes()

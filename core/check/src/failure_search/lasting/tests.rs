@@ -47,7 +47,7 @@ fn each_half_broken_server_of_release_0_4_is_found() {
         ("one hanging follower", 3, "True alerts", "can't store"),
         ("hanging followers", 5, "Readiness", "it is ready"),
         ("followers cut", 6, "True alerts", "can't reach each other"),
-        ("cut from the leader", 7, "Readiness", "it is ready"),
+        ("cut from the leader", 7, "Readiness", "write has succeeded"),
         ("distance", 9, "True alerts", "is too far"),
     ];
     let missed = Vec::from_iter(rows.iter().filter(|(_, first, name, words)| {
