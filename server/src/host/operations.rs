@@ -221,7 +221,7 @@ impl Host {
         }
     }
 
-    fn on_report(&mut self, from: NodeId, report: Report) {
+    fn on_report(&mut self, from: NodeId, mut report: Report) {
         let (operations, last) = (
             &mut self.operations,
             self.core.replica().raft().log().last().index,
@@ -243,7 +243,7 @@ impl Host {
         }
         let health = report.health.clone();
         let health = health.unwrap_or_else(|| HealthReport::assumed_by(self.node));
-        if let Some(times) = &report.times {
+        if let Some(times) = &report.times.take() {
             let is_link_full = health.working.contains(&self.node)
                 || operations.facts.connectivity.working.contains(&from);
             (operations.round_trips).on_report(now, self.node, from, times, is_link_full);
