@@ -3,6 +3,7 @@
 use super::io::{Envelope, Input};
 use super::server::Replica;
 use flotilla_raft::Message;
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{CalendarTime, Instant};
 use std::collections::VecDeque;
 
@@ -17,6 +18,7 @@ const CALENDAR_PRECISION: u64 = 500;
 pub struct Inputs {
     ready: Vec<Input>,
     pieces: VecDeque<Envelope>,
+    piece_taken_at: Instant,
 }
 
 impl Inputs {
@@ -40,12 +42,31 @@ impl Inputs {
         if !replica.stores_snapshot() {
             self.ready
                 .extend(self.pieces.pop_front().map(Input::Message));
+            self.piece_taken_at = now;
+        } else if !self.pieces.is_empty() && self.is_disk_behind(replica, now) {
+            self.ready.iter_mut().for_each(forget_round);
         }
         let known = replica.own_calendar(now);
         if known.is_none_or(|known| known.0.abs_diff(calendar.0) > CALENDAR_PRECISION) {
             self.ready.insert(0, Input::Calendar(calendar));
         }
         std::mem::take(&mut self.ready)
+    }
+
+    /// Whether the leader may soon take the waiting pieces for lost.
+    fn is_disk_behind(&self, replica: &Replica, now: Instant) -> bool {
+        now.since(self.piece_taken_at).times(2) >= replica.config().raft.election_timeout_min
+            && !replica.shared.release.has(FormerBehavior::StallsByCause)
+    }
+}
+
+/// This heartbeat overtakes pieces. If its answer named its round, the leader would send them again, and the copies
+/// would fill the memory.
+fn forget_round(input: &mut Input) {
+    if let Input::Message(envelope) = input
+        && let Message::SnapshotRequest(heartbeat) = &mut envelope.message
+    {
+        heartbeat.round = 0;
     }
 }
 

@@ -104,6 +104,8 @@ struct Peer {
     storing_for: Option<Duration>,
     /// While this is left, its disk counts as slow.
     slow_for: Duration,
+    /// Of that time.
+    slowest_write: Duration,
     /// For so long it has answered this leader and stored. What it could not do before that is not the leader's fault.
     able_for: Duration,
     stall: Option<PeerStall>,
@@ -116,6 +118,8 @@ struct PeerStall {
     reported_ago: Duration,
     /// Another leader has been tried, so the fault is probably its own.
     was_tried: bool,
+    /// While this is left, a hand-over that has failed is not repeated.
+    rests_for: Duration,
 }
 
 fn less(span: Duration, by: Duration) -> Duration {
@@ -127,14 +131,24 @@ impl Peer {
         if lasting >= SLOW_WRITE {
             let excuse = (lasting + SLOW_WRITE.times(2)).min(LONGEST_EXCUSE);
             self.slow_for = self.slow_for.max(excuse);
+            self.slowest_write = self.slowest_write.max(lasting);
         }
+    }
+
+    /// Whether its disk does better than the leader's, whose present write has taken `own`.
+    fn stores_faster(&self, own: Duration) -> bool {
+        self.slow_for == Duration::ZERO || own > (self.slowest_write + SLOW_WRITE).times(2)
     }
 
     fn advance(&mut self, span: Duration) {
         self.storing_for = self.storing_for.map(|it| it + span);
         self.slow_for = less(self.slow_for, span);
+        if self.slow_for == Duration::ZERO {
+            self.slowest_write = Duration::ZERO;
+        }
         if let Some(stall) = &mut self.stall {
             stall.reported_ago = stall.reported_ago + span;
+            stall.rests_for = less(stall.rests_for, span);
         }
         self.stall.take_if(|it| it.reported_ago > REST);
     }
@@ -287,9 +301,11 @@ impl Replica {
         let peer = |node| self.waits.peers.get(&node).copied().unwrap_or_default();
         let silence = self.shared.config.raft.election_timeout_max.times(4);
         let on_hold = raft.votes_on_hold();
+        let own_write = self.waits.all[Work::Storing as usize].unwrap_or_default();
+        let own_write = own_write.lasting;
         let mut able = Vec::from_iter(leader.progress.iter().filter(|it| {
             now.since(it.heard_at) < silence
-                && peer(it.node).slow_for == Duration::ZERO
+                && peer(it.node).stores_faster(own_write)
                 && raft.membership().is_voter(it.node)
                 && !on_hold.contains(&it.node)
         }));
@@ -393,8 +409,9 @@ impl Replica {
         able.iter().find_map(|node| {
             let peer = self.waits.peers.get_mut(node)?;
             let stall = peer.present_stall()?;
-            (stall.lasting >= patience && !stall.was_tried).then(|| {
-                peer.stall.iter_mut().for_each(|it| it.was_tried = true);
+            let may_try = !stall.was_tried && stall.rests_for == Duration::ZERO;
+            (stall.lasting >= patience && may_try).then(|| {
+                peer.stall.iter_mut().for_each(|it| it.rests_for = REST);
                 (*node, stall.lasting)
             })
         })

@@ -122,9 +122,10 @@ pub fn text(alert: &Alert) -> String {
             advised,
         } => format!(
             "the round trip to {server} takes {} ms, which is too long for raft.election_timeout_max={timeout}. Restart all \
-             servers with raft.election_timeout_min={advised} and raft.election_timeout_max={}",
+             servers with raft.election_timeout_min={advised}, raft.election_timeout_max={longest} and \
+             raft.transfer_timeout={longest}",
             round_trip.0 / 1_000,
-            advised.times(2)
+            longest = advised.times(2)
         ),
         Alert::DuplicateServer {
             server,

@@ -203,7 +203,7 @@ alerts! {
     }:
         "too-far", Warning, "server too far",
         "The round trip to a member takes more than three quarters of `raft.election_timeout_max`.",
-        "Restart all servers with the election timeouts that the alert names. Until then, elections that need both \
+        "Restart all servers with the timeouts that the alert names. Until then, elections that need both \
             servers may fail.";
     DuplicateServer { server: NodeId, addresses: [String; 2] }:
         "duplicate-server", Critical, "two servers with one number",

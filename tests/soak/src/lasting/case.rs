@@ -114,6 +114,7 @@ impl Case {
         if self.distance_ms == FAR {
             set.push("raft.election_timeout_min=600ms");
             set.push("raft.election_timeout_max=1200ms");
+            set.push("raft.transfer_timeout=1200ms");
         }
         if self.fault == Fault::SnapshotHangs {
             // So that a snapshot begins soon, and writers soon wait for it.

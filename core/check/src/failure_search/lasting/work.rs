@@ -47,11 +47,27 @@ impl Work {
                         self.excuse(world, link, *why);
                     }
                 }
-                (Place::Node(node), SimEventKind::Started { .. }) => self.0.retain(|(_, to), _| *to != node),
+                (Place::Node(node), SimEventKind::Started { .. }) => self.on_start(world, node),
                 _ => {}
             }
             None
         })
+    }
+
+    /// What was sent to the follower's earlier run is as good as lost, because it rejects that.
+    fn on_start(&mut self, world: &World, follower: NodeId) {
+        self.0.retain(|(_, to), _| *to != follower);
+        for message in world.network().in_flight() {
+            if let Payload::Peer(envelope) = &message.payload
+                && let Message::AppendRequest(append) = &envelope.message
+                && message.to == Address::Node(follower)
+                && !append.entries.is_empty()
+            {
+                let link = (envelope.from, follower);
+                self.0.get_or_default(link).term = append.term;
+                self.excuse(world, link, LossReason::Network);
+            }
+        }
     }
 
     fn excuse(&mut self, world: &World, link: (NodeId, NodeId), why: LossReason) {

@@ -80,6 +80,7 @@ pub(super) fn distance(scenario: &mut Scenario, rng: &mut Rng) -> Vec<Action> {
     let raft = &mut scenario.server.raft;
     raft.election_timeout_min = raft.election_timeout_min.max(Duration::millis(4 * delay));
     raft.election_timeout_max = raft.election_timeout_min + raft.election_timeout_min;
+    raft.transfer_timeout = raft.transfer_timeout.max(raft.election_timeout_max);
     // Only a client's own server is reached without a link.
     scenario.network.client_latency = Latency::Constant(Duration::micros(100));
     all_links(scenario, &delayed(delay))
