@@ -80,7 +80,7 @@ Usage: cargo xtask COMMAND
     --against single-redis
                     Only one server and one Redis, without pipelines
     --against replicated-redis
-                    Only the disk's limit, and Valkey or Redis 7.2 with two replicas and WAITAOF
+                    Only the disk's limit, and Valkey 9.1 with two replicas and WAITAOF
     --only TEXT     Of those loads, only the rows that contain TEXT
   bench scale     Measure a million keys and ten million, beside Redis. It needs 16 GB of memory
   bench catch-up  Measure how an empty server catches up behind a slow link, under writes

@@ -108,13 +108,16 @@ pub fn run() -> Result<()> {
     let place = place()?;
     let option = |name| std::env::args().skip_while(|arg| arg != name).nth(1);
     let (place, only) = (place.path(), option("--only").unwrap_or_default());
-    let replicated = |program| {
+    let replicated = || {
         disk::compare(place)?;
         println!();
-        replicated::compare(place, program, &only)
+        replicated::compare(place, &only)
     };
     match option("--against").as_deref() {
-        Some("replicated-redis") => replicated(replicated::program().context(replicated::NEEDED)?),
+        Some("replicated-redis") => {
+            ensure!(replicated::is_installed(), replicated::NEEDED);
+            replicated()
+        }
         Some("single-redis") => pairs::run_single(place, &only),
         Some(other) => pairs::run(place, other, &only),
         None if std::env::args().any(|arg| arg == "--work") => work::run(&place.join("work")),
@@ -123,10 +126,13 @@ pub fn run() -> Result<()> {
             println!();
             work::run(&place.join("work"))?;
             println!();
-            if let Some(program) = replicated::program() {
-                return replicated(program);
+            if replicated::is_installed() {
+                return replicated();
             }
-            println!("Redis with replicas is left out: {}.\n", replicated::NEEDED);
+            println!(
+                "Valkey with replicas is left out: {}.\n",
+                replicated::NEEDED
+            );
             disk::compare(place)
         }
     }

@@ -116,21 +116,23 @@ fn benchmark(sides: &[Subject], load: Load) -> Result<Vec<Vec<Run>>> {
         requests = requests.min(redis::requests_for(side.port, load, seconds)?);
         wait_until_idle(side)?;
     }
-    in_turn(sides, pairs, |port| redis::benchmark(port, load, requests))
+    in_turn(sides, pairs, |side| {
+        redis::benchmark(side.port, load, requests)
+    })
 }
 
 /// The runs of each side.
 pub fn in_turn(
     sides: &[Subject],
     pairs: usize,
-    run: impl Fn(u16) -> Result<Seen>,
+    run: impl Fn(&Subject) -> Result<Seen>,
 ) -> Result<Vec<Vec<Run>>> {
     let mut runs = vec![Vec::new(); sides.len()];
     // Each is first in turn.
     for at in (0..pairs).flat_map(|first| (first..first + sides.len()).map(|at| at % sides.len())) {
         let (side, leader) = (&sides[at], &sides[at].processes[..1]);
         let before = Usage::of(leader)?.processor;
-        let seen = run(side.port)?;
+        let seen = run(side)?;
         wait_until_idle(side)?;
         let processor_us = (Usage::of(leader)?.processor - before)
             .max(TICK)

@@ -71,10 +71,16 @@ pub fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
         Operation::Job => return jobs(port, load, requests),
         Operation::Script => &["EVAL", SCRIPT, "1", "limit:__rand_int__"],
     };
-    let mut command = Command::new("redis-benchmark");
+    let mut command = command("redis-benchmark", port, load);
+    command.args(["-n", &requests.to_string()]);
+    measure(command.args(what), requests)
+}
+
+/// `program` is `redis-benchmark` or `valkey-benchmark`.
+pub fn command(program: &str, port: u16, load: Load) -> Command {
+    let mut command = Command::new(program);
     command.args(["--csv", "-p", &port.to_string()]);
     for (flag, number) in [
-        ("-n", requests),
         ("-c", load.connections.into()),
         ("-P", load.pipeline.into()),
         ("-d", load.value as u64),
@@ -82,7 +88,7 @@ pub fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
     ] {
         command.args([flag, &number.to_string()]);
     }
-    measure(command.args(what), requests)
+    command
 }
 
 fn jobs(port: u16, load: Load, jobs: u64) -> Result<Seen> {
@@ -93,7 +99,7 @@ fn jobs(port: u16, load: Load, jobs: u64) -> Result<Seen> {
     measure(&mut command, jobs)
 }
 
-fn measure(command: &mut Command, requests: u64) -> Result<Seen> {
+pub fn measure(command: &mut Command, requests: u64) -> Result<Seen> {
     let output = command.output()?;
     let text = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
