@@ -119,8 +119,8 @@ struct Wait {
 }
 
 impl Wait {
-    /// `mark` changes with each progress.
-    fn advance(&mut self, span: Duration, has_work: bool, mark: u64) {
+    /// Of `span`, only `counted` makes a wait longer. `mark` changes with each progress.
+    fn advance(&mut self, (span, counted): (Duration, Duration), has_work: bool, mark: u64) {
         self.gap = if has_work {
             Duration::ZERO
         } else {
@@ -129,7 +129,7 @@ impl Wait {
         if std::mem::replace(&mut self.mark, mark) != mark || self.gap > LONGEST_GAP {
             self.lasting = Duration::ZERO;
         } else if has_work {
-            self.lasting = self.lasting + span;
+            self.lasting = self.lasting + counted;
         }
     }
 }
@@ -173,21 +173,26 @@ impl Health {
         let leader = raft.leader();
         let of_leader = leader.and_then(|leader| self.recent_report(leader));
         let is_leader_working = leader.is_some_and(|leader| seen.working.contains(&leader));
-        let is_leader_busy = replica.waits.is_busy()
-            || of_leader.is_some_and(|report| report.is_busy || report.working.contains(&id));
+        let is_sending = of_leader.is_some_and(|report| report.working.contains(&id));
+        let is_leader_busy = replica.waits.is_busy() || of_leader.is_some_and(|it| it.is_busy);
 
         let commit = (self.peers_within(PeerReport::LIFE).map(|(_, it)| it.commit)).max();
         let is_member = raft.standing() != Standing::NonMember && !replica.shared.has_stopped();
         let is_behind = is_member && !leads && commit > Some(replica.applied().index);
         self.catching_up
-            .advance(span, is_behind, catch_up_mark(replica));
+            .advance((span, span), is_behind, catch_up_mark(replica));
         let writes = seen.writes;
-        self.writes
-            .advance(span, is_member && writes.are_waiting, writes.answered);
+        // A queue at the leader explains a wait, but doesn't show that this server's writes reach it.
+        let waited = if is_leader_busy { Duration::ZERO } else { span };
+        self.writes.advance(
+            (span, waited),
+            is_member && writes.are_waiting,
+            writes.answered,
+        );
         if is_leader_working || !is_behind {
             self.catching_up.lasting = Duration::ZERO;
         }
-        if is_leader_working || is_leader_busy {
+        if is_leader_working || is_sending {
             self.writes.lasting = Duration::ZERO;
         }
 
