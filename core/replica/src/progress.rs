@@ -233,8 +233,10 @@ impl Replica {
         let peer = self.waits.peers.get_or_default(from);
         peer.on_slow_write(progress.slow_write);
         if progress.stalled_for > Duration::ZERO {
+            // The first report after a link was mended may tell of a stall that is just ending.
+            let heard = (peer.present_stall()).map_or(STALL, |it| it.lasting + it.reported_ago);
             let stall = peer.stall.get_or_insert_default();
-            stall.lasting = progress.stalled_for.min(peer.able_for);
+            stall.lasting = progress.stalled_for.min(peer.able_for).min(heard);
             stall.reported_ago = Duration::ZERO;
             if raft.leader() == Some(from) {
                 self.note_stalled_leader();
@@ -309,7 +311,8 @@ impl Replica {
                 && raft.membership().is_voter(it.node)
                 && !on_hold.contains(&it.node)
         }));
-        able.sort_by_key(|it| (peer(it.node).stall.is_none(), it.matched, it.round));
+        let well_for = |node| peer(node).stall.map_or(REST, |it| it.reported_ago);
+        able.sort_by_key(|it| (well_for(it.node), it.matched, it.round));
         able.into_iter().map(|it| it.node).collect()
     }
 

@@ -26,7 +26,8 @@ const FORMAT: usize = 8;
 /// Without the zeros of unused space.
 fn files(folder: &Path) -> Result<BTreeMap<String, bytes::Bytes>> {
     let disk = Directory::open(folder)?;
-    let files = disk.list().into_iter();
+    // The host writes this file, and the replica does not.
+    let files = (disk.list().into_iter()).filter(|file| file.name != "members.json");
     files
         .map(|file| {
             let content = disk.read(&file.name)?;

@@ -3,19 +3,26 @@
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Node, Place, World};
-use flotilla_types::Level;
+use flotilla_types::{Level, NodeId};
 
 /// More than the entry of a request has in a run without faults.
 pub(super) const ENTRY_BYTES: u64 = 400;
 
 /// Returns whose folder is too large. It is largest when a snapshot has become durable.
-pub(super) fn observe(world: &World, step: &Step, entry_bytes: u64) -> Option<String> {
+pub(super) fn observe(
+    world: &World,
+    step: &Step,
+    entry_bytes: u64,
+    is_bounded: impl Fn(NodeId) -> bool,
+) -> Option<String> {
     let is_paced = world.current_scenario().server.level > Level::ONE;
     step.events
         .iter()
         .filter(|_| is_paced)
         .find_map(|event| match (event.place, &event.kind) {
-            (Place::Node(node), SimEventKind::Replica(Event::SnapshotDurable { .. })) => {
+            (Place::Node(node), SimEventKind::Replica(Event::SnapshotDurable { .. }))
+                if is_bounded(node) =>
+            {
                 too_large(world, world.node(node), entry_bytes)
             }
             _ => None,

@@ -65,10 +65,7 @@ impl Lasting {
         self.alerts.observe(world, step);
         let wrong = first([
             ("Bounded work", self.work.observe(world, step)),
-            (
-                "Folder",
-                folders::observe(world, step, self.health.largest_entry),
-            ),
+            ("Folder", self.too_large_folder(world, step)),
             ("Orders", self.orders.observe(world, step)),
             ("Expired keys", self.expired.observe(world, step)),
             ("Late writes", self.late_writes.observe(world, step)),
@@ -76,6 +73,11 @@ impl Lasting {
         ]);
         let is_due = step.time >= self.next_look || matches!(step.cause, Cause::Action(_));
         wrong.or_else(|| is_due.then(|| self.look(world))?)
+    }
+
+    fn too_large_folder(&self, world: &World, step: &Step) -> Option<String> {
+        let is_bounded = |node| !self.health.hung_snapshots.contains(&node);
+        folders::observe(world, step, self.health.largest_entry, is_bounded)
     }
 
     fn look(&mut self, world: &World) -> Option<(&'static str, String)> {

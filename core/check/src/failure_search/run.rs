@@ -281,7 +281,7 @@ impl CheckedRun {
             (
                 "Folder",
                 is_calm
-                    .then(|| folders::observe(world, step, folders::ENTRY_BYTES))
+                    .then(|| folders::observe(world, step, folders::ENTRY_BYTES, |_| true))
                     .flatten(),
             ),
             ("Expiry", self.expiry.observe(world, step)),

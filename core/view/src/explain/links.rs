@@ -121,13 +121,13 @@ pub(super) fn stalled(
         size(limit),
         span(STALL_LASTS)
     );
-    story("link-full", caption, Some(reason))
+    story("message-stuck", caption, Some(reason))
 }
 
 pub(super) fn stuck(place: Place, kind: MessageKind, to: NodeId) -> Explanation {
     let caption = sentence(format!("{} from {place} to {to} is stuck", a_message(kind)));
     let reason = "It waits behind a message that is too large for the link.";
-    trace("link-full", caption, Some(reason.into()))
+    trace("message-stuck", caption, Some(reason.into()))
 }
 
 pub(super) fn stalled_closed(place: Place, to: NodeId) -> Explanation {

@@ -116,7 +116,7 @@ fn a_disk_that_hangs_is_told_with_its_end_or_without_one() {
     expect![[r#"
         A disk still hangs at the end of these 4 seconds
         The disk of the leader n1 hung (1x)
-          A sync has not returned for 2.9 s, and still hangs at the end. n1 handed over leadership to n3 after 2.1 s.
+          A sync has not returned for 3.3 s, and still hangs at the end. n1 handed over leadership to n3 after 3.1 s.
           No command waited more than 124 ms for it.
         ----
         1 incident in these 4 seconds
@@ -137,7 +137,7 @@ fn a_disk_that_hangs_is_told_with_its_end_or_without_one() {
           A sync has not returned for 2.9 s, and still hangs at the end. No majority was left.
           1 command waited for 3 s.
     "#]].assert_eq(&around_a_write(&[
-        &[hang],
+        &[(500, hang.1)],
         &[hang, (2_500, "'resume_disk', node = 1")],
         &[(900, "'hang_disk', node = 3"), (2_500, "'kill', node = 3")],
         &[hang, (900, "'hang_disk', node = 2"), (900, "'hang_disk', node = 3")],

@@ -1,9 +1,9 @@
 //! What the simulator knows: which servers and links are healthy, and since when.
 
 use flotilla_raft::Membership;
-use flotilla_sim::internal::{Action, Bandwidth, Cause, Scenario, Step};
+use flotilla_sim::internal::{Action, Bandwidth, Cause, DiskPart, Scenario, Step};
 use flotilla_sim::{Address, Application, Latency, Node, World};
-use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};
+use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet, Term};
 use std::sync::Arc;
 
 /// More than an entry needs besides its values.
@@ -27,6 +27,8 @@ pub(super) struct Health {
     pub acted_at: Instant,
     /// The latest one that may rightly depose a healthy leader.
     pub ordered_at: Instant,
+    /// Those whose log has worked while their snapshot hung. Only a leader can hold writes back then.
+    pub hung_snapshots: SmallSet<NodeId>,
     /// The longest sync of each disk, and when the last such sync ends.
     syncs: SmallMap<NodeId, (Duration, Instant)>,
 }
@@ -200,8 +202,13 @@ impl Health {
             let device = node.device();
             let writing = device.bandwidth().map(|it| it.time_for(self.largest_entry));
             let sync = times(device.slowness().into(), usual) + writing.unwrap_or_default();
+            if device.hangs_in(DiskPart::Snapshot) && !device.hangs_in(DiskPart::Log) {
+                self.hung_snapshots.insert(node.id());
+            }
             let known = self.syncs.get_or_default(node.id());
-            if sync >= known.0 || now > known.1 {
+            let raft = node.replica().map(|it| it.raft());
+            let is_idle = raft.is_none_or(|it| it.durable_last() >= it.log().last().index);
+            if sync >= known.0 || (now > known.1 && is_idle) {
                 *known = (sync, now + sync);
             }
         }

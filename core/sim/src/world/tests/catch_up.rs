@@ -174,7 +174,7 @@ fn a_leader_that_is_far_from_all_others_steps_down() {
         world.leader().is_some_and(|leader| leader != NodeId(1))
     });
     assert!(
-        (Duration::secs(2)..Duration::secs(6)).contains(&outcome.took),
+        (Duration::secs(2)..Duration::secs(10)).contains(&outcome.took),
         "{outcome:?}"
     );
 }

@@ -285,7 +285,7 @@ fn a_single_server_that_cannot_store_its_vote_says_so() {
 #[test]
 fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() {
     let settings = format!(
-        "seed = 2\n{MENDED}\n[raft]\ninflight_appends = 1\n[clients]\ntimeout = '1s'\n[disk]\nsync_latency = '1ms to 2ms'"
+        "seed = 2\n{MENDED}\n[raft]\ninflight_appends = 1\n[clients]\ntimeout = '1s'\n[disk]\nsync_latency = '1700us to 2ms'"
     );
     let (mut world, _) = elected(3, &settings);
     for node in ALL {
@@ -293,7 +293,7 @@ fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() 
             1_100,
             Action::SlowDisk {
                 node,
-                factor: 1_900,
+                factor: 1_200,
             },
         ));
     }

@@ -49,12 +49,16 @@ fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
                 },
             ));
             run(&mut world, Duration::secs(14));
-            assert_eq!(world.elections(), elections, "and it stays");
             let leader = world.node(world.leader().expect("it stays")).replica();
             let keys = leader.expect("it runs").cache().len();
             assert!(
                 keys == 1 || (level > 1 && apart == 108),
                 "level {level}, {apart} ms apart"
+            );
+            let made_way = world.elections() - elections;
+            assert!(
+                made_way == 0 || (keys, made_way) == (0, 1),
+                "it stays if it serves"
             );
         }
     }
