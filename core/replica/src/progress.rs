@@ -228,7 +228,10 @@ impl Replica {
         if matches!(raft.role(), Role::Leader(leader) if leader.progress.iter().any(is_needed))
             && progress.is_working
         {
-            self.waits.on_progress(Work::Committing);
+            // Its answers wait behind those bytes, or for that command.
+            for work in [Work::Committing, Work::LearningTime, Work::Reads] {
+                self.waits.on_progress(work);
+            }
         }
         let peer = self.waits.peers.get_or_default(from);
         peer.on_slow_write(progress.slow_write);
@@ -370,6 +373,9 @@ impl Replica {
             let has_moved = std::mem::take(&mut wait.has_moved) || wait.mark != mark;
             // Requests wait for the entries before them, and these are judged themselves.
             let is_request = !matches!(work, Work::Storing | Work::Committing);
+            if has_moved && is_request {
+                wait.behind = last;
+            }
             if has_moved || (is_request && done < wait.behind) {
                 (wait.mark, wait.lasting, wait.counted) = (mark, Duration::ZERO, Duration::ZERO);
             } else {

@@ -397,6 +397,27 @@ fn the_bytes_of_an_entry_on_slow_links_are_progress() {
 }
 
 #[test]
+fn reads_that_wait_behind_a_slow_entry_cause_no_election() {
+    let (mut world, leader) = elected(
+        5,
+        &format!("{MENDED}\n[clients]\ncount = 2\nwindow = 16\ntimeout = '10s'"),
+    );
+    let link = "do = 'set_link', from = L, latency = '20ms', bandwidth = '100 kbit/s'";
+    let large = "keys = 1, reads_percent = 0, value_least = 60000, value_most = 60000";
+    plan(
+        &mut world,
+        &format!(
+            "{{ at = '1s', {link}, to = F }}, {{ at = '1s', {link}, to = G }},
+            {{ at = '1s', do = 'workload', client = 1, rate = 100, keys = 1, reads_percent = 100, path = 'quorum' }},
+            {{ at = '3s', do = 'workload', client = 2, for = '150ms', rate = 10, gaps = 'constant', {large} }}"
+        ),
+    );
+    run(&mut world, Duration::secs(12));
+    let keys = world.node(leader).replica().expect("it runs").cache().len();
+    assert_eq!((world.elections(), keys), (1, 1));
+}
+
+#[test]
 fn a_follower_that_cannot_reach_its_leader_is_not_ready() {
     let (mut world, leader) = like_real(5, "1ms");
     plan(&mut world, "{ at = '1s', do = 'cut', from = F, to = L }");
