@@ -219,7 +219,7 @@ impl Waits {
 impl Replica {
     /// Long election timeouts mean long round trips, and those are no stall.
     pub(crate) fn patience(&self) -> Duration {
-        PATIENCE.max(self.shared.config.raft.election_timeout_max.times(4))
+        PATIENCE.max(self.shared.config.raft.election_timeout_max.times(3))
     }
 
     pub(crate) fn on_peer_progress(&mut self, from: NodeId, progress: PeerProgress) {

@@ -110,7 +110,7 @@ impl Elections {
         });
         self.overtaken = leader.map(|_| self.overtaken.unwrap_or(world.now()));
         let (leader, since) = leader.zip(self.overtaken)?;
-        // Distant servers have long timeouts, and wait for four of them.
+        // Distant servers have long timeouts, and wait for three of them.
         let timeout = world.current_scenario().server.raft.election_timeout_max;
         (world.now() > since.max(health.acted_at) + HANDS_OVER.max(times(6, timeout)) + TAKES_OVER)
             .then(|| format!("{leader} still leads, and since {since} a majority has stored what its disk has not"))
