@@ -57,7 +57,7 @@ export class RuleSource {
       ]);
       if (left === undefined || opened !== shown.opened) return;
       if (!(await this.#showIgnored(decision.bug))) {
-        const remark = 'The known bug is on, but no recent step was found in which it skips a rule.';
+        const remark = 'The known bug is on, but it has skipped no rule in the latest steps.';
         this.panel.drop('why');
         this.#show({ rule: decision.rule, decision: { ...decision, numbers: '', remark } });
       }

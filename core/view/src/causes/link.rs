@@ -100,6 +100,11 @@ pub(crate) enum Reason {
     Paused {
         node: NodeId,
     },
+    /// The server got a fault that lets it run without progress, and still has it.
+    Hindered {
+        node: NodeId,
+        by: Hindrance,
+    },
     /// The link was cut, and still is.
     Cut {
         from: NodeId,
@@ -123,6 +128,13 @@ pub(crate) enum Reason {
     },
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Hindrance {
+    HangingDisk,
+    Throttle,
+    StalledConnection,
+}
+
 impl Reason {
     /// Where the earlier and the later step happened. `effect` is the place of the later event.
     pub fn places(&self, effect: Place) -> (Place, Place) {
@@ -140,9 +152,10 @@ impl Reason {
             Reason::Stored { leader, .. } | Reason::Proposed { leader, .. } => {
                 (Place::Node(*leader), Place::Node(*leader))
             }
-            Reason::Down { node } | Reason::Paused { node } | Reason::SteppedDown { node } => {
-                (Place::Node(*node), effect)
-            }
+            Reason::Down { node }
+            | Reason::Paused { node }
+            | Reason::Hindered { node, .. }
+            | Reason::SteppedDown { node } => (Place::Node(*node), effect),
             Reason::ClientTimer { client } | Reason::Invoked { client, .. } => {
                 ((*client).into(), effect)
             }

@@ -8,7 +8,7 @@ mod open_causes;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use link::{Link, Reason, SentMessage};
+pub(crate) use link::{Hindrance, Link, Reason, SentMessage};
 pub(crate) use open_causes::{OpenCauses, RunObserver};
 
 use super::explain::causes as words;

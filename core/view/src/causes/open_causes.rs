@@ -3,7 +3,7 @@
 //! From that follows what led to each step. It is part of the timeline's checkpoints, so a replay knows
 //! the causes of its first step, however old they are.
 
-use super::link::{Link, Reason, SentMessage};
+use super::link::{Hindrance, Link, Reason, SentMessage};
 use crate::model::MessageKind;
 use crate::series::Series;
 use crate::stage::Recent;
@@ -91,6 +91,8 @@ struct ServerCauses {
     superseded: Option<u64>,
     /// Since when it is paused.
     paused: Option<u64>,
+    /// Since when it has each of these faults.
+    hindered: SmallMap<Hindrance, u64>,
     /// When its latest pause ended.
     resumed: Option<u64>,
     /// The leader that it follows, or followed last.
@@ -289,6 +291,22 @@ impl OpenCauses {
             ) => {
                 self.explain_raft(world, (node, at), event);
             }
+            (
+                SimEventKind::Replica(flotilla_replica::internal::Event::MakesWay { .. }),
+                Place::Node(node),
+            ) => {
+                self.hindrances(node, explains);
+            }
+            (
+                SimEventKind::Replica(flotilla_replica::internal::Event::MakesWayFor {
+                    follower,
+                    ..
+                }),
+                Place::Node(node),
+            ) => {
+                self.hindrances(node, explains);
+                self.hindrances(*follower, explains);
+            }
             (SimEventKind::MessageLost { to, why, .. }, _) if *why == LossReason::ReceiverDown => {
                 if let Address::Node(node) = to
                     && let Some(step) = self.server(*node).down
@@ -339,6 +357,7 @@ impl OpenCauses {
                 CampaignReason::AskedByLeader { .. } => {}
             },
             flotilla_raft::internal::Event::BecameLeader { .. } => self.votes(node, step, explains),
+            flotilla_raft::internal::Event::SteppedDown { .. } => self.hindrances(node, explains),
             flotilla_raft::internal::Event::BecameFollower {
                 why: FollowReason::QuorumLost { heard, .. },
                 ..
@@ -354,6 +373,12 @@ impl OpenCauses {
                 ..
             } => self.committed((node, *to), matched, (step, place)),
             _ => {}
+        }
+    }
+
+    fn hindrances(&mut self, node: NodeId, explains: Option<usize>) {
+        for (by, step) in self.server(node).hindered.clone().iter() {
+            self.link(*step, explains, Reason::Hindered { node, by: *by });
         }
     }
 
@@ -571,6 +596,24 @@ impl ServerCauses {
             SimEventKind::Replica(flotilla_replica::internal::Event::Superseded { .. }) => {
                 self.stop(step);
                 self.superseded = Some(step);
+            }
+            SimEventKind::DiskHangs | SimEventKind::DiskPartHangs { .. } => {
+                self.hindered.insert(Hindrance::HangingDisk, step);
+            }
+            SimEventKind::DiskResumed { .. } => {
+                self.hindered.remove(&Hindrance::HangingDisk);
+            }
+            SimEventKind::Throttled { .. } => {
+                self.hindered.insert(Hindrance::Throttle, step);
+            }
+            SimEventKind::ThrottlingStopped => {
+                self.hindered.remove(&Hindrance::Throttle);
+            }
+            SimEventKind::ConnectionStalled { .. } => {
+                self.hindered.insert(Hindrance::StalledConnection, step);
+            }
+            SimEventKind::StalledConnectionClosed { .. } => {
+                self.hindered.remove(&Hindrance::StalledConnection);
             }
             SimEventKind::Paused => self.paused = Some(step),
             SimEventKind::Resumed { .. } => {

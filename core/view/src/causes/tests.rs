@@ -141,6 +141,9 @@ fn is_right(reason: &Reason, cause: &Step, effect: &Step) -> bool {
         Reason::Paused { node } => has(cause, Place::Node(*node), |what| {
             *what == SimEventKind::Paused
         }),
+        Reason::Hindered { node, .. } => has(cause, Place::Node(*node), |what| {
+            what.is_fault() || matches!(what, SimEventKind::ConnectionStalled { .. })
+        }),
         Reason::Written { node, write } => has(
             cause,
             Place::Node(*node),
@@ -460,6 +463,31 @@ fn an_election_that_is_tried_again_names_the_faults_at_once() {
         The link from n3 to n4 has been cut since then.
         The link from n5 to n3 has been cut since then."#]]
     .assert_eq(&sentences.join("\n"));
+}
+
+#[test]
+fn a_hand_over_without_progress_leads_back_to_the_fault() {
+    for (scenario, fault) in [
+        (
+            include_str!("../../../../tests/scenarios/small-messages.toml"),
+            "n1's connection stalled",
+        ),
+        (
+            include_str!("../../../../tests/scenarios/hanging-disk.toml"),
+            "n1's disk hung",
+        ),
+    ] {
+        let (timeline, steps) = run(scenario);
+        let hands_over = find(&steps, |event| {
+            let SimEventKind::Replica(flotilla_replica::internal::Event::Raft(raft)) = &event.kind
+            else {
+                return false;
+            };
+            matches!(raft, flotilla_raft::internal::Event::TransferStarted { .. })
+        });
+        let why = why(&timeline, hands_over, 400).expect("there is such an event");
+        assert_eq!(why.causes[0].short, fault);
+    }
 }
 
 #[test]

@@ -2,12 +2,12 @@
 
 use super::ms;
 use super::world::a_message;
-use crate::causes::{Reason, SentMessage};
+use crate::causes::{Hindrance, Reason, SentMessage};
 use crate::model::{MessageKind, ReasonKind};
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::internal::{Cause, SimEvent, SimEventKind};
-use flotilla_types::Instant;
+use flotilla_types::{Instant, NodeId};
 
 /// What a reason is called, its message, and its sentence, which stands beside the earlier step. The two
 /// instants are those of the earlier and of the later step.
@@ -109,6 +109,10 @@ pub(crate) fn reason(
             ReasonKind::Silence,
             format!("{node} has been paused since then."),
         ),
+        Reason::Hindered { node, by } => (
+            ReasonKind::Silence,
+            format!("{} here, and progress has stopped.", hindrance(*node, *by)),
+        ),
         Reason::Cut { from, to } => (
             ReasonKind::Silence,
             format!("The link from {from} to {to} has been cut since then."),
@@ -207,6 +211,7 @@ pub(crate) fn short(reason: &Reason) -> String {
         Reason::Queued { node } => format!("{node} received it"),
         Reason::Resumed { node } => format!("{node} resumed"),
         Reason::Paused { node } => format!("{node} paused"),
+        Reason::Hindered { node, by } => hindrance(*node, *by),
         Reason::Cut { from, to } => format!("link from {from} to {to} cut"),
         Reason::Lost { from, to } => format!("message from {from} to {to} lost"),
         Reason::SteppedDown { node } => format!("{node} stepped down"),
@@ -233,5 +238,13 @@ pub(crate) fn origin(cause: &Cause, by_hand: bool) -> String {
             format!("A program sends this to n{}.", client.0)
         }
         Cause::Recorded(_) => "The recording doesn't say what led to this.".into(),
+    }
+}
+
+fn hindrance(node: NodeId, by: Hindrance) -> String {
+    match by {
+        Hindrance::HangingDisk => format!("{node}'s disk hung"),
+        Hindrance::Throttle => format!("{node} was throttled"),
+        Hindrance::StalledConnection => format!("{node}'s connection stalled"),
     }
 }
