@@ -1,10 +1,8 @@
 //! The connections between servers.
 
 pub(crate) mod bootstrap;
-pub(crate) mod duplicates;
 pub(crate) mod lookup;
 pub(crate) mod network;
 pub(crate) mod note;
 pub mod peer;
 pub(crate) mod repeater;
-pub(crate) mod round_trips;

@@ -56,12 +56,15 @@ impl Inputs {
     /// Whether the leader may soon take the waiting pieces for lost.
     fn is_disk_behind(&self, replica: &Replica, now: Instant) -> bool {
         now.since(self.piece_taken_at).times(2) >= replica.config().raft.election_timeout_min
-            && !replica.shared.release.has(FormerBehavior::StallsByCause)
+            && !replica
+                .shared
+                .release
+                .has(FormerBehavior::WaitingPiecesRepeated)
     }
 }
 
 /// This heartbeat overtakes pieces. If its answer named its round, the leader would send them again, and the copies
-/// would fill the memory.
+/// would fill the memory. Released leaders know no answer that says that pieces wait, and round 0 confirms nothing.
 fn forget_round(input: &mut Input) {
     if let Input::Message(envelope) = input
         && let Message::SnapshotRequest(heartbeat) = &mut envelope.message

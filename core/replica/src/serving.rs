@@ -118,7 +118,7 @@ impl Replica {
         let needs_time = shared.leads_in().is_some()
             && shared.shutdown.is_none()
             && self.level() > Level::ONE
-            && !shared.release.has(FormerBehavior::StallsByCause);
+            && !shared.release.has(FormerBehavior::HeldWritesIgnoreTime);
         self.snapshots.may_release(shared) && !(needs_time && self.lacks_time())
     }
 

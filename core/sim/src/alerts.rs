@@ -68,7 +68,7 @@ impl Alerts {
         for Report { from, peer, health } in reports {
             if !peer.has_other_founding(replica) {
                 self.readiness.on_report(&peer);
-                (self.monitor.health).on_report(from, peer.commit, health, now);
+                (self.monitor.health).on_report(from, peer.commit, Some(health), now);
             }
             self.monitor.on_report(from, &peer, now);
         }

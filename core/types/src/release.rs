@@ -74,6 +74,12 @@ pub enum FormerBehavior {
     NoLongStrings,
     /// A leader makes way only if its log's disk hangs or it is far from all others, and a server's health ignores progress.
     StallsByCause,
+    /// Only a snapshot that is due waits until the log has removed older ones. One for a repair or an operator does not.
+    OnlyDueSnapshotsWait,
+    /// A leader repeats the pieces of a snapshot that wait for a follower's disk.
+    WaitingPiecesRepeated,
+    /// After a pause, a leader proposes the writes that it has held before it knows the time again.
+    HeldWritesIgnoreTime,
     /// A status that takes longer than an election timeout tells nothing: no level, and no time for stale reads.
     SlowStatusesIgnored,
     /// One step answers all reads that are confirmed, however large their replies are.
@@ -114,6 +120,9 @@ impl Release {
             | FormerBehavior::LateTransfersCount
             | FormerBehavior::NoLongStrings
             | FormerBehavior::StallsByCause
+            | FormerBehavior::OnlyDueSnapshotsWait
+            | FormerBehavior::WaitingPiecesRepeated
+            | FormerBehavior::HeldWritesIgnoreTime
             | FormerBehavior::SlowStatusesIgnored
             | FormerBehavior::ReadsAnsweredAtOnce
             | FormerBehavior::NoPrimaryNames => Release::V0_4,

@@ -2,14 +2,13 @@
 //! ignores a note that it can't read, and takes a missing field for empty.
 
 use super::peer::{Frame, Link};
-use super::round_trips::Times;
 use crate::clients::announce::SentinelReport;
 use crate::operators::catch_up::CatchUp;
 use crate::operators::info;
 use crate::operators::limits::Limits;
 use flotilla_raft::Standing;
 use flotilla_replica::PeerReport;
-use flotilla_replica::internal::HealthReport;
+use flotilla_replica::internal::{HealthReport, Times};
 use flotilla_types::{ClusterId, Index, Level};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -7,11 +7,9 @@ use super::timed::calendar;
 use super::{Asker, Host, Inbox, Inquiry, folder};
 use crate::cli::settings::ServerSettings;
 use crate::clients::announce::announcement;
-use crate::cluster::duplicates::Duplicates;
 use crate::cluster::network::Network;
 use crate::cluster::note::{Note, Report};
 use crate::cluster::peer::Traffic;
-use crate::cluster::round_trips::RoundTrips;
 use crate::operators::backup::Backup;
 use crate::operators::catch_up::CatchUps;
 use crate::operators::http::{Observed, Probe};
@@ -22,7 +20,7 @@ use crate::operators::{advice, alerts, info, metrics};
 use crate::security::renewal::Renewal;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::internal::{Event, HealthReport, Monitor};
+use flotilla_replica::internal::{Duplicates, Event, Monitor, RoundTrips};
 use flotilla_replica::{Founders, HostFacts, NotReady, PeerReport, Readiness, Replica, StopError};
 use flotilla_types::{Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
@@ -242,9 +240,10 @@ impl Host {
             operations.known_members.on_report(from.0, sentinel);
         }
         let health = report.health.clone();
-        let health = health.unwrap_or_else(|| HealthReport::assumed_by(self.node));
         if let Some(times) = &report.times.take() {
-            let is_link_full = health.working.contains(&self.node)
+            let is_link_full = health
+                .as_ref()
+                .is_some_and(|it| it.working.contains(&self.node))
                 || operations.facts.connectivity.working.contains(&from);
             (operations.round_trips).on_report(now, self.node, from, times, is_link_full);
         }

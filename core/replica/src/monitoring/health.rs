@@ -29,6 +29,9 @@ const RECENT: Duration = PeerReport::PAUSE.times(2);
 /// A client may pause so long between its attempts.
 const LONGEST_GAP: Duration = Duration::secs(2);
 
+/// A release before 0.5.0 does not report its progress. While work waits for so long, it may be moving a large entry.
+const UNREPORTED_WORK: Duration = Duration::secs(60);
+
 /// What a host has seen since the last update.
 #[derive(Clone, Debug, Default)]
 pub struct Connectivity {
@@ -63,18 +66,6 @@ pub struct HealthReport {
     pub unreachable: Vec<NodeId>,
 }
 
-impl HealthReport {
-    /// A release before 0.5.0 does not say whether it makes progress, so `receiver` assumes that it does.
-    #[must_use]
-    pub fn assumed_by(receiver: NodeId) -> HealthReport {
-        HealthReport {
-            is_busy: true,
-            working: vec![receiver],
-            ..HealthReport::default()
-        }
-    }
-}
-
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum StallCause {
     OwnDisk,
@@ -92,6 +83,8 @@ pub struct Health {
     peers: BTreeMap<NodeId, Peer>,
     catching_up: Wait,
     writes: Wait,
+    /// Since an entry was last applied, whatever the others report.
+    any_work: Wait,
     own: HealthReport,
     /// Work has waited for too long.
     stall: Option<(Work, Duration)>,
@@ -103,7 +96,8 @@ pub struct Health {
 
 #[derive(Clone, Debug)]
 struct Peer {
-    report: HealthReport,
+    /// `None` from a release before 0.5.0.
+    report: Option<HealthReport>,
     commit: Index,
     at: Instant,
     /// Since when its reports have come without a gap.
@@ -136,7 +130,13 @@ impl Wait {
 
 impl Health {
     /// Only for a server with the same founding.
-    pub fn on_report(&mut self, from: NodeId, commit: Index, report: HealthReport, now: Instant) {
+    pub fn on_report(
+        &mut self,
+        from: NodeId,
+        commit: Index,
+        report: Option<HealthReport>,
+        now: Instant,
+    ) {
         let earlier = self
             .peers
             .get(&from)
@@ -155,9 +155,21 @@ impl Health {
         peers.filter(move |(_, peer)| self.updated_at.since(peer.at) <= age)
     }
 
+    fn reports_within(&self, age: Duration) -> impl Iterator<Item = (NodeId, &HealthReport)> {
+        (self.peers_within(age)).filter_map(|(node, peer)| Some((node, peer.report.as_ref()?)))
+    }
+
     fn recent_report(&self, of: NodeId) -> Option<&HealthReport> {
-        let mut peers = self.peers_within(RECENT);
-        peers.find_map(|(node, peer)| (node == of).then_some(&peer.report))
+        (self.reports_within(RECENT)).find_map(|(node, report)| (node == of).then_some(report))
+    }
+
+    /// Whether bytes of a large message from this server, `own`, may be arriving there.
+    fn may_receive(&self, other: NodeId, own: NodeId) -> bool {
+        let peer = self.peers_within(RECENT).find(|(node, _)| *node == other);
+        peer.is_some_and(|(_, peer)| match &peer.report {
+            Some(report) => report.working.contains(&own),
+            None => self.any_work.lasting < UNREPORTED_WORK,
+        })
     }
 
     /// After each [`PeerReport::PAUSE`].
@@ -170,15 +182,21 @@ impl Health {
         }
         let (id, raft) = (replica.id(), replica.raft());
         let leads = replica.shared.leads_in().is_some();
+        let applied = replica.applied().index;
+        self.any_work.advance(
+            (span, span),
+            seen.writes.are_waiting || replica.waits.stall().is_some(),
+            Fingerprint::of(&(applied, applied < raft.log().last().index)),
+        );
         let leader = raft.leader();
         let of_leader = leader.and_then(|leader| self.recent_report(leader));
         let is_leader_working = leader.is_some_and(|leader| seen.working.contains(&leader));
-        let is_sending = of_leader.is_some_and(|report| report.working.contains(&id));
+        let is_sending = leader.is_some_and(|leader| self.may_receive(leader, id));
         let is_leader_busy = replica.waits.is_busy() || of_leader.is_some_and(|it| it.is_busy);
 
         let commit = (self.peers_within(PeerReport::LIFE).map(|(_, it)| it.commit)).max();
         let is_member = raft.standing() != Standing::NonMember && !replica.shared.has_stopped();
-        let is_behind = is_member && !leads && commit > Some(replica.applied().index);
+        let is_behind = is_member && !leads && commit > Some(applied);
         self.catching_up
             .advance((span, span), is_behind, catch_up_mark(replica));
         let writes = seen.writes;
@@ -222,7 +240,7 @@ impl Health {
     fn input_about(&self, from: NodeId, replica: &Replica) -> Option<Input> {
         let report = self.recent_report(from);
         let at_least = |least, time: Option<Duration>| time.filter(|it| *it >= least);
-        let receives = report.is_some_and(|it| it.working.contains(&replica.id()));
+        let receives = self.may_receive(from, replica.id());
         let progress = PeerProgress {
             is_working: replica.shared.leads_in().is_some()
                 && (receives || self.own.working.contains(&from)),
@@ -290,8 +308,8 @@ impl Health {
     }
 
     fn cause(&self, replica: &Replica, is_far: bool) -> Option<StallCause> {
-        let hanging = (self.peers_within(PeerReport::LIFE))
-            .filter_map(|(node, peer)| (peer.report.longest_write >= STALL).then_some(node));
+        let hanging = (self.reports_within(PeerReport::LIFE))
+            .filter_map(|(node, report)| (report.longest_write >= STALL).then_some(node));
         let hanging = Vec::from_iter(hanging);
         let jump = replica.monitoring.clock_jump();
         let was_paused = jump.is_some_and(|(at, _)| self.updated_at.since(at) < RECENT);
@@ -316,8 +334,7 @@ impl Health {
     /// `own` is this server.
     #[must_use]
     pub fn impaired(&self, own: NodeId) -> Impaired {
-        let peers = self.peers_within(PeerReport::LIFE);
-        let reports = Vec::from_iter(peers.map(|(node, peer)| (node, &peer.report)));
+        let reports = Vec::from_iter(self.reports_within(PeerReport::LIFE));
         let is_impaired =
             |it: &HealthReport| it.longest_write >= STALL || it.stalled_for > self.limit;
         let all = reports.iter().copied().chain([(own, &self.own)]);

@@ -8,21 +8,25 @@ mod alert;
 mod alerts;
 mod cache_bound;
 mod config;
+mod duplicates;
 mod health;
 pub mod metric;
 mod metrics;
 mod monitor;
 mod observations;
+mod round_trips;
 
 pub(crate) use alert::NEARLY_FULL_PERCENT;
 pub use alert::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
 pub use cache_bound::CacheBound;
 pub use config::AlertsConfig;
+pub use duplicates::Duplicates;
 pub use health::{ClientWrites, Connectivity, Health, HealthReport, Impaired, StallCause};
 pub(crate) use metrics::Waiting;
 pub use metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
 pub use monitor::{HostFacts, Monitor};
 pub(crate) use observations::Observations;
+pub use round_trips::{RoundTrips, Times};
 
 use crate::shared::Shared;
 use flotilla_cache::internal::{RemovalReason, Removed};

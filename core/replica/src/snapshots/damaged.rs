@@ -6,7 +6,6 @@ use crate::event::SnapshotReason;
 use crate::io::{Effects, Envelope};
 use crate::shared::Shared;
 use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
-use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};
 
@@ -67,10 +66,7 @@ impl Snapshots {
     /// Returns whether the log needs a further entry first, because the next snapshot must cover more.
     pub(crate) fn replace_refused(&mut self, shared: &mut Shared, out: &mut Effects) -> bool {
         let Refusals { covers, count } = self.refusals;
-        // If reads hang, followers get nothing of the next snapshot either.
-        let piles_up = shared.log_queue.has_too_many_snapshots()
-            && !shared.release.has(FormerBehavior::StallsByCause);
-        if count < MAX_REFUSALS || covers.index != self.taken_at || piles_up {
+        if count < MAX_REFUSALS || covers.index != self.taken_at {
             return false;
         }
         self.take(shared, SnapshotReason::Damaged, out);

@@ -56,6 +56,18 @@ pub(crate) struct Stored {
     pub(crate) refusals: Refusals,
 }
 
+/// Whether a former release takes this snapshot however many are on the disk.
+fn piles_up(shared: &Shared, why: &SnapshotReason) -> bool {
+    match why {
+        SnapshotReason::LogBytes { .. }
+        | SnapshotReason::LevelRaised
+        | SnapshotReason::Threshold { .. } => {
+            shared.release.has(FormerBehavior::SnapshotsPileUp) && shared.level() < Level::THREE
+        }
+        _ => shared.release.has(FormerBehavior::OnlyDueSnapshotsWait),
+    }
+}
+
 impl Snapshots {
     /// `awaits_repairs` holds all files back until [`Snapshots::on_log_durable`].
     pub(crate) fn new(shared: &Shared, awaits_repairs: bool) -> Snapshots {
@@ -102,12 +114,7 @@ impl Snapshots {
         } else {
             return;
         };
-        // Followers commit without a leader whose log is slow, and only the log removes old snapshots.
-        let piles_up =
-            shared.release.has(FormerBehavior::SnapshotsPileUp) && shared.level() < Level::THREE;
-        if piles_up || !shared.log_queue.has_too_many_snapshots() {
-            self.take(shared, why, out);
-        }
+        self.take(shared, why, out);
     }
 
     /// Replaces entries that the disk has lost by a snapshot. If none covers them, this takes two
@@ -136,6 +143,10 @@ impl Snapshots {
         // Only the known bug `AnswersBeforeCommit` applies entries before they are committed.
         let early = shared.applied.index > shared.raft.commit();
         if shared.applied.index <= self.taken_at || self.queue.is_busy() || early {
+            return;
+        }
+        // Followers commit without a leader whose log is slow, and only the log removes old snapshots.
+        if shared.log_queue.has_too_many_snapshots() && !piles_up(shared, &why) {
             return;
         }
         self.taken_at = shared.applied.index;

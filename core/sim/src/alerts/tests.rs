@@ -398,3 +398,26 @@ fn the_last_server_with_data_says_that_no_leader_can_be_elected() {
     wipe(&mut world, NodeId(3));
     assert!(kinds(world.node(NodeId(1))).contains(&AlertKind::TooManyVotesOnHold));
 }
+
+#[test]
+fn a_leader_that_reports_no_health_excuses_waiting_writes_for_a_minute() {
+    let mut world = world("", "");
+    let mut scenario = Scenario::clone(world.current_scenario());
+    scenario.release = Some(flotilla_types::internal::Release::NEWEST);
+    world = World::of(Arc::new(scenario));
+    run(&mut world, 1_000);
+    let leader = leader(&world);
+    let follower = world
+        .node(NodeId(leader.0 % 3 + 1))
+        .replica()
+        .expect("it runs");
+    let (mut monitor, mut host) = (super::Monitor::default(), super::HostFacts::default());
+    host.connectivity.writes.are_waiting = true;
+    let first_stall = (1..100).find(|second| {
+        let now = Instant::ZERO + Duration::secs(*second);
+        (monitor.health).on_report(leader, follower.applied().index, None, now);
+        monitor.cluster_alerts(follower, now, &host);
+        monitor.health.report().stalled_for > Duration::ZERO
+    });
+    assert_eq!(first_stall, Some(61));
+}

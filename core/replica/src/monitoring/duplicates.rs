@@ -1,35 +1,41 @@
 //! Notices two servers with one number. A server that has moved never reports from its former address again.
 
-use flotilla_replica::PeerReport;
+use crate::peer_report::PeerReport;
 use flotilla_types::{Instant, NodeId};
 use std::collections::BTreeMap;
 
 #[derive(Default)]
-pub struct Duplicates {
-    /// Of each server, the latest address and the one before.
-    addresses: BTreeMap<NodeId, [String; 2]>,
-    /// When a server last returned to the one before.
-    returned_at: BTreeMap<NodeId, Instant>,
-    changed_at: BTreeMap<NodeId, Instant>,
+pub struct Duplicates(BTreeMap<NodeId, Server>);
+
+#[derive(Default)]
+struct Server {
+    /// The latest one, and the one before.
+    addresses: [String; 2],
+    changed_at: Instant,
+    /// When it last returned to the address before.
+    returned_at: Option<Instant>,
 }
 
 impl Duplicates {
     pub fn on_report(&mut self, now: Instant, from: NodeId, address: &str) {
-        let [latest, before] = self.addresses.entry(from).or_default();
+        let server = self.0.entry(from).or_default();
+        let [latest, before] = &mut server.addresses;
         if latest == address {
             return;
         }
-        let changed_at = self.changed_at.insert(from, now);
-        if before == address && changed_at.is_some_and(|at| now.since(at) < PeerReport::LIFE) {
-            self.returned_at.insert(from, now);
+        if before == address && now.since(server.changed_at) < PeerReport::LIFE {
+            server.returned_at = Some(now);
         }
+        server.changed_at = now;
         *before = std::mem::replace(latest, address.into());
     }
 
+    #[must_use]
     pub fn found(&self, now: Instant) -> Vec<(NodeId, [String; 2])> {
-        let recent = (self.returned_at.iter()).filter(|(_, at)| now.since(**at) < PeerReport::LIFE);
-        Vec::from_iter(recent.map(|(node, _)| {
-            let mut both = self.addresses[node].clone();
+        let is_recent = |at| now.since(at) < PeerReport::LIFE;
+        let recent = (self.0.iter()).filter(|(_, it)| it.returned_at.is_some_and(is_recent));
+        Vec::from_iter(recent.map(|(node, server)| {
+            let mut both = server.addresses.clone();
             both.sort();
             (*node, both)
         }))

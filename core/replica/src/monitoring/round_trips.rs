@@ -1,7 +1,7 @@
 //! How far away the other servers are. Each report returns the time in the latest one that has arrived, so this needs no
 //! leader.
 
-use flotilla_replica::PeerReport;
+use crate::peer_report::PeerReport;
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
