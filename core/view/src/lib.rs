@@ -22,6 +22,7 @@
 pub mod record;
 
 mod cache;
+mod catch_up;
 mod causes;
 mod compare;
 mod decision;
@@ -38,6 +39,7 @@ mod logs;
 mod messages;
 mod metrics;
 mod model;
+mod reach;
 mod recovery;
 #[cfg_attr(
     all(clippy, not(test)),

@@ -2,17 +2,24 @@
 
 use super::explain::alerts::explain;
 use super::model::{AlertView, MetricGroup, MetricRow};
+use super::reach::NoWinner;
 use flotilla_replica::Metrics;
+use flotilla_replica::internal::AlertKind;
 use flotilla_replica::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
-use flotilla_sim::Node;
+use flotilla_sim::{Node, World};
 
 /// Worst first.
-pub(super) fn alerts(node: &Node) -> Vec<AlertView> {
+pub(super) fn alerts(world: &World, node: &Node) -> Vec<AlertView> {
     let mut raised: Vec<_> = node.raised_alerts().iter().collect();
     raised.sort_by_key(|raised| core::cmp::Reverse(raised.alert.key().kind.severity()));
     let view = |raised: &flotilla_sim::internal::RaisedAlert| {
         let key = raised.alert.key();
-        let (caption, reason) = explain(node.id(), &raised.alert);
+        let (caption, mut reason) = explain(node.id(), &raised.alert);
+        if key.kind == AlertKind::NoLeader
+            && let Some(why) = NoWinner::find(world)
+        {
+            reason = format!("{} {reason}", why.reason());
+        }
         AlertView {
             name: key.kind.name().into(),
             title: key.kind.title().into(),

@@ -19,13 +19,13 @@ use flotilla_types::{Index, Instant, NodeId, Position};
 /// The newest entries in the details of a server; the rest is counted.
 const MAX_ENTRIES: usize = 200;
 
-pub(super) fn node(node: &Node) -> NodeView {
+pub(super) fn node(world: &World, node: &Node) -> NodeView {
     let failure = match node.status() {
         Status::Failed(failure) => Some(failure.to_string()),
         Status::Up(_) | Status::Down => None,
     };
     match node.replica() {
-        Some(replica) => running(node, replica),
+        Some(replica) => running(world, node, replica),
         None => down(node, failure),
     }
 }
@@ -101,7 +101,7 @@ fn down(node: &Node, failure: Option<String>) -> NodeView {
     }
 }
 
-fn running(node: &Node, replica: &Replica) -> NodeView {
+fn running(world: &World, node: &Node, replica: &Replica) -> NodeView {
     let raft = replica.raft();
     // Servers know only their own clocks.
     let shown_at = |reading: Instant| node.clock().when(reading).0;
@@ -146,7 +146,7 @@ fn running(node: &Node, replica: &Replica) -> NodeView {
         paused: node.input_queue().is_paused(),
         slowness: node.input_queue().slowness(),
         waiting: node.input_queue().waiting() as u64,
-        alerts: metrics::alerts(node),
+        alerts: metrics::alerts(world, node),
     }
 }
 

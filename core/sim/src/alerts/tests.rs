@@ -403,7 +403,7 @@ fn the_last_server_with_data_says_that_no_leader_can_be_elected() {
 fn a_leader_that_reports_no_health_excuses_waiting_writes_for_a_minute() {
     let mut world = world("", "");
     let mut scenario = Scenario::clone(world.current_scenario());
-    scenario.release = Some(flotilla_types::internal::Release::NEWEST);
+    scenario.release = flotilla_types::internal::Release::NEWEST;
     world = World::of(Arc::new(scenario));
     run(&mut world, 1_000);
     let leader = leader(&world);

@@ -188,11 +188,11 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
         ),
         Alert::WallClockDiffers { server, by, is_ahead } => (
             format!(
-                "{server}'s calendar clock is {} {} the cluster's time.",
+                "{server}'s calendar clock is {} {} the time that a majority last reported.",
                 span(*by),
                 if *is_ahead { "ahead of" } else { "behind" }
             ),
-            "Keys expire by the time that a majority has reached, so one wrong clock changes nothing.".into(),
+            format!("Either {server}'s clock is wrong, or the others are, or all were just set. Keys expire by the majority's time."),
         ),
         Alert::QueueEvicted { keys } => (
             format!("{node}'s full cache has evicted {}.", count(*keys, "list or stream", "lists or streams")),

@@ -129,7 +129,7 @@ impl Side {
 
     fn servers(&self) -> impl Iterator<Item = (u32, ServerState)> + '_ {
         self.replay.world().nodes().iter().map(|node| {
-            let view = screen::node(node);
+            let view = screen::node(self.replay.world(), node);
             let state = ServerState {
                 status: view.status,
                 role: view.role,

@@ -142,7 +142,7 @@ impl Session {
         let markers = &self.log.markers;
         let sent = self.page.sent_markers.replace(markers.len());
         let world = self.timeline.world();
-        let nodes = world.nodes().iter().map(screen::node);
+        let nodes = world.nodes().iter().map(|node| screen::node(world, node));
         let nodes = nodes.filter(|view| self.page.nodes.update(view.id, view));
         let nodes = nodes.collect();
         let causes = &self.timeline.observer().open_causes;

@@ -1,8 +1,8 @@
 //! What the stage has to remember of the recent past. It goes back in time with the run.
 
 use super::SHOWN_KEYS;
-use super::catch_up::CatchUps;
 use crate::cache::value_text;
+use crate::catch_up::CatchUps;
 use crate::key::{Key, requests};
 use crate::model::StageCommit;
 use flotilla_cache::internal::RemovalReason;

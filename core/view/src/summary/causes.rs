@@ -2,7 +2,7 @@
 
 use super::faults::{Fault, Kind};
 use super::full_cache::{Change, Filling, Relief};
-use super::incidents::Incident;
+use super::incidents::{AFTERMATH, Incident};
 use super::links::Transfer;
 use super::text::{code, reply_text};
 use super::words::{counted, rounded_size, rounded_span};
@@ -10,6 +10,7 @@ use super::{Summary, ranked};
 use crate::explain::{list, span};
 use crate::journal::End;
 use crate::model::Affected;
+use crate::reach::NoWinner;
 use flotilla_sim::World;
 use flotilla_sim::internal::Bandwidth;
 use flotilla_types::{Duration, NodeId};
@@ -115,13 +116,21 @@ impl Summary {
                 };
                 let disks = if is_one { "disk" } else { "disks" };
                 let title = format!("The {disks} of {} {how}", who.replace("The", "the"));
-                (title, self.syncs(fault, (&name, name == all), &during))
+                (title, self.syncs(incident, (&name, name == all), &during))
             }
             Kind::SlowServer => (
                 format!("{who} was slow"),
                 format!(
                     "{during}, it needed {} for each message.",
                     rounded_span(fault.longest)
+                ),
+            ),
+            Kind::Condition(it) => it.words(&all, is_one, &during),
+            Kind::NoWinner => (
+                "No server could win an election".into(),
+                format!(
+                    "{during}, none could get enough votes. {}",
+                    list(fault.no_winner.iter().map(NoWinner::reason))
                 ),
             ),
             Kind::FullLink => {
@@ -140,19 +149,21 @@ impl Summary {
                 ("The cache was full".into(), text)
             }
             Kind::Errors => self.errors(fault.suspects[0]),
-            Kind::Election => match (fault.server, incident.election.and_then(|it| it.campaign)) {
-                (None, _) => ("The cluster had no leader yet".into(), String::new()),
-                (_, Some((_, None))) => (format!("{who} handed over"), String::new()),
+            Kind::Election => match (fault.server, incident.election) {
+                (None, _) | (_, None) => ("The cluster had no leader yet".into(), String::new()),
+                (_, Some(it)) if it.is_handover() => {
+                    (format!("{who} handed over"), it.reason(&name))
+                }
                 (Some(former), _) if !self.faults.was_recorded(former) => (
                     format!("{who} fell silent"),
                     format!("The recording lacks {name}, so it doesn't show why."),
                 ),
-                _ => (
+                (_, Some(it)) => (
                     format!(
                         "{who} lost {}",
                         if is_one { "its term" } else { "their terms" }
                     ),
-                    format!("Another server did not hear from {name} in time."),
+                    it.reason(&name),
                 ),
             },
             Kind::Waits => {
@@ -180,7 +191,13 @@ impl Summary {
     }
 
     /// The times are rounded as in the events of the syncs.
-    fn syncs(&self, fault: &Fault, (name, is_in_title): (&str, bool), during: &str) -> String {
+    fn syncs(
+        &self,
+        incident: &Incident,
+        (name, is_in_title): (&str, bool),
+        during: &str,
+    ) -> String {
+        let fault = &incident.fault;
         let mut longest = span(fault.longest);
         if !is_in_title {
             longest += &format!(" on {name}");
@@ -200,8 +217,8 @@ impl Summary {
                 ended(end)
             ),
         };
-        let out = &fault.others_out;
-        match !out.is_empty() && 2 * (out.len() + 1) >= self.faults.voters {
+        let out = &fault.cluster.out;
+        match !out.is_empty() && incident.servers().all(|it| fault.cluster.needs(&[it])) {
             true => format!("{what} Without {}, every write needed {name}.", list(out)),
             false => what,
         }
@@ -214,6 +231,9 @@ impl Summary {
         };
         let length = fault.until.unwrap_or(self.now).since(fault.from);
         let end = match fault.until {
+            Some(_) if fault.was_interrupted => {
+                format!("That was interrupted after {}.", rounded_span(length))
+            }
             Some(_) => format!("It caught up after {}.", rounded_span(length)),
             None => "It is still behind at the end.".into(),
         };
@@ -419,6 +439,23 @@ impl Summary {
     }
 
     pub(super) fn leadership(&self, incident: &Incident) -> String {
+        match (incident.has_lost_majority(), incident.election) {
+            (true, None) => "No majority was left.".into(),
+            (true, Some(_)) => format!("No majority was left. {}", self.succession(incident)),
+            (false, _) => self.succession(incident),
+        }
+    }
+
+    /// A leader that has stopped does not lead when it returns, so the next election replaces it, however late that is.
+    fn is_replaced(&self, fault: &Fault) -> bool {
+        let until = match (fault.kind, fault.until) {
+            (Kind::Stopped | Kind::ShutDown, _) | (_, None) => self.now,
+            (_, Some(until)) => until + AFTERMATH,
+        };
+        (self.faults.elections.iter()).any(|it| (fault.from..=until).contains(&it.time))
+    }
+
+    fn succession(&self, incident: &Incident) -> String {
         let fault = &incident.fault;
         match incident.election {
             Some(it) if fault.kind == Kind::HungDisk && it.is_handover() => format!(
@@ -443,13 +480,7 @@ impl Summary {
                 it.leader,
                 rounded_span(it.time.since(fault.from))
             ),
-            None if fault.server.is_some() && incident.has_lost_majority(self.faults.voters) => {
-                "No majority was left.".into()
-            }
-            None if fault.led
-                && fault.kind.is_outage()
-                && self.faults.leader_at(fault.until.unwrap_or(self.now)) == fault.server =>
-            {
+            None if fault.led && fault.kind.is_outage() && !self.is_replaced(fault) => {
                 "No other server was elected.".into()
             }
             None => String::new(),

@@ -289,6 +289,8 @@ impl Summary {
                         (slow(node, took), Some(fault.from + Duration(took / 2)))
                     }
                     Kind::SlowServer
+                    | Kind::Condition(_)
+                    | Kind::NoWinner
                     | Kind::CatchUp
                     | Kind::Snapshot
                     | Kind::FullCache

@@ -1,16 +1,22 @@
 //! Finds faults and elections in the steps of a run. A simulation announces most faults; a recording shows only
 //! their effects.
 
+use super::conditions::Condition;
+use super::elections::{Election, Leadership};
 use super::full_cache::Filling;
 use super::links::{Links, Transfer};
+use super::majority::Cluster;
+use crate::catch_up::CatchUps;
 use crate::journal::End;
+use crate::reach::NoWinner;
 use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{CampaignReason, FollowReason};
+use flotilla_raft::{CampaignReason, FollowReason, Membership};
 use flotilla_replica::internal::Event;
 use flotilla_replica::{DiskQueue, Replica};
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Address, Node, Place, World};
 use flotilla_types::{Duration, Index, Instant, NodeId, Term};
+use std::sync::Arc;
 
 /// A real server whose timer is so late has not run.
 const LATE: Duration = Duration::millis(80);
@@ -25,8 +31,6 @@ const UNHEARD: Duration = Duration::millis(150);
 const UNHEARD_MESSAGES: u32 = 4;
 /// Slow syncs and long steps that are closer together are one fault.
 const GAP: Duration = Duration::secs(1);
-/// A server that lacks fewer entries at its start has nothing to catch up on that is worth telling.
-const FAR_BEHIND: u64 = 100;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Kind {
@@ -42,6 +46,8 @@ pub(super) enum Kind {
     SlowDisk,
     HungDisk,
     SlowServer,
+    Condition(Condition),
+    NoWinner,
     FullLink,
     CatchUp,
     Snapshot,
@@ -59,8 +65,11 @@ pub(super) struct Fault {
     pub led: bool,
     pub from: Instant,
     pub until: Option<Instant>,
-    /// The other servers that were out when it began.
-    pub others_out: Vec<NodeId>,
+    /// Without the effect of this fault on its own server.
+    pub cluster: Cluster,
+    pub no_winner: Option<NoWinner>,
+    /// A catch-up ended because its server was out again.
+    pub was_interrupted: bool,
     /// Slow syncs, missing entries, bytes of a snapshot, or the microseconds of the step with `suspects`.
     pub count: u64,
     /// Of those syncs or steps.
@@ -76,22 +85,15 @@ pub(super) struct Fault {
     pub seemed_clock_jump: bool,
 }
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Election {
-    pub time: Instant,
-    pub leader: NodeId,
-    pub term: Term,
-    pub former: Option<NodeId>,
-    /// When the winner's timer ran out, and after how long. Without a wait, the former leader asked it.
-    pub campaign: Option<(Instant, Option<Duration>)>,
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Faults {
     all: Vec<Fault>,
     pub elections: Vec<Election>,
     pub leader: Option<NodeId>,
-    pub voters: usize,
+    leadership: Leadership,
+    /// As the latest leader has them.
+    members: Arc<Membership>,
+    catch_ups: CatchUps,
     /// The highest entry that a server has applied, and when one first did.
     pub applied: (Index, Instant),
     term: Term,
@@ -117,7 +119,8 @@ struct Server {
     unheard: u32,
     misses_others: bool,
     campaign: Option<(Instant, Option<Duration>)>,
-    catches_up_to: Option<Index>,
+    /// The place of its latest catch-up among the faults.
+    catch_up: Option<usize>,
 }
 
 impl Kind {
@@ -136,12 +139,6 @@ impl Kind {
     }
 }
 
-impl Election {
-    pub fn is_handover(&self) -> bool {
-        matches!(self.campaign, Some((_, None)))
-    }
-}
-
 impl Fault {
     pub fn new(kind: Kind, server: Option<NodeId>, from: Instant) -> Fault {
         Fault {
@@ -150,7 +147,9 @@ impl Fault {
             led: false,
             from,
             until: None,
-            others_out: Vec::new(),
+            cluster: Cluster::default(),
+            no_winner: None,
+            was_interrupted: false,
             count: 0,
             longest: Duration::ZERO,
             total: Duration::ZERO,
@@ -189,7 +188,7 @@ impl Faults {
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.servers.resize(world.nodes().len(), Server::default());
         self.links.observe(world, step);
-        let now = step.time;
+        let (now, known) = (step.time, self.all.len());
         for node in world.nodes().iter().filter(|_| world.is_replay()) {
             if self.server(node.id()).changes != node.changes() {
                 self.infer_faults(node.id(), now);
@@ -207,6 +206,34 @@ impl Faults {
             {
                 self.follow(node, step);
             }
+        }
+        self.follow_catch_ups(world, step);
+        for at in known..self.all.len() {
+            self.all[at].cluster = self.cluster(world, at);
+        }
+    }
+
+    /// For the fault at this place.
+    fn cluster(&self, world: &World, at: usize) -> Cluster {
+        // A simulation knows each cut, and a recording only that a server heard nothing.
+        let is_out = |node: &NodeId| {
+            let mut open = (self.all.iter().enumerate())
+                .filter(|(place, it)| *place != at && it.until.is_none());
+            open.any(|(_, it)| {
+                it.server == Some(*node)
+                    && it.kind.is_outage()
+                    && (it.kind != Kind::CutOff || world.is_replay())
+            })
+        };
+        Cluster {
+            members: Arc::clone(&self.members),
+            out: self
+                .members
+                .all_voters()
+                .into_iter()
+                .filter(is_out)
+                .collect(),
+            cuts: world.network().cuts().collect(),
         }
     }
 
@@ -226,6 +253,7 @@ impl Faults {
             {
                 all.push(Fault {
                     led: server.leads,
+                    cluster: self.cluster(world, all.len()),
                     ..Fault::new(Kind::RecordingEnds, Some(NodeId(id)), server.active_at)
                 });
             }
@@ -301,13 +329,6 @@ impl Faults {
             .campaign
             .take_if(|_| leader.is_some())
             .filter(|_| leader == Some(id));
-        if server
-            .catches_up_to
-            .take_if(|goal| *goal <= applied)
-            .is_some()
-        {
-            self.end(&[Kind::CatchUp, Kind::Snapshot], Some(id), now);
-        }
         self.find_hung_disk(id, now);
         if let Some(leader) = leader
             && (term > self.term || self.leader.is_none())
@@ -319,13 +340,18 @@ impl Faults {
                     term,
                     former: self.leader,
                     campaign,
+                    term_end: std::mem::take(&mut self.leadership).end,
                 });
             }
             (self.leader, self.term) = (Some(leader), term);
+            self.end(&[Kind::NoWinner], None, now);
         }
         if leader.is_some() && applied > self.applied.0 {
-            (self.applied, self.voters) =
-                ((applied, now), replica.raft().membership().voters.len());
+            self.applied = (applied, now);
+        }
+        // A recording may lack the leader.
+        if term >= self.term && leader.is_some_and(|it| it == id || !self.was_recorded(it)) {
+            self.members = Arc::clone(replica.raft().membership());
         }
     }
 
@@ -362,6 +388,12 @@ impl Faults {
 
     fn on_server_event(&mut self, world: &World, node: NodeId, event: &SimEventKind) {
         let (now, own) = (world.now(), Some(node));
+        if let SimEventKind::Replica(event) = event {
+            self.leadership.on_event(node, self.leader == own, event);
+        }
+        if let Some(condition) = Condition::of(event) {
+            self.set_condition(node, condition, now);
+        }
         match event {
             SimEventKind::Killed { .. }
             | SimEventKind::Crashed { .. }
@@ -380,11 +412,6 @@ impl Faults {
                 // A recording may begin during a sync.
                 let write = world.node(node).replica().and_then(Replica::log_write);
                 self.server(node).syncs_since = write.map(|_| now);
-            }
-            SimEventKind::Replica(Event::Started { last, .. })
-                if last.index.0 + FAR_BEHIND <= self.applied.0.0 =>
-            {
-                self.catch_up(Kind::CatchUp, node, now, self.applied.0.0 - last.index.0);
             }
             SimEventKind::Paused => {
                 self.begin(Kind::Paused, own, now);
@@ -427,13 +454,13 @@ impl Faults {
             SimEventKind::WriteDurable { write } if write.queue == DiskQueue::Log => {
                 self.on_synced(node, now)
             }
-            SimEventKind::Replica(Event::Raft(event)) => self.on_raft_event(node, now, event),
+            SimEventKind::Replica(Event::Raft(event)) => self.on_raft_event(world, node, event),
             _ => {}
         }
     }
 
-    fn on_raft_event(&mut self, node: NodeId, now: Instant, event: &RaftEvent) {
-        let server = self.server(node);
+    fn on_raft_event(&mut self, world: &World, node: NodeId, event: &RaftEvent) {
+        let (server, now) = (self.server(node), world.now());
         match event {
             RaftEvent::BecamePreCandidate { why, .. } | RaftEvent::BecameCandidate { why, .. } => {
                 match why {
@@ -445,6 +472,7 @@ impl Faults {
                     CampaignReason::AskedByLeader { .. } => server.campaign = Some((now, None)),
                     CampaignReason::PreVoteWon { .. } => {}
                 }
+                self.find_no_winner(world);
             }
             RaftEvent::BecameFollower {
                 why: FollowReason::QuorumLost { .. },
@@ -459,9 +487,6 @@ impl Faults {
                 if let Some(fault) = self.all.iter_mut().rfind(is_cause) {
                     fault.seemed_clock_jump = true;
                 }
-            }
-            RaftEvent::SnapshotReceiveStarted { bytes, .. } => {
-                self.catch_up(Kind::Snapshot, node, now, *bytes)
             }
             _ => {}
         }
@@ -522,16 +547,44 @@ impl Faults {
         }
     }
 
-    fn catch_up(&mut self, kind: Kind, node: NodeId, now: Instant, count: u64) {
-        let goal = self.applied.0;
-        if self.server(node).catches_up_to.replace(goal).is_none() {
-            self.begin(kind, Some(node), now);
+    fn follow_catch_ups(&mut self, world: &World, step: &Step) {
+        self.catch_ups.observe(world, step);
+        for (node, it) in self.catch_ups.all().filter(|(_, it)| it.is_large()) {
+            let place = &mut self.servers[node.0 as usize - 1].catch_up;
+            place.take_if(|at| self.all[*at].from != it.began);
+            let at = *place.get_or_insert_with(|| {
+                self.all
+                    .push(Fault::new(Kind::CatchUp, Some(node), it.began));
+                self.all.len() - 1
+            });
+            let fault = &mut self.all[at];
+            (fault.until, fault.was_interrupted) = (it.ended, it.was_interrupted);
+            (fault.kind, fault.count) = match it.snapshots {
+                0 => (Kind::CatchUp, it.lacked),
+                _ => (Kind::Snapshot, it.snapshot_bytes),
+            };
         }
-        let is_own = |it: &&mut Fault| {
-            it.server == Some(node) && matches!(it.kind, Kind::CatchUp | Kind::Snapshot)
-        };
-        if let Some(fault) = self.all.iter_mut().rfind(is_own) {
-            (fault.kind, fault.count, fault.led) = (kind, count, false);
+    }
+
+    /// When a server asks for votes.
+    fn find_no_winner(&mut self, world: &World) {
+        let is_open = |it: &Fault| (it.kind, it.until) == (Kind::NoWinner, None);
+        match NoWinner::find(world) {
+            None => self.end(&[Kind::NoWinner], None, world.now()),
+            Some(_) if self.all.iter().any(is_open) => {}
+            found => self.begin(Kind::NoWinner, None, world.now()).no_winner = found,
+        }
+    }
+
+    fn set_condition(&mut self, node: NodeId, condition: Condition, now: Instant) {
+        for fault in self.all.iter_mut().filter(|it| it.server == Some(node)) {
+            if matches!(fault.kind, Kind::Condition(it) if condition.replaces(it)) {
+                fault.until.get_or_insert(now);
+            }
+        }
+        if condition.is_fault() {
+            self.begin(Kind::Condition(condition), Some(node), now)
+                .until = matches!(condition, Condition::Jump(_)).then_some(now);
         }
     }
 
@@ -565,19 +618,12 @@ impl Faults {
     }
 
     fn begin(&mut self, kind: Kind, server: Option<NodeId>, from: Instant) -> &mut Fault {
-        let out = self
-            .all
-            .iter()
-            .filter(|it| it.kind.is_outage() && it.until.is_none() && it.server != server);
-        let mut others_out = Vec::from_iter(out.filter_map(|it| it.server));
-        others_out.dedup();
         let (led, at) = (
             server.is_some_and(|node| self.server(node).leads),
             self.all.len(),
         );
         self.all.push(Fault {
             led,
-            others_out,
             ..Fault::new(kind, server, from)
         });
         &mut self.all[at]

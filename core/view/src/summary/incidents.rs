@@ -1,6 +1,7 @@
 //! Joins faults, elections and the commands that waited, failed or lost their replies.
 
-use super::faults::{Election, Fault, Kind};
+use super::elections::Election;
+use super::faults::{Fault, Kind};
 use super::{Summary, ranked};
 use crate::journal::commands::Command;
 use crate::model::{Affected, SummaryView};
@@ -64,9 +65,12 @@ impl Incident {
         self.occurrences().flat_map(move |it| it.own(how))
     }
 
-    pub fn has_lost_majority(&self, voters: usize) -> bool {
-        self.fault.kind.is_outage()
-            && 2 * (self.fault.others_out.len() + self.also.len() + 1) >= voters.max(1)
+    pub fn has_lost_majority(&self) -> bool {
+        let Fault { kind, cluster, .. } = &self.fault;
+        // The only voter goes on when it is cut off.
+        let is_in_cuts = *kind == Kind::CutOff && !cluster.cuts.is_empty();
+        kind.is_outage()
+            && cluster.lacks_majority(&Vec::from_iter(self.servers().filter(|_| !is_in_cuts)))
     }
 
     pub fn longest_wait(&self) -> Duration {
@@ -107,6 +111,7 @@ impl Incident {
         let outage = match kind {
             // Its own clients have waited all that time, in their sockets.
             Kind::Paused | Kind::StoodStill if until.is_some() => length,
+            Kind::NoWinner => length,
             Kind::HungDisk | Kind::FullLink | Kind::CatchUp | Kind::Snapshot => {
                 length / RESERVE_PART
             }
@@ -202,9 +207,9 @@ impl Summary {
                 let delays = matches!(
                     kind,
                     Kind::SlowDisk | Kind::SlowServer | Kind::LongStep | Kind::LargeCommand
-                );
+                ) || matches!(kind, Kind::Condition(it) if it.delays());
                 (kind.is_outage() || delays)
-                    && (is_of_leader || it.has_lost_majority(self.faults.voters))
+                    && (is_of_leader || it.has_lost_majority())
                     && election.former.is_some()
                     && (it.election.is_none() || !kind.is_outage())
                     && from <= election.time
@@ -319,12 +324,11 @@ impl Summary {
             Kind::Waits | Kind::FullCache | Kind::Errors => return 0,
             Kind::FullLink => (if is_own { 4 } else { 2 }, until),
             Kind::CatchUp | Kind::Snapshot => (if is_own { 4 } else { 1 }, until),
-            Kind::SlowDisk | Kind::SlowServer => (3, until),
+            Kind::Condition(it) if !it.delays() => return 0,
+            Kind::NoWinner => (9, until),
+            Kind::SlowDisk | Kind::SlowServer | Kind::Condition(_) => (3, until),
             Kind::LongStep | Kind::LargeCommand | Kind::Election => (6, until),
-            _ if is_own
-                || fault.server.is_none()
-                || incident.has_lost_majority(self.faults.voters) =>
-            {
+            _ if is_own || fault.server.is_none() || incident.has_lost_majority() => {
                 (8, until.max(elected.unwrap_or(until)))
             }
             _ if fault.led => (8, elected.unwrap_or(until)),

@@ -83,7 +83,13 @@ impl Summary {
             (self.command_name(*id), script.cloned(), command.code())
         });
         let election = incident.election.filter(|_| fault.kind == Kind::Election);
-        let is_handover = election.map(|it| (it.former.is_some(), it.is_handover()));
+        let is_handover = election.map(|it| {
+            (
+                it.former.is_some(),
+                it.is_handover(),
+                it.term_end.filter(|_| !it.is_handover()),
+            )
+        });
         (fault.kind, server, fault.end, command, is_handover)
     }
 
@@ -136,7 +142,7 @@ fn simultaneous(faults: Vec<Fault>, now: Instant) -> Vec<Incident> {
             let end = until.max(known.until.unwrap_or(now));
             matches!(
                 fault.kind,
-                Kind::SlowDisk | Kind::HungDisk | Kind::StoodStill
+                Kind::SlowDisk | Kind::HungDisk | Kind::StoodStill | Kind::Condition(_)
             ) && known.kind == fault.kind
                 && known.until.is_some() == fault.until.is_some()
                 && 2 * known.shared_time(fault.from, until).0

@@ -10,12 +10,15 @@
 
 mod causes;
 mod chart;
+mod conditions;
+mod elections;
 mod estimate;
 mod faults;
 mod full_cache;
 mod incidents;
 mod links;
 mod list;
+mod majority;
 mod merging;
 mod steps;
 #[cfg(test)]

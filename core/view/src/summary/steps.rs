@@ -251,7 +251,7 @@ fn ending(incident: &Incident) -> Option<(String, &'static str)> {
             "The last server was done".into(),
             "The commands behind it can run.",
         ),
-        Kind::CatchUp | Kind::Snapshot => (
+        Kind::CatchUp | Kind::Snapshot if !fault.was_interrupted => (
             format!("{name} caught up"),
             "It has applied all that it lacked.",
         ),
@@ -259,6 +259,10 @@ fn ending(incident: &Incident) -> Option<(String, &'static str)> {
         | Kind::HungDisk
         | Kind::Errors
         | Kind::SlowServer
+        | Kind::Condition(_)
+        | Kind::NoWinner
+        | Kind::CatchUp
+        | Kind::Snapshot
         | Kind::FullCache
         | Kind::Election
         | Kind::Waits => {

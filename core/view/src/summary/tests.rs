@@ -1,3 +1,5 @@
+mod leaders;
+
 use super::Summary;
 use super::faults::{Fault, Kind};
 use super::text::{line, reply_text};
@@ -9,13 +11,17 @@ use flotilla_types::{Instant, NodeId};
 
 /// Played for 4 s. n1 leads first. Each action is a time in milliseconds, and its other fields.
 fn played(actions: &[(u64, &str)], tables: &str) -> Session {
+    played_by("release = '0.5.0'\nnodes = 3", actions, tables)
+}
+
+fn played_by(cluster: &str, actions: &[(u64, &str)], tables: &str) -> Session {
     let mut all = actions.to_vec();
     all.sort_by_key(|it| it.0);
     let rows = all
         .iter()
         .map(|(ms, what)| format!("{{ at = '{ms}ms', do = {what} }},"));
     let text = format!(
-        "flotilla = 4\nrelease = '0.5.0'\nname = 'x'\nseed = 11\nnodes = 3\nend = '4s'\nactions = [{}]\n\
+        "flotilla = 4\n{cluster}\nname = 'x'\nseed = 11\nend = '4s'\nactions = [{}]\n\
         [clients]\ncount = 2\n{tables}",
         String::from_iter(rows)
     );

@@ -1,0 +1,149 @@
+//! What it means to catch up. The stage, the summary and Compare all take their times from here.
+//!
+//! A catch-up begins when a server can take part again and lacks committed entries, or when it begins to receive a
+//! snapshot. It goes in rounds, as in section 4.2.1 of the dissertation: each ends when the server has applied what was
+//! committed at its start. After a round that is shorter than an election timeout, the server has caught up.
+
+use crate::reach::are_linked;
+use flotilla_raft::Standing;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::Replica;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Node, Place, World};
+use flotilla_types::{Duration, Index, Instant, NodeId};
+
+/// A server that lacks fewer entries has nothing to catch up on that is worth telling.
+const FAR_BEHIND: u64 = 100;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CatchUps(Vec<Server>);
+
+#[derive(Clone, Copy, Debug)]
+struct Server {
+    /// It is down, paused, cut off from the leader, or no member.
+    is_out: bool,
+    latest: Option<CatchUp>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct CatchUp {
+    pub began: Instant,
+    pub ended: Option<Instant>,
+    /// It ended because the server was out again.
+    pub was_interrupted: bool,
+    /// The committed entries that its log lacked at the beginning.
+    pub lacked: u64,
+    pub began_empty: bool,
+    /// How many it has begun to receive, and the size of the last one.
+    pub snapshots: u64,
+    pub snapshot_bytes: u64,
+    /// Each snapshot begins a round too.
+    pub round_began: Instant,
+    round_ends: Index,
+}
+
+/// The server to catch up with. A recording may lack the leader.
+fn foremost(world: &World) -> Option<&Replica> {
+    let recorded = world.nodes().iter().filter(|_| world.is_replay());
+    let followers = (recorded.filter_map(Node::replica)).filter(|it| it.raft().leader().is_some());
+    match world.leader() {
+        Some(leader) => world.node(leader).replica(),
+        None => followers.max_by_key(|it| it.raft().commit()),
+    }
+}
+
+fn new_snapshot(step: &Step, node: NodeId) -> Option<u64> {
+    step.events.iter().find_map(|event| match event.kind {
+        SimEventKind::Replica(Event::Raft(RaftEvent::SnapshotReceiveStarted { bytes, .. }))
+            if event.place == Place::Node(node) =>
+        {
+            Some(bytes)
+        }
+        _ => None,
+    })
+}
+
+impl CatchUps {
+    /// `world` is the state after the step.
+    pub fn observe(&mut self, world: &World, step: &Step) {
+        let added = Server {
+            is_out: !self.0.is_empty(),
+            latest: None,
+        };
+        self.0.resize(world.nodes().len(), added);
+        let leader = foremost(world);
+        for (node, server) in world.nodes().iter().zip(&mut self.0) {
+            let is_served = |leader: &Replica| {
+                leader.raft().membership().standing(node.id()) != Standing::NonMember
+                    && are_linked(world, leader.id(), node.id())
+            };
+            let queue = node.input_queue();
+            let runs = !queue.is_paused() || queue.is_paused_by_throttle();
+            let own = node
+                .replica()
+                .filter(|_| runs && leader.is_none_or(is_served));
+            match (own, leader) {
+                (Some(own), Some(leader)) => server.follow(own, leader.raft().commit(), step),
+                (Some(_), None) => {}
+                (None, _) => server.drop_out(step.time),
+            }
+        }
+    }
+
+    /// The latest one of each server.
+    pub fn all(&self) -> impl Iterator<Item = (NodeId, &CatchUp)> {
+        (self.0.iter().zip(1..)).filter_map(|(it, id)| Some((NodeId(id), it.latest.as_ref()?)))
+    }
+}
+
+impl Server {
+    fn open(&mut self) -> Option<&mut CatchUp> {
+        self.latest.as_mut().filter(|it| it.ended.is_none())
+    }
+
+    fn drop_out(&mut self, now: Instant) {
+        self.is_out = true;
+        if let Some(open) = self.open() {
+            (open.ended, open.was_interrupted) = (Some(now), true);
+        }
+    }
+
+    fn follow(&mut self, own: &Replica, commit: Index, step: &Step) {
+        let (now, applied) = (step.time, own.applied().index);
+        let snapshot = new_snapshot(step, own.id());
+        let is_back = std::mem::take(&mut self.is_out) && applied < commit;
+        if (is_back || snapshot.is_some()) && self.open().is_none() {
+            let last = own.raft().log().last().index;
+            self.latest = Some(CatchUp {
+                began: now,
+                lacked: commit.0.saturating_sub(last.0),
+                began_empty: last == Index::ZERO,
+                round_began: now,
+                round_ends: commit,
+                ..CatchUp::default()
+            });
+        }
+        let Some(open) = self.open() else { return };
+        if let Some(bytes) = snapshot {
+            (open.snapshots, open.snapshot_bytes) = (open.snapshots + 1, bytes);
+        } else if applied < open.round_ends {
+            return;
+        } else if applied >= commit
+            || now.since(open.round_began) < own.config().raft.election_timeout_max
+        {
+            open.ended = Some(now);
+        }
+        (open.round_began, open.round_ends) = (now, commit);
+    }
+}
+
+impl CatchUp {
+    pub fn took(&self, now: Instant) -> Duration {
+        self.ended.unwrap_or(now).since(self.began)
+    }
+
+    pub fn is_large(&self) -> bool {
+        self.snapshots > 0 || self.lacked >= FAR_BEHIND
+    }
+}

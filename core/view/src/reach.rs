@@ -1,0 +1,85 @@
+//! Which servers reach each other, and why those that reach a majority still can't win an election.
+
+use crate::explain::list;
+use flotilla_replica::Replica;
+use flotilla_sim::{Address, Node, World};
+use flotilla_types::{NodeId, SmallSet};
+
+pub(crate) fn are_linked(world: &World, one: NodeId, other: NodeId) -> bool {
+    let (network, one, other) = (world.network(), Address::Node(one), Address::Node(other));
+    !network.is_cut(one, other) && !network.is_cut(other, one)
+}
+
+/// Some servers reach a majority, and each of them is refused by too many voters.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NoWinner {
+    candidates: Vec<NodeId>,
+    with_newer_logs: SmallSet<NodeId>,
+    on_hold: SmallSet<NodeId>,
+}
+
+impl NoWinner {
+    pub fn find(world: &World) -> Option<NoWinner> {
+        if world.leader().is_some() || world.is_replay() {
+            return None;
+        }
+        let running = world
+            .nodes()
+            .iter()
+            .filter(|it| !it.input_queue().is_paused());
+        let running = Vec::from_iter(running.filter_map(Node::replica));
+        let mut found = NoWinner::default();
+        for candidate in &running {
+            let (id, raft) = (candidate.id(), candidate.raft());
+            let members = raft.membership();
+            let is_majority = |all: &[&Replica]| {
+                members
+                    .quorum()
+                    .is_quorum(|node| all.iter().any(|it| it.id() == node))
+            };
+            let mut voters = running.clone();
+            voters.retain(|it| members.is_voter(it.id()) && are_linked(world, id, it.id()));
+            if !members.is_voter(id) || !is_majority(&voters) {
+                continue;
+            }
+            found.candidates.push(id);
+            for voter in voters.extract_if(.., |it| it.raft().is_vote_on_hold()) {
+                found.on_hold.insert(voter.id());
+            }
+            if raft.is_vote_on_hold() {
+                continue;
+            }
+            for voter in voters.extract_if(.., |it| it.raft().log().last() > raft.log().last()) {
+                found.with_newer_logs.insert(voter.id());
+            }
+            if is_majority(&voters) {
+                return None;
+            }
+        }
+        // The servers of a new cluster wait for each other.
+        let is_founded = running.iter().any(|it| it.raft().log().last().index.0 > 0);
+        (is_founded && !found.candidates.is_empty()).then_some(found)
+    }
+
+    /// It has no tense, so that it suits the present and the past.
+    pub fn reason(&self) -> String {
+        let mut rules = Vec::new();
+        if !self.with_newer_logs.is_empty() {
+            let voters = list(self.with_newer_logs.iter());
+            rules.push(format!(
+                "a voter with a newer log ({voters}) refuses its vote"
+            ));
+        }
+        if !self.on_hold.is_empty() {
+            let voters = list(self.on_hold.iter());
+            rules.push(format!(
+                "a vote that is on hold after a loss of data ({voters}) does not count"
+            ));
+        }
+        format!(
+            "Only a server that reaches a majority ({}) can win, but {}.",
+            list(&self.candidates),
+            rules.join(", and ")
+        )
+    }
+}

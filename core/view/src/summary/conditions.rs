@@ -1,0 +1,112 @@
+//! The faults with which a server goes on running, and which only a simulation announces.
+
+use crate::explain::span;
+use flotilla_sim::internal::SimEventKind;
+use flotilla_types::{Duration, NodeId};
+use std::mem::discriminant;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Condition {
+    /// Ahead by so many microseconds.
+    Calendar(i64),
+    /// Fast by so many parts per million.
+    Drift(i64),
+    /// Forward by so many microseconds.
+    Jump(i64),
+    /// It stands still for so long each time.
+    Throttled(Duration),
+    /// The link to this server, or each link, stalls above so many bytes.
+    MessageLimit(Option<NodeId>, Option<u64>),
+}
+
+impl Condition {
+    pub fn of(event: &SimEventKind) -> Option<Condition> {
+        Some(match *event {
+            SimEventKind::CalendarSet { offset } => Condition::Calendar(offset),
+            SimEventKind::ClockDrifts { ppm } => Condition::Drift(ppm),
+            SimEventKind::ClockSet { from, to } => {
+                Condition::Jump(to.0.wrapping_sub(from.0) as i64)
+            }
+            SimEventKind::Throttled { stands, .. } => Condition::Throttled(stands),
+            SimEventKind::ThrottlingStopped => Condition::Throttled(Duration::ZERO),
+            SimEventKind::MessagesLimited { to, bytes } => Condition::MessageLimit(to, bytes),
+            _ => return None,
+        })
+    }
+
+    pub fn replaces(self, earlier: Condition) -> bool {
+        match (self, earlier) {
+            (Condition::MessageLimit(to @ Some(_), _), Condition::MessageLimit(other, _)) => {
+                to == other
+            }
+            _ => discriminant(&self) == discriminant(&earlier),
+        }
+    }
+
+    pub fn is_fault(self) -> bool {
+        match self {
+            Condition::Calendar(by) | Condition::Drift(by) | Condition::Jump(by) => by != 0,
+            Condition::Throttled(stands) => stands > Duration::ZERO,
+            Condition::MessageLimit(_, bytes) => bytes.is_some(),
+        }
+    }
+
+    /// Whether it can explain a wait or an election.
+    pub fn delays(self) -> bool {
+        matches!(self, Condition::Throttled(_) | Condition::MessageLimit(..))
+    }
+
+    /// A title, and the sentences below it. `during` is like "For 2 s".
+    pub fn words(self, servers: &str, is_one: bool, during: &str) -> (String, String) {
+        let (clock, it, was) = if is_one {
+            ("clock", "it", "was")
+        } else {
+            ("clocks", "they", "were")
+        };
+        let length = |by: i64| span(Duration(by.unsigned_abs()));
+        let way = |by: i64, more, less| if by > 0 { more } else { less };
+        match self {
+            Condition::Calendar(by) => (
+                format!("The calendar {clock} of {servers} {was} wrong"),
+                format!(
+                    "{during}, {it} {was} {} {}. Keys expire by the time that a majority's clocks have reached, and that time never goes back.",
+                    length(by),
+                    way(by, "ahead", "behind")
+                ),
+            ),
+            Condition::Drift(ppm) => (
+                format!("The {clock} of {servers} ran {}", way(ppm, "fast", "slow")),
+                format!(
+                    "{during}, {it} {} {} in each second.",
+                    way(ppm, "gained", "lost"),
+                    length(ppm)
+                ),
+            ),
+            Condition::Jump(by) => (
+                format!("The {clock} of {servers} jumped"),
+                format!(
+                    "The jump was {} {}.",
+                    length(by),
+                    way(by, "forward", "back")
+                ),
+            ),
+            Condition::Throttled(stands) => (
+                format!("{servers} {was} throttled"),
+                format!(
+                    "{during}, {it} stood still again and again, for {} each time.",
+                    span(stands)
+                ),
+            ),
+            Condition::MessageLimit(to, bytes) => (
+                match to {
+                    Some(to) => format!("Large messages stalled between {servers} and {to}"),
+                    None => format!("Large messages stalled at {servers}"),
+                },
+                format!(
+                    "{during}, no message above {} got through.",
+                    super::rounded_size(bytes.unwrap_or_default())
+                ),
+            ),
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! An election, and what the former leader did to cause it.
+
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_raft::{CampaignReason, FollowReason};
+use flotilla_replica::internal::Event;
+use flotilla_types::{Duration, Instant, NodeId, Term};
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Election {
+    pub time: Instant,
+    pub leader: NodeId,
+    pub term: Term,
+    pub former: Option<NodeId>,
+    /// When the winner's timer ran out, and after how long. Without a wait, the former leader asked it.
+    pub campaign: Option<(Instant, Option<Duration>)>,
+    pub term_end: Option<TermEnd>,
+}
+
+/// Why a term ended, if not because a follower's timer ran out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TermEnd {
+    /// This server was asked to take over.
+    Asked(NodeId),
+    /// It followed that request after the leader had given up.
+    AskedTooLate(NodeId),
+    NoProgress,
+    MajoritySilent,
+    Removed,
+}
+
+/// Follows one leadership.
+#[derive(Debug, Default)]
+pub(super) struct Leadership {
+    gave_up_on: Option<NodeId>,
+    pub end: Option<TermEnd>,
+}
+
+impl Leadership {
+    pub fn on_event(&mut self, node: NodeId, leads: bool, event: &Event) {
+        match event {
+            Event::Raft(RaftEvent::TransferAborted { to, .. }) => self.gave_up_on = Some(*to),
+            Event::Raft(RaftEvent::TransferStarted { to }) => {
+                _ = self.gave_up_on.take_if(|it| it == to)
+            }
+            _ => {}
+        }
+        let end = match event {
+            Event::MakesWay { .. } if leads => TermEnd::NoProgress,
+            Event::Raft(event) => match event {
+                RaftEvent::BecameCandidate {
+                    why: CampaignReason::AskedByLeader { .. },
+                    ..
+                } => match self.gave_up_on == Some(node) {
+                    true => TermEnd::AskedTooLate(node),
+                    false => TermEnd::Asked(node),
+                },
+                RaftEvent::BecameFollower { why, .. } if leads => match why {
+                    FollowReason::QuorumLost { .. } => TermEnd::MajoritySilent,
+                    FollowReason::Removed => TermEnd::Removed,
+                    FollowReason::HigherTerm { .. } | FollowReason::LeaderOfTerm { .. } => return,
+                },
+                _ => return,
+            },
+            _ => return,
+        };
+        self.end.get_or_insert(end);
+    }
+}
+
+impl Election {
+    pub fn is_handover(&self) -> bool {
+        matches!(self.campaign, Some((_, None)))
+    }
+
+    /// Empty for a hand-over that went as ordered.
+    pub fn reason(&self, former: &str) -> String {
+        match self.term_end {
+            None | Some(TermEnd::Asked(_)) if self.is_handover() => String::new(),
+            None => format!("Another server did not hear from {former} in time."),
+            Some(TermEnd::Asked(to)) => {
+                format!("{former} asked {to} to take over, but {to} did not win that election.")
+            }
+            Some(TermEnd::AskedTooLate(to)) => format!(
+                "{former} had asked {to} to take over, and had given up waiting. Then {to} followed that old request, and began a new term."
+            ),
+            Some(TermEnd::NoProgress) => {
+                format!("{former} made way, because its work made no progress.")
+            }
+            Some(TermEnd::MajoritySilent) => {
+                format!("{former} stepped down, because no majority answered it.")
+            }
+            Some(TermEnd::Removed) => format!("{former} was removed from the cluster."),
+        }
+    }
+}
