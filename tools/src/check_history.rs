@@ -8,8 +8,8 @@ use console::style;
 use flotilla_core::check::kv::{
     self, Answer, Call, Contradiction, Operation, TooManyOrders, Value,
 };
+use flotilla_core::types::terminal::one_line;
 use std::collections::BTreeSet;
-use std::io::{self, Write};
 
 /// Returns false if the history is not linearizable.
 pub fn run(args: &CheckHistoryArgs) -> Result<bool> {
@@ -46,9 +46,7 @@ pub fn run(args: &CheckHistoryArgs) -> Result<bool> {
         };
         Some(format!("With `{reading}`, {verdict}. {why}\n"))
     });
-    let text = format!("{verdict}{}{}", differs.unwrap_or_default(), history.notes);
-    // `head` closes the pipe early, which is not an error.
-    io::stdout().write_all(text.as_bytes()).ok();
+    anstream::print!("{verdict}{}{}", differs.unwrap_or_default(), history.notes);
     Ok(found.is_none())
 }
 
@@ -98,7 +96,7 @@ fn size(history: &History) -> String {
 fn explain(history: &History, found: &Contradiction) -> String {
     let key = found.calls.first().map(|place| &history.calls[*place].key);
     let key = key.filter(|key| !key.is_empty());
-    let key = key.map_or(String::new(), |key| format!(" about key {key}"));
+    let key = key.map_or(String::new(), |key| format!(" about key {}", one_line(key)));
     let answers = match found.calls.len() {
         1 => "this answer".into(),
         count => format!("these {count} answers"),
@@ -148,7 +146,7 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
             let from = column((call.began, false));
             let to = column((ended(call), true));
             let bar = format!("{}├{}┤", " ".repeat(from), "─".repeat(to - from - 1));
-            [lines, client, says(call, &hidden, quote), bar]
+            [lines, client, says(call, &hidden, quote), bar].map(|cell| one_line(&cell))
         })
         .collect();
     let width = |column: usize| {

@@ -1,8 +1,8 @@
 //! `compare`: runs a scenario or the incident of a recording with two settings, and prints the page's result.
 
 use crate::cli::CompareArgs;
+use crate::output::println;
 use crate::{link, pool, summary};
-use anstream::println;
 use anyhow::{Context, Result, ensure};
 use flotilla_core::types::Instant;
 use flotilla_core::view::{CompareReport, Experiment, RunOutcome, compare_report};
@@ -82,6 +82,7 @@ fn print(report: &CompareReport, [a, b]: &[String; 2]) {
         }
     }
     if !report.notes.is_empty() {
-        println!("\n{}", report.notes.join("\n"));
+        println!();
+        report.notes.iter().for_each(|note| println!("{note}"));
     }
 }

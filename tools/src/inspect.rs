@@ -1,7 +1,5 @@
 //! `inspect`: prints what a server's data directory contains, and changes nothing in it.
 
-use std::io::{self, Write};
-
 use anyhow::Result;
 use flotilla_core::storage::inspection::DirectoryInspection;
 
@@ -14,7 +12,6 @@ pub fn run(args: &InspectArgs) -> Result<bool> {
         true => format!("{:#}\n", serde_json::to_value(&found)?),
         false => found.text(),
     };
-    // `head` closes the pipe early, which is not an error.
-    io::stdout().write_all(text.as_bytes()).ok();
+    crate::output::print_lines(&text);
     Ok(found.sound)
 }

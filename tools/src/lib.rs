@@ -7,7 +7,7 @@
 //! Read `cli.rs` (the command line), `pool.rs` (many runs at once), `sweep.rs`,
 //! `mutants.rs`, `long.rs`, `report.rs` (what is printed), `link.rs` (how a scenario becomes a link to the page).
 //!
-//! Print with the macros of `anstream`: those of `std` panic when a pipe is closed, as by `head`.
+//! Print with `output.rs`. Colored text uses the macros of `anstream`, and `one_line` for each value from a file.
 
 mod check_history;
 mod cli;
@@ -20,6 +20,7 @@ mod inspect;
 mod link;
 mod long;
 mod mutants;
+mod output;
 mod own;
 mod pool;
 mod report;
@@ -27,7 +28,6 @@ mod run;
 mod summary;
 mod sweep;
 
-use anstream::eprintln;
 use clap::Parser;
 use cli::{Cli, Command};
 use std::process::ExitCode;
@@ -58,7 +58,7 @@ pub fn main() -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            eprintln!("{} {error:#}", console::style("error:").red().bold());
+            output::error(&format!("{error:#}"));
             ExitCode::from(UNUSABLE)
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::cli::{RunArgs, Tell};
 use crate::file;
-use anstream::println;
+use crate::output::println;
 use anyhow::{Context, Result};
 use flotilla_core::check::internal::Check;
 use flotilla_core::check::{self, Checker};
@@ -22,8 +22,8 @@ pub fn run(args: &RunArgs) -> Result<bool> {
     };
     let (name, seed, servers) = (&scenario.name, scenario.seed, scenario.nodes);
     println!("# {name}, seed {seed}, {servers} servers");
-    if !scenario.notice.is_empty() {
-        println!("# {}", scenario.notice);
+    for line in scenario.notice.lines() {
+        println!("# {line}");
     }
     let end = scenario.end;
     let mut timeline = Timeline::new(scenario, Checker::default());

@@ -2,7 +2,7 @@
 
 use crate::cli::SummaryArgs;
 use crate::file;
-use anstream::println;
+use crate::output::println;
 use anyhow::{Context, Result};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::Instant;
@@ -32,7 +32,8 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
     let end = session.frame().end_time;
     session.seek(Instant(end), u64::MAX);
     let summary = session.summary();
-    println!("{}\n{}", summary.title, summary.about);
+    println!("{}", summary.title);
+    println!("{}", summary.about);
     summary.lacks.iter().for_each(|text| println!("{text}"));
     for (at, incident) in summary.incidents.iter().enumerate() {
         let times = match incident.times {

@@ -21,6 +21,8 @@ mod rng;
 mod rope;
 mod rules;
 mod settings;
+#[doc(hidden)]
+pub mod terminal;
 mod time;
 #[doc(hidden)]
 pub mod words;

@@ -13,6 +13,7 @@ use anyhow::{Context as _, Error, Result, ensure};
 use flotilla_replica::internal::Monitor;
 use flotilla_storage::{DirectoryReader, Finding, Identity, RecoveryError, recover_in_parts};
 use flotilla_types::Incarnation;
+use flotilla_types::terminal::one_line;
 use std::io;
 use std::net::ToSocketAddrs as _;
 use std::path::Path;
@@ -52,12 +53,12 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
         settings.servers.len(),
         settings.cluster,
     );
-    text.extend(check.facts.iter().map(|fact| format!("{fact}.\n")));
+    text.extend(check.facts.iter().map(|fact| one_line(fact) + ".\n"));
     text.extend(
         check
             .warnings
             .iter()
-            .map(|one| format!("Warning: {one}.\n")),
+            .map(|one| format!("Warning: {}.\n", one_line(one))),
     );
     print(&text);
     Ok(())

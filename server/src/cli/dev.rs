@@ -4,9 +4,9 @@
 
 /// Prints a line. A closed terminal ends the cluster in another way.
 macro_rules! say {
-    ($($text:tt)*) => {{
-        let _ = writeln!(io::stdout(), $($text)*);
-    }};
+    ($($text:tt)*) => {
+        $crate::cli::program::print(&(format!($($text)*) + "\n"))
+    };
 }
 
 mod supervisor;
@@ -20,7 +20,7 @@ use crate::host::serve::{self, ServeError};
 use crate::random;
 use flotilla_storage::{Directory, DirectoryError, DirectoryReader};
 use flotilla_types::{ClusterId, Level};
-use std::io::{self, Write as _};
+use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;

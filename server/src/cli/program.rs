@@ -14,7 +14,7 @@ use crate::security::certificates;
 use anyhow::{Context as _, Result, anyhow};
 use clap::{Args, Parser, Subcommand};
 use flotilla_replica::recording::{RecordingError, header};
-use flotilla_types::Duration;
+use flotilla_types::{Duration, terminal};
 use std::error::Error;
 use std::fs;
 use std::io::{self, IsTerminal, Write as _};
@@ -22,6 +22,8 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
+use tracing_subscriber::field::MakeExt as _;
+use tracing_subscriber::fmt::format::debug_fn;
 
 /// A replicated cache for Redis clients. It keeps every acknowledged write while a majority of its
 /// servers is left.
@@ -318,7 +320,9 @@ pub fn main() -> ExitCode {
             });
             match LOGS_JSON.load(Ordering::Relaxed) {
                 true => tracing::error!("{text}"),
-                false => drop(Output.write_all(format!("error: {text}\n").as_bytes())),
+                false => drop(
+                    Output.write_all(format!("error: {}\n", terminal::message(&text)).as_bytes()),
+                ),
             }
             output::drain();
             failure
@@ -341,9 +345,19 @@ fn start_log(verbose: u8, is_json: bool) {
         // Otherwise the server panics when its log has no reader any more.
         .log_internal_errors(false);
     LOGS_JSON.store(is_json, Ordering::Relaxed);
+    let fields = debug_fn(|line, field, value| {
+        let value = terminal::one_line(&format!("{value:?}"));
+        match field.name() {
+            "message" => write!(line, "{value}"),
+            name => write!(line, "{name}={value}"),
+        }
+    });
     match is_json {
         true => log.json().flatten_event(true).init(),
-        false => log.with_ansi(io::stderr().is_terminal()).init(),
+        false => log
+            .with_ansi(io::stderr().is_terminal())
+            .fmt_fields(fields.delimited(" "))
+            .init(),
     }
 }
 
@@ -386,7 +400,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         Command::Init { from } => {
             let settings = from.settings()?;
             serve::init(&settings)?;
-            let dir = settings.dir.display();
+            let dir = terminal::one_line(&settings.dir.to_string_lossy());
             print(&format!("{dir} is ready for its first start.\n"));
         }
         Command::Check { from } => check(&from.settings()?)?,
@@ -431,9 +445,9 @@ fn run(command: Command, verbose: u8) -> Result<()> {
     Ok(())
 }
 
-/// A program that closes the output, like `head`, has read enough.
+/// Each value from a file must have passed [`terminal::one_line`]. A program that closes the output, like `head`, has read enough.
 pub(super) fn print(text: &str) {
-    let _ = io::stdout().write_all(text.as_bytes());
+    let _ = io::stdout().write_all(terminal::lines(text).as_bytes());
 }
 
 fn model(address: SocketAddr) -> Result<()> {

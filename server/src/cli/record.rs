@@ -23,6 +23,7 @@ use flotilla_replica::recording::{
 };
 use flotilla_replica::{Config, Replica};
 use flotilla_storage::DirectoryReader;
+use flotilla_types::terminal::one_line;
 use flotilla_types::{CalendarTime, Duration, NodeId};
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -122,7 +123,7 @@ fn read_folders(dir: &Path) -> Result<Vec<Server>> {
             reader: Reader::open(Box::new(Folder::of(&dir)))?,
             runs,
             answers: false,
-            from: dir.display().to_string(),
+            from: one_line(&dir.to_string_lossy()),
         })
     };
     let found: Vec<Server> = [dir.into()]

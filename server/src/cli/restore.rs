@@ -14,6 +14,7 @@ use flotilla_cache::Cache;
 use flotilla_replica::internal::{Effects, Event};
 use flotilla_replica::restore_disk;
 use flotilla_storage::DirectoryReader;
+use flotilla_types::terminal::one_line;
 use flotilla_types::{ClusterId, Index};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -53,7 +54,7 @@ fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
     );
     let (start, dir) = (
         serve::start(settings, count, Clock::start()),
-        settings.dir.display(),
+        one_line(&settings.dir.to_string_lossy()),
     );
     let context =
         || format!("can't write {dir}, so start no server there, and try again with a new `dir`");

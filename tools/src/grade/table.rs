@@ -2,6 +2,7 @@
 
 use super::marks::{Part, Row, Teacher};
 use console::{Alignment, measure_text_width, pad_str, truncate_str};
+use flotilla_core::types::terminal::is_command;
 
 /// Of a file's or a student's name in the terminal, in columns.
 const NAME_WIDTH: usize = 48;
@@ -83,12 +84,8 @@ fn aligned(table: &[Vec<String>]) -> Vec<String> {
     table.iter().map(line).collect()
 }
 
-/// Without the characters that move a terminal's cursor, begin a line or turn the direction of the text.
 fn one_line(text: &str) -> String {
-    let is_command = |letter: char| {
-        letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
-    text.replace(is_command, " ")
+    text.replace(|letter| letter == '\t' || is_command(letter), " ")
 }
 
 fn printable(text: &str, width: usize) -> String {

@@ -1,5 +1,6 @@
 //! Says which lines of a file were left out, or read in a way that the file does not spell out.
 
+use flotilla_core::types::terminal::one_line;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -15,7 +16,7 @@ pub const NO_ANSWER: &str = "No answer, so it may take effect later or never";
 
 impl Notes {
     pub fn add(&mut self, what: &str, line: usize) {
-        self.0.entry(what.into()).or_default().insert(line);
+        self.0.entry(one_line(what)).or_default().insert(line);
     }
 }
 

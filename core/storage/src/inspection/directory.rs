@@ -2,6 +2,7 @@
 
 use super::{FileCheck, Inspection, Part, SegmentPart, SnapshotPart, inspect};
 use crate::{DirectoryError, DirectoryReader, DiskError};
+use flotilla_types::terminal::one_line;
 use serde::Serialize;
 use std::path::Path;
 
@@ -79,7 +80,7 @@ impl DirectoryInspection {
 }
 
 fn text(path: &str, holder: Option<&str>, inspection: &Inspection) -> String {
-    let mut lines = vec![path.to_owned()];
+    let mut lines = vec![one_line(path)];
     lines.push(match &inspection.owner {
         Some(owner) => format!(
             "  n{} of cluster {}, incarnation {}",
@@ -87,7 +88,7 @@ fn text(path: &str, holder: Option<&str>, inspection: &Inspection) -> String {
         ),
         None => "  no file names the server".into(),
     });
-    if let Some(holder) = holder {
+    if let Some(holder) = holder.map(one_line) {
         lines.push(format!(
             "  in use by {holder}, so this changes while it is read"
         ));
@@ -136,7 +137,7 @@ fn text(path: &str, holder: Option<&str>, inspection: &Inspection) -> String {
 
 fn section(lines: &mut Vec<String>, title: &str, items: impl Iterator<Item = String>) {
     let before = lines.len();
-    lines.extend(items.map(|item| format!("  {item}")));
+    lines.extend(items.map(|item| format!("  {}", one_line(&item))));
     if lines.len() > before {
         lines.insert(before, format!("\n{title}"));
     }

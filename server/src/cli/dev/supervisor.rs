@@ -4,7 +4,6 @@ use super::{DevError, SERVER_FAILED, stopped};
 use crate::cli::live::{Act, Happenings};
 use crate::cli::settings::{names, variable};
 use flotilla_replica::internal::recording::Record;
-use std::io::{self, Write as _};
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;

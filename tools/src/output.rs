@@ -1,0 +1,38 @@
+//! Prints what may have text from a file. A closed pipe, as after `head`, is no error.
+
+use flotilla_core::types::terminal;
+
+/// Like `println!`, but only the format string can end a line, and nothing controls the terminal.
+macro_rules! print_line {
+    () => {
+        anstream::println!()
+    };
+    ($format:literal $($values:tt)*) => {
+        anstream::println!("{}", $crate::output::escaped($format, &format!($format $($values)*)))
+    };
+}
+pub(crate) use print_line as println;
+
+/// `text` was made from `format`. If a value has added a line end, it all becomes one line.
+pub fn escaped(format: &str, text: &str) -> String {
+    match text.matches('\n').count() == format.matches('\n').count() {
+        true => terminal::lines(text),
+        false => terminal::one_line(text.trim_matches('\n')),
+    }
+}
+
+/// Each value from a file must have passed [`terminal::one_line`].
+pub fn print_lines(text: &str) {
+    anstream::print!("{}", terminal::lines(text));
+}
+
+/// It goes to the standard error, so scripts read the same output with and without it.
+pub fn warn(text: &str) {
+    let label = console::style("warning:").for_stderr().yellow().bold();
+    anstream::eprintln!("{label} {}", terminal::message(text));
+}
+
+pub fn error(text: &str) {
+    let label = console::style("error:").for_stderr().red().bold();
+    anstream::eprintln!("{label} {}", terminal::message(text));
+}
