@@ -1,7 +1,7 @@
 //! `check`: an error for what keeps a server from running in its cluster, and a warning for what is probably a mistake.
 
 use super::program::print;
-use super::settings::{ServerSettings, names, redis_names, variable};
+use super::settings::ServerSettings;
 use crate::cluster::lookup::{self, SLOW_LOOKUP, host_of};
 use crate::host::folder;
 use crate::host::ports::Port;
@@ -41,7 +41,6 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
     check.ports()?;
     check.certificate()?;
     check.host_names();
-    check.variables();
     check.policy();
     let cache = &settings.core.cache;
     check
@@ -66,7 +65,8 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
 
 /// Those that a start logs too.
 pub fn warnings(settings: &ServerSettings) -> Vec<String> {
-    let (cache, mut all) = (&settings.core.cache, settings.passwords.warnings());
+    let (cache, mut all) = (&settings.core.cache, settings.warnings.clone());
+    all.extend(settings.passwords.warnings());
     for (name, bytes) in [
         ("maxmemory", cache.maxmemory),
         ("cache.capacity_bytes", cache.capacity_bytes),
@@ -231,21 +231,6 @@ impl Check<'_> {
         } else {
             let level = self.settings.core.level;
             self.warnings.extend(policies::substitution_at(name, level));
-        }
-    }
-
-    fn variables(&mut self) {
-        let mut known = Vec::from_iter(names().iter().map(|name| variable(name)));
-        known.extend(["config", "address"].map(variable));
-        let given = std::env::vars_os().map(|(name, _)| name.to_string_lossy().into_owned());
-        for name in given.filter(|name| !known.contains(name)) {
-            if let Some(setting) = name.strip_prefix("FLOTILLA_") {
-                let advice =
-                    redis_names::advice(setting).map_or(String::new(), |it| format!(". {it}"));
-                self.warnings.push(format!(
-                    "the variable {name} is no setting, and is ignored{advice}"
-                ));
-            }
         }
     }
 }

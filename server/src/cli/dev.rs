@@ -14,7 +14,7 @@ mod supervisor;
 use super::files::replace;
 use super::live::{self, Happenings};
 use super::page::Page;
-use crate::cli::settings::{Given, ServerSettings, SettingsError};
+use crate::cli::settings::{Given, ServerSettings, SettingsError, variables};
 use crate::host::folder::has_data as is_used;
 use crate::host::serve::{self, ServeError};
 use crate::random;
@@ -188,14 +188,20 @@ fn count(options: &Options, known: Option<&ServerSettings>) -> Result<u16, DevEr
 
 /// Runs the cluster until `stop` becomes true.
 pub async fn run(options: &Options, stop: watch::Receiver<bool>) -> Result<(), DevError> {
-    run_with_page(options, Page::built_in(), stop).await
+    run_with_page(options, Page::built_in(), 0, stop).await
 }
 
 pub(super) async fn run_with_page(
     options: &Options,
     page: Option<Page>,
+    verbose: u8,
     mut stop: watch::Receiver<bool>,
 ) -> Result<(), DevError> {
+    for name in variables() {
+        super::messages::warn(&format!(
+            "the variable {name} has no effect: `flotilla dev` takes settings only from --set"
+        ));
+    }
     let files = prepare(options)?;
     let ports: Vec<u16> = (options.port..).take(files.len()).collect();
     // Otherwise the servers of another cluster would seem to be ready.
@@ -208,14 +214,16 @@ pub(super) async fn run_with_page(
     let (failed, mut failures) = mpsc::unbounded_channel();
     let (mut stops, mut servers, happenings) = (Vec::new(), Vec::new(), Happenings::default());
     for ((path, sentinel), node) in files.into_iter().zip(&sentinels).zip(1..) {
-        // These stay out of the file, which earlier releases read too. A later value replaces an earlier one.
-        let mut set = vec![("record_size".into(), RECORD_SIZE.into())];
+        // These stay out of the file, which earlier releases read too.
+        let mut set: Vec<(String, String)> = vec![("record_size".into(), RECORD_SIZE.into())];
         set.extend(sentinel.map(|address| ("sentinel.listen".into(), address.to_string())));
+        set.retain(|(name, _)| options.set.iter().all(|(given, _)| given != name));
         set.extend(options.set.clone());
         let ((stop, stopped), (acts, asked)) = (watch::channel(false), mpsc::unbounded_channel());
         let supervisor = Supervisor {
             path,
             set,
+            verbose,
             node,
             happenings: happenings.clone(),
         };

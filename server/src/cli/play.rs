@@ -22,7 +22,7 @@ this program was built without the page. To get it, do one of these:
 
 #[derive(Args)]
 pub struct Play {
-    /// Without it: 7878, or the next free port.
+    /// The port of the page. Without it: 7878, or the next free port.
     #[arg(long)]
     port: Option<u16>,
     /// Print the address, and open no browser.

@@ -2,37 +2,37 @@
 
 use super::check::check;
 use super::dev::{self, Options};
+use super::messages::{self, start_log, warn};
 use super::page::Page;
 use super::remote::Target;
 use super::settings::{Given, ServerSettings, SettingsError, described_defaults, loopback};
 use super::signals::{ignore_hangup, stop_on_signal};
-use super::{export, import, inspect, operate, play, record, restore};
+use super::{export, import, inspect, operate, play, record, restore, usage};
 use crate::host::{model, serve};
-use crate::operators::output::{self, Output};
+use crate::operators::output;
 use crate::operators::record::Recording;
 use crate::security::certificates;
 use anyhow::{Context as _, Result, anyhow};
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use clap_complete::Shell;
 use flotilla_replica::recording::{RecordingError, header};
+use flotilla_storage::inspection::InspectError;
 use flotilla_types::{Duration, terminal};
 use std::error::Error;
 use std::fs;
-use std::io::{self, IsTerminal, Write as _};
+use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicBool, Ordering};
-use tracing_subscriber::field::MakeExt as _;
-use tracing_subscriber::fmt::format::debug_fn;
 
 /// A replicated cache for Redis clients. It keeps every acknowledged write while a majority of its
 /// servers is left.
 #[derive(Parser)]
-#[command(version, max_term_width = 100)]
+#[command(version, max_term_width = 100, after_help = usage::other_program())]
 struct Cli {
     #[command(subcommand)]
     command: Command,
-    /// Log more: -v for details, -vv for every event of the core.
+    /// Log more in `serve` and `dev`: -v for details, -vv for every event of the core.
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     verbose: u8,
 }
@@ -88,6 +88,7 @@ enum Command {
         /// The host names and IP addresses of all servers, also like *.example.org.
         #[arg(required = true)]
         hosts: Vec<String>,
+        /// The folder for the certificates and their keys.
         #[arg(long, default_value = "certs")]
         dir: PathBuf,
         /// How long the servers' certificate is valid.
@@ -96,6 +97,7 @@ enum Command {
     },
     /// Show all servers of a running cluster.
     Status {
+        /// Print JSON, with more details.
         #[arg(long)]
         json: bool,
         /// End with exit code 1 if the server that is asked has no leader.
@@ -121,6 +123,7 @@ enum Command {
     },
     /// Write all data of a running cluster to one file, and verify it.
     Backup {
+        /// The file to write.
         file: PathBuf,
         #[command(flatten)]
         target: Target,
@@ -129,6 +132,7 @@ enum Command {
     ///
     /// Run it for each server, with the same file, before the first start. The cluster needs a new id.
     Restore {
+        /// A file of `flotilla backup`.
         file: PathBuf,
         #[command(flatten)]
         from: From,
@@ -137,11 +141,12 @@ enum Command {
     ///
     /// It says what may be lost, and changes nothing without --yes.
     Rescue {
-        /// It stays as it is.
+        /// The folder that is left. It stays as it is.
         folder: PathBuf,
         /// The backup that it writes. The other new servers are restored from it.
         #[arg(long, value_name = "FILE", default_value = "rescued.backup")]
         backup: PathBuf,
+        /// Accept what may be lost, and write the backup and the new folder.
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
@@ -152,6 +157,8 @@ enum Command {
     /// Write the keys of a running cluster, or of a backup, to an RDB file that Redis and Valkey load.
     Export(export::Export),
     /// Check a server's folder or a backup, and change nothing.
+    ///
+    /// Exit code 0: it is sound. 1: it is damaged. 2: the folder can't be read, or is no server's.
     Inspect(inspect::Inspect),
     /// What the servers have recorded, with the setting `record_size`.
     Record {
@@ -161,13 +168,27 @@ enum Command {
         target: Target,
     },
     /// Repeat a recording and compare what the core does.
-    Replay { file: PathBuf },
+    Replay {
+        /// A file of `flotilla record save` or `flotilla serve --record`.
+        file: PathBuf,
+    },
     /// Print all settings with their defaults.
     Settings,
     /// Run the model of the eviction policy `learned` as a service, for the setting `model.url`.
     Model {
+        /// The address of the service, on this machine.
         #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7300", value_parser = loopback)]
         listen: SocketAddr,
+    },
+    /// Print the script with which a shell completes commands and flags.
+    Completions {
+        /// The shell that will load the script.
+        shell: Shell,
+    },
+    /// Write a man page for each command.
+    Man {
+        /// The folder for the pages, like ~/.local/share/man/man1.
+        dir: PathBuf,
     },
 }
 
@@ -175,18 +196,22 @@ enum Command {
 enum Change {
     /// Add servers that run already. Each votes once it has caught up.
     Add {
+        /// Their numbers, like 4 or n4.
         #[arg(required = true, value_parser = node)]
         nodes: Vec<u32>,
     },
     /// Remove servers. Their numbers are never used again.
     Remove {
+        /// Their numbers, like 4 or n4.
         #[arg(required = true, value_parser = node)]
         nodes: Vec<u32>,
     },
     /// Add one server and remove another, in one change.
     Replace {
+        /// The number of the server to remove.
         #[arg(value_parser = node)]
         old: u32,
+        /// The number of the server to add, which runs already.
         #[arg(value_parser = node)]
         new: u32,
     },
@@ -196,6 +221,7 @@ enum Change {
 enum Recorded {
     /// Write the recent past of all servers to one file, which the page opens. It holds keys and values.
     Save {
+        /// The file to write.
         file: PathBuf,
         /// How much of the past, like 30s or 2h.
         #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration)]
@@ -262,6 +288,13 @@ fn name_and_value(text: &str) -> Result<(String, String), String> {
 }
 
 impl From {
+    /// For commands other than `serve` and `check`, which print the warnings in their own form.
+    fn settings_after_warnings(self) -> Result<ServerSettings, SettingsError> {
+        let settings = self.settings()?;
+        settings.warnings.iter().for_each(|it| warn(it));
+        Ok(settings)
+    }
+
     fn settings(self) -> Result<ServerSettings, SettingsError> {
         let mut given = Given::default();
         if let Some(path) = &self.config {
@@ -295,7 +328,10 @@ pub fn main() -> ExitCode {
     // Linux clears a huge page of memory as a whole, which is half of the longest steps.
     #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
-    let cli = Cli::parse();
+    let matches = Cli::command().try_get_matches();
+    let matches = matches.unwrap_or_else(|error| usage::with_advice(error).exit());
+    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    usage::unused_flags(&matches).iter().for_each(|it| warn(it));
     let failure = match cli.command {
         Command::Serve {
             until_input_closes: true,
@@ -308,56 +344,12 @@ pub fn main() -> ExitCode {
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // The errors of the core and of the server have their causes in their own text.
-            let (mut text, causes) = (
-                error.to_string(),
-                error.chain().skip(1).map(ToString::to_string),
-            );
-            causes.for_each(|cause| {
-                if !text.contains(&cause) {
-                    text = format!("{text}: {cause}")
-                }
-            });
-            match LOGS_JSON.load(Ordering::Relaxed) {
-                true => tracing::error!("{text}"),
-                false => drop(
-                    Output.write_all(format!("error: {}\n", terminal::message(&text)).as_bytes()),
-                ),
+            messages::error(&error);
+            match error.is::<InspectError>() {
+                true => ExitCode::from(2),
+                false => failure,
             }
-            output::drain();
-            failure
         }
-    }
-}
-
-static LOGS_JSON: AtomicBool = AtomicBool::new(false);
-
-fn start_log(verbose: u8, is_json: bool) {
-    let level = match verbose {
-        0 => tracing::Level::INFO,
-        1 => tracing::Level::DEBUG,
-        _ => tracing::Level::TRACE,
-    };
-    let log = tracing_subscriber::fmt()
-        .with_max_level(level)
-        .with_target(false)
-        .with_writer(|| Output)
-        // Otherwise the server panics when its log has no reader any more.
-        .log_internal_errors(false);
-    LOGS_JSON.store(is_json, Ordering::Relaxed);
-    let fields = debug_fn(|line, field, value| {
-        let value = terminal::one_line(&format!("{value:?}"));
-        match field.name() {
-            "message" => write!(line, "{value}"),
-            name => write!(line, "{name}={value}"),
-        }
-    });
-    match is_json {
-        true => log.json().flatten_event(true).init(),
-        false => log
-            .with_ansi(io::stderr().is_terminal())
-            .fmt_fields(fields.delimited(" "))
-            .init(),
     }
 }
 
@@ -383,7 +375,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             };
             let stop = stop_on_signal(false)?;
             let runtime = crate::runtime()?;
-            runtime.block_on(dev::run_with_page(&options, page, stop))?;
+            runtime.block_on(dev::run_with_page(&options, page, verbose, stop))?;
         }
         Command::Serve {
             from,
@@ -398,7 +390,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             serve::serve(&settings, record.as_deref(), &stop)?;
         }
         Command::Init { from } => {
-            let settings = from.settings()?;
+            let settings = from.settings_after_warnings()?;
             serve::init(&settings)?;
             let dir = terminal::one_line(&settings.dir.to_string_lossy());
             print(&format!("{dir} is ready for its first start.\n"));
@@ -424,13 +416,19 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         },
         Command::Transfer { to, target } => operate::transfer(&target, to)?,
         Command::Backup { file, target } => operate::backup(&target, &file)?,
-        Command::Restore { file, from } => restore::restore(&file, &from.settings()?)?,
+        Command::Restore { file, from } => {
+            restore::restore(&file, &from.settings_after_warnings()?)?
+        }
         Command::Rescue {
             folder,
             backup,
             yes,
             from,
-        } => restore::rescue(&folder, yes.then_some(&backup), &from.settings()?)?,
+        } => restore::rescue(
+            &folder,
+            yes.then_some(&backup),
+            &from.settings_after_warnings()?,
+        )?,
         Command::Import(import) => import.run()?,
         Command::Export(export) => export.run()?,
         Command::Inspect(args) => inspect::inspect(&args)?,
@@ -441,6 +439,15 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         Command::Replay { file } => replay(&file)?,
         Command::Model { listen } => model(listen)?,
         Command::Settings => print(&described_defaults()),
+        Command::Completions { shell } => {
+            // The generator panics if a write fails.
+            let mut script = Vec::new();
+            clap_complete::generate(shell, &mut Cli::command(), "flotilla", &mut script);
+            print(&String::from_utf8_lossy(&script));
+        }
+        Command::Man { dir } => fs::create_dir_all(&dir)
+            .and_then(|()| clap_mangen::generate_to(Cli::command(), &dir))
+            .with_context(|| format!("can't write to {}", dir.display()))?,
     }
     Ok(())
 }
@@ -493,4 +500,24 @@ fn replay(file: &Path) -> Result<()> {
         record::NOT_CHECKED
     ));
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    #[test]
+    fn every_argument_is_described() {
+        let mut commands = vec![super::Cli::command()];
+        while let Some(command) = commands.pop() {
+            for argument in command.get_arguments() {
+                assert!(
+                    argument.get_help().is_some(),
+                    "{command} {}",
+                    argument.get_id()
+                );
+            }
+            commands.extend(command.get_subcommands().cloned());
+        }
+    }
 }

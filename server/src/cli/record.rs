@@ -11,6 +11,7 @@ use crate::operators::record::{Start, unless_impossible};
 use crate::operators::recorder::merge::{Merger, beginning};
 use crate::operators::recorder::parts::Folder;
 use crate::operators::recorder::reader::{Reader, Source};
+use crate::operators::status::client_address;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
@@ -27,7 +28,6 @@ use flotilla_types::terminal::one_line;
 use flotilla_types::{CalendarTime, Duration, NodeId};
 use std::collections::BTreeMap;
 use std::io::Write as _;
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 /// A server whose process runs, and that has recorded nothing for so long, is paused or hangs.
@@ -74,26 +74,13 @@ struct Server {
 /// By server: its recording, or why there is none.
 type Servers = BTreeMap<NodeId, Result<Server>>;
 
-/// Where clients reach it. One that listens on all addresses has the host name that the other servers use.
-fn address_of(report: &Report) -> String {
-    match (
-        report.listen.parse::<SocketAddr>(),
-        report.address.rsplit_once(':'),
-    ) {
-        (Ok(listen), Some((host, _))) if listen.ip().is_unspecified() => {
-            format!("{host}:{}", listen.port())
-        }
-        _ => report.listen.clone(),
-    }
-}
-
 fn ask_cluster(target: &Target) -> Result<Servers> {
     let mut asked = target.connect()?;
     let status = fetch(&mut asked)?;
     let mut asked = Some(asked);
     let mut open = |report: &Report| {
         ensure!(!report.listen.is_empty(), "it does not answer");
-        let address = address_of(report);
+        let address = client_address(report);
         let remote = asked
             .take_if(|_| report.node == status.asked)
             .map_or_else(|| target.connect_to(&address), Ok)?;
@@ -144,6 +131,10 @@ fn find_servers(target: &Target, folders: &[PathBuf]) -> Result<Servers> {
     let mut servers = match ask_cluster(target) {
         Err(error) if folders.is_empty() => {
             bail!("{error:#}. Ask another server with --address, or read folders with --folder")
+        }
+        Err(error) if target.has_address() => {
+            super::messages::warn(&format!("only the folders are read: {error:#}"));
+            Servers::new()
         }
         asked => asked.unwrap_or_default(),
     };

@@ -26,12 +26,13 @@ const MAX_REPLY_BYTES: usize = 513 << 20;
 /// Which server to ask. Any of the cluster will do.
 #[derive(Args)]
 pub struct Target {
-    /// A server's address for clients. Without it, the port of FLOTILLA_LISTEN on this machine, or 127.0.0.1:7001.
+    /// A server's address for clients, also as redis://HOST:PORT. Without it, the port of FLOTILLA_LISTEN on this machine, or 127.0.0.1:7001.
     #[arg(
         long,
         global = true,
         value_name = "HOST:PORT",
-        env = "FLOTILLA_ADDRESS"
+        env = "FLOTILLA_ADDRESS",
+        hide_env_values = true
     )]
     address: Option<String>,
     /// A file with the password. FLOTILLA_PASSWORD may have the password itself.
@@ -64,14 +65,45 @@ impl Target {
             .clone()
             .or(own)
             .unwrap_or("127.0.0.1:7001".into());
-        self.connect_to(&address)
+        self.connect_to(&self.host_and_port(&address)?)
+    }
+
+    pub fn has_address(&self) -> bool {
+        self.address.is_some()
+    }
+
+    /// An error never quotes the address, which may have a password.
+    fn host_and_port(&self, address: &str) -> Result<String> {
+        ensure!(
+            !address.contains('@'),
+            "--address can't have a password: pass --password-file, or set FLOTILLA_PASSWORD"
+        );
+        let Some((scheme, rest)) = address.split_once("://") else {
+            return Ok(address.into());
+        };
+        match &*scheme.to_ascii_lowercase() {
+            "redis" | "valkey" => {}
+            "rediss" | "valkeys" => ensure!(
+                self.tls_dir.is_some() && may_use_tls(),
+                "{scheme}:// needs TLS: pass --tls-dir, and leave FLOTILLA_TLS_CLIENTS unset"
+            ),
+            _ => bail!(
+                "--address begins with {scheme}://, but must be HOST:PORT, or begin with redis:// or rediss://"
+            ),
+        }
+        let (host, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+        ensure!(
+            matches!(path, "" | "/" | "/0"),
+            "--address names a server with all its databases: remove what follows the port"
+        );
+        Ok(with_port(host))
     }
 
     /// With the same password and TLS.
     pub fn connect_to(&self, address: &str) -> Result<Remote> {
         let passwords = self.passwords()?;
-        let uses_tls = env::var("FLOTILLA_TLS_CLIENTS").map_or(true, |given| given != "false");
-        let mut remote = Remote::connect(address, self.tls_dir.as_deref().filter(|_| uses_tls))?;
+        let mut remote =
+            Remote::connect(address, self.tls_dir.as_deref().filter(|_| may_use_tls()))?;
         // While a password changes, the server may know only one of them.
         let mut reply = Ok(Value::OK);
         for password in passwords.iter().take(MAX_PASSWORDS) {
@@ -100,6 +132,18 @@ impl Target {
             (None, _) => return Ok(Vec::new()),
         };
         Ok(accepted?.texts)
+    }
+}
+
+pub fn may_use_tls() -> bool {
+    env::var("FLOTILLA_TLS_CLIENTS").map_or(true, |given| given != "false")
+}
+
+/// A URL without a port means that of Redis.
+pub fn with_port(host: &str) -> String {
+    match host.ends_with(']') || !host.contains(':') {
+        true => format!("{host}:6379"),
+        false => host.into(),
     }
 }
 

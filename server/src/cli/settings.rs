@@ -11,6 +11,7 @@ pub(crate) mod redis_names;
 mod sources;
 mod table;
 pub(super) mod units;
+mod unused;
 mod values;
 mod writing;
 
@@ -19,7 +20,7 @@ pub use addresses::loopback;
 pub(crate) use checks::set_core;
 pub(crate) use overrides::described_tables;
 pub use sources::Given;
-pub(crate) use sources::{names, variable};
+pub(crate) use sources::{names, variables};
 use std::fmt;
 pub use table::OWN;
 pub(crate) use table::ServerSettings;

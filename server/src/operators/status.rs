@@ -6,6 +6,7 @@ use flotilla_types::words::{list, sentence};
 use flotilla_types::{CalendarTime, NodeId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
+use std::net::SocketAddr;
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Status {
@@ -13,6 +14,19 @@ pub struct Status {
     /// The others' reports are up to two seconds old.
     pub asked: u32,
     pub servers: Vec<Report>,
+}
+
+/// Where clients reach a server. One that listens on all addresses has the host name that the other servers use.
+pub(crate) fn client_address(report: &Report) -> String {
+    match (
+        report.listen.parse::<SocketAddr>(),
+        report.address.rsplit_once(':'),
+    ) {
+        (Ok(listen), Some((host, _))) if listen.ip().is_unspecified() => {
+            format!("{host}:{}", listen.port())
+        }
+        _ => report.listen.clone(),
+    }
 }
 
 impl Status {
@@ -52,6 +66,15 @@ impl Status {
             )
         });
         lines.extend(ends.map(|(end, nodes)| format!("The certificate of {nodes} ends on {end}.")));
+        let known = self.servers.iter().filter(|it| !it.listen.is_empty());
+        let known =
+            Vec::from_iter(known.map(|it| format!("n{} at {}", it.node, client_address(it))));
+        if !known.is_empty() {
+            lines.push(format!(
+                "Clients and --address reach {}. The table has the addresses between servers.",
+                list(&known)
+            ));
+        }
         lines
     }
 

@@ -15,6 +15,7 @@ mod cases;
 mod catch_up;
 mod check;
 mod clients;
+mod command_line;
 #[path = "../common/mod.rs"]
 mod common;
 mod dev;

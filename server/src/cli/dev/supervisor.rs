@@ -2,7 +2,7 @@
 
 use super::{DevError, SERVER_FAILED, stopped};
 use crate::cli::live::{Act, Happenings};
-use crate::cli::settings::{names, variable};
+use crate::cli::settings::variables;
 use flotilla_replica::internal::recording::Record;
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -19,6 +19,7 @@ pub(super) struct Supervisor {
     /// Of its settings.
     pub path: PathBuf,
     pub set: Vec<(String, String)>,
+    pub verbose: u8,
     pub node: u16,
     pub happenings: Happenings,
 }
@@ -42,9 +43,10 @@ impl Supervisor {
         let mut command = Command::new(program);
         command.arg("serve").arg("--config").arg(path);
         command.arg("--until-input-closes");
+        command.args((0..self.verbose).map(|_| "-v"));
         // Its settings are those of the file and the options.
-        for name in names() {
-            command.env_remove(variable(&name));
+        for name in variables() {
+            command.env_remove(name);
         }
         for (name, value) in set {
             command.arg("--set").arg(format!("{name}={value}"));

@@ -1,7 +1,7 @@
 //! Connects to the Redis that a URL names, and reads a server's INFO.
 
 use crate::cli::files::read_text;
-use crate::cli::remote::Remote;
+use crate::cli::remote::{Remote, with_port};
 use crate::security::credentials::reason;
 use crate::security::tls;
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -112,17 +112,13 @@ pub fn connect(
     let (address, only) = address.split_once('/').unwrap_or((address, ""));
     let only = (!only.is_empty()).then(|| only.parse::<u64>()).transpose();
     let only = only.context("a database's number may follow the address")?;
-    let port = if address.ends_with(']') || !address.contains(':') {
-        ":6379"
-    } else {
-        ""
-    };
-    let mut redis = Remote::connect_with(&format!("{address}{port}"), config).map_err(|error| {
-        match error.downcast_ref().and_then(tls::refused_certificate) {
-            Some(cause) => refusal("the source", cause),
-            None => error.context(advice),
-        }
-    })?;
+    let mut redis =
+        Remote::connect_with(&with_port(address), config).map_err(|error| {
+            match error.downcast_ref().and_then(tls::refused_certificate) {
+                Some(cause) => refusal("the source", cause),
+                None => error.context(advice),
+            }
+        })?;
     // A server refuses a client's certificate only after the handshake. Any reply will do.
     redis.ask_all(&[vec!["PING".into()]]).context(advice)?;
     if let Ok(given) = std::env::var("REDISCLI_AUTH")

@@ -13,6 +13,7 @@ use std::path::PathBuf;
 
 impl Given {
     pub(crate) fn check(mut self) -> Result<ServerSettings, SettingsError> {
+        let whole = self.clone();
         let policy_name = self.policy_name();
         let cache = self.cache_overrides()?;
         for (name, (_, source)) in &self.texts {
@@ -43,6 +44,8 @@ impl Given {
             self.optional(name, (), |text| settings.timeouts.set(name, text))?;
         }
         settings.core = self.core()?;
+        let unused = whole.unused(&settings);
+        settings.warnings = [whole.warnings, unused].concat();
         Ok(settings)
     }
 

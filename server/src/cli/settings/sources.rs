@@ -1,6 +1,6 @@
 //! Reads settings as texts from a file, from the environment and from flags.
 
-use super::{OWN, SettingsError, described_tables, from_redis, redis_file};
+use super::{OWN, SettingsError, described_tables, from_redis, redis_file, redis_names};
 use crate::cli::files;
 use flotilla_types::ConfigError;
 use flotilla_types::internal::cause_of_syntax_error;
@@ -14,6 +14,9 @@ pub struct Given {
     pub(super) texts: BTreeMap<String, (String, String)>,
     /// The folder of the file that was read.
     pub(super) file_folder: Option<(String, PathBuf)>,
+    /// The name under which each of `texts` was given.
+    written: BTreeMap<String, String>,
+    pub(super) warnings: Vec<String>,
 }
 
 /// Without the texts, which may be passwords.
@@ -23,10 +26,23 @@ impl fmt::Debug for Given {
     }
 }
 
+const PREFIX: &str = "FLOTILLA_";
+
+/// The variables that are set, and look like settings.
+pub(crate) fn variables() -> Vec<String> {
+    let all = std::env::vars_os().map(|(name, _)| match cfg!(windows) {
+        true => name.to_string_lossy().to_ascii_uppercase(),
+        false => name.to_string_lossy().into_owned(),
+    });
+    Vec::from_iter(all.filter(|name| {
+        name.to_ascii_uppercase().starts_with(PREFIX) && *name != variable("address")
+    }))
+}
+
 /// The environment variable of a setting.
-pub(crate) fn variable(name: &str) -> String {
+fn variable(name: &str) -> String {
     format!(
-        "FLOTILLA_{}",
+        "{PREFIX}{}",
         name.replace(['.', '-'], "_").to_ascii_uppercase()
     )
 }
@@ -56,11 +72,25 @@ impl Given {
 
     /// Adds the environment's variables, which replace the same settings of a file. An empty one counts as absent.
     pub fn read_environment(&mut self) {
+        let mut unknown = variables();
+        unknown.retain(|it| *it != variable("config"));
         for name in names() {
             let variable = variable(&name);
-            if let Some(text) = std::env::var_os(&variable).filter(|text| !text.is_empty()) {
-                self.insert(&name, text.to_string_lossy().into(), &variable);
+            unknown.retain(|it| *it != variable);
+            match std::env::var_os(&variable) {
+                Some(text) if text.is_empty() => self
+                    .warnings
+                    .push(format!("the variable {variable} is empty, and is ignored")),
+                Some(text) => self.insert(&name, text.to_string_lossy().into(), &variable),
+                None => {}
             }
+        }
+        for name in unknown {
+            let advice = redis_names::advice(&name[PREFIX.len()..]);
+            let advice = advice.map_or(String::new(), |it| format!(". {it}"));
+            self.warnings.push(format!(
+                "the variable {name} is no setting, and is ignored{advice}"
+            ));
         }
     }
 
@@ -87,6 +117,9 @@ impl Given {
     ) -> Result<(), SettingsError> {
         for (key, value) in table {
             let name = format!("{prefix}{key}");
+            if let Some(doubt) = doubt(&name, &value) {
+                self.warnings.push(format!("{source}: `{name}` {doubt}"));
+            }
             if let toml::Value::Table(table) = value {
                 self.add_table(source, &format!("{name}."), table)?;
                 continue;
@@ -111,13 +144,63 @@ impl Given {
     }
 
     fn insert(&mut self, name: &str, text: String, source: &str) {
+        let is_variable = |source: &str| source.starts_with(PREFIX) && !source.contains('.');
+        let (written, place) = match is_variable(source) {
+            true => (source, "the environment"),
+            false => (name, source),
+        };
         let (name, text) = from_redis(name, text);
         // A password replaces its file from an earlier source, and the other way round.
         let other = name
             .strip_suffix("_file")
             .map_or(format!("{name}_file"), String::from);
-        self.texts.remove(&other);
+        for replaced in [name, &other] {
+            let (Some((_, from)), Some(former)) =
+                (self.texts.remove(replaced), self.written.remove(replaced))
+            else {
+                continue;
+            };
+            let is_same_source = from == source || (is_variable(&from) && is_variable(source));
+            if replaced != name && !name.starts_with("password") {
+                self.warnings
+                    .push(format!("{from}: `{former}` is no setting, and is ignored"));
+            } else if is_same_source {
+                self.warnings.push(match former == written {
+                    true => {
+                        format!("{place}: `{written}` is given twice, and only the last counts")
+                    }
+                    false => format!(
+                        "{place}: `{former}` has no effect beside `{written}`. Remove one of them"
+                    ),
+                });
+            }
+        }
+        self.written.insert(name.into(), written.into());
         self.texts.insert(name.into(), (text, source.into()));
+    }
+}
+
+/// Where TOML is valid, but probably says something else than was meant. It quotes no value, which may be a password.
+fn doubt(name: &str, value: &toml::Value) -> Option<&'static str> {
+    use toml::Value::{Array, Float, Integer, String, Table};
+    let is_password = name.starts_with("password") && !name.ends_with("_file");
+    let is_table = || names().iter().any(|it| it.starts_with(&format!("{name}.")));
+    match value {
+        Table(table) if table.is_empty() && !is_table() => {
+            Some("is no table of settings, and is ignored")
+        }
+        Array(items) if items.len() > 1 && name != "servers" => {
+            Some("takes one value, so its list is read as one text with commas")
+        }
+        Integer(_) | Float(_) if is_password => {
+            Some("is a number, so its spelling may change. Put it in quotes")
+        }
+        String(text) if !is_password && name != "servers" && text.contains(char::is_control) => {
+            Some(
+                r"has a control character, such as \t or \n. Put a path with backslashes in single quotes",
+            )
+        }
+        _ => None,
     }
 }
 

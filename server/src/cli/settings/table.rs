@@ -69,6 +69,8 @@ server_settings! {
         cache: CacheOverrides = CacheOverrides::default();
         /// As it was given, which may be a name of Redis.
         policy_name: Option<String> = None;
+        /// About what was given and has no effect. A release started with it, so it is no error.
+        warnings: Vec<String> = Vec::new();
     }
 
     "cluster": "16 hexadecimal digits that name the cluster. All its servers have the same, and no other cluster";
@@ -77,7 +79,7 @@ server_settings! {
     "listen": "The address for Redis clients, like 127.0.0.1:7001";
     "servers": "The hosts and ports where the servers of the cluster listen for each other, n1 first";
     "peer_listen": "The address for the other servers. Without it, this server's own in `servers`, or all addresses of this machine if that is a host name";
-    "bootstrap": "true: a server with an empty folder waits until all of `servers` answer, and founds the cluster if none has data"
+    "bootstrap": "true: a server with an empty folder waits until all of `servers` answer, and founds the cluster if none has data. false by default"
         => bootstrap: bool = false, values::switch;
     "password": "The password that may read, write and operate";
     "password_write": "A password that may read and write";
@@ -87,19 +89,19 @@ server_settings! {
     "password_read_file": "A file with `password_read`";
     "tls.dir": "A folder with ca.crt, tls.crt and tls.key, as `flotilla certs` makes it. Servers and clients then need TLS"
         => tls_dir: Option<PathBuf> = None, |text| values::path(text).map(Some);
-    "tls.clients": "false: clients connect without TLS"
+    "tls.clients": "false: clients connect without TLS. true by default"
         => tls_clients: bool = true, values::switch;
-    "open_to_anyone": "true: listen beyond this machine without TLS or a password. Anyone who can connect can then read, change and destroy all data";
+    "open_to_anyone": "true: listen beyond this machine without TLS or a password. Anyone who can connect can then read, change and destroy all data. false by default";
     "http": "The address for /metrics, /livez and /readyz, without TLS and password";
-    "log_format": "text or json"
+    "log_format": "text, the default, or json"
         => logs_json: bool = false, values::is_json;
-    "record_size": "How much of its recent past the server keeps for `flotilla record save`, like 256mb. 0 for nothing"
+    "record_size": "How much of its recent past the server keeps for `flotilla record save`, like 256mb. 0, the default, for nothing"
         => record_size: Option<u64> = None, values::record_size;
-    "reads": "quorum: the leader checks with a majority before a server answers a read. lease: it need not, \
+    "reads": "quorum, the default: the leader checks with a majority before a server answers a read. lease: it need not, \
          if clocks run right. stale: each server answers from its own data, also without a leader"
         => reads: Consistency = Consistency::Quorum, values::consistency;
     // The default is below the 5 s after which redis-py gives up, and may send the command again.
-    "request_timeout": "How long a request waits for an answer before the client gets CLUSTERDOWN or UNCERTAIN"
+    "request_timeout": "How long a request waits for an answer before the client gets CLUSTERDOWN or UNCERTAIN, 4s by default"
         => request_timeout: Duration = ConnectionsConfig::REQUEST_TIMEOUT, values::request_timeout;
     "level": "The level at which a new cluster starts. Without it, the newest level, 5. Servers of an earlier release need its level, such as 4 for 0.4.0";
     "maxmemory": "Short for cache.maxmemory, with units like 100mb";

@@ -1,6 +1,6 @@
 use super::{Given, ServerSettings, SettingsError};
 use flotilla_replica::{Config, Consistency};
-use flotilla_types::{ClusterId, Duration, NodeId};
+use flotilla_types::{ClusterId, Duration, NodeId, Rng};
 
 const FILE: &str = "
         cluster = \"00000000000000ff\"
@@ -301,5 +301,117 @@ fn a_pasted_file_gets_the_cause_of_its_error() {
         ),
     ] {
         assert!(refusal(&text).contains(cause), "{}", refusal(&text));
+    }
+}
+
+const REQUIRED: &str =
+    "cluster = '00000000000000ff'\nnode = 2\ndir = 'n2'\nlisten = ':1'\nservers = [':2', ':3']\n";
+
+fn warnings(more: &str, flags: &[(&str, &str)]) -> String {
+    let settings = parsed(&format!("{REQUIRED}{more}"), flags);
+    settings
+        .expect("a release started with it")
+        .warnings
+        .join("\n")
+}
+
+#[test]
+fn what_has_no_effect_is_named() {
+    for (more, warning) in [
+        (
+            "maxmemory-policy = 'lru'\n[cache]\npolicy = 'noeviction'",
+            "`cache.policy` has no effect beside `maxmemory-policy`",
+        ),
+        (
+            "'raft.pre_vote' = true\nraft.pre_vote = false",
+            "`raft.pre_vote` is given twice",
+        ),
+        ("[rafft]", "`rafft` is no table"),
+        ("password = ['secret', 'new']", "`password` takes one value"),
+        ("password = 1.50", "`password` is a number"),
+        (
+            "password = 'secret'\npassword_read = 'secret'",
+            "`password_read` has no effect",
+        ),
+        (r#"tls.dir = "C:\tls""#, "`tls.dir` has a control character"),
+        ("tls.clients = true", "`tls.clients` has no effect"),
+        (
+            "reads = 'lease'\nraft.check_quorum = false",
+            "`reads` has no effect",
+        ),
+        (
+            "model.url = 'http://127.0.0.1:4/'",
+            "`model.url` has no effect",
+        ),
+        ("model.failures = 7", "`model.failures` has no effect"),
+        (
+            "level = 2\ncache.subscriptions = 5000",
+            "`cache.subscriptions` has no effect",
+        ),
+    ] {
+        let said = warnings(more, &[]);
+        assert!(
+            said.starts_with(&format!("n2.toml: {warning}")),
+            "{more}: {said}"
+        );
+        assert!(!said.contains("secret"));
+    }
+    assert!(
+        warnings("", &[("dir", "a"), ("dir", "b")])
+            .starts_with("the command line: `dir` is given twice")
+    );
+    assert!(
+        warnings("reads_file = 'a'", &[("reads", "stale")]).contains("`reads_file` is no setting")
+    );
+    assert_eq!(
+        warnings("maxmemory = '1gb'\n[tls]", &[("cache.maxmemory", "2gb")]),
+        ""
+    );
+    assert_eq!(warnings(&super::described_defaults(), &[]), "");
+}
+
+#[test]
+fn the_defaults_that_descriptions_name_are_right() {
+    let defaults = super::OWN.iter().filter_map(|(name, about)| {
+        let (before, _) = about
+            .split_once(" by default")
+            .or(about.split_once(", the default"))?;
+        Some((*name, before.rsplit(' ').next()?))
+    });
+    let defaults = Vec::from_iter(defaults);
+    assert!(defaults.contains(&("reads", "quorum")));
+    let mut given = parsed(REQUIRED, &defaults).expect("they are valid");
+    given.warnings.clear();
+    assert_eq!(Ok(given), parsed(REQUIRED, &[]));
+}
+
+#[test]
+fn a_misspelled_doubled_or_dropped_setting_gets_a_message_or_changes_nothing() {
+    let sample = format!(
+        "{REQUIRED}reads = 'lease'\nmaxmemory = 5000000\nsentinel.name = 'mine'\nraft.append_entries = 7\n"
+    );
+    let expected = parsed(&sample, &[]).expect("it is valid");
+    assert!(expected.warnings.is_empty());
+    for seed in 0..300 {
+        let mut rng = Rng::new(seed);
+        let mut lines = Vec::from_iter(sample.lines().map(String::from));
+        let place = rng.below(lines.len() as u64) as usize;
+        let line = lines[place].clone();
+        let (name, _) = line.split_once(' ').expect("it has a value");
+        let at = rng.below(name.len() as u64) as usize;
+        match rng.below(6) {
+            0 => lines[place].replace_range(at..=at, ""),
+            1 => lines[place].insert(at, rng.between(97, 122) as u8 as char),
+            2 => lines[place][at..=at].make_ascii_uppercase(),
+            3 => lines.push(format!("'{name}' = 9")),
+            4 => lines.push(format!("cache.{name} = 9")),
+            _ => lines[place % REQUIRED.lines().count()].clear(),
+        }
+        if let Ok(found) = parsed(&lines.join("\n"), &[]) {
+            assert!(
+                found == expected || !found.warnings.is_empty(),
+                "seed {seed}: {lines:?}"
+            );
+        }
     }
 }

@@ -1,0 +1,62 @@
+//! Names settings that are valid, but do nothing beside the others.
+
+use super::{Given, ServerSettings};
+use crate::security::passwords::Right;
+use flotilla_cache::{AddedConfig, PolicyKind};
+use flotilla_replica::{Config, Consistency};
+use flotilla_types::{Level, Settings as _};
+
+impl Given {
+    /// `settings` were read from `self`.
+    pub(super) fn unused(&self, settings: &ServerSettings) -> Vec<String> {
+        let mut all = Vec::new();
+        let mut unused = |name: &str, when: &str| {
+            let given = self.texts.get(name);
+            all.extend(given.map(|(_, source)| format!("{source}: `{name}` has no effect {when}")));
+        };
+        let core = &settings.core;
+        let cache = settings.cache.of_new_cluster(&core.cache);
+        if settings.tls_clients && settings.tls_dir.is_none() {
+            unused("tls.clients", "without `tls.dir`");
+        }
+        if settings.reads == Consistency::Lease && !core.raft.check_quorum {
+            unused("reads", "without `raft.check_quorum`, which leases need");
+        }
+        if core.raft.break_ties && !core.raft.pre_vote {
+            unused("raft.break_ties", "without `raft.pre_vote`");
+        }
+        let without_model = match core.cache.policy {
+            PolicyKind::Learned if cache.added.model_scores || core.level < Level::THREE => None,
+            PolicyKind::Learned => Some("while `cache.model_scores` is false"),
+            _ => Some("unless the cluster's policy is `learned`"),
+        };
+        if let Some(when) = without_model {
+            unused("model.url", when);
+            if cache.added.model_scores {
+                unused("cache.model_scores", when);
+            }
+            // A file that began as the output of `flotilla settings` has all defaults.
+            let defaults = Config::for_servers().model.settings();
+            for (one, default) in core.model.settings().iter().zip(defaults) {
+                if one.given != default.given {
+                    unused(&format!("model.{}", one.name), when);
+                }
+            }
+        }
+        for name in self.texts.keys() {
+            if core.level < Level::THREE
+                && name.strip_prefix("cache.").is_some_and(AddedConfig::has)
+            {
+                unused(name, "below level 3");
+            }
+        }
+        let text = |name: &str| self.texts.get(name).map(|(text, _)| text);
+        for (right, name) in Right::ALL {
+            let mut higher = Right::ALL.iter().filter(|(other, _)| *other > right);
+            if let Some((_, other)) = higher.find(|(_, other)| text(other) == text(name)) {
+                unused(name, &format!("while it is the same as `{other}`"));
+            }
+        }
+        all
+    }
+}

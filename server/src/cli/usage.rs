@@ -1,0 +1,87 @@
+//! Advice about a command line: where an unknown command is, and which flags do nothing.
+
+use clap::ArgMatches;
+use clap::error::{ContextKind, ContextValue, Error};
+use clap::parser::ValueSource;
+
+/// The commands that only `flotilla-tools` has.
+const TOOLS: [&str; 9] = [
+    "run",
+    "compare",
+    "summary",
+    "grade",
+    "test-raft",
+    "check-history",
+    "sweep",
+    "mutants",
+    "long",
+];
+
+pub fn other_program() -> String {
+    format!(
+        "The program `flotilla-tools` has the commands for simulations and their files: {}.",
+        TOOLS.join(", ")
+    )
+}
+
+/// Clap suggests names that only share some letters, like `restore` for `stop`.
+pub fn with_advice(mut error: Error) -> Error {
+    let Some(ContextValue::String(name)) = error.get(ContextKind::InvalidSubcommand).cloned()
+    else {
+        return error;
+    };
+    let tip = match &*name {
+        "start" | "stop" | "restart" | "shutdown" | "up" | "down" => Some(
+            "`flotilla serve` runs one server, and `flotilla dev` a cluster. Ctrl-C or SIGTERM stops them".into(),
+        ),
+        name => TOOLS.contains(&name).then(|| format!("another program has it: `flotilla-tools {name}`")),
+    };
+    let suggested = error.remove(ContextKind::SuggestedSubcommand);
+    if let Some(tip) = tip {
+        error.insert(
+            ContextKind::Suggested,
+            ContextValue::StyledStrs(vec![tip.into()]),
+        );
+    } else if let Some(ContextValue::Strings(mut names)) = suggested {
+        names.retain(|known| known.starts_with(&name) || strsim::osa_distance(known, &name) <= 2);
+        if !names.is_empty() {
+            error.insert(
+                ContextKind::SuggestedSubcommand,
+                ContextValue::Strings(names),
+            );
+        }
+    }
+    error
+}
+
+/// A warning for each flag that does nothing beside the others. A variable gets none: it is set for all commands.
+pub fn unused_flags(matches: &ArgMatches) -> Vec<String> {
+    let Some((command, flags)) = matches.subcommand() else {
+        return Vec::new();
+    };
+    let has = |flag: &str| flags.value_source(flag) == Some(ValueSource::CommandLine);
+    let mut all = Vec::new();
+    let mut unused = |names: &[&str], why: &str| {
+        let given = names.iter().filter(|name| has(name));
+        all.extend(given.map(|name| format!("--{} has no effect: {why}", name.replace('_', "-"))));
+    };
+    if !matches!(command, "serve" | "dev") {
+        unused(&["verbose"], "only `serve` and `dev` log details");
+    }
+    if matches!(command, "init" | "restore" | "rescue") {
+        unused(&["bootstrap"], "it is for `serve` with an empty folder");
+    }
+    if command == "export" && has("backup") {
+        unused(
+            &["address", "password_file", "tls_dir"],
+            "with --backup, no server is asked",
+        );
+    }
+    if command == "rescue" && !has("yes") {
+        unused(&["backup"], "nothing is written without --yes");
+    }
+    if flags.ids().any(|id| id == "tls_dir") && !super::remote::may_use_tls() {
+        unused(&["tls_dir"], "FLOTILLA_TLS_CLIENTS is false");
+    }
+    all
+}
