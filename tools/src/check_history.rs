@@ -1,6 +1,6 @@
 //! `check-history`: says whether a history is linearizable, or which answers contradict each other.
 
-use crate::cli::CheckHistoryArgs;
+use crate::cli::{CheckHistoryArgs, Flags};
 use crate::file;
 use crate::history::{Content, FailedCas, History, NilRead, Reading};
 use anyhow::{Context, Result, bail};
@@ -12,18 +12,29 @@ use flotilla_core::types::terminal::one_line;
 use std::collections::BTreeSet;
 
 /// Returns false if the history is not linearizable.
-pub fn run(args: &CheckHistoryArgs) -> Result<bool> {
+pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
     let name = args.file.display();
     let text = file::read(&args.file)?;
     let unreadable = || format!("can't read {name}");
     let content = Content::parse(&text).with_context(unreadable)?;
     let history = content.history(&args.reading).with_context(unreadable)?;
+    if matches!(content, Content::Operations(_)) {
+        flags.warn_if_given(
+            &["failed_cas", "nil_read"],
+            "it is only for Jepsen's events",
+        );
+    }
     let found = match kv::check(&history.calls) {
         Ok(found) => found,
         Err(TooManyOrders) => bail!(
             "undecided: too many operations have no answer, or overlap; check a shorter part of {name}"
         ),
     };
+    if let Some(doubt) = &history.doubt
+        && !kv::check(&doubt.calls).is_ok_and(|other| other.is_some() == found.is_some())
+    {
+        bail!("the verdict depends on what {name} means: {}", doubt.why);
+    }
     let verdict = match &found {
         None => format!(
             "{} One order explains all answers: {}.\n",

@@ -2,7 +2,10 @@
 
 use crate::history::Reading;
 use crate::own::TestRaftArgs;
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, Parser, Subcommand, ValueEnum};
+use clap_complete::Shell;
 use flotilla_core::sim::{Endurance, RunMode, bounds};
 use flotilla_core::types::{Duration, KnownBug, Level};
 use flotilla_core::view::SettingChange;
@@ -10,8 +13,13 @@ use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::path::PathBuf;
 
+/// Simulate Flotilla's clusters, grade exercises, check a history, or test your own Raft
 #[derive(Debug, Parser)]
-#[command(version)]
+#[command(
+    version,
+    max_term_width = 100,
+    after_help = "The program `flotilla` serves the page, and runs and operates real servers."
+)]
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
@@ -51,8 +59,8 @@ pub enum Command {
     Inspect(InspectArgs),
     /// Say whether a history of any key-value store is linearizable
     ///
-    /// Exit code 0: it is. 1: some answers contradict each other. 2: the file can't be read, or the search
-    /// takes too long.
+    /// Exit code 0: it is. 1: some answers contradict each other. 2: the file can't be read, its meaning is
+    /// in doubt, or the search takes too long.
     CheckHistory(CheckHistoryArgs),
     /// Replay the students' answers against your copy of an exercise, and print their points
     ///
@@ -63,6 +71,36 @@ pub enum Command {
     ///
     /// Exit code 0: it survived. 1: it failed. 2: the program or the file can't be used.
     TestRaft(TestRaftArgs),
+    /// Print the script with which a shell completes commands and flags
+    Completions {
+        /// The shell that will load the script
+        shell: Shell,
+    },
+    /// Write a man page for each command
+    Man {
+        /// The folder for the pages, like ~/.local/share/man/man1
+        dir: PathBuf,
+    },
+}
+
+/// Tells a flag that was typed from its default.
+pub struct Flags(pub ArgMatches);
+
+impl Flags {
+    pub fn warn_if_given(&self, fields: &[&str], why: &str) {
+        for field in fields {
+            let source = self
+                .0
+                .subcommand()
+                .and_then(|(_, it)| it.value_source(field));
+            if source == Some(ValueSource::CommandLine) {
+                crate::output::warn(&format!(
+                    "--{} has no effect: {why}",
+                    field.replace('_', "-")
+                ));
+            }
+        }
+    }
 }
 
 #[derive(Debug, Args)]
@@ -88,9 +126,9 @@ pub struct SweepArgs {
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     pub seeds: Range<u64>,
     /// Only this kind of faults; repeat for several
-    #[arg(long, value_name = "MODE", value_parser = RunMode::named)]
+    #[arg(long, value_name = "MODE", value_parser = mode())]
     pub mode: Vec<RunMode>,
-    /// The highest level of all clusters. Without it, two of three seeds have the newest, and the others an older one
+    /// The highest level of the clusters of --seeds. Without it, two of three seeds have the newest, and the others an older one
     #[arg(long, value_parser = crate::pool::read_level)]
     pub level: Option<Level>,
     /// Also the runs in this file, which has a mode, a seed and maybe a level in each line; repeat for several
@@ -259,6 +297,12 @@ impl Shard {
     }
 }
 
+fn mode() -> impl TypedValueParser<Value = RunMode> {
+    let described = |mode: &RunMode| PossibleValue::new(mode.name()).help(mode.description());
+    PossibleValuesParser::new(RunMode::ALL.iter().map(described))
+        .try_map(|name| RunMode::named(&name))
+}
+
 fn seeds(text: &str) -> Result<Range<u64>, String> {
     let wrong = || format!("`{text}` is not a range of seeds: write A..B, for example 0..1000");
     let (from, upto) = text.split_once("..").ok_or_else(wrong)?;
@@ -310,8 +354,17 @@ mod tests {
     use clap::CommandFactory;
 
     #[test]
-    fn the_command_line_is_consistent() {
+    fn the_command_line_is_consistent_and_described() {
         Cli::command().debug_assert();
+        for command in Cli::command().get_subcommands() {
+            for argument in command.get_arguments() {
+                assert!(
+                    argument.get_help().is_some(),
+                    "{command} {}",
+                    argument.get_id()
+                );
+            }
+        }
     }
 
     #[test]

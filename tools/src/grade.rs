@@ -6,7 +6,7 @@ mod folder;
 mod marks;
 mod table;
 
-use crate::cli::GradeArgs;
+use crate::cli::{Flags, GradeArgs};
 use crate::pool;
 use anyhow::{Context, Result, ensure};
 use marks::Teacher;
@@ -14,7 +14,7 @@ use std::fs;
 use std::io::{self, Write};
 
 /// Returns false if a file could not be graded.
-pub fn run(args: &GradeArgs) -> Result<bool> {
+pub fn run(args: &GradeArgs, flags: &Flags) -> Result<bool> {
     let name = args.exercise.display();
     let teacher = Teacher::read(args).with_context(|| name.to_string())?;
     let found = folder::find(&args.folder, &args.exercise)?;
@@ -23,6 +23,9 @@ pub fn run(args: &GradeArgs) -> Result<bool> {
         "{} has no .toml files of students; unpack archives first",
         args.folder.display()
     );
+    if teacher.exercise.exercise.rule_kind().is_none() {
+        flags.warn_if_given(&["rule_runs"], "the exercise asks for no rule");
+    }
     pool::capture_panics();
     let grade = |file: &folder::File| teacher.grade(file);
     let mut rows: Vec<marks::Row> = found.answers.iter().map(grade).collect();

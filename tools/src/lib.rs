@@ -28,8 +28,9 @@ mod run;
 mod summary;
 mod sweep;
 
-use clap::Parser;
-use cli::{Cli, Command};
+use anyhow::Context as _;
+use clap::{CommandFactory as _, FromArgMatches as _};
+use cli::{Cli, Command, Flags};
 use std::process::ExitCode;
 
 /// The exit code for a wrong command line.
@@ -42,7 +43,9 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// The whole program, for both of its names.
 #[must_use]
 pub fn main() -> ExitCode {
-    let done = match Cli::parse().command {
+    let flags = Flags(Cli::command().get_matches());
+    let cli = Cli::from_arg_matches(&flags.0).unwrap_or_else(|error| error.exit());
+    let done = match cli.command {
         Command::Sweep(args) => sweep::run(&args),
         Command::Mutants(args) => mutants::run(&args),
         Command::Long(args) => long::run(&args),
@@ -50,9 +53,22 @@ pub fn main() -> ExitCode {
         Command::Summary(args) => summary::run(&args),
         Command::Compare(args) => compare::run(&args),
         Command::Inspect(args) => inspect::run(&args),
-        Command::CheckHistory(args) => check_history::run(&args),
-        Command::Grade(args) => grade::run(&args),
+        Command::CheckHistory(args) => check_history::run(&args, &flags),
+        Command::Grade(args) => grade::run(&args, &flags),
         Command::TestRaft(args) => own::run(&args),
+        Command::Completions { shell } => {
+            // The generator panics if a write fails.
+            let mut script = Vec::new();
+            clap_complete::generate(shell, &mut Cli::command(), "flotilla-tools", &mut script);
+            // For Bash, clap_complete 4.6 spells a program's hyphen in two ways, so that no command would match.
+            let script = String::from_utf8_lossy(&script);
+            output::print_lines(&script.replace("flotilla__subcmd__tools", "flotilla__tools"));
+            Ok(true)
+        }
+        Command::Man { dir } => std::fs::create_dir_all(&dir)
+            .and_then(|()| clap_mangen::generate_to(Cli::command(), &dir))
+            .with_context(|| format!("can't write to {}", dir.display()))
+            .map(|()| true),
     };
     match done {
         Ok(true) => ExitCode::SUCCESS,

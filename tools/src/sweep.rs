@@ -38,6 +38,11 @@ pub struct Found {
 pub fn run(args: &SweepArgs) -> Result<bool> {
     let mutants = Mutants::named(&args.mutant)?;
     let jobs = jobs(args)?;
+    if jobs.is_empty() {
+        crate::output::warn(
+            "this --shard has no run, so nothing is checked: use more seeds or fewer parts",
+        );
+    }
     pool::capture_panics();
     let bar = pool::bar(jobs.len() as u64, args.json);
     let began = time::Instant::now();

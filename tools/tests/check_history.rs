@@ -554,3 +554,80 @@ fn wrong_input_gets_a_reason_and_an_example() {
         check(text, UNREADABLE, &[reason]);
     }
 }
+
+#[test]
+fn there_is_no_verdict_if_it_depends_on_a_field_that_may_be_misnamed() {
+    let events = maps(STALE_EVENTS).join("\n");
+    let fresh = STALE.replace(r#""result": "a""#, r#""result": "c""#);
+    let delete = |more: &str| format!(r#"{{"op": "del", "start": 0, "end": 1, {more}}}"#);
+    for (text, reason) in [
+        (
+            STALE.replace("end", "finish"),
+            "line 2: it has `finish` but no `end`",
+        ),
+        (
+            STALE.replace(r#""end": 20"#, r#""took": 9"#),
+            "line 4: it has `took` but no `end`",
+        ),
+        (
+            STALE.replace(r#""end": 20"#, r#""took": "9ms""#),
+            "line 4: it has `took`",
+        ),
+        (
+            STALE.replace(r#", "end": 30"#, ""),
+            "line 5: it has a `result` but no `end`",
+        ),
+        (
+            fresh
+                .replace(r#""result": "c""#, r#""result": "b""#)
+                .replace("key", "k"),
+            "it has `k` but no `key`",
+        ),
+        (
+            delete(r#""existed": true"#),
+            "it has `existed` but no `result`",
+        ),
+        (delete(r#""result": 1"#), "true or false for delete"),
+        (
+            events.replace(":read, :value 1", ":read, :val 2"),
+            "line 6: it has `val` but no `value`",
+        ),
+    ] {
+        check(text, UNREADABLE, &[reason]);
+    }
+    check(
+        fresh.replace("end", "finish"),
+        OK,
+        &["Ignored the field `finish`"],
+    );
+    let numbered = STALE
+        .replace(r#", "end": 20"#, "")
+        .replace('{', r#"{"id": 12, "#);
+    check(numbered, OK, &["No answer"]);
+    check(
+        events.replace('{', "{:node 1, :time 5, "),
+        CONTRADICTION,
+        &["field `node`: lines 1-6"],
+    );
+}
+
+#[test]
+fn times_may_be_dates_of_one_form() {
+    let with = |start: &str| {
+        format!(
+            r#"{{"op": "SET", "value": 1, "start": "2026-01-31T12:00:00Z", "end": "2026-01-31T12:00:00.5Z"}}
+        {{"op": "get", "result": null, "start": {start}, "end": "2026-02-01 00:00:00Z"}}"#
+        )
+    };
+    check(with(r#""2026-01-31T13:00:00.4+01:00""#), OK, &[]);
+    check(with(r#""2026-01-31T11:00:00,6-0100""#), CONTRADICTION, &[]);
+    let later = with(r#""2026-01-31T12:00:00.500000001Z""#);
+    check(later.replace('Z', ""), CONTRADICTION, &[]);
+    check(
+        later.replace("1Z", "1"),
+        UNREADABLE,
+        &["line 2", "write all times alike"],
+    );
+    check(with("5"), UNREADABLE, &["line 2: 5 is a number"]);
+    check(with(r#""01/02/2026""#), UNREADABLE, &["is no time"]);
+}

@@ -1,14 +1,18 @@
 //! Reads Jepsen's events from maps in EDN, the notation of Clojure: `history.edn`, and files of Knossos.
 
 use super::Content;
+use super::fields::resembles;
 use super::items::Items;
-use super::jepsen::Event;
+use super::jepsen::{Event, Meant};
 use super::notes::{NO_OPERATION, Notes};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clojure_reader::edn::{self, Edn};
 use clojure_reader::error::{Code, Error};
 
 const EXAMPLE: &str = "{:process 0, :type :invoke, :f :write, :value 1}";
+pub const FIELDS: [&str; 8] = [
+    "process", "type", "f", "key", "value", "error", "index", "time",
+];
 /// As in `serde_json`.
 const MAX_DEPTH: usize = 128;
 
@@ -44,12 +48,12 @@ pub fn read(text: &str) -> Result<Content<'_>> {
         })?;
         items.take(rest.len() - after.len());
         check_depth(&map, MAX_DEPTH).with_context(|| format!("line {line}"))?;
-        events.push(event(line, &map).with_context(|| format!("line {line}"))?);
+        events.push(event(line, &map, &mut notes).with_context(|| format!("line {line}"))?);
     }
     Ok(Content::Events(events, notes))
 }
 
-pub fn event<'a>(line: usize, map: &Edn<'a>) -> Result<Event<'a>> {
+pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<'a>> {
     let map = match map {
         Edn::Tagged(_, map) => map,
         map => map,
@@ -67,13 +71,35 @@ pub fn event<'a>(line: usize, map: &Edn<'a>) -> Result<Event<'a>> {
         );
         Ok(name(value))
     };
+    let number = |name| match field(name) {
+        Edn::Int(number) => Some(*number),
+        _ => None,
+    };
+    let has = |name: &'static str| fields.contains_key(&Edn::Key(name.into()));
+    let client = needed("process")?;
+    let mut meant = Vec::new();
+    for (key, value) in fields {
+        if client == "nemesis" || matches!(key, Edn::Key(key) if FIELDS.contains(&&**key)) {
+            continue;
+        }
+        let written = name(key);
+        notes.ignored(&written, line);
+        let mut missing = ["key", "value", "error"].into_iter().filter(|it| !has(it));
+        if let Some(missing) = missing.find(|it| resembles(&written, it)) {
+            meant.push(Meant {
+                written,
+                missing,
+                value: value.clone(),
+            });
+        }
+    }
     Ok(Event {
         line,
-        index: match field("index") {
-            Edn::Int(index) => Some(*index),
-            _ => None,
-        },
-        client: needed("process")?,
+        index: number("index"),
+        time: number("time"),
+        has_value: has("value"),
+        meant,
+        client,
         kind: needed("type")?,
         function: needed("f")?,
         key: field("key").clone(),

@@ -4,24 +4,38 @@
 //! `info` that the process does not know. Checkers differ in what else they conclude: see [`Reading`].
 
 use super::edn::{self, elements};
+use super::fields::misnamed;
 use super::notes::{NEMESIS, NO_ANSWER, Notes};
 use super::values::Values;
-use super::{FailedCas, Function, History, Reading};
+use super::{Doubt, FailedCas, Function, History, Reading};
 use anyhow::{Context, Result, bail, ensure};
 use clojure_reader::edn::Edn;
 use flotilla_core::check::kv::{Answer, Call};
 use std::collections::{BTreeMap, BTreeSet};
 
+#[derive(Clone)]
 pub struct Event<'a> {
     pub line: usize,
     /// Its place in the history, if Jepsen has numbered it.
     pub index: Option<i64>,
+    pub time: Option<i64>,
     pub client: String,
     pub kind: String,
     pub function: String,
     pub key: Edn<'a>,
     pub value: Edn<'a>,
+    /// Otherwise `value` is nil because the field is missing.
+    pub has_value: bool,
     pub has_error: bool,
+    pub meant: Vec<Meant<'a>>,
+}
+
+/// A further field whose name resembles that of a missing one.
+#[derive(Clone)]
+pub struct Meant<'a> {
+    pub written: String,
+    pub missing: &'static str,
+    pub value: Edn<'a>,
 }
 
 /// An event with its place in the file, which is its time.
@@ -50,6 +64,20 @@ pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<
         let operation = operation.with_context(|| at(request))?;
         let ended = match pair.answer {
             Some((time, event)) if event.kind == "ok" => {
+                let with_value = if pair.function == Function::Get {
+                    event
+                } else {
+                    request
+                };
+                if !with_value.has_value && pair.function != Function::Delete {
+                    ensure!(
+                        event.value == Edn::Nil,
+                        "{}: `value` is missing, but the answer in {} has one; write it in both",
+                        at(request),
+                        at(event)
+                    );
+                    notes.add("No `value`, so it is read as nil", with_value.line);
+                }
                 let answer = values.answer(pair, event, reading);
                 let answer = answer.with_context(|| at(event))?;
                 answer.map(|answer| (time, answer))
@@ -82,7 +110,28 @@ pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<
         write_first(&mut history, &values, initial).context("--initial")?;
     }
     history.notes = notes;
+    history.note_missing_keys();
     Ok(history)
+}
+
+pub fn doubt(events: &[Event], reading: &Reading) -> Option<Doubt> {
+    let (line, first) = events
+        .iter()
+        .find_map(|it| Some((it.line, it.meant.first()?)))?;
+    let mut renamed = events.to_vec();
+    for event in &mut renamed {
+        for Meant { missing, value, .. } in event.meant.drain(..) {
+            match missing {
+                "key" => event.key = value,
+                "value" => (event.value, event.has_value) = (value, true),
+                _ => event.has_error = true,
+            }
+        }
+    }
+    Some(Doubt {
+        why: format!("line {line}: {}", misnamed(&first.written, first.missing)),
+        calls: history(&renamed, reading, Notes::default()).ok()?.calls,
+    })
 }
 
 /// Each key gets the value before the first event.
@@ -107,7 +156,7 @@ fn pairs<'e>(events: &'e [Event<'e>], notes: &mut Notes) -> Result<Vec<Pair<'e>>
     let mut pairs: Vec<Pair> = Vec::new();
     // By client, the place in `pairs` of its request without an answer.
     let mut open: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut index = None;
+    let (mut index, mut written_time) = (None, None);
     for (time, event) in (0..).zip(events) {
         let Event { line, client, .. } = event;
         ensure!(
@@ -115,6 +164,13 @@ fn pairs<'e>(events: &'e [Event<'e>], notes: &mut Notes) -> Result<Vec<Pair<'e>>
             "line {line}: its index is lower than the one before; a file has one history, in its order"
         );
         index = event.index.or(index);
+        if event.time.is_some() && event.time < written_time {
+            notes.add(
+                "Its `time` goes back, but only the order of the events counts",
+                *line,
+            );
+        }
+        written_time = event.time.or(written_time);
         match (event.kind.as_str(), open.remove(client.as_str())) {
             _ if client == "nemesis" => notes.add(NEMESIS, *line),
             ("invoke", None) => {

@@ -1,18 +1,26 @@
 //! Reads JSON: whole operations with their times, or Jepsen's events. Values of operations are texts, so 1
 //! and "1" are the same, as in Redis.
 
+use super::fields::{Object, misnamed, resembles};
 use super::items::Items;
 use super::notes::{NO_ANSWER, Notes};
-use super::{Content, Function, History, edn};
+use super::times::Time;
+use super::{Content, Doubt, Function, History, edn};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clojure_reader::edn::Edn;
 use flotilla_core::check::kv::{Answer, Call, Operation};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
-use serde_json::{Map, Number, Value};
+use serde_json::{Map, Value};
+use std::collections::BTreeSet;
 
 pub const EXAMPLE: &str =
     r#"{"client": 1, "key": "x", "op": "put", "value": "a", "start": 0, "end": 10}"#;
+
+/// Further fields that tell whether an operation has failed.
+const OUTCOMES: [&str; 9] = [
+    "error", "err", "failed", "timeout", "ok", "success", "status", "outcome", "type",
+];
 
 #[derive(Deserialize)]
 #[serde(expecting = "an object")]
@@ -24,13 +32,30 @@ struct Fields {
     op: String,
     #[serde(default)]
     value: Value,
-    start: Number,
-    end: Option<Number>,
+    start: Value,
+    /// `null` means that there was no answer.
+    #[serde(default, deserialize_with = "present")]
+    end: Option<Value>,
     /// `null` means that the key was absent.
     #[serde(default, deserialize_with = "present")]
     result: Option<Value>,
     #[serde(flatten)]
-    further: Map<String, Value>,
+    further: Object,
+}
+
+impl Fields {
+    fn end(&self) -> Option<&Value> {
+        self.end.as_ref().filter(|end| !end.is_null())
+    }
+
+    /// The fields whose absence has a meaning, and whether it has each.
+    fn optional(&self) -> [(&'static str, bool); 3] {
+        [
+            ("key", !self.key.is_null()),
+            ("end", self.end.is_some()),
+            ("result", self.result.is_some()),
+        ]
+    }
 }
 
 fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Error> {
@@ -41,20 +66,115 @@ pub fn read(text: &str) -> Result<Content<'static>> {
     let first: Option<(usize, Map<String, Value>)> = next(&mut Items::new(text))?;
     let mut items = Items::new(text);
     if first.is_some_and(|(_, first)| first.contains_key("f") && !first.contains_key("op")) {
-        let mut events = Vec::new();
+        let (mut events, mut notes) = (Vec::new(), Notes::default());
         while let Some((line, object)) = next(&mut items)? {
-            let event = edn::event(line, &as_edn(object));
+            let event = as_map(object).and_then(|map| edn::event(line, &as_edn(map), &mut notes));
             events.push(event.with_context(|| format!("line {line}"))?);
         }
-        return Ok(Content::Events(events, Notes::default()));
+        return Ok(Content::Events(events, notes));
     }
-    let mut history = History::default();
+    let (mut history, mut all) = (History::default(), Vec::<(usize, Fields)>::new());
     while let Some((line, fields)) = next::<Fields>(&mut items)? {
-        let call = call(&fields, line, &mut history.notes);
+        let first = all.first().map_or(&fields, |(_, first)| first);
+        let call = call(&fields, line, &first.start, &mut history.notes);
         let call = call.with_context(|| format!("line {line}"))?;
         history.add(shown(&fields.client), Some((line, None)), call);
+        all.push((line, fields));
     }
+    history.note_missing_keys();
+    history.doubt = doubt(&all, &history.calls);
     Ok(Content::Operations(history))
+}
+
+/// A further field may stand for a missing one if its value fits, and no operation has both.
+fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
+    let mut together = BTreeSet::new();
+    for (_, fields) in all {
+        for (known, _) in fields.optional().into_iter().filter(|(_, has)| *has) {
+            together.extend(fields.further.0.iter().map(|(name, _)| (known, name)));
+        }
+    }
+    let has_keys = calls.iter().any(|call| !call.key.is_empty());
+    let (mut calls, mut why) = (calls.to_vec(), None);
+    for ((line, fields), call) in all.iter().zip(&mut calls) {
+        let is_outcome = |name: &str| OUTCOMES.contains(&&*name.to_lowercase());
+        let [mut keys, ends, mut results] = fields.optional().map(|(known, has)| {
+            let together = &together;
+            fields.further.0.iter().filter(move |(name, _)| {
+                !has && !is_outcome(name) && !together.contains(&(known, name))
+            })
+        });
+        let mut doubt = |what: String| {
+            why.get_or_insert_with(|| format!("line {line}: {what}"));
+        };
+        if let Some((name, key)) = keys.find(|(name, _)| has_keys || resembles(name, "key")) {
+            doubt(misnamed(name, "key"));
+            call.key = shown(key);
+        }
+        let answer = |result: Option<&Value>| answer(&call.operation, result).ok();
+        // Redis counts the keys that it deletes, and some programs write each reply as a text.
+        let telling = |result: &Value| {
+            let plain = match (&call.operation, &*shown(result)) {
+                (Operation::Delete, count @ ("0" | "1")) => Value::Bool(count == "1"),
+                (Operation::Get, _) => result.clone(),
+                (_, text) => text.parse().ok()?,
+            };
+            answer(Some(&plain)).filter(|it| *it != Answer::Done)
+        };
+        let told = fields.result.as_ref().and_then(telling);
+        let renamed = results.find_map(|(name, result)| Some((name, telling(result)?)));
+        // A number that is too small for an end may be a duration. An end that can't be read may be at once.
+        let ends = ends.filter_map(
+            |(name, value)| match Time::of(value).map(|it| it.billionths) {
+                Ok(end) if end >= call.began => Some((0, end, name)),
+                Ok(took) => Some((1, call.began.saturating_add(took.max(0)), name)),
+                Err(_) => shown(value)
+                    .starts_with(char::is_numeric)
+                    .then_some((2, call.began, name)),
+            },
+        );
+        let has_outcome = fields.further.0.iter().any(|(name, _)| is_outcome(name));
+        let has_result = fields.result.as_ref().is_some_and(|it| !it.is_null());
+        match (&mut call.ended, ends.min(), told, renamed) {
+            (None, Some((_, end, name)), told, _) => {
+                doubt(misnamed(name, "end"));
+                call.ended = told.or(answer(None)).map(|answer| (end, answer));
+            }
+            (None, None, Some(told), _) if fields.end.is_none() && has_result && !has_outcome => {
+                doubt(
+                    "it has a `result` but no `end`; add its end, or null if it got no answer"
+                        .into(),
+                );
+                call.ended = Some((i128::MAX, told));
+            }
+            (Some((_, answer @ Answer::Done)), _, Some(told), _) => {
+                doubt(
+                    "`result` must be true or false for delete, and a number for add and append"
+                        .into(),
+                );
+                *answer = told;
+            }
+            (Some((_, answer)), _, _, Some((name, told))) => {
+                doubt(misnamed(name, "result"));
+                *answer = told;
+            }
+            _ => {}
+        }
+    }
+    why.map(|why| Doubt { why, calls })
+}
+
+fn as_map(object: Object) -> Result<Value> {
+    let mut map = Map::new();
+    for (name, value) in object.0 {
+        let differs = map.get(&name).is_some_and(|first| *first != value);
+        ensure!(
+            !differs || !edn::FIELDS.contains(&&*name),
+            "it has `{name}` twice; remove one"
+        );
+        map.insert(name, value);
+    }
+    Ok(map.into())
 }
 
 /// The next object, with the line in which it begins.
@@ -97,22 +217,32 @@ fn as_edn(value: Value) -> Edn<'static> {
     }
 }
 
-fn call(fields: &Fields, line: usize, notes: &mut Notes) -> Result<Call> {
-    for (name, value) in &fields.further {
+fn call(fields: &Fields, line: usize, first_start: &Value, notes: &mut Notes) -> Result<Call> {
+    let form = Time::of(first_start)?.form;
+    let time = |value: &Value| {
+        let time = Time::of(value)?;
+        ensure!(
+            time.form == form,
+            "{value} is {}, but the first `start` is {form}; write all times alike",
+            time.form
+        );
+        Ok(time.billionths)
+    };
+    for (name, value) in &fields.further.0 {
         check_further(fields, name, value)?;
-        notes.add(&format!("Ignored the field `{name}`"), line);
+        notes.ignored(name, line);
     }
     let operation = operation(&fields.op, &fields.value)?;
-    let began = time(&fields.start);
-    let ended = match &fields.end {
+    let began = time(&fields.start)?;
+    let ended = match fields.end() {
         None => None,
         Some(end) => {
             let start = &fields.start;
             ensure!(
-                time(end) >= began,
+                time(end)? >= began,
                 "it ends at {end}, before it starts at {start}"
             );
-            Some((time(end), answer(&operation, fields.result.as_ref())?))
+            Some((time(end)?, answer(&operation, fields.result.as_ref())?))
         }
     };
     if ended.is_none() {
@@ -123,7 +253,10 @@ fn call(fields: &Fields, line: usize, notes: &mut Notes) -> Result<Call> {
         .as_ref()
         .is_some_and(|result| !result.is_null());
     if has_result && matches!(ended, None | Some((_, Answer::Done))) {
-        notes.add("Ignored the field `result`", line);
+        notes.ignored("result", line);
+    }
+    if !fields.value.is_null() && matches!(operation, Operation::Get | Operation::Delete) {
+        notes.ignored("value", line);
     }
     Ok(Call {
         key: shown(&fields.key),
@@ -139,16 +272,13 @@ fn check_further(fields: &Fields, name: &str, value: &Value) -> Result<()> {
     let missing = [
         ("key", fields.key.is_null()),
         ("value", fields.value.is_null()),
-        ("end", fields.end.is_none()),
+        ("end", fields.end().is_none()),
         ("result", fields.result.is_none()),
     ];
     for (known, is_missing) in missing {
         let is_similar = strsim::osa_distance(&lower, known) <= 1
             || [format!("{known}_time"), format!("{known}time")].contains(&lower);
-        ensure!(
-            !(is_missing && is_similar),
-            "it has `{name}` but no `{known}`; rename the field, or remove it"
-        );
+        ensure!(!(is_missing && is_similar), misnamed(name, known));
     }
     let text = shown(value).to_lowercase();
     let has_failed = match lower.as_str() {
@@ -161,22 +291,13 @@ fn check_further(fields: &Fields, name: &str, value: &Value) -> Result<()> {
             .any(|word| text.starts_with(word)),
         _ => false,
     };
-    let tells_outcome = fields.end.is_none() || fields.result == Some(Value::Bool(false));
+    let tells_outcome = fields.end().is_none() || fields.result == Some(Value::Bool(false));
     ensure!(
         !has_failed || tells_outcome,
         "`{name}` is {value}, but `end` says that the operation took effect; leave out `end` if its \
          outcome is unknown, or the operation if it had no effect"
     );
     Ok(())
-}
-
-/// In billionths of the unit of the file, because some programs write seconds as a fraction.
-fn time(number: &Number) -> i128 {
-    match (number.as_i64(), number.as_u64()) {
-        (Some(whole), _) => i128::from(whole) * 1_000_000_000,
-        (_, Some(whole)) => i128::from(whole) * 1_000_000_000,
-        _ => (number.as_f64().unwrap_or_default() * 1e9) as i128,
-    }
 }
 
 /// A value without quotes.

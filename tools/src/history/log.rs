@@ -88,6 +88,9 @@ fn event(line: usize, columns: &str) -> Result<Event<'_>> {
     Ok(Event {
         line,
         index: None,
+        time: None,
+        has_value: true,
+        meant: Vec::new(),
         client: name(client),
         kind: name(kind),
         function: name(function),

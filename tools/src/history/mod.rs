@@ -3,15 +3,18 @@
 //! A file has either whole operations with their times (`json.rs`), or Jepsen's events: a request and its
 //! answer are two, and their order is the time. Events come as EDN (`edn.rs`), as lines of a log (`log.rs`)
 //! or as JSON, and `jepsen.rs` makes operations of them, with `values.rs` and the options in `reading.rs`.
-//! Whatever is left out gets a note (`notes.rs`).
+//! Whatever is left out gets a note (`notes.rs`). Where a field may be misnamed (`fields.rs`), the file is read in
+//! both ways, and gets a verdict only if they agree.
 
 mod edn;
+mod fields;
 mod items;
 mod jepsen;
 mod json;
 mod log;
 mod notes;
 mod reading;
+mod times;
 mod values;
 
 pub use notes::Notes;
@@ -30,6 +33,15 @@ pub struct History {
     /// Each value is in EDN, so that 1 and "1" differ. Otherwise it is a plain text.
     pub has_edn_values: bool,
     pub notes: Notes,
+    pub doubt: Option<Doubt>,
+}
+
+/// What the file may have been meant to say.
+#[derive(Clone, Debug)]
+pub struct Doubt {
+    /// The first line that could mean something else, and how to write it clearly.
+    pub why: String,
+    pub calls: Vec<Call>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +55,18 @@ impl History {
     fn add(&mut self, client: String, lines: Option<(usize, Option<usize>)>, call: Call) {
         self.calls.push(call);
         self.sources.push(Source { client, lines });
+    }
+
+    fn note_missing_keys(&mut self) {
+        let has_keys = self.calls.iter().any(|call| !call.key.is_empty());
+        for (call, source) in self.calls.iter().zip(&self.sources) {
+            if let Some((line, _)) = source.lines.filter(|_| has_keys && call.key.is_empty()) {
+                self.notes.add(
+                    "No key, so checked apart from the operations that have one",
+                    line,
+                );
+            }
+        }
     }
 }
 
@@ -80,7 +104,10 @@ impl<'a> Content<'a> {
 
     pub fn history(&self, reading: &Reading) -> Result<History> {
         match self {
-            Content::Events(events, notes) => jepsen::history(events, reading, notes.clone()),
+            Content::Events(events, notes) => Ok(History {
+                doubt: jepsen::doubt(events, reading),
+                ..jepsen::history(events, reading, notes.clone())?
+            }),
             Content::Operations(history) => {
                 ensure!(
                     *reading == Reading::default(),
@@ -107,16 +134,19 @@ impl Function {
     fn named(name: &str) -> Result<Function> {
         Ok(match name.to_lowercase().as_str() {
             "get" | "read" => Function::Get,
-            "put" | "write" => Function::Put,
+            "put" | "write" | "set" => Function::Put,
             "append" => Function::Append,
             "cas" => Function::Cas,
-            "delete" => Function::Delete,
+            "delete" | "del" => Function::Delete,
             "add" => Function::Add,
             "txn" => bail!("transactions can't be checked here, only operations on one key"),
             _ => bail!(
                 "there is no operation `{name}`; use get, put, append, cas, delete or add \
-                 (or read and write)"
+                 (or read, write, set and del)"
             ),
         })
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -15,6 +15,10 @@ pub const NEMESIS: &str = "Skipped, from the nemesis";
 pub const NO_ANSWER: &str = "No answer, so it may take effect later or never";
 
 impl Notes {
+    pub fn ignored(&mut self, field: &str, line: usize) {
+        self.add(&format!("Ignored the field `{field}`"), line);
+    }
+
     pub fn add(&mut self, what: &str, line: usize) {
         self.0.entry(one_line(what)).or_default().insert(line);
     }

@@ -1,5 +1,6 @@
 //! Runs the program as its users do.
 
+mod command_line;
 mod compare;
 mod grade;
 mod inspect;
