@@ -22,7 +22,7 @@ const READ: &str =
 
 #[test]
 fn text_from_a_file_neither_begins_a_line_nor_controls_the_terminal() {
-    let scenario = "flotilla = 1\nname = TEXT\nnotice = TEXT\nseed = 1\nnodes = 1\nend = '1ms'";
+    let scenario = "flotilla = 1\nname = TEXT\nabout = TEXT\nseed = 1\nnodes = 1\nend = '1ms'";
     for (line, text) in [
         ("run a.toml", scenario),
         ("run a.toml", &format!("{scenario}\nTEXT = 1")),
@@ -34,6 +34,7 @@ fn text_from_a_file_neither_begins_a_line_nor_controls_the_terminal() {
             &text.replace("TEXT", r#""a\nforged\r\u001b[2J\u202e""#),
         );
         assert!(said.contains("forged"), "{said}");
+        assert_eq!(said.contains("fingerprint"), text == scenario, "{said}");
         for command in ["\nforged", "\r", "\x1b[2J", "\u{202e}"] {
             assert!(!said.contains(command), "{said:?}");
         }

@@ -58,7 +58,9 @@ fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
         };
         let results = (code, fails("right.toml"), fails("wrong.toml"));
         assert_eq!(results, (Some(0), false, true), "{text}");
-        tables += &format!("{text}\n");
+        let warning = "warning: --rule-runs has no effect: the exercise asks for no rule\n";
+        assert_ne!(text.contains(warning), text.contains(" rule  "), "{text}");
+        tables += &format!("{}\n", text.replace(warning, ""));
     }
     expect![[r#"
         Name the bug
