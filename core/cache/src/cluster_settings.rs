@@ -3,7 +3,7 @@
 use crate::config::{AddedConfig, CAPACITIES, Config, level_needed};
 use crate::policy::EvictionPolicy;
 use crate::{NamedSettings, Refusal};
-use flotilla_types::{ConfigError, Level, Settings, check_range};
+use flotilla_types::{ConfigError, Level, Settings, check_range, nearest};
 
 /// As the value of `capacity_bytes`, from level 3 on: the capacity is `maxmemory`, and at least 1 GiB.
 pub const AUTO_CAPACITY: &str = "auto";
@@ -154,10 +154,17 @@ impl ClusterSettings {
             self.later_policy = policy.is_later().then_some(policy);
             return Ok(());
         }
-        match level_needed(name).is_some_and(|needed| needed <= level) {
-            true => self.added.set(name, value),
-            false => self.config.set(name, value),
+        if level_needed(name).is_some_and(|needed| needed <= level) {
+            return self.added.set(name, value);
         }
+        self.config.set(name, value).map_err(|mut error| {
+            // The text is the result of an entry, so it names the nearest setting as every release does.
+            let nearest = nearest(name, self.config.settings().iter().map(|it| it.name));
+            if nearest != name {
+                error.accepted = format!("a known name, perhaps {nearest}");
+            }
+            error
+        })
     }
 }
 
@@ -242,7 +249,7 @@ mod tests {
         for (change, says) in [
             ("batch_operations=65537", "65536"),
             ("capacity_bytes=auto", "a whole number"),
-            ("work_units=5000000", "work_units"),
+            ("work_units=5000000", "a known name, perhaps "),
         ] {
             assert!(with(Level::THREE, change).is_ok(), "{change}");
             assert!(

@@ -88,6 +88,29 @@ impl EvictionPolicy {
         let named = all().find(|policy| policy.name() == text.trim());
         named.ok_or_else(|| format!("one of {}", names()))
     }
+
+    /// A name as people type it: in any case, or that of Redis.
+    ///
+    /// # Errors
+    /// The names of the policies.
+    pub fn from_typed(text: &str) -> Result<EvictionPolicy, String> {
+        let name = text.trim().to_ascii_lowercase();
+        match (&*name, EvictionPolicy::substitute_for(&name)) {
+            (_, Some(policy)) => Ok(policy),
+            ("allkeys-lru", _) => Ok(EvictionPolicy::Lru),
+            _ => EvictionPolicy::read(Level::NEWEST, &name),
+        }
+    }
+
+    /// For a policy of Redis that Flotilla lacks, one that may evict the same keys.
+    #[must_use]
+    pub fn substitute_for(name: &str) -> Option<EvictionPolicy> {
+        match &*name.trim().to_ascii_lowercase() {
+            "allkeys-lfu" | "allkeys-random" => Some(EvictionPolicy::S3Fifo),
+            "volatile-lfu" | "volatile-random" => Some(EvictionPolicy::VolatileLru),
+            _ => None,
+        }
+    }
 }
 
 impl fmt::Display for EvictionPolicy {

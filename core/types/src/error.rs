@@ -29,12 +29,12 @@ impl ConfigError {
 
     pub fn unknown(field: &str, known: &[&str]) -> ConfigError {
         let quoted: String = field.chars().take(40).collect();
-        let similar = nearest(field, known.iter().copied());
-        ConfigError::new(
-            &quoted,
-            "no setting",
-            format!("a known name, perhaps {similar}"),
-        )
+        let accepted = match similar(field, known.iter().copied()) {
+            Some(name) => format!("a known name, perhaps {name}"),
+            None if known.len() > MAX_LISTED => "a known name".into(),
+            None => format!("one of {}", known.join(", ")),
+        };
+        ConfigError::new(&quoted, "no setting", accepted)
     }
 
     /// Adds the name of the field's table: `heartbeat_interval` becomes `raft.heartbeat_interval`.
@@ -52,6 +52,33 @@ pub fn nearest<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> &'k
     known.into_iter().min_by_key(distance).unwrap_or_default()
 }
 
+/// A longer list of names would hide the error.
+const MAX_LISTED: usize = 20;
+
+/// The known name that `given` probably stands for: at most a third of the letters differ, or one contains the other.
+pub fn similar<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> Option<&'k str> {
+    let given = String::from_iter(given.chars().take(40)).to_ascii_lowercase();
+    let close = known.into_iter().filter_map(|name| {
+        let lower = name.to_ascii_lowercase();
+        let distance = strsim::osa_distance(&given, &lower);
+        let has = |whole: &str, part: &str| part.len() >= 4 && whole.contains(part);
+        let is_close = 3 * distance <= given.len().max(name.len());
+        (is_close || has(&lower, &given) || has(&given, &lower)).then_some((distance, name))
+    });
+    close.min_by_key(|it| it.0).map(|(_, name)| name)
+}
+
+/// What follows "there is no field `x`": a full stop and the [`similar`] name, or else all names if they are few.
+pub fn did_you_mean<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> String {
+    let known = Vec::from_iter(known);
+    match (similar(given, known.iter().copied()), &known[..]) {
+        (Some(name), _) => format!(". Did you mean `{name}`?"),
+        (None, [only]) => format!(". There is only `{only}`"),
+        (None, _) if known.is_empty() || known.len() > MAX_LISTED => String::new(),
+        (None, _) => format!(". Use one of `{}`", known.join("`, `")),
+    }
+}
+
 /// Rejects a value outside `low..=high`.
 pub fn check_range<T: PartialOrd + Display>(
     field: &str,
@@ -64,4 +91,27 @@ pub fn check_range<T: PartialOrd + Display>(
         return Err(ConfigError::new(field, given, accepted));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::did_you_mean;
+
+    #[test]
+    fn only_a_similar_name_is_suggested() {
+        let known = ["n1", "keep", "one_way", "heartbeat_interval"];
+        let all = ". Use one of `n1`, `keep`, `one_way`, `heartbeat_interval`";
+        for (given, advice) in [
+            ("kepe", ". Did you mean `keep`?"),
+            ("N1", ". Did you mean `n1`?"),
+            ("oneWay", ". Did you mean `one_way`?"),
+            ("heartbeat", ". Did you mean `heartbeat_interval`?"),
+            ("server", all),
+            ("delay", all),
+            ("n4", all),
+            ("", all),
+        ] {
+            assert_eq!(did_you_mean(given, known), advice, "{given}");
+        }
+    }
 }

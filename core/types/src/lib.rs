@@ -24,6 +24,7 @@ mod settings;
 #[doc(hidden)]
 pub mod terminal;
 mod time;
+mod units;
 #[doc(hidden)]
 pub mod words;
 
@@ -46,7 +47,12 @@ pub use time::{CalendarTime, Duration, DurationError, Instant, LogTime, earlier}
 #[doc(hidden)]
 pub mod internal {
     pub use crate::collections::remove_and_shrink;
+    pub use crate::error::{did_you_mean, similar};
     pub use crate::open::{Convert, Convertible, convert_all, field};
     pub use crate::pasted::cause_of_syntax_error;
     pub use crate::release::{FormerBehavior, Release};
+
+    pub mod units {
+        pub use crate::units::*;
+    }
 }

@@ -214,8 +214,18 @@ impl SettingValue for Duration {
         SettingKind::Duration
     }
 
+    /// Accepts only the spellings of release 0.1.0, because servers apply log entries with it.
     fn read(text: &str) -> Result<Duration, String> {
-        text.parse().map_err(|_| Duration::FORMAT.into())
+        let text = text.trim();
+        let unit = text.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.' || c == '_');
+        let number = text[..text.len() - unit.len()].replace('_', "");
+        let (whole, fraction) = number.split_once('.').unwrap_or((&number, ""));
+        let is_plain = matches!(
+            (unit.trim(), fraction.len()),
+            ("us" | "µs", 0) | ("ms", ..=3) | ("s" | "min", ..=6)
+        );
+        let time = text.parse().ok().filter(|_| is_plain && !whole.is_empty());
+        time.ok_or_else(|| Duration::FORMAT.into())
     }
 
     fn check(&self, field: &str, accepted: RangeInclusive<Duration>) -> Result<(), ConfigError> {
@@ -374,9 +384,12 @@ mod tests {
             "patient is \"maybe\", but must be true or false"
         );
         assert_eq!(
-            refused("paws", "1"),
-            "paws is no setting, but must be a known name, perhaps pause"
+            refused("puase", "1"),
+            "puase is no setting, but must be a known name, perhaps pause"
         );
+        for later in ["1m", "1h", "1S", ".5s", "+1s", "1.0us", "1.0000ms", "1m_s"] {
+            refused("pause", later);
+        }
         assert_eq!(table, Table::default());
     }
 }

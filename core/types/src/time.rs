@@ -171,39 +171,9 @@ impl FromStr for Duration {
     type Err = DurationError;
 
     fn from_str(text: &str) -> Result<Duration, DurationError> {
-        let error = || DurationError {
+        crate::units::time(text).ok_or_else(|| DurationError {
             given: text.chars().take(40).collect(),
-        };
-        let trimmed = text.trim();
-        let digits = trimmed
-            .find(|c: char| !c.is_ascii_digit() && c != '.' && c != '_')
-            .ok_or_else(error)?;
-        let (number, unit) = trimmed.split_at(digits);
-        let unit_us: u64 = match unit.trim() {
-            "us" | "µs" => 1,
-            "ms" => 1_000,
-            "s" => 1_000_000,
-            "min" => 60_000_000,
-            _ => return Err(error()),
-        };
-        let number = number.replace('_', "");
-        let (whole, fraction) = number.split_once('.').unwrap_or((&number, ""));
-        if whole.is_empty() || fraction.len() > 6 || fraction.contains('.') {
-            return Err(error());
-        }
-        let whole: u64 = whole.parse().map_err(|_| error())?;
-        let mut us = whole.checked_mul(unit_us).ok_or_else(error)?;
-        let mut place = unit_us;
-        for digit in fraction.bytes() {
-            if !place.is_multiple_of(10) {
-                return Err(error());
-            }
-            place /= 10;
-            us = us
-                .checked_add(u64::from(digit - b'0') * place)
-                .ok_or_else(error)?;
-        }
-        Ok(Duration(us))
+        })
     }
 }
 
@@ -257,29 +227,6 @@ mod tests {
         ] {
             let text = Duration(us).to_string();
             assert_eq!(text.parse(), Ok(Duration(us)), "{text}");
-        }
-    }
-
-    #[test]
-    fn fractions_are_exact_or_refused() {
-        assert_eq!("1.5s".parse(), Ok(Duration(1_500_000)));
-        assert_eq!("0.25ms".parse(), Ok(Duration(250)));
-        assert!("0.5us".parse::<Duration>().is_err());
-    }
-
-    #[test]
-    fn nonsense_is_refused() {
-        for text in [
-            "",
-            "5",
-            "-5ms",
-            "5 days",
-            "1.2.3s",
-            ".5s",
-            "99999999999999999999s",
-            "ms",
-        ] {
-            assert!(text.parse::<Duration>().is_err(), "{text:?}");
         }
     }
 }

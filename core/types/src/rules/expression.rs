@@ -5,7 +5,7 @@
 //! was read once can't fail later.
 
 use super::RuleKind;
-use crate::nearest;
+use crate::error::did_you_mean;
 use core::fmt;
 
 /// The code of a word is its place here, from 1. Longer signs come before their beginnings.
@@ -133,9 +133,9 @@ fn first_word(kind: RuleKind, text: &str) -> Result<(u8, usize), String> {
             let words = SIGNS
                 .into_iter()
                 .filter(|sign| sign.as_bytes()[0].is_ascii_lowercase());
-            let near = nearest(&name.to_ascii_lowercase(), names().chain(words));
+            let advice = did_you_mean(name, names().chain(words));
             let name = &name[..name.len().min(40)];
-            Err(format!("there is no `{name}`. Did you mean `{near}`?"))
+            Err(format!("there is no `{name}`{advice}"))
         }
     }
 }
