@@ -20,21 +20,6 @@ impl Bandwidth {
     pub const MIN: Bandwidth = Bandwidth(1_000);
     pub const MAX: Bandwidth = Bandwidth(1_000_000_000_000);
 
-    /// `None` unless it is a number with a unit, and a whole number of bits per second.
-    pub(crate) fn parse(text: &str) -> Option<Bandwidth> {
-        let text = text.trim();
-        let (number, unit) = UNITS
-            .iter()
-            .find_map(|(name, unit)| Some((text.strip_suffix(name)?.trim_end(), *unit)))?;
-        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-        let digits: u64 = format!("{whole}{fraction}").parse().ok()?;
-        let scale = 10_u64.checked_pow(u32::try_from(fraction.len()).ok()?)?;
-        let scaled = digits.checked_mul(unit)?;
-        scaled
-            .is_multiple_of(scale)
-            .then_some(Bandwidth(scaled / scale))
-    }
-
     /// Rounded up.
     #[must_use]
     pub fn time_for(self, bytes: u64) -> Duration {
@@ -64,24 +49,8 @@ mod tests {
     use super::Bandwidth;
 
     #[test]
-    fn a_bandwidth_needs_its_unit() {
-        let read = |text| Bandwidth::parse(text).map(|it| it.to_string());
-        for (text, same) in [
-            ("8 Mbit/s", "8 Mbit/s"),
-            (" 1.5Gbit/s", "1500 Mbit/s"),
-            ("2000 bit/s", "2 kbit/s"),
-        ] {
-            assert_eq!(read(text).as_deref(), Some(same));
-        }
-        for text in [
-            "8",
-            "8 MB/s",
-            "Mbit/s",
-            "-1 kbit/s",
-            "0.5 bit/s",
-            "99999999999999 Gbit/s",
-        ] {
-            assert_eq!(read(text), None, "{text}");
-        }
+    fn a_bandwidth_is_written_in_the_largest_whole_unit() {
+        let written = [1_500_000_000, 2_000].map(|bits| Bandwidth(bits).to_string());
+        assert_eq!(written, ["1500 Mbit/s", "2 kbit/s"]);
     }
 }

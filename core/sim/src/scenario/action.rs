@@ -5,6 +5,7 @@ use super::described::{
     self, Field, FieldError, FieldKind, FieldValue, Row, Unread, Verb, Written, described, table,
 };
 use super::operation::Operation;
+use super::spelling::plain_fields;
 use super::value::{Table, Value};
 use super::workload::Workload;
 use super::{Delays, TimeSpan};
@@ -418,11 +419,11 @@ impl Action {
             })?;
             return Ok(Action::Ask { client, operation });
         }
-        let known: Vec<&str> = VERBS.iter().map(|verb| verb.name).collect();
-        if !known.contains(&row.verb) {
-            return Err(row.unknown_verb(&known));
-        }
-        Action::read_fields(row)
+        let Some(verb) = VERBS.iter().find(|verb| verb.name == row.verb) else {
+            return Err(row.unknown_verb(&Vec::from_iter(VERBS.iter().map(|verb| verb.name))));
+        };
+        let fields = &plain_fields(row, &Vec::from_iter(verb.fields.iter().map(|it| it.name)))?;
+        Action::read_fields(Row { fields, ..row })
     }
 
     /// The fields of its row. A request and its client share one.

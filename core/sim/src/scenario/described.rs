@@ -4,13 +4,15 @@
 
 use super::action::ReadPath;
 use super::application::Application;
+use super::spelling::{plain_value, unit_of};
 use super::value::{Table, Value};
 use super::workload::{Distribution, Gaps};
 use crate::network::MessageId;
 use crate::service::ServiceMode;
 use flotilla_cache::PolicyKind;
 use flotilla_replica::ClientId;
-use flotilla_types::{Duration, NodeId, SmallMap, nearest, prose};
+use flotilla_types::internal::did_you_mean;
+use flotilla_types::{Duration, NodeId, SmallMap, prose};
 use serde::Serialize;
 use serde::ser::{SerializeStruct, Serializer};
 use strum::{VariantArray, VariantNames};
@@ -194,7 +196,7 @@ macro_rules! choices {
 
             fn read(value: &Value) -> Result<$type, Unread> {
                 let mut all = <$type as VariantArray>::VARIANTS.iter();
-                let named = all.find(|choice| value.as_str() == Some((**choice).into()));
+                let named = all.find(|choice| value.text().eq_ignore_ascii_case((**choice).into()));
                 named.copied().ok_or(Unread::OtherKind)
             }
 
@@ -295,17 +297,23 @@ impl<'a> Row<'a> {
         name: &str,
         default: Option<T>,
     ) -> Result<T, FieldError> {
-        match self.fields.get(name) {
-            Some(value) => T::read(value).map_err(|why| self.unread((name, value), why, T::KIND)),
-            None => default.ok_or_else(|| self.missing(name, T::KIND)),
-        }
+        let Some(value) = self.fields.get(name) else {
+            return default.ok_or_else(|| self.missing(name, T::KIND));
+        };
+        let plain = value.as_str().and_then(|text| plain_value(name, text));
+        T::read(plain.as_ref().unwrap_or(value))
+            .map_err(|why| self.unread((name, value), why, T::KIND))
     }
 
     fn unread(self, (name, value): (&str, &Value), why: Unread, kind: FieldKind) -> FieldError {
         let message = match why {
             Unread::Inside(message) => message,
             Unread::OtherKind => {
-                let (given, example) = (shorten(&value.to_string()), kind.example());
+                let given = shorten(&value.to_string());
+                let example = match (kind, unit_of(name)) {
+                    (FieldKind::Count | FieldKind::Number, Some((_, example))) => example.into(),
+                    _ => kind.example(),
+                };
                 let of = match self.verb {
                     "" => String::new(),
                     verb => format!(" of `{verb}`"),
@@ -338,21 +346,24 @@ impl<'a> Row<'a> {
         let Some(given) = given.find(is_unknown) else {
             return Ok(());
         };
-        let near = nearest(given, known);
+        let advice = did_you_mean(given, known.iter().copied());
         let short = shorten(given);
-        let message = match (self.verb, near) {
-            ("", _) => format!("there is no field `{short}`. Did you mean `{near}`?"),
-            (verb, "") => format!("`{verb}` has no fields"),
-            (verb, _) => format!("`{verb}` has no field `{short}`. Did you mean `{near}`?"),
+        let message = match self.verb {
+            "" => format!("there is no field `{short}`{advice}"),
+            verb if known.is_empty() => format!("`{verb}` has no fields"),
+            verb => format!("`{verb}` has no field `{short}`{advice}"),
         };
         Err(FieldError::new(given, message))
     }
 
     /// No action or request has this name.
     pub(super) fn unknown_verb(self, known: &[&str]) -> FieldError {
-        let near = nearest(self.verb, known.iter().copied());
+        let mut advice = did_you_mean(self.verb, known.iter().copied());
+        if advice.is_empty() {
+            advice = ". The manual lists all actions under Scenarios".into();
+        }
         let given = shorten(self.verb);
-        let message = format!("`do` can't be `{given}`. Did you mean `{near}`?");
+        let message = format!("`do` can't be `{given}`{advice}");
         FieldError::new(self.verb, message)
     }
 }

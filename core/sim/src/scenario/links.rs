@@ -7,6 +7,7 @@ use super::validate::check_text;
 use super::value::Value;
 use crate::latency::Latency;
 use crate::network::{Bandwidth, LinkLimits, Route};
+use flotilla_types::internal::units;
 use flotilla_types::{ConfigError, Duration, NodeId, SettingValue, check_range};
 
 impl Scenario {
@@ -149,7 +150,7 @@ impl FieldValue for Bandwidth {
 
     fn read(value: &Value) -> Result<Bandwidth, Unread> {
         let accepted = "a number with kbit/s, Mbit/s or Gbit/s, such as \"8 Mbit/s\"";
-        let read = value.as_str().and_then(Bandwidth::parse);
+        let read = value.as_str().and_then(units::rate).map(Bandwidth);
         read.ok_or_else(|| unread("bandwidth", value, accepted))
     }
 

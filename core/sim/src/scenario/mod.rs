@@ -20,6 +20,7 @@ mod model;
 mod operation;
 mod parse;
 mod rules;
+pub(crate) mod spelling;
 mod story;
 mod syntax;
 mod tables;

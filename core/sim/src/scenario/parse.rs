@@ -3,6 +3,7 @@
 use super::action::{Action, TimedAction};
 use super::described::{FieldError, FieldKind, Row, shorten};
 use super::model::{Expect, Scenario, bounds};
+use super::spelling::{given_twice, known_settings, plain_settings};
 use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};
@@ -88,11 +89,8 @@ impl Scenario {
                 scenario.read_rules(Row::table(table))
             } else if name == "sites" {
                 scenario.read_sites(Row::table(table))
-            } else if name == "cache" {
-                scenario.read_cache(table)
             } else {
-                let settings = scenario.table_mut(name);
-                settings.map_or(Ok(()), |settings| read_settings(settings, table))
+                scenario.read_table(name, table)
             };
             read.map_err(wrong_in(name))?;
         }
@@ -137,6 +135,27 @@ impl Scenario {
                 file.field("nodes", None)?,
             )
         })
+    }
+
+    fn read_table(&mut self, name: &str, table: &Table) -> Result<(), FieldError> {
+        let Some(settings) = self.table_mut(name) else {
+            return Ok(());
+        };
+        let known = known_settings(name, settings);
+        let mut plain = Table::new();
+        for (given, value) in table {
+            let meant = plain_settings(&known, given, &text_of(value));
+            for (name, text) in meant.map_err(|error| FieldError::new(given, error.to_string()))? {
+                if name != given && table.get(name).is_some() {
+                    return Err(given_twice(given, name));
+                }
+                plain.insert(name.into(), Value::String(text));
+            }
+        }
+        match name {
+            "cache" => self.read_cache(&plain),
+            _ => read_settings(settings, &plain),
+        }
     }
 
     fn read_cache(&mut self, table: &Table) -> Result<(), FieldError> {
@@ -242,13 +261,13 @@ fn read_release(file: Row<'_>, level: Level) -> Result<Release, FieldError> {
 
 fn read_settings(settings: &mut dyn Settings, table: &Table) -> Result<(), FieldError> {
     for (name, value) in table {
-        let set = settings.set(name, &text_of(value));
+        let set = settings.set(name, &value.text());
         set.map_err(|error| FieldError::new(name, error.to_string()))?;
     }
     Ok(())
 }
 
-/// A setting as [`Settings::set`] reads it. Earlier versions wrote delays as tables.
+/// A setting as one text. Earlier versions wrote delays as tables.
 fn text_of(value: &Value) -> String {
     let part = |value: Option<&Value>| value.and_then(Value::as_str).unwrap_or("?").to_owned();
     if let Some(range) = value.get("uniform").and_then(Value::as_array) {
@@ -257,10 +276,7 @@ fn text_of(value: &Value) -> String {
         let [min, median, p99] = ["min", "median", "p99"].map(|name| part(tail.get(name)));
         format!("{min}, median {median}, 99th percentile {p99}")
     } else {
-        let value = value.get("constant").unwrap_or(value);
-        value
-            .as_str()
-            .map_or_else(|| value.to_string(), str::to_owned)
+        value.get("constant").unwrap_or(value).text()
     }
 }
 

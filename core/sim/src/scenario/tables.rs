@@ -2,6 +2,7 @@
 //! `heartbeat_interval` in the table `[raft]`.
 
 use super::model::Scenario;
+use super::spelling::{known_settings, plain_settings};
 use flotilla_types::{ConfigError, Instant, Settings};
 
 const TABLES: usize = 12;
@@ -59,7 +60,10 @@ impl Scenario {
             let names = self.tables().map(|(name, _)| name);
             let known = scenario.table_mut(table);
             let settings = known.ok_or_else(|| ConfigError::unknown(path, &names))?;
-            settings.set(name, value).map_err(|e| e.within(table))?;
+            let plain = plain_settings(&known_settings(table, settings), name, value);
+            for (name, value) in plain.map_err(|e| e.within(table))? {
+                settings.set(name, &value).map_err(|e| e.within(table))?;
+            }
         }
         scenario.validate()?;
         scenario.check_clients_asked()?;

@@ -60,6 +60,11 @@ impl Value {
         Some(text)
     }
 
+    /// A string without its quotes, and any other value as TOML.
+    pub(super) fn text(&self) -> String {
+        self.as_str().map_or_else(|| self.to_string(), Into::into)
+    }
+
     pub(super) fn as_integer(&self) -> Option<i64> {
         let Value::Integer(number) = self else {
             return None;

@@ -1,0 +1,133 @@
+//! Translates names and values as people type them into those that are declared.
+
+use super::described::{FieldError, Row};
+use super::value::{Table, Value};
+use crate::latency::Latency;
+use flotilla_cache::internal::EvictionPolicy;
+use flotilla_cache::{AddedConfig, ClusterSettings};
+use flotilla_types::internal::units;
+use flotilla_types::{ConfigError, Level, Setting, SettingKind, SettingValue, Settings};
+
+const TIMEOUT_ENDS: [&str; 2] = ["election_timeout_min", "election_timeout_max"];
+const PERCENTAGE: &str = "a percentage, such as \"5%\"";
+
+/// Whether `given` is another name of a field: `delay` of `latency`, or `loss` of `loss_ppm`.
+fn is_alias(given: &str, field: &str) -> bool {
+    (given, field) == ("delay", "latency") || field.strip_suffix("_ppm") == Some(given)
+}
+
+/// `loss = 5` could be percent or millionths.
+fn check_unit(given: &str, field: &str, text: &str) -> Result<(), ConfigError> {
+    let is_bare = !text.trim().ends_with(['%', 'm']) && units::share(text) != Some(0);
+    match given != field && field.ends_with("_ppm") && is_bare {
+        true => Err(ConfigError::unread(given, text, PERCENTAGE)),
+        false => Ok(()),
+    }
+}
+
+/// All that the table `name` of a file can have.
+pub(super) fn known_settings(name: &str, table: &dyn Settings) -> Vec<Setting> {
+    let mut known = table.settings();
+    if name == "cache" {
+        known.extend(AddedConfig::default().settings());
+    }
+    known
+}
+
+/// The settings that one name and value stand for, as [`Settings::set`] reads them.
+pub(super) fn plain_settings(
+    known: &[Setting],
+    name: &str,
+    text: &str,
+) -> Result<Vec<(&'static str, String)>, ConfigError> {
+    let names = Vec::from_iter(known.iter().map(|it| it.name));
+    let unread = |accepted: &str| ConfigError::unread(name, text, accepted);
+    if name == "election_timeout" && names.contains(&TIMEOUT_ENDS[0]) {
+        let ends = match Latency::read(text) {
+            Ok(Latency::Constant(min)) => [min, min.times(2)],
+            Ok(Latency::Uniform(min, max)) => [min, max],
+            _ => return Err(unread("a time or a range, such as 500ms or 500ms to 800ms")),
+        };
+        return Ok(TIMEOUT_ENDS
+            .into_iter()
+            .zip(ends.map(|it| it.to_string()))
+            .collect());
+    }
+    let setting = known
+        .iter()
+        .find(|it| it.name == name || is_alias(name, it.name));
+    let setting = setting.ok_or_else(|| ConfigError::unknown(name, &names))?;
+    check_unit(name, setting.name, text)?;
+    let plain = match setting.kind {
+        SettingKind::Choice => EvictionPolicy::from_typed(text)
+            .map_err(|it| unread(&it))?
+            .to_string(),
+        _ if setting.unit == "percent" => text.trim().trim_end_matches('%').into(),
+        kind => units::plain(name, kind, text)?,
+    };
+    Ok(vec![(setting.name, plain)])
+}
+
+/// The value of an action that changes a setting of the cache. It stays if a cluster accepts it, or no spelling of it.
+pub(crate) fn plain_cache_value(name: &str, value: &str) -> String {
+    let usual = ClusterSettings::default();
+    let refusal = usual
+        .with(Level::NEWEST, &[(name.into(), value.into())])
+        .err();
+    let known = known_settings("cache", &usual.config);
+    let plain = refusal.and_then(|_| plain_settings(&known, name, value).ok()?.pop());
+    plain.map_or(value.into(), |(_, plain)| plain)
+}
+
+pub(super) fn given_twice(name: &str, other: &str) -> FieldError {
+    FieldError::new(
+        name,
+        format!("`{name}` and `{other}` set the same, so remove one of them"),
+    )
+}
+
+/// The fields of an action under their `known` names.
+pub(super) fn plain_fields(row: Row<'_>, known: &[&str]) -> Result<Table, FieldError> {
+    let mut fields = row.fields.clone();
+    for (given, value) in row.fields {
+        if let Some(field) = known.iter().find(|field| is_alias(given, field)) {
+            check_unit(given, field, &value.text())
+                .map_err(|it| FieldError::new(given, it.to_string()))?;
+            fields.remove(given);
+            if fields.insert((*field).into(), value.clone()).is_some() {
+                return Err(given_twice(given, field));
+            }
+        }
+    }
+    if row.verb == "edit_setting"
+        && let Some(Value::String(name)) = row.fields.get("name")
+        && let Some(Value::String(value)) = fields.get_mut("value")
+    {
+        *value = plain_cache_value(name, value);
+    }
+    Ok(fields)
+}
+
+/// What a text stands for in a field whose name says that it is a size, a share or a policy.
+pub(super) fn plain_value(field: &str, text: &str) -> Option<Value> {
+    let (sign, amount) = text.strip_prefix('-').map_or((1, text), |rest| (-1, rest));
+    let digits = match field {
+        "policy" => return Some(EvictionPolicy::from_typed(text).ok()?.name().into()),
+        _ if field.contains("percent") => amount.trim().strip_suffix('%')?.trim().into(),
+        _ => units::plain(field, unit_of(field)?.0, amount).ok()?,
+    };
+    Some(Value::Integer(
+        digits.parse::<i64>().ok()?.checked_mul(sign)?,
+    ))
+}
+
+/// The kind of a number that may have a unit, and what it looks like.
+pub(super) fn unit_of(field: &str) -> Option<(SettingKind, &'static str)> {
+    match field.rsplit('_').next()? {
+        "ppm" => Some((SettingKind::Ppm, units::SHARE)),
+        "bytes" | "offset" => Some((SettingKind::Bytes, units::SIZE)),
+        _ => field
+            .starts_with("value_")
+            .then_some((SettingKind::Bytes, units::SIZE)),
+    }
+}
