@@ -7,6 +7,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use flotilla_core::sim::{Endurance, RunMode, bounds};
+use flotilla_core::types::internal::units;
 use flotilla_core::types::{Duration, KnownBug, Level};
 use flotilla_core::view::SettingChange;
 use std::num::NonZeroUsize;
@@ -187,8 +188,8 @@ pub struct LongArgs {
     /// Requests per second from each of the four clients
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=100))]
     pub rate: u64,
-    /// Average milliseconds between two faults
-    #[arg(long, value_name = "MS", default_value_t = 5_000, value_parser = clap::value_parser!(u64).range(10..))]
+    /// The average time between two faults, in milliseconds or with a unit
+    #[arg(long, value_name = "MS", default_value_t = 5_000, value_parser = fault_every)]
     pub fault_every: u64,
     /// The seed of all randomness
     #[arg(long, value_name = "N", default_value_t = 1)]
@@ -196,6 +197,13 @@ pub struct LongArgs {
     /// Print only one JSON object at the end
     #[arg(long)]
     pub json: bool,
+}
+
+fn fault_every(text: &str) -> Result<u64, &'static str> {
+    let millis = units::time(&units::with_unit(text, "ms")).map(|time| time.as_micros() / 1_000);
+    millis
+        .filter(|it| *it >= 10)
+        .ok_or("write a time of at least 10ms, such as 5s")
 }
 
 impl LongArgs {

@@ -5,6 +5,7 @@ use super::timeouts::Timeouts;
 use crate::cli::settings::{REDIS_NAMES, from_redis, names, redis_names};
 use crate::operators::policies;
 use bytes::Bytes;
+use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};
 use flotilla_client::Handled;
 use flotilla_redis::{Error, Value, integer, matches, quoted};
@@ -122,7 +123,8 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Ope
         match name.strip_prefix(TABLE) {
             Some(POLICY) => {
                 substitution = policies::substitution_at(&value, level);
-                let policy = policies::named(&value).map_or(value, |policy| policy.to_string());
+                let policy =
+                    EvictionPolicy::from_typed(&value).map_or(value, |policy| policy.to_string());
                 changes.push((POLICY.into(), policy));
             }
             Some(name) => changes.push((name.into(), value)),

@@ -4,6 +4,7 @@ use super::policies;
 use super::words::size;
 use crate::cli::settings::ServerSettings;
 use flotilla_cache::Cache;
+use flotilla_cache::internal::EvictionPolicy;
 use flotilla_replica::{CacheBound, Replica};
 use flotilla_types::{Index, Level};
 use serde::{Deserialize, Serialize};
@@ -47,7 +48,7 @@ impl fmt::Display for Limits {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (bound, setting, policy) = (size(self.bound_bytes), &self.bound_setting, &self.policy);
         // A later release may report a policy that this one lacks.
-        let effect = policies::named(policy).map_or("applies", policies::effect);
+        let effect = EvictionPolicy::from_typed(policy).map_or("applies", policies::effect);
         write!(
             f,
             "the cache holds at most {bound} ({setting}), and at that limit the policy {policy} {effect}"

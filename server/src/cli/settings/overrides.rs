@@ -1,7 +1,6 @@
 //! The settings of the cache that depend on the cluster's level.
 
 use super::{Given, SettingsError};
-use crate::operators::policies;
 use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{AUTO_CAPACITY, AddedConfig, ClusterSettings};
 use flotilla_replica::{CacheOverrides, Config};
@@ -29,7 +28,7 @@ impl Given {
                 .push(("model_scores".into(), "true".into()));
         }
         if let Some((name, source)) = self.texts.get_mut(POLICY) {
-            let policy = policies::named(name).map_err(|accepted| {
+            let policy = EvictionPolicy::from_typed(name).map_err(|accepted| {
                 SettingsError::new(&*source, ConfigError::unread(POLICY, name, accepted))
             })?;
             *name = policy.nearest().to_string();

@@ -1,7 +1,8 @@
 //! Settings as people type them, and as Redis names them.
 
 use super::described_tables;
-use flotilla_types::SettingKind;
+use flotilla_types::internal::units::{share, size, time};
+use flotilla_types::{Duration, SettingKind, SettingValue};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
@@ -26,7 +27,9 @@ pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
         .find(|(known, _)| *known == name)
         .map_or(name, |(_, own)| own);
     let text = match KINDS.get(own) {
-        Some(SettingKind::Bytes) => bytes(&text).map_or(text, |bytes| bytes.to_string()),
+        Some(SettingKind::Bytes) => size(&text).map_or(text, |bytes| bytes.to_string()),
+        Some(SettingKind::Ppm) => share(&text).map_or(text, |ppm| ppm.to_string()),
+        Some(SettingKind::Count) if own.ends_with("_percent") => text.trim_end_matches('%').into(),
         Some(SettingKind::Duration) => duration(&text),
         Some(SettingKind::Choice | SettingKind::Switch) => text.trim().to_ascii_lowercase(),
         _ => text,
@@ -34,41 +37,27 @@ pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
     (own, text)
 }
 
-/// The number, which may have a fraction, times its unit.
-fn amount(text: &str, unit: fn(&str) -> Option<u64>) -> Option<u64> {
-    let text = text.trim().to_ascii_lowercase().replace('_', "");
-    let digits = text.trim_end_matches(|letter: char| !letter.is_ascii_digit());
-    let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
-    let scaled = u128::from([whole, fraction].concat().parse::<u64>().ok()?)
-        * u128::from(unit(text[digits.len()..].trim())?);
-    u64::try_from(scaled / 10_u128.checked_pow(fraction.len() as u32)?).ok()
-}
-
-/// With the units of Redis: `k` is 1,000 bytes, and `kb` 1,024, like `KiB` and `Ki`.
-pub(super) fn bytes(text: &str) -> Option<u64> {
-    amount(text, |unit| {
-        let (prefix, rest) = unit
-            .split_at_checked(1)
-            .filter(|_| unit != "b")
-            .unwrap_or_default();
-        let power = ["", "k", "m", "g", "t"]
-            .iter()
-            .position(|known| *known == prefix)? as u32;
-        match rest {
-            "" => Some(1_000_u64.pow(power)),
-            "b" | "i" | "ib" => Some(1_024_u64.pow(power)),
-            _ => None,
-        }
-    })
-}
-
-/// Minutes, hours and days become seconds.
+/// Minutes, hours and days become whole seconds, as in every release: servers compare their settings.
 pub(crate) fn duration(text: &str) -> String {
-    let seconds = amount(text, |unit| match unit {
-        "m" | "min" => Some(60),
-        "h" => Some(3_600),
-        "d" => Some(86_400),
-        _ => None,
-    });
-    seconds.map_or(text.into(), |seconds| format!("{seconds}s"))
+    match time(text) {
+        Some(time) if !text.contains(['s', 'S']) => format!("{}s", time.as_micros() / 1_000_000),
+        Some(time) if Duration::read(text).is_err() => time.to_string(),
+        _ => text.into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_spelling_keeps_the_meaning_that_a_release_gave_it() {
+        for (name, typed, plain) in [
+            ("cache.ttl_max", "1.01min", "60s"),
+            ("cache.ttl_max", "1.5S", "1500ms"),
+            ("maxmemory", "1.5", "1"),
+            ("raft.clock_drift_ppm", "2%", "20000"),
+            ("alerts.disk_percent", "80%", "80"),
+        ] {
+            assert_eq!(super::from_redis(name, typed.into()).1, plain);
+        }
+    }
 }

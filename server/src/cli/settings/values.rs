@@ -1,8 +1,9 @@
 //! Reads single values. An error says what would be right.
 
-use super::units::{self, bytes};
+use super::units;
 use crate::operators::recorder;
 use flotilla_replica::Consistency;
+use flotilla_types::internal::units::size;
 use flotilla_types::{ClusterId, Duration, Level};
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
@@ -74,13 +75,13 @@ pub(super) fn request_timeout(text: &str) -> Result<Duration, String> {
 }
 
 pub(super) fn client_memory(text: &str) -> Result<u64, String> {
-    let size = bytes(text).filter(|bytes| *bytes >= 1 << 20);
+    let size = size(text).filter(|bytes| *bytes >= 1 << 20);
     size.ok_or_else(|| "at least 1mb, as bytes or with kb, mb or gb".into())
 }
 
 /// In bytes. `None` without the flight recorder.
 pub(super) fn record_size(text: &str) -> Result<Option<u64>, String> {
-    match bytes(text) {
+    match size(text) {
         Some(0) => Ok(None),
         size @ Some(recorder::MIN_SIZE..) => Ok(size),
         _ => Err("0, or at least 16mb, as bytes or with kb, mb or gb".into()),
