@@ -25,6 +25,7 @@ mod own;
 mod pool;
 mod report;
 mod run;
+mod scenario;
 mod summary;
 mod sweep;
 

@@ -3,10 +3,12 @@
 use crate::cli::{RunArgs, Tell};
 use crate::file;
 use crate::output::println;
+use crate::scenario::{missed_steps, warn};
 use anyhow::{Context, Result};
 use flotilla_core::check::internal::Check;
 use flotilla_core::check::{self, Checker};
-use flotilla_core::sim::internal::{Scenario, Timeline};
+use flotilla_core::sim::ScenarioFile;
+use flotilla_core::sim::internal::Timeline;
 use flotilla_core::view::Weight;
 use flotilla_core::view::internal::explain;
 
@@ -14,7 +16,9 @@ use flotilla_core::view::internal::explain;
 pub fn run(args: &RunArgs) -> Result<bool> {
     let name = args.file.display();
     let text = file::read(&args.file)?;
-    let scenario = Scenario::parse(&text).with_context(|| name.to_string())?;
+    let file = ScenarioFile::parse_to_run(&text).with_context(|| name.to_string())?;
+    let scenario = file.scenario.clone();
+    let mut warnings = file.warnings().to_vec();
     let min_weight = match args.tell {
         Tell::Story => Weight::Story,
         Tell::Detail => Weight::Detail,
@@ -27,7 +31,8 @@ pub fn run(args: &RunArgs) -> Result<bool> {
     }
     let end = scenario.end;
     let mut timeline = Timeline::new(scenario, Checker::default());
-    timeline.run_until(end, u64::MAX, &mut |_, step| {
+    timeline.run_until(end, u64::MAX, &mut |world, step| {
+        warnings.extend(file.refusal(world, step));
         let explanation = step.events.iter().map(explain);
         for explanation in explanation.filter(|explanation| explanation.weight <= min_weight) {
             println!("{} {}", step.time, explanation.caption);
@@ -38,6 +43,11 @@ pub fn run(args: &RunArgs) -> Result<bool> {
     });
     let (world, checker) = (timeline.world(), timeline.observer());
     println!("\n# at {end}, after {} steps", world.steps());
+    warnings.extend(file.unreached(world));
+    warnings.extend(missed_steps(&file, &text));
+    warnings.sort_by_key(|it| it.line);
+    // Beside the verdict, where they don't scroll away.
+    warn(&args.file, &warnings);
     let expectations = check::expectations(world, checker);
     for one in &expectations {
         let met = if one.met { "met" } else { "NOT MET" };

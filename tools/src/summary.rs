@@ -3,8 +3,9 @@
 use crate::cli::SummaryArgs;
 use crate::file;
 use crate::output::println;
+use crate::scenario::{refusals, warn};
 use anyhow::{Context, Result};
-use flotilla_core::sim::Recording;
+use flotilla_core::sim::{Recording, ScenarioFile};
 use flotilla_core::types::Instant;
 use flotilla_core::view::{Affected, Phrase, SentQuery, Session};
 use std::path::Path;
@@ -23,7 +24,11 @@ pub fn open(path: &Path) -> Result<Session> {
     {
         return Ok(Session::recorded(Recording::open(&bytes.into())?));
     }
-    Ok(Session::parse(&file::text(bytes)?)?)
+    let text = file::text(bytes)?;
+    let file = ScenarioFile::parse(&text)?;
+    warn(path, file.warnings());
+    warn(path, &refusals(&file));
+    Ok(Session::parse(&text)?)
 }
 
 pub fn run(args: &SummaryArgs) -> Result<bool> {

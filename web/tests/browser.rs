@@ -179,7 +179,7 @@ fn errors_say_what_is_wrong_and_what_would_be_right() {
     assert_eq!(wrong, "node is 9, but must be a server, 1 to 3");
     let wrong = playground.act(action(r#"{ "do": "explode" }"#)).err();
     assert!(
-        message(wrong.expect("no such action")).contains("`do` can't be `explode`. Did you mean `")
+        message(wrong.expect("no such action")).contains("`do` can't be `explode`. There are `")
     );
     let wrong = playground.reseed(-1.0).err();
     assert!(message(wrong.expect("no seed")).contains("must be a whole number"));

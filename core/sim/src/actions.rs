@@ -3,7 +3,7 @@
 use super::client::Client;
 use super::network::MessageId;
 use super::node::{Node, Status};
-use super::scenario::{Action, Keep, Operation, Workload};
+use super::scenario::{Action, Keep, Operation, Workload, sent_value};
 use super::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
 use super::world::World;
 use flotilla_cache::Configure;
@@ -145,7 +145,13 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::KeepImage { node, image } => world.keep_image(*node, image),
         Action::RestoreImage { node, image } => world.restore_image(*node, image),
         Action::RecreateCluster { except } => world.recreate_cluster(except),
-        Action::Ask { client, operation } => world.enqueue(*client, [operation.clone()]),
+        Action::Ask { client, operation } => {
+            let mut sent = operation.clone();
+            if let Operation::SetSetting { name, value } = &mut sent {
+                *value = sent_value(world.current_scenario().release, name, value);
+            }
+            world.enqueue(*client, [sent]);
+        }
         Action::Send { client, .. }
         | Action::Close { client, .. }
         | Action::RunApplication { client, .. } => {

@@ -85,8 +85,8 @@ pub use released::{
 };
 pub use scenario::{
     Answer, Application, DiskConfig, Distribution, Exercise, Expect, Field, FieldKind, Gaps, Keep,
-    Operation, Question, ReadPath, ScenarioError, StoryStage, StoryStep, SyntaxError, Task,
-    VERSION, Verb, Workload, bounds,
+    Operation, Question, ReadPath, ScenarioError, ScenarioFile, StoryStage, StoryStep, SyntaxError,
+    Task, VERSION, Verb, Warning, Workload, bounds,
 };
 pub use service::{ModelService, ServiceConfig, ServiceMode};
 pub use start::LastStart;

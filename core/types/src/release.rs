@@ -70,6 +70,8 @@ pub enum FormerBehavior {
     LateTransfersCount,
     /// SENTINEL lacks Valkey's names with PRIMARY.
     NoPrimaryNames,
+    /// A simulated client sends the value of a setting as it is written, so the cluster refuses `64mb`.
+    SettingsWithoutUnits,
     /// Simulated clients have no dialogues on long strings.
     NoLongStrings,
     /// A leader makes way only if its log's disk hangs or it is far from all others, and a server's health ignores progress.
@@ -117,6 +119,7 @@ impl Release {
             FormerBehavior::RepeatsUnderLoad
             | FormerBehavior::HoldsRequestsInOrder
             | FormerBehavior::DowntimeLostWhileAhead
+            | FormerBehavior::SettingsWithoutUnits
             | FormerBehavior::LateTransfersCount
             | FormerBehavior::NoLongStrings
             | FormerBehavior::StallsByCause

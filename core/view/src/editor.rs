@@ -2,10 +2,9 @@
 
 use crate::Session;
 use crate::model::{CheckedText, CompletionView, MarkedText};
-use crate::session::ScenarioFile;
 use core::ops::Range;
 use flotilla_sim::internal::{Scenario, editing};
-use flotilla_sim::{ScenarioError, StoryStep};
+use flotilla_sim::{ScenarioError, ScenarioFile, StoryStep, Warning};
 use flotilla_types::Duration;
 
 /// The offset in bytes of each UTF-16 unit of a text, and of its end.
@@ -29,7 +28,31 @@ impl Offsets {
     }
 }
 
-/// Finds the error for which the text would not open.
+/// What the page says when it opens a file. It has room for one warning.
+pub(crate) fn notice(warnings: &[Warning]) -> String {
+    let sentence = |it: &Warning| {
+        let stop = if it.message.ends_with('?') { "" } else { "." };
+        format!("Line {}: {}{stop}", it.line, it.message.replace('`', ""))
+    };
+    let [first, others @ ..] = warnings else {
+        return String::new();
+    };
+    match others {
+        [] => sentence(first),
+        [second] => format!(
+            "{} Line {} has a warning too.",
+            sentence(first),
+            second.line
+        ),
+        _ => format!(
+            "{} The file has {} more warnings.",
+            sentence(first),
+            others.len()
+        ),
+    }
+}
+
+/// Finds the error for which the text would not open, or else its warnings.
 #[must_use]
 pub fn check_text(text: &str) -> CheckedText {
     let offsets = Offsets::new(text);
@@ -41,6 +64,11 @@ pub fn check_text(text: &str) -> CheckedText {
                 .map(|(time, at)| (time.0, offsets.in_units(at)));
             CheckedText {
                 error: None,
+                warnings: file
+                    .warnings()
+                    .iter()
+                    .map(|it| offsets.mark(it.message.clone(), &it.span))
+                    .collect(),
                 actions: places.collect(),
             }
         }
@@ -48,6 +76,7 @@ pub fn check_text(text: &str) -> CheckedText {
             let (part, message) = editing::locate(text, &error);
             CheckedText {
                 error: Some(offsets.mark(message, &part)),
+                warnings: Vec::new(),
                 actions: Vec::new(),
             }
         }

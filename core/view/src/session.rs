@@ -19,8 +19,8 @@ use super::model::{
 };
 use super::{cache, export, messages, saved, series, settings};
 use flotilla_sim::internal::editing::Comments;
-use flotilla_sim::internal::{Action, Scenario, Step, Story, Timeline};
-use flotilla_sim::{Exercise, MessageId, ScenarioError, World};
+use flotilla_sim::internal::{Action, Scenario, Step, Timeline};
+use flotilla_sim::{MessageId, ScenarioError, ScenarioFile, World};
 use flotilla_types::{ConfigError, Index, Instant};
 use std::sync::Arc;
 
@@ -65,34 +65,6 @@ use search::Search;
 use stage::WantedKeys;
 use story::OpenStory;
 
-/// All that the text of a scenario says.
-pub(crate) struct ScenarioFile {
-    pub scenario: Scenario,
-    exercise: Option<Exercise>,
-    story: Option<Story>,
-}
-
-impl ScenarioFile {
-    pub(crate) fn parse(text: &str) -> Result<ScenarioFile, ScenarioError> {
-        let scenario = Scenario::parse(text)?;
-        let exercise = Exercise::read_from(text, &scenario)?;
-        let story = Story::parse(text, &scenario)?;
-        if story.is_some() && exercise.is_some() {
-            let accepted = "left out of an exercise, whose answers it would show";
-            return Err(ScenarioError::Impossible(ConfigError::new(
-                "the story",
-                "in a file with `[exercise]`",
-                accepted,
-            )));
-        }
-        Ok(ScenarioFile {
-            scenario,
-            exercise,
-            story,
-        })
-    }
-}
-
 #[derive(Debug)]
 pub struct Session {
     timeline: Timeline<RunObserver>,
@@ -107,6 +79,8 @@ pub struct Session {
     story: Option<OpenStory>,
     /// The comments of the file that was opened. An exercise keeps none, because its comments may have its answers.
     comments: Arc<Comments>,
+    /// The warnings of that file, in a line.
+    notice: String,
     keys: WantedKeys,
     changes: u64,
 }
@@ -149,6 +123,7 @@ impl Session {
             exercise: None,
             story: None,
             comments: Arc::default(),
+            notice: String::new(),
             keys: WantedKeys::default(),
             changes: 0,
         }
@@ -157,11 +132,14 @@ impl Session {
     /// # Errors
     /// What is wrong in the text, where, and what would be right.
     pub fn parse(text: &str) -> Result<Session, ScenarioError> {
+        let file = ScenarioFile::parse(text)?;
+        let notice = crate::editor::notice(file.warnings());
         let ScenarioFile {
             scenario,
             exercise,
             story,
-        } = ScenarioFile::parse(text)?;
+            ..
+        } = file;
         let comments = match exercise {
             Some(_) => Comments::default(),
             None => Comments::of(text),
@@ -170,6 +148,7 @@ impl Session {
         Ok(Session {
             story: story.map(|file| OpenStory::new(file, &scenario)),
             comments: Arc::new(comments),
+            notice,
             ..Session::with_exercise(scenario, exercise)
         })
     }
@@ -459,7 +438,7 @@ impl Session {
                 .filter(|_| !self.exercise.as_ref().is_some_and(OpenExercise::hides_bug))
                 .map(|bug| bug.name().into())
                 .collect(),
-            notice: scenario.notice.clone(),
+            notice: format!("{} {}", scenario.notice, self.notice).trim().into(),
         }
     }
 

@@ -19,6 +19,7 @@ mod recorded;
 mod released;
 mod rolling_restart;
 mod saved;
+mod scenario_files;
 
 /// The exploration mostly copies states.
 #[global_allocator]

@@ -3,11 +3,12 @@
 use super::folder::File;
 use crate::cli::GradeArgs;
 use crate::file;
+use crate::scenario::warn;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use flotilla_core::check::Checker;
 use flotilla_core::check::internal::{RuleFailure, RuleVerdict, test_rules};
 use flotilla_core::sim::internal::{Observer, Scenario, own_actions};
-use flotilla_core::sim::{Exercise, World, bounds};
+use flotilla_core::sim::{Exercise, ScenarioFile, Warning, World, bounds};
 use flotilla_core::types::{Mutants, RuleKind, Rules};
 use flotilla_core::view::goals;
 use std::fs;
@@ -17,6 +18,8 @@ use std::sync::Arc;
 
 /// In bytes: UTF-16 and Windows' line ends make a file up to four times as large as its text.
 const MAX_FILE: u64 = 4 * bounds::TEXT as u64;
+/// In the notes of a row.
+const MAX_WARNINGS: usize = 3;
 
 /// What gives one point.
 #[derive(Clone, Copy)]
@@ -33,6 +36,7 @@ pub struct Teacher {
     pub scenario: Scenario,
     pub exercise: Exercise,
     pub parts: Vec<Part>,
+    warnings: Vec<Warning>,
     max_steps: u64,
     rule_runs: u64,
 }
@@ -49,7 +53,9 @@ pub struct Row {
 
 impl Teacher {
     pub fn read(args: &GradeArgs) -> Result<Teacher> {
-        let (scenario, exercise) = parse(&file::read(&args.exercise)?)?;
+        let (file, exercise) = parse(&file::read(&args.exercise)?)?;
+        warn(&args.exercise, file.warnings());
+        let scenario = file.scenario.clone();
         ensure!(
             exercise.answer == Default::default(),
             "it has a student's `[answer]`: name your own copy of the exercise first, then the folder"
@@ -63,15 +69,36 @@ impl Teacher {
         }
         parts.extend((!task.bugs.is_empty()).then_some(Part::Bug));
         parts.extend(task.rule_kind().map(Part::Rule));
-        let teacher = Teacher {
+        let mut teacher = Teacher {
             scenario,
             exercise,
             parts,
+            warnings: file.warnings().into(),
             max_steps: args.max_steps,
             rule_runs: args.rule_runs,
         };
         // Otherwise every student would fail for the teacher's reason.
-        teacher.run(teacher.scenario.clone())?;
+        let (world, checker, refusals) = teacher.run(teacher.scenario.clone(), &file)?;
+        warn(&args.exercise, &refusals);
+        teacher.warnings.extend(refusals);
+        let task = &teacher.exercise.exercise;
+        if goals(task, 0, &world, &checker).iter().all(|goal| goal.met) {
+            let problem = "an empty answer meets all goals";
+            if let Some(goal) = file
+                .warnings()
+                .iter()
+                .find(|it| it.path.starts_with("expect."))
+            {
+                bail!(
+                    "{problem}, so correct or remove the one in line {}",
+                    goal.line
+                );
+            }
+            // With a rule to write, the goals can be missed.
+            if teacher.scenario.expect != Default::default() && task.rule.is_none() {
+                warn(&args.exercise, &[file.warning("expect", problem.into())]);
+            }
+        }
         Ok(teacher)
     }
 
@@ -99,7 +126,8 @@ impl Teacher {
             size <= MAX_FILE,
             "it has {size} bytes, but a scenario has at most {max}"
         );
-        let (theirs, Exercise { answer, .. }) = parse(&file::read(path)?)?;
+        let (file, Exercise { answer, .. }) = parse(&file::read(path)?)?;
+        let theirs = &file.scenario;
         row.student = answer.student.trim().into();
         ensure!(
             theirs.name == self.scenario.name,
@@ -107,7 +135,8 @@ impl Teacher {
             theirs.name
         );
         row.predictions = answer.predictions;
-        row.notes.extend(self.differences(&theirs));
+        row.notes.extend(self.differences(theirs));
+        row.notes.extend(self.new_warnings(file.warnings()));
         let task = &self.exercise.exercise;
         let judge = |part: &Part| match *part {
             Part::Question(place) => {
@@ -118,8 +147,8 @@ impl Teacher {
                 }
                 given == self.exercise.questions[place].right.as_ref()
             }
-            Part::Goals => passes(self.check_goals(&theirs), &mut row.notes),
-            Part::Rule(kind) => passes(self.check_rule(kind, &theirs), &mut row.notes),
+            Part::Goals => passes(self.check_goals(&file, &mut row.notes), &mut row.notes),
+            Part::Rule(kind) => passes(self.check_rule(kind, theirs), &mut row.notes),
             Part::Bug => {
                 let named = match answer.bug.as_str() {
                     "" => Err(anyhow!("names no bug")),
@@ -137,21 +166,18 @@ impl Teacher {
         let ours = &self.scenario;
         let own = own_actions(&ours.actions, &theirs.actions).len();
         let kept = theirs.actions.len() - own;
-        let settings = |one: &Scenario| {
-            let mut settings = Scenario::new("", 0, one.nodes);
-            settings.server = one.server.clone();
-            let simulated = (one.network.clone(), one.disk.clone(), one.clients.clone());
-            (
-                settings,
-                simulated,
-                one.service.clone(),
-                one.voters,
-                one.end,
-            )
+        let settings = Scenario {
+            about: ours.about.clone(),
+            notice: ours.notice.clone(),
+            seed: ours.seed,
+            mutants: ours.mutants,
+            expect: ours.expect.clone(),
+            actions: ours.actions.clone(),
+            ..theirs.clone()
         };
         let changed = [
             ("seed", theirs.seed != ours.seed),
-            ("settings", settings(theirs) != settings(ours)),
+            ("settings", settings != *ours),
             ("known bugs", !theirs.mutants.bugs().eq(ours.mutants.bugs())),
             (
                 "rules",
@@ -166,12 +192,24 @@ impl Teacher {
         (!changed.is_empty()).then(|| format!("changes ignored: {}", changed.join(", ")))
     }
 
-    fn check_goals(&self, theirs: &Scenario) -> Result<()> {
+    /// Those that the teacher's own file doesn't have.
+    fn new_warnings(&self, theirs: &[Warning]) -> impl Iterator<Item = String> {
+        let is_new = |it: &&Warning| self.warnings.iter().all(|own| own.message != it.message);
+        theirs
+            .iter()
+            .filter(is_new)
+            .take(MAX_WARNINGS)
+            .map(Warning::to_string)
+    }
+
+    fn check_goals(&self, file: &ScenarioFile, notes: &mut Vec<String>) -> Result<()> {
+        let theirs = &file.scenario;
         let task = &self.exercise.exercise;
         let mut replay = task.with_answer(&self.scenario, &theirs.actions)?;
         replay.mutants = self.with_their_rule(theirs)?;
         let own = replay.actions.len() - self.scenario.actions.len();
-        let (world, checker) = self.run(replay)?;
+        let (world, checker, refusals) = self.run(replay, file)?;
+        notes.extend(self.new_warnings(&refusals));
         let goals = goals(task, own, &world, &checker);
         let missed = goals.iter().filter(|goal| !goal.met);
         let missed = missed.map(|goal| format!("{} (found: {})", goal.what, goal.found));
@@ -208,7 +246,13 @@ impl Teacher {
         }
     }
 
-    fn run(&self, scenario: Scenario) -> Result<(World, Checker)> {
+    /// Also returns the actions of `file` that the run refuses.
+    fn run(
+        &self,
+        scenario: Scenario,
+        file: &ScenarioFile,
+    ) -> Result<(World, Checker, Vec<Warning>)> {
+        let mut refusals = Vec::new();
         let (end, max) = (scenario.end, self.max_steps);
         let (mut world, mut checker) = (World::of(Arc::new(scenario)), Checker::default());
         while world.next_time().is_some_and(|next| next <= end) {
@@ -217,20 +261,22 @@ impl Teacher {
             }
             if let Some(step) = world.take_step() {
                 checker.observe(&world, &step);
+                refusals.extend(file.refusal(&world, &step));
             }
         }
-        Ok((world, checker))
+        refusals.extend(file.unreached(&world));
+        Ok((world, checker, refusals))
     }
 }
 
-fn parse(text: &str) -> Result<(Scenario, Exercise)> {
+fn parse(text: &str) -> Result<(ScenarioFile, Exercise)> {
     ensure!(!text.trim().is_empty(), "it is empty");
     // Without its causes, which repeat its text.
     let plain = |error| anyhow!("{error}");
-    let scenario = Scenario::parse(text).map_err(plain)?;
-    let exercise = Exercise::read_from(text, &scenario).map_err(plain)?;
+    let file = ScenarioFile::parse_to_run(text).map_err(plain)?;
+    let exercise = Exercise::read_from(text, &file.scenario).map_err(plain)?;
     let exercise = exercise.context("it is a scenario without `[exercise]`")?;
-    Ok((scenario, exercise))
+    Ok((file, exercise))
 }
 
 /// Empty where Raft decides.

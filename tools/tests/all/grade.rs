@@ -269,7 +269,10 @@ fn a_students_text_stays_text() {
 fn a_teachers_mistakes_are_named() {
     let (teachers, folder) = (exercise("stale-read"), answers("stale-read"));
     let handout = fs::read_to_string(&teachers).expect("it exists");
-    let other = folder_of(&[("answers.zip", handout.replace("right =", "# "))]);
+    let other = folder_of(&[(
+        "answers.zip",
+        handout.split("right =").next().expect("a start"),
+    )]);
     let scenario = folder.join("../../scenarios/leader-crash.toml");
     let mistakes = [
         (&*folder.join("right.toml"), &*folder, "name your own copy"),
@@ -283,4 +286,20 @@ fn a_teachers_mistakes_are_named() {
     }
     let (_, text) = grade(&other.path().join("answers.zip"), &folder, &[]);
     assert!(text.contains("is this the students' copy?"), "{text}");
+}
+
+#[test]
+fn a_goal_that_checks_nothing_gives_no_points_for_an_empty_answer() {
+    let text = "flotilla = 4\nname = 'x'\nend = '1s'\nnodes = 3\nexercise.task = 'a'\nexpect.leader = false\n";
+    for (other_goal, code, says) in [
+        ("", 2, "an empty answer meets all goals"),
+        ("expect.equal = true", 2, "the one in line 6"),
+        ("expect.keys = 1", 0, "0 of 1"),
+    ] {
+        let text = format!("{text}{other_goal}");
+        let folder = folder_of(&[("teacher.toml", &text), ("empty.toml", &text)]);
+        let (found, output) = grade(&folder.path().join("teacher.toml"), folder.path(), &[]);
+        assert!(found == Some(code) && output.contains(says), "{output}");
+        assert!(output.contains("line 6: `leader = false` checks nothing"));
+    }
 }

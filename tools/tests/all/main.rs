@@ -4,6 +4,7 @@ mod command_line;
 mod compare;
 mod grade;
 mod inspect;
+mod run;
 mod summary;
 mod sweep;
 #[cfg(unix)]

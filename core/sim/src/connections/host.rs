@@ -1,17 +1,18 @@
 //! What a simulated server does with the commands that a real one answers outside the core.
 
+use crate::scenario::sent_value;
 use bytes::Bytes;
 use flotilla_cache::{NamedSettings, Operation};
 use flotilla_client::{Caller, ConnectionHost, Handled};
 use flotilla_redis::{Error, ServerCommand, Value, matches, quoted};
 use flotilla_types::Level;
+use flotilla_types::internal::Release;
 
 /// It knows CONFIG GET and CONFIG SET for the level and for the settings of the cache.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Host {
     pub only_sentinel: bool,
-    /// That of the run's release.
-    pub highest_level: Level,
+    pub release: Release,
 }
 
 const LEVEL: &str = "level";
@@ -21,12 +22,13 @@ fn needs_server() -> Error {
     Error::new("this command needs the real server. Start one with \"flotilla dev\"")
 }
 
-fn change(name: &str, value: String, highest_level: Level) -> Result<Operation, Error> {
+fn change(name: &str, value: &str, release: Release) -> Result<Operation, Error> {
     if let Some(name) = name.strip_prefix(TABLE) {
-        let changes = vec![(name.into(), value)];
+        let changes = vec![(name.into(), sent_value(release, name, value))];
         flotilla_cache::Config::default().with(&changes)?;
         return Ok(Operation::Configure(changes));
     }
+    let highest_level = release.highest_level();
     let level = value.parse().ok().and_then(Level::new);
     match level.filter(|level| name == LEVEL && (Level::TWO..=highest_level).contains(level)) {
         Some(level) => Ok(flotilla_cache::internal::Raise(level).into()),
@@ -50,7 +52,7 @@ impl ConnectionHost for Host {
             }
             (ServerCommand::Config, [verb, name, value]) if is(verb, b"SET") => {
                 let name = quoted(name).to_ascii_lowercase();
-                change(&name, quoted(value), self.highest_level).map(Handled::Configure)
+                change(&name, &quoted(value), self.release).map(Handled::Configure)
             }
             _ => Err(needs_server()),
         }

@@ -231,6 +231,30 @@ impl Served {
         Ok(())
     }
 
+    /// The field of an action that was just done, if it came too late to count.
+    pub(crate) fn ignored_field(&self, action: &Action) -> Option<&'static str> {
+        match *action {
+            Action::Send {
+                node: Some(node), ..
+            }
+            | Action::RunApplication {
+                node: Some(node), ..
+            } if self.serving.as_ref().is_some_and(|it| it.server != node) => Some("node"),
+            Action::RunApplication { path, .. }
+                if path != ReadPath::default() && consistency(path) != self.reads =>
+            {
+                Some("path")
+            }
+            Action::RunApplication { timeout, .. }
+                if ![ConnectionsConfig::REQUEST_TIMEOUT, self.request_timeout]
+                    .contains(&timeout) =>
+            {
+                Some("timeout")
+            }
+            _ => None,
+        }
+    }
+
     pub(super) fn on_response(&mut self, from: NodeId, response: Response) {
         if let Some(serving) = &mut self.serving {
             serving.inputs.push(Input::Response(from, response));
@@ -412,7 +436,7 @@ impl Served {
                 .is_some_and(Program::uses_sentinel_port);
             let host = Host {
                 only_sentinel,
-                highest_level: self.release.highest_level(),
+                release: self.release,
             };
             serving.connections.open(id, host);
             let server = serving.server;

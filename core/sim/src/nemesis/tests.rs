@@ -1,5 +1,6 @@
 use super::*;
-use crate::scenario::{Operation, Scenario};
+use crate::ScenarioFile;
+use crate::scenario::Operation;
 
 fn run(mode: RunMode, seed: u64) -> FaultyRun {
     let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
@@ -17,7 +18,10 @@ fn a_run_with_a_nemesis_replays_from_its_file() {
             let run = run(mode, seed);
             let text = run.world().current_scenario().to_toml();
             let explain = |error| format!("{mode:?} {seed}: {error}\n{text}");
-            let read = Scenario::parse(&text).map_err(explain).expect("accepted");
+            let read = ScenarioFile::parse(&text)
+                .map_err(explain)
+                .expect("accepted")
+                .scenario;
             assert_eq!(read, **run.world().current_scenario(), "{mode:?} {seed}");
             let mut again = World::of(Arc::new(read));
             while again.steps() < run.world().steps() && again.take_step().is_some() {}

@@ -3,7 +3,7 @@
 use super::actions::{Action, TimedAction};
 use crate::{
     ClientConfig, DiskConfig, Exercise, Expect, NetworkConfig, Recording, Rerun, RerunResult,
-    ScenarioError, ServiceConfig, StoryStage, StoryStep, Task, internal as open,
+    ScenarioError, ScenarioFile, ServiceConfig, StoryStage, StoryStep, Task, internal as open,
 };
 use flotilla_types::internal::{Convert, Release, convert_all};
 use flotilla_types::{ConfigError, Instant, Mutants, NodeId, Settings, released};
@@ -33,12 +33,36 @@ impl Scenario {
         Scenario::of(&open::Scenario::new(name, seed, nodes))
     }
 
-    /// It leaves out what release 0.3.0 lacks.
+    /// Its servers behave as those of release 0.3.0, whatever release the file names. [`ScenarioFile::parse`] opens
+    /// any file as it is.
     ///
     /// # Errors
-    /// What is wrong, where, and what is accepted.
+    /// What is wrong, where, and what is accepted. That includes sites, actions and settings that this type lacks.
     pub fn parse(text: &str) -> Result<Scenario, ScenarioError> {
-        Ok(Scenario::of(&open::Scenario::parse(text)?))
+        Scenario::of_all(&ScenarioFile::parse_to_run(text)?.scenario)
+            .map_err(ScenarioError::Impossible)
+    }
+
+    /// Refuses to leave anything out.
+    fn of_all(open: &open::Scenario) -> Result<Scenario, ConfigError> {
+        let mut actions = open.actions.iter().map(|it| &it.action);
+        let later = actions.find(|it| Convert::<Action>::convert((*it).clone()).is_none());
+        let lacking = (later.map(open::Action::verb))
+            .or((!open.sites.is_empty()).then_some("[sites]"))
+            .or(open
+                .overrides
+                .from_level_three
+                .first()
+                .map(|(name, _)| &name[..]))
+            .or(open.bootstrap.then_some("bootstrap"));
+        match lacking {
+            None => Ok(Scenario::of(open)),
+            Some(name) => Err(ConfigError::new(
+                &format!("`{name}`"),
+                "newer than the type `Scenario`",
+                "kept: open the file with `ScenarioFile::parse`",
+            )),
+        }
     }
 
     /// Reading it back gives the same scenario.
@@ -80,7 +104,7 @@ impl Scenario {
         &self,
         changes: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<Scenario, ConfigError> {
-        Ok(Scenario::of(&self.to_open().with_settings(changes)?))
+        Scenario::of_all(&self.to_open().with_settings(changes)?)
     }
 
     /// Adds an action after all others of the same time.
@@ -120,7 +144,18 @@ impl Story {
     /// # Errors
     /// What is wrong, where, and what is accepted.
     pub fn parse(text: &str, scenario: &Scenario) -> Result<Option<Story>, ScenarioError> {
-        Ok(open::Story::parse(text, &scenario.to_open())?.and_then(Convert::convert))
+        let Some(story) = open::Story::parse(text, &scenario.to_open())? else {
+            return Ok(None);
+        };
+        for run in story
+            .what_if
+            .iter()
+            .map(|it| &it.scenario)
+            .chain([&story.told])
+        {
+            Scenario::of_all(run).map_err(ScenarioError::Impossible)?;
+        }
+        Ok(story.convert())
     }
 
     /// What follows the scenario `run` in its file.

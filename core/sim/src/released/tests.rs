@@ -39,3 +39,28 @@ fn released_callers_get_the_same_run_without_later_events() {
     assert_eq!((traffic, later), (3, 4));
     assert_eq!(timeline.world().fingerprint(), open.fingerprint());
 }
+
+#[test]
+fn a_file_is_refused_if_a_part_of_it_would_be_dropped() {
+    for (part, name) in [
+        (
+            "actions = [{ at = '1s', do = 'hang_disk', node = 1 }]",
+            "hang_disk",
+        ),
+        ("sites.west = [1]", "[sites]"),
+        ("cache.policy = 'volatile-lru'", "policy"),
+        ("bootstrap = true", "bootstrap"),
+    ] {
+        let text = format!("flotilla = 4\nname = 'x'\nend = '4s'\nnodes = 3\n{part}");
+        let error = Scenario::parse(&text).expect_err(name).to_string();
+        assert!(
+            error.contains(name) && error.contains("ScenarioFile::parse"),
+            "{error}"
+        );
+        let world = crate::ScenarioFile::parse(&text).expect(name).world();
+        assert_eq!(
+            open::Scenario::parse(&text).as_ref(),
+            Ok(&**world.current_scenario())
+        );
+    }
+}

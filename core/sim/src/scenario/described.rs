@@ -346,7 +346,7 @@ impl<'a> Row<'a> {
         let Some(given) = given.find(is_unknown) else {
             return Ok(());
         };
-        let advice = did_you_mean(given, known.iter().copied());
+        let advice = advice(given, &known);
         let short = shorten(given);
         let message = match self.verb {
             "" => format!("there is no field `{short}`{advice}"),
@@ -358,13 +358,19 @@ impl<'a> Row<'a> {
 
     /// No action or request has this name.
     pub(super) fn unknown_verb(self, known: &[&str]) -> FieldError {
-        let mut advice = did_you_mean(self.verb, known.iter().copied());
-        if advice.is_empty() {
-            advice = ". The manual lists all actions under Scenarios".into();
-        }
+        let advice = advice(self.verb, known);
         let given = shorten(self.verb);
         let message = format!("`do` can't be `{given}`{advice}");
         FieldError::new(self.verb, message)
+    }
+}
+
+/// Of many names, the first are the most common.
+fn advice(given: &str, known: &[&str]) -> String {
+    let advice = did_you_mean(given, known.iter().copied());
+    match known.get(..11).filter(|_| advice.is_empty()) {
+        Some(first) => format!(". There are `{}` and more", first.join("`, `")),
+        None => advice,
     }
 }
 

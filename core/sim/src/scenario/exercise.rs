@@ -12,7 +12,8 @@ use super::validate::{check_text, check_totals, servers_after};
 use super::value::{self, Table, Value};
 use super::write::add_table;
 use flotilla_redis::{Run, ServerCommand, find, split_line};
-use flotilla_types::{ConfigError, Duration, Instant, KnownBug, RuleKind, check_range, nearest};
+use flotilla_types::internal::similar;
+use flotilla_types::{ConfigError, Duration, Instant, KnownBug, RuleKind, check_range};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// The tables of a file that belong to its exercise.
@@ -400,7 +401,8 @@ fn check_name(field: &str, name: &str, what: &str, known: &[&str]) -> Result<(),
     if known.contains(&name) {
         return Ok(());
     }
-    let accepted = format!("{what}, perhaps {}", nearest(name, known.iter().copied()));
+    let similar = similar(name, known.iter().copied());
+    let accepted = similar.map_or(what.into(), |it| format!("{what}, perhaps {it}"));
     Err(ConfigError::new(field, shorten(name), accepted))
 }
 

@@ -7,7 +7,8 @@
 //! `application.rs` declare what can happen in it, and `validate.rs` checks that it is possible. `described.rs`
 //! reads these declarations for errors, forms and documents. `parse.rs` reads a file, `write.rs`
 //! writes it, and `tables.rs` finds settings by their paths. `exercise.rs` and `story.rs` have what a teacher adds, and
-//! `editing/` what an editor needs.
+//! `editing/` what an editor needs. `spelling.rs` translates units and other names. `file.rs` opens all of a file, with
+//! the warnings of `unused.rs`.
 
 mod action;
 mod application;
@@ -15,17 +16,19 @@ mod as_command;
 pub(crate) mod described;
 pub mod editing;
 mod exercise;
+mod file;
 mod links;
 mod model;
 mod operation;
 mod parse;
 mod rules;
-pub(crate) mod spelling;
+mod spelling;
 mod story;
 mod syntax;
 mod tables;
 #[cfg(test)]
 mod tests;
+mod unused;
 mod validate;
 pub(crate) mod value;
 mod workload;
@@ -53,10 +56,12 @@ pub use application::Application;
 pub use as_command::AsCommand;
 pub use described::{Field, FieldKind, Verb};
 pub use exercise::{Answer, Exercise, Question, Task, own_actions};
+pub use file::{ScenarioFile, Warning};
 pub use links::LinkChange;
 pub use model::{DiskConfig, Expect, Scenario, bounds};
 pub use operation::Operation;
 pub use parse::{ScenarioError, VERSION};
+pub(crate) use spelling::sent_value;
 pub use story::{Story, StoryStage, StoryStep, WhatIf};
 pub use syntax::SyntaxError;
 pub(super) use validate::{MAX_CONNECTIONS, check_totals};

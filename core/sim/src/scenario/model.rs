@@ -217,6 +217,12 @@ impl Scenario {
         self.network.validate().map_err(|e| e.within("network"))?;
         self.disk.check_ranges().map_err(|e| e.within("disk"))?;
         self.clients.validate().map_err(|e| e.within("clients"))?;
+        // Earlier releases accepted any delay here.
+        if self.release >= Release::V0_5 {
+            self.service
+                .check_ranges()
+                .map_err(|e| e.within("model_service"))?;
+        }
         let (window, answers) = (self.clients.window, self.server.cache.answers);
         if u64::from(window) > answers {
             let accepted = format!("at most cache.answers ({answers})");

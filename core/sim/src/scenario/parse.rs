@@ -10,7 +10,7 @@ use super::value::{self, Table, Value};
 use super::{exercise, story};
 use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{AddedConfig, PolicyKind};
-use flotilla_types::internal::Release;
+use flotilla_types::internal::{Release, units};
 use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet, words};
 use std::slice;
 
@@ -144,6 +144,11 @@ impl Scenario {
         let known = known_settings(name, settings);
         let mut plain = Table::new();
         for (given, value) in table {
+            // `1.0` may be meant as all, and would be a millionth.
+            if matches!(value, Value::Other(_)) && given.ends_with("_ppm") {
+                let error = ConfigError::unread(given, &value.text(), units::SHARE);
+                return Err(FieldError::new(given, error.to_string()));
+            }
             let meant = plain_settings(&known, given, &text_of(value));
             for (name, text) in meant.map_err(|error| FieldError::new(given, error.to_string()))? {
                 if name != given && table.get(name).is_some() {

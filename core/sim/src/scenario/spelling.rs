@@ -5,7 +5,7 @@ use super::value::{Table, Value};
 use crate::latency::Latency;
 use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{AddedConfig, ClusterSettings};
-use flotilla_types::internal::units;
+use flotilla_types::internal::{FormerBehavior, Release, units};
 use flotilla_types::{ConfigError, Level, Setting, SettingKind, SettingValue, Settings};
 
 const TIMEOUT_ENDS: [&str; 2] = ["election_timeout_min", "election_timeout_max"];
@@ -69,7 +69,7 @@ pub(super) fn plain_settings(
 }
 
 /// The value of an action that changes a setting of the cache. It stays if a cluster accepts it, or no spelling of it.
-pub(crate) fn plain_cache_value(name: &str, value: &str) -> String {
+fn plain_cache_value(name: &str, value: &str) -> String {
     let usual = ClusterSettings::default();
     let refusal = usual
         .with(Level::NEWEST, &[(name.into(), value.into())])
@@ -77,6 +77,14 @@ pub(crate) fn plain_cache_value(name: &str, value: &str) -> String {
     let known = known_settings("cache", &usual.config);
     let plain = refusal.and_then(|_| plain_settings(&known, name, value).ok()?.pop());
     plain.map_or(value.into(), |(_, plain)| plain)
+}
+
+/// The value of CONFIG SET or of `set_setting` as it goes into the log.
+pub(crate) fn sent_value(release: Release, name: &str, value: &str) -> String {
+    match release.has(FormerBehavior::SettingsWithoutUnits) {
+        true => value.into(),
+        false => plain_cache_value(name, value),
+    }
 }
 
 pub(super) fn given_twice(name: &str, other: &str) -> FieldError {

@@ -79,7 +79,7 @@ impl SyntaxError {
         SyntaxError::at(text, start().unwrap_or(0), &error.message)
     }
 
-    fn at(text: &str, start: usize, message: &str) -> SyntaxError {
+    pub(super) fn at(text: &str, start: usize, message: &str) -> SyntaxError {
         let boundaries = (0..=start.min(text.len())).rev();
         let start = boundaries.into_iter().find(|at| text.is_char_boundary(*at));
         let start = start.expect("0 is a boundary");

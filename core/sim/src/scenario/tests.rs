@@ -123,19 +123,19 @@ fn a_scenario_is_written_in_a_readable_form() {
           { at = "1s", do = "write", client = 1, keys = 30, prefix = "a-" },
           { at = "2s", do = "crash", node = 2 },
           { at = "3s", do = "partition", groups = [[1], [2, 3]] },
-          { at = "4s", do = "delay", by = "50ms", message = 9 },
+          { at = "4s", do = "delay", message = 9, by = "50ms" },
           { at = "4s", do = "drift_clock", node = 2, ppm = -20000 },
-          { at = "4s", do = "jump_clock", back = "400ms", node = 3 },
+          { at = "4s", do = "jump_clock", node = 3, back = "400ms" },
           { at = "4s", do = "mend", from = 1, to = 2 },
           { at = "4s", do = "duplicate", message = 17 },
           { at = "5s", do = "get", client = 1, key = "a-1", node = 2, path = "lease" },
           { at = "6s", do = "transfer_leadership" },
           { at = "7s", do = "change_membership", voters = [1, 2] },
           { at = "8s", do = "shut_down", node = 1 },
-          { at = "9s", do = "crash", keep = "everything", node = 1 },
-          { at = "9s", do = "crash", keep = { first = { bytes = 7, names = 0 } }, node = 1 },
-          { at = "9s", do = "crash", keep = { only = { appends = [2], names = [1] } }, node = 1 },
-          { at = "9s", do = "corrupt", file = "wal-00000001.log", node = 1, offset = 40 },
+          { at = "9s", do = "crash", node = 1, keep = "everything" },
+          { at = "9s", do = "crash", node = 1, keep = { first = { bytes = 7, names = 0 } } },
+          { at = "9s", do = "crash", node = 1, keep = { only = { appends = [2], names = [1] } } },
+          { at = "9s", do = "corrupt", node = 1, file = "wal-00000001.log", offset = 40 },
           { at = "9s", do = "resize_disk", node = 1 },
           { at = "9s", do = "recreate_cluster", except = [3] },
         ]
@@ -180,7 +180,7 @@ fn syntax_errors_show_their_place() {
                   | seed = 8
                   | ^
             a long line
-                can't read the scenario: line 6, column 1: there is no field `xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx`. Did you mean `expect`?
+                can't read the scenario: line 6, column 1: there is no field `xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx`. There are `flotilla`, `release`, `name`, `about`, `seed`, `end`, `nodes`, `voters`, `bootstrap`, `mutants`, `actions` and more
                   | xxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
                   | ^
         "#]],
@@ -379,7 +379,7 @@ fn impossible_settings_are_refused() {
                   | ^
             [network]
             loss_ppm = 0.1
-                can't read the scenario: line 7, column 1: loss_ppm is "0.1", but must be a whole number, at most 4294967295
+                can't read the scenario: line 7, column 1: loss_ppm is "0.1", but must be millionths, or a percentage such as 5%
                   | loss_ppm = 0.1
                   | ^
             [network]
@@ -393,12 +393,12 @@ fn impossible_settings_are_refused() {
                 disk.capacity_bytes is 65535, but must be between 65536 and 1099511627776
             [disk]
             capacity_bytes = -1
-                can't read the scenario: line 7, column 1: capacity_bytes is "-1", but must be a whole number, at most 18446744073709551615, or unlimited
+                can't read the scenario: line 7, column 1: capacity_bytes is "-1", but must be bytes, or a size with kb, mb or gb, such as 64mb
                   | capacity_bytes = -1
                   | ^
             [disk]
             capacity_bytes = "lots"
-                can't read the scenario: line 7, column 1: capacity_bytes is "lots", but must be a whole number, at most 18446744073709551615, or unlimited
+                can't read the scenario: line 7, column 1: capacity_bytes is "lots", but must be bytes, or a size with kb, mb or gb, such as 64mb
                   | capacity_bytes = "lots"
                   | ^
             [clients]
@@ -463,7 +463,7 @@ fn impossible_actions_are_refused_at_their_place() {
                   |  [ { at = "2s", do = "heal" }, { at = "3s", do = "crash" } ]
                   |                                                   ^
             { at = "2s", do = "crash", node = 1, key = "a" }
-                action 1: line 6, column 50: `crash` has no field `key`. Did you mean `keep`?
+                action 1: line 6, column 50: `crash` has no field `key`. Use one of `node`, `keep`
                   | actions = [ { at = "2s", do = "crash", node = 1, key = "a" } ]
                   |                                                  ^
             { at = "2s", do = "heal", node = 1 }
@@ -471,7 +471,7 @@ fn impossible_actions_are_refused_at_their_place() {
                   | actions = [ { at = "2s", do = "heal", node = 1 } ]
                   |                                       ^
             { at = "2s", do = "explode" }
-                action 1: line 6, column 32: `do` can't be `explode`. Did you mean `close`?
+                action 1: line 6, column 32: `do` can't be `explode`. There are `crash`, `kill`, `restart`, `shut_down`, `pause`, `resume`, `slow_server`, `align_timers`, `spread_timers`, `isolate`, `partition` and more
                   | actions = [ { at = "2s", do = "explode" } ]
                   |                                ^
             { at = "2s" }
@@ -483,7 +483,7 @@ fn impossible_actions_are_refused_at_their_place() {
                   | actions = [ { do = "heal" } ]
                   |             ^
             { at = "800h", do = "heal" }
-                action 1: line 6, column 15: `at` is "800h", but must be a duration, such as "50ms"
+                action 1: line 6, column 15: `at` of `heal` is 2880000s, but must be between 0ms and 604800s
                   | actions = [ { at = "800h", do = "heal" } ]
                   |               ^
             { at = "18446744073709551615us", do = "heal" }
@@ -547,7 +547,7 @@ fn impossible_actions_are_refused_at_their_place() {
                   | ns = [ { at = "2s", do = "drift_clock", node = 1, ppm = -500001 } ]
                   |                                                   ^
             { at = "2s", do = "drift_clock", node = 1, ppm = 0.5 }
-                action 1: line 6, column 56: `ppm` of `drift_clock` is 0.5, but must be a whole number
+                action 1: line 6, column 56: `ppm` of `drift_clock` is 0.5, but must be millionths, or a percentage such as 5%
                   | ns = [ { at = "2s", do = "drift_clock", node = 1, ppm = 0.5 } ]
                   |                                                   ^
             { at = "2s", do = "jump_clock", node = 1 }
@@ -555,7 +555,7 @@ fn impossible_actions_are_refused_at_their_place() {
                   | actions = [ { at = "2s", do = "jump_clock"
                   |             ^
             { at = "2s", do = "jump_clock", node = 1, by = "1s" }
-                action 1: line 6, column 55: `jump_clock` has no field `by`. Did you mean `back`?
+                action 1: line 6, column 55: `jump_clock` has no field `by`. Use one of `node`, `forward`, `back`
                   | ons = [ { at = "2s", do = "jump_clock", node = 1, by = "1s" } ]
                   |                                                   ^
             { at = "2s", do = "jump_clock", node = 1, forward = "1s", back = "2s" }
@@ -936,13 +936,13 @@ fn impossible_changes_of_settings_name_their_path() {
     expect![[r#"
         raft.election_timeout_min is 150ms, but must be at least twice heartbeat_interval (100ms), or followers start elections against a working leader
         raft.heartbeat_interval is "soon", but must be a number and its unit, one of us, ms, s, min: 150ms, 1.5s
-        raft.heartbeat_interval is "1h", but must be a number and its unit, one of us, ms, s, min: 150ms, 1.5s
+        raft.heartbeat_interval is 3600s, but must be between 1ms and 30s
         storage.segment_bytes is 1, but must be between 256 and 1073741824
         network.latency is 8ms to 2ms, but must be ordered from the shortest to the longest
-        network.loss_ppm is "half", but must be a whole number, at most 4294967295
-        snapshot.every is no setting, but must be a known name, perhaps entries
+        network.loss_ppm is "half", but must be millionths, or a percentage such as 5%
+        snapshot.every is no setting, but must be one of entries, log_bytes, piece_bytes, sync_bytes
         rafts.heartbeat_interval is no setting, but must be a known name, perhaps raft
-        nodes is no setting, but must be a known name, perhaps model
+        nodes is no setting, but must be one of raft, storage, cache, snapshot, log_time, digest, model, alerts, network, disk, clients, model_service
     "#]].assert_eq(&text);
 }
 

@@ -86,6 +86,11 @@ impl Value {
         Some(items)
     }
 
+    /// A single value counts as a list of one.
+    pub(super) fn rows(&self) -> &[Value] {
+        self.as_array().unwrap_or(core::slice::from_ref(self))
+    }
+
     pub(crate) fn as_table(&self) -> Option<&Table> {
         let Value::Table(table) = self else {
             return None;

@@ -100,7 +100,7 @@ fn quoted(text: &str) -> String {
 pub(super) fn action_row(timed: &TimedAction) -> String {
     let at = Duration::micros(timed.at.0);
     let mut row = format!("{{ at = \"{at}\", do = \"{}\"", timed.action.verb());
-    for (name, value) in table(timed.action.written()) {
+    for (name, value) in timed.action.written() {
         if name != "do" {
             let _ = write!(row, ", {name} = {value}");
         }

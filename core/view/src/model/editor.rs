@@ -7,6 +7,8 @@ border! {
     #[non_exhaustive]
     pub struct CheckedText {
         pub error: Option<MarkedText>,
+        /// What has no effect. The text opens all the same.
+        pub warnings: Vec<MarkedText>,
         /// The time and the place of each action, in the order in which they happen. Empty if there is an error.
         pub actions: Vec<(u64, usize)>,
     }

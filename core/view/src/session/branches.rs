@@ -229,6 +229,7 @@ impl Session {
         let scenario = Scenario::clone(opened.timeline.world().current_scenario());
         let former = self.branch_off(scenario, opened.origin(), name);
         self.comments = opened.comments;
+        self.notice = opened.notice;
         Ok(former)
     }
 

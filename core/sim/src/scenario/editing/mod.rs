@@ -9,7 +9,7 @@ use super::story::{StoryStep, lines};
 use super::syntax::SyntaxError;
 use super::write::add_table;
 use core::ops::Range;
-use flotilla_types::{ConfigError, Duration, Instant};
+use flotilla_types::{ConfigError, Duration, Instant, SmallMap};
 use items::{Item, items, line_start, timed_actions};
 
 mod comments;
@@ -66,6 +66,13 @@ fn named_by(text: &str, error: &ConfigError) -> Range<usize> {
         .or_else(|| items.iter().find(is_named))
         .or_else(|| items.iter().find(|it| error.field.contains(&it.path)));
     found.map_or(0..0, |it| it.span.clone())
+}
+
+/// The place of each field, table and row, by its path.
+pub(super) fn spans(text: &str) -> SmallMap<String, Range<usize>> {
+    let mut items = items(text);
+    items.sort_by(|one, other| one.path.cmp(&other.path));
+    items.into_iter().map(|it| (it.path, it.span)).collect()
 }
 
 /// The time and the place of each action, in the order in which they happen.

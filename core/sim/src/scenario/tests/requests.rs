@@ -207,7 +207,7 @@ fn impossible_requests_are_refused_at_their_place() {
                   | ctions = [ { at = "2s", do = "batch", client = 1, operations = [{ do = "put", ke
                   |                                                   ^
             { at = "2s", do = "batch", client = 1, operations = [{ do = "fly" }] }
-                action 1: line 6, column 52: `do` can't be `fly`. Did you mean `put`?
+                action 1: line 6, column 52: `do` can't be `fly`. There are `put`, `delete`, `get`, `touch`, `compare_and_swap`, `increment`, `append`, `get_many`, `list`, `batch`, `put_when` and more
                   | ctions = [ { at = "2s", do = "batch", client = 1, operations = [{ do = "fly" }]
                   |                                                   ^
             { at = "2s", do = "batch", client = 1, operations = [{ do = "batch", operations = [{ do = "delete", key = "a" }] }] }

@@ -1,0 +1,302 @@
+//! Whatever a scenario file says has an effect, or is named with its line.
+
+use expect_test::expect;
+use flotilla_core::sim::ScenarioFile;
+use flotilla_core::sim::internal::Action;
+use flotilla_core::types::Rng;
+use flotilla_core::view::Session;
+use flotilla_core::view::internal::check_text;
+use std::fs;
+use std::path::Path;
+use toml::de::{DeTable, DeValue};
+
+/// `rest` begins in line 5. A row stands for a list with that action.
+fn text(level: u8, rest: &str) -> String {
+    let head = format!("flotilla = {level}\nname = 'x'\nend = '2s'\nnodes = 3\n");
+    match rest.strip_prefix('{') {
+        Some(row) => format!("{head}actions = [{{ at = '1s',{row}]"),
+        None => head + rest,
+    }
+}
+
+fn open(text: &str) -> ScenarioFile {
+    ScenarioFile::parse(text).unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// The one warning of each case at level 4, which is the same at level 5 or becomes an error there.
+fn warnings(cases: &[&str], becomes_error: bool) -> String {
+    let one = |case: &&str| {
+        let old = open(&text(4, case));
+        let [warning] = old.warnings() else {
+            panic!("{case}: {:?}", old.warnings())
+        };
+        let new = check_text(&text(5, case));
+        assert_eq!(new.error.is_some(), becomes_error, "{case}");
+        let marked = new.error.as_ref().or(new.warnings.first()).expect(case);
+        assert_eq!(
+            (&marked.text, marked.from),
+            (&warning.message, warning.span.start)
+        );
+        format!("{warning}\n")
+    };
+    cases.iter().map(one).collect()
+}
+
+#[test]
+fn a_value_that_does_nothing_is_an_error_unless_a_release_accepted_it() {
+    let cases = [
+        "[expect]\nleader = false",
+        "[expect]\nalerts = []",
+        "[expect]\nelections = 0",
+        "[expect]\nalerts = ['no-leder']",
+        "[expect]\nvoters = [1, 2, 2]",
+        "do = 'heal'",
+        "[[steps]]\ntitle = 'a'\ntext = 'b'\nat = '1s'\ndo = 'heal'",
+        "network.latency = { uniform = ['1ms', '2ms', '3ms'] }",
+        "{ do = 'workload', rate = 1, keys = 1, distribution = 'scan', skew = 9 }",
+        "{ do = 'workload', rate = 1, keys = 1, shift_every = '1s' }",
+        "{ do = 'workload', rate = 1, keys = 1, long_tail = true }",
+        "exercise.task = 'a'\nanswer.predictions = ['b']",
+        "exercise.task = 'a'\nanswer.bug = 'b'",
+        "exercise.task = 'a'\nquestions = [{ ask = 'b', choices = ['Yes', 'No'] }]\nanswer.predictions = ['yes']",
+    ];
+    expect![[r#"
+        line 6: `leader = false` checks nothing: only `true` can be expected
+        line 6: `alerts = []` checks nothing: only what it lists is expected
+        line 6: `elections = 0` checks nothing: it is a minimum, unlike `elections_at_most`
+        line 6: there is no alert `no-leder`. Did you mean `no-leader`?
+        line 6: `voters` has 2 twice
+        line 5: `do` does nothing here: an action belongs in `actions`
+        line 9: `do` does nothing here: an action belongs in `actions`
+        line 5: `latency` has parts that are not read: write it as a text, such as "2ms to 8ms"
+        line 5: `skew` does nothing unless `distribution` is zipf or shifting
+        line 5: `shift_every` does nothing unless `distribution` is shifting
+        line 5: `long_tail` does nothing unless `value_most` is above `value_least`
+        line 6: prediction 1 has no question
+        line 6: the answer `b` is none of the choices
+        line 7: the answer `yes` is none of the choices. Did you mean `Yes`?
+    "#]]
+    .assert_eq(&warnings(&cases, true));
+}
+
+#[test]
+fn what_the_page_can_write_is_only_a_warning() {
+    let cases = [
+        "[[actions]]\nat = '1m'\ndo = 'heal'",
+        "cache.policy = 'allkeys-lfu'",
+        "[model]\ncandidates = 9",
+        "{ do = 'partition', groups = [[1], []] }",
+        "{ do = 'workload', rate = 1, keys = 1, reads_percent = 100, ttl = '1s' }",
+        "{ do = 'redis', client = 1, command = 'SET a 1', node = 2 }",
+        "{ do = 'set_setting', client = 1, name = 'maxmemroy', value = '1' }",
+        "[exercise]\ntask = 'a'\nactions_at_most = 1",
+    ];
+    expect![[r#"
+        line 5: `heal` at 60s comes after the run's `end`, 2s
+        line 5: `allkeys-lfu` runs as s3-fifo
+        line 5: `model` does nothing unless the cache's policy is `learned`
+        line 5: `groups` cuts nothing unless two of them have servers
+        line 5: `ttl` does nothing, because this workload never writes
+        line 5: `node` does nothing, because the command writes
+        line 5: `set_setting` does not fit the cache's settings: cache.maxmemroy is no setting, but must be a known name, perhaps maxmemory
+        line 7: `actions_at_most` counts only with `allow` and with goals
+    "#]].assert_eq(&warnings(&cases, false));
+    let session = Session::parse(&text(
+        2,
+        "cache.work_units = 2000000\ncache.policy = 'volatile-lru'",
+    ));
+    expect!["Line 5: work_units needs a higher level than flotilla = 2. Line 6 has a warning too."]
+        .assert_eq(&session.expect("it opens").scenario().notice);
+}
+
+#[test]
+fn units_and_other_names_mean_the_same_as_plain_values() {
+    for (typed, plain) in [
+        (
+            "cache = { maxmemory = '64mb', script_bytes = '2M', ttl_max = '1m', policy = 'LRU' }",
+            "cache = { maxmemory = 67108864, script_bytes = 2000000, ttl_max = '60s', policy = 'lru' }",
+        ),
+        (
+            "network = { delay = '1m', loss = '5%', duplication_ppm = '1%' }",
+            "network = { latency = '60s', loss_ppm = 50000, duplication_ppm = 10000 }",
+        ),
+        (
+            "raft.election_timeout = '1s'",
+            "raft = { election_timeout_min = '1s', election_timeout_max = '2s' }",
+        ),
+        (
+            "{ do = 'drift_clock', node = 1, ppm = '-1%' }",
+            "{ do = 'drift_clock', node = 1, ppm = -10000 }",
+        ),
+        (
+            "{ do = 'configure_cache', policy = 'allkeys-lru', capacity_bytes = '2kb' }",
+            "{ do = 'configure_cache', policy = 'lru', capacity_bytes = 2048 }",
+        ),
+        (
+            "{ do = 'edit_setting', node = 1, name = 'maxmemory', value = '1m' }",
+            "{ do = 'edit_setting', node = 1, name = 'maxmemory', value = '1000000' }",
+        ),
+        (
+            "expect.hit_percent_at_least = '5%'",
+            "expect.hit_percent_at_least = 5",
+        ),
+    ] {
+        assert_eq!(
+            open(&text(5, typed)).scenario,
+            open(&text(5, plain)).scenario
+        );
+    }
+    let link =
+        "{ do = 'set_link', loss = '5%', bandwidth = '8Mbps', delay = '1ms', to = 2, from = 1 }";
+    let written = open(&text(5, link)).scenario.to_toml();
+    let row = r#"from = 1, to = 2, latency = "1ms", bandwidth = "8 Mbit/s", loss_ppm = 50000"#;
+    assert!(written.contains(row), "{written}");
+    for (doubtful, says) in [
+        ("network.loss = 5", "a percentage"),
+        ("network.loss_ppm = 1.0", "a percentage"),
+        (
+            "raft = { election_timeout = '1s', election_timeout_max = '3s' }",
+            "set the same",
+        ),
+        (&link.replace("to =", "loss_ppm = 1, to ="), "set the same"),
+    ] {
+        let error = ScenarioFile::parse(&text(5, doubtful)).expect_err(doubtful);
+        assert!(error.to_string().contains(says), "{error}");
+    }
+}
+
+#[test]
+fn a_client_may_give_a_setting_with_a_unit_from_release_0_5_on() {
+    for action in [
+        "{ do = 'set_setting', client = 1, name = 'maxmemory', value = '1mb' }",
+        "{ do = 'send', client = 1, lines = ['CONFIG SET cache.maxmemory 1mb'] }",
+    ] {
+        let limits = [4, 5].map(|level| {
+            let file = open(&text(level, action));
+            let mut world = file.world();
+            while world.now() < file.end() && world.take_step().is_some() {}
+            world.nodes()[0]
+                .replica()
+                .expect("it runs")
+                .cache()
+                .config()
+                .maxmemory
+        });
+        assert_eq!(limits, [0, 1 << 20], "{action}");
+    }
+}
+
+/// What the page ships, and students' answers to it.
+fn samples() -> Vec<String> {
+    let folders = [
+        "scenarios",
+        "exercises/stale-read",
+        "exercises/name-the-bug",
+        "../www/src/exercises/files",
+        "../www/src/lessons/stages",
+    ];
+    let files =
+        folders.map(|it| fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(it)).expect(it));
+    let mut paths = Vec::from_iter(
+        files
+            .into_iter()
+            .flatten()
+            .map(|it| it.expect("readable").path()),
+    );
+    paths.retain(|path| path.extension().is_some_and(|it| it == "toml"));
+    paths.sort();
+    paths
+        .iter()
+        .map(|path| fs::read_to_string(path).expect("readable"))
+        .collect()
+}
+
+#[test]
+fn no_shipped_file_has_a_warning() {
+    let files = Vec::from_iter(samples().iter().map(|text| open(text)));
+    let all = files.iter().flat_map(|file| {
+        file.warnings()
+            .iter()
+            .map(|it| format!("{}: {it}", file.name()))
+    });
+    assert_eq!(Vec::from_iter(all), [""; 0]);
+}
+
+/// A field of a file, by the places of its name and of the end of its value.
+struct Field {
+    name: std::ops::Range<usize>,
+    end: usize,
+    is_required: bool,
+}
+
+fn add_fields(fields: &mut Vec<Field>, table: &str, value: &DeValue<'_>) {
+    for row in value.as_array().into_iter().flatten() {
+        add_fields(fields, table, row.get_ref());
+    }
+    // People choose the names of sites and keys.
+    if matches!(table, "sites" | "values") {
+        return;
+    }
+    let verb = value.get("do").and_then(|it| it.get_ref().as_str());
+    let verb = Action::all_verbs().iter().find(|it| Some(it.name) == verb);
+    for (name, value) in value.as_table().into_iter().flatten() {
+        let word = &**name.get_ref();
+        let is_required = matches!(
+            (table, word),
+            ("", "flotilla" | "name" | "end" | "nodes")
+                | ("actions", "at" | "do")
+                | ("exercise", "task")
+                | ("questions", "ask")
+                | ("steps", "title" | "text")
+        ) || verb
+            .is_some_and(|it| it.fields.iter().any(|it| it.name == word && !it.optional));
+        fields.push(Field {
+            name: name.span(),
+            end: value.span().end.max(name.span().end),
+            is_required,
+        });
+        add_fields(fields, word, value.get_ref());
+    }
+}
+
+#[test]
+fn a_misspelled_doubled_or_dropped_field_gets_a_message_or_changes_nothing() {
+    let (mut rng, mut dropped) = (Rng::new(1), 0);
+    for text in samples() {
+        let (right, mut fields) = (open(&text), Vec::new());
+        let file = DeValue::Table(DeTable::parse(&text).expect("it is TOML").into_inner());
+        add_fields(&mut fields, "", &file);
+        for _ in 0..12 {
+            let Field {
+                name,
+                end,
+                is_required,
+            } = &fields[rng.below(fields.len() as u64) as usize];
+            let (before, field, after) =
+                (&text[..name.start], &text[name.start..*end], &text[*end..]);
+            let at = name.start + rng.below(name.len() as u64) as usize;
+            let letter = &text[at..=at];
+            let typed = ["", &letter.repeat(2), &letter.to_uppercase(), "-"][rng.below(4) as usize]
+                .to_owned();
+            let between = if before.ends_with(' ') { ", " } else { "\n" };
+            let mut slips = vec![
+                format!("{}{typed}{}", &text[..at], &text[at + 1..]),
+                format!("{before}{field}{between}{field}{after}"),
+            ];
+            slips.extend(is_required.then(|| format!("{before}{}", after.trim_start_matches(','))));
+            dropped += usize::from(*is_required);
+            for slip in slips {
+                let silent = ScenarioFile::parse(&slip)
+                    .ok()
+                    .filter(|it| it.warnings().is_empty());
+                let is_same = |it: ScenarioFile| {
+                    it.scenario == right.scenario
+                        && it.exercise == right.exercise
+                        && it.story == right.story
+                };
+                assert!(silent.is_none_or(is_same), "{slip}");
+            }
+        }
+    }
+    assert!(dropped > 100, "{dropped}");
+}

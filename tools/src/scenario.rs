@@ -1,0 +1,41 @@
+//! Names what has no effect in a scenario file.
+
+use crate::output;
+use flotilla_core::sim::{ScenarioFile, Warning};
+use flotilla_core::view::Session;
+use std::path::Path;
+
+pub fn warn(path: &Path, warnings: &[Warning]) {
+    for warning in warnings {
+        output::warn(&format!("{}: {warning}", path.display()));
+    }
+}
+
+/// Runs the file as far as its last action.
+pub fn refusals(file: &ScenarioFile) -> Vec<Warning> {
+    let (mut world, mut refusals) = (file.world(), Vec::new());
+    while world.actions_done() < file.scenario.actions.len()
+        && world.next_time().is_some_and(|next| next <= file.end())
+        && let Some(step) = world.take_step()
+    {
+        refusals.extend(file.refusal(&world, &step));
+    }
+    refusals.extend(file.unreached(&world));
+    refusals
+}
+
+/// The steps of the story whose moment never comes. `file` was read from `text`.
+pub fn missed_steps(file: &ScenarioFile, text: &str) -> Vec<Warning> {
+    let story = file
+        .story
+        .as_ref()
+        .and_then(|_| Session::parse(text).ok()?.story());
+    let steps = story.into_iter().flat_map(|it| it.steps).enumerate();
+    let missed = steps
+        .filter(|(_, step)| step.time.is_none())
+        .map(|(place, _)| {
+            let message = format!("the moment of step {} never comes in this run", place + 1);
+            file.warning(&format!("steps.{place}"), message)
+        });
+    missed.collect()
+}
