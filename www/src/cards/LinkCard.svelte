@@ -65,7 +65,7 @@ const withUnit = (text: string, unit: string): string =>
 interface Fields {
   latency?: string | undefined;
   bandwidth?: string | undefined;
-  loss_ppm?: number | undefined;
+  loss_ppm?: string | undefined;
 }
 /** The other values stay. Returns the core's refusal. */
 async function set(change: Fields): Promise<string | undefined> {
@@ -85,9 +85,9 @@ async function set(change: Fields): Promise<string | undefined> {
 }
 
 async function setLoss(text: string): Promise<string | undefined> {
-  const percent = Number(text.replace(/%$/, ''));
-  if (!(percent >= 0 && percent <= 100)) return 'Type a percentage from 0 to 100, such as 5%.';
-  return set({ loss_ppm: text === '' ? undefined : Math.round(percent * 10_000) });
+  const refusal = await set({ loss_ppm: withUnit(text, '%') });
+  // The core gives the limits in millionths.
+  return refusal?.includes('loss_ppm') ? 'Type a percentage from 0 to 100, such as 5%.' : refusal;
 }
 </script>
 

@@ -3,6 +3,7 @@ import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { CheckedText } from '../core/core';
 import { errorText } from '../core/error-text';
+import { capitalize } from '../drawing/words';
 import { save } from '../share/files';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import Prose from '../ui/Prose.svelte';
@@ -19,6 +20,7 @@ let isCompleting = $state(false);
 let checked: (CheckedText & { text: string }) | undefined = $state.raw();
 const current = $derived(checked?.text === editor.text ? checked : undefined);
 const error = $derived(checked?.error ?? undefined);
+const warning = $derived(checked?.warnings[0]);
 const lastAction = $derived(current?.actions.findLast(([time]) => time <= shown.time)?.[1]);
 
 $effect(() => {
@@ -32,7 +34,7 @@ $effect(() => {
   const timer = setTimeout(check, editor.isChanged ? CHECK_AFTER : 0);
   return () => clearTimeout(timer);
 });
-$effect(() => current && field?.markError(error));
+$effect(() => current && field?.markProblems(current));
 $effect(() => current && field?.markLine(lastAction));
 
 /** Returns whether the text is right, and still in the field. */
@@ -119,10 +121,14 @@ function mount(host: HTMLElement, Made: typeof Field): () => void {
   <div role="status" class="status">
     {#if error}
       <button class="error" onclick={checkOrShowError}>
-        <Prose text={error.text.replace(/^./, (first) => first.toUpperCase())} />
+        <Prose text={capitalize(error.text)} />
       </button>
     {:else if editor.refusal !== ''}
       <p class="bad">{editor.refusal}</p>
+    {:else if warning}
+      <button class="error warning" onclick={() => current && field?.select(warning)}>
+        <Prose text={capitalize(warning.text)} />
+      </button>
     {:else if editor.isOfOtherRun}
       <p class="soft">This text was not run yet. It began as another run than the one shown.</p>
     {:else if lastAction !== undefined}
@@ -173,5 +179,8 @@ footer {
   font-weight: 400;
   text-align: left;
   white-space: normal;
+}
+.warning {
+  border-color: var(--warn);
 }
 </style>

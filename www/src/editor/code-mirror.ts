@@ -12,7 +12,7 @@ import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
 import { setDiagnostics } from '@codemirror/lint';
 import { StateEffect, StateField } from '@codemirror/state';
 import { Decoration, type DecorationSet, EditorView, keymap, lineNumbers } from '@codemirror/view';
-import type { CompletionView, MarkedText } from '../core/core';
+import type { CheckedText, CompletionView, MarkedText } from '../core/core';
 
 export interface FieldOwner {
   change: (text: string) => void;
@@ -33,11 +33,12 @@ const THEME = EditorView.theme({
   '.cm-gutters': { border: 'none', background: 'none', color: 'var(--faint)', paddingLeft: '8px' },
   '.cm-line': { paddingLeft: 'calc(6px + 4ch)', textIndent: '-4ch' },
   '.last-action': { background: 'var(--hover)' },
-  '.cm-lintRange-error': {
+  '.cm-lintRange-error, .cm-lintRange-warning': {
     background: 'none',
     textDecoration: 'underline 2px dotted var(--bad)',
     textUnderlineOffset: '4px',
   },
+  '.cm-lintRange-warning': { textDecorationColor: 'var(--warn)' },
   '.cm-tooltip': {
     border: 'none',
     borderRadius: '8px',
@@ -53,7 +54,11 @@ const THEME = EditorView.theme({
   '.cm-tooltip.cm-completionInfo': { padding: '8px 12px' },
   // It would cover the list.
   '.cm-completionInfo-left-narrow, .cm-completionInfo-right-narrow': { display: 'none' },
-  '.cm-diagnostic-error': { maxWidth: '400px', padding: '8px 12px', border: 'none' },
+  '.cm-diagnostic-error, .cm-diagnostic-warning': {
+    maxWidth: '400px',
+    padding: '8px 12px',
+    border: 'none',
+  },
 });
 
 const markLine = StateEffect.define<number | undefined>();
@@ -153,8 +158,13 @@ export class Field {
     this.#view.focus();
   }
 
-  markError(error: MarkedText | undefined): void {
-    const marks = error ? [{ ...error, message: error.text, severity: 'error' as const }] : [];
+  markProblems({ error, warnings }: CheckedText): void {
+    const severity: 'error' | 'warning' = error ? 'error' : 'warning';
+    const marks = (error ? [error] : warnings).map((one) => ({
+      ...one,
+      message: one.text,
+      severity,
+    }));
     this.#view.dispatch(setDiagnostics(this.#view.state, marks));
   }
 
