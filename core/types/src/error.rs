@@ -61,8 +61,8 @@ pub fn similar<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> Opt
     let close = known.into_iter().filter_map(|name| {
         let lower = name.to_ascii_lowercase();
         let distance = strsim::osa_distance(&given, &lower);
-        let has = |whole: &str, part: &str| part.len() >= 4 && whole.contains(part);
-        let is_close = 3 * distance <= given.len().max(name.len());
+        let has = |whole: &str, part: &str| part.chars().count() >= 4 && whole.contains(part);
+        let is_close = 3 * distance <= given.chars().count().max(name.chars().count());
         (is_close || has(&lower, &given) || has(&given, &lower)).then_some((distance, name))
     });
     close.min_by_key(|it| it.0).map(|(_, name)| name)
@@ -109,6 +109,7 @@ mod tests {
             ("server", all),
             ("delay", all),
             ("n4", all),
+            ("ｓｅｒｖｅｒ", all),
             ("", all),
         ] {
             assert_eq!(did_you_mean(given, known), advice, "{given}");
