@@ -107,10 +107,18 @@ test('a link opens its moment, and the page offers only what works for a trace',
   await expect(panel(page).or(notice(page)).or(alertOf(page))).toHaveCount(0);
   await expect(present(page)).toBeVisible();
 
-  await page.getByRole('button', { name: 'All checks pass' }).click();
+  await page.getByRole('button', { name: '2 checks pass, 13 off' }).click();
   await expect(panel(page).getByRole('region', { name: 'Off' })).toContainText('Log Matching');
+  await expect(panel(page).getByRole('region', { name: 'Not covered' })).toContainText('c9');
 
   await drop(page, 'bad.jsonl', `${LINES[0]}\n{"at":1,"node":"c8","do":"wake"}`);
   await expect(alertOf(page)).toContainText('line 2');
   await expect(title(page)).toHaveText('<i>mine</i>');
+});
+
+test('a trace with a line in doubt opens, and has no verdict', async ({ page }) => {
+  await open(page, linkTo(`${LINES[0]}\n${LINES[1]}\n{"at":1,"server":"c9","do":"wake"}`));
+  await page.getByRole('button', { name: 'No verdict' }).click();
+  await expect(panel(page).getByRole('region', { name: 'No verdict' })).toContainText('Line 3');
+  await expect(panel(page).getByRole('region', { name: 'Pass' })).toHaveCount(0);
 });

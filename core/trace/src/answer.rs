@@ -3,6 +3,7 @@
 use crate::check::Fields;
 use crate::json::{self, Json, Object, WHOLE, Whole};
 use crate::line::{Applied, Change, Command, Entry, KINDS, Role, Sent};
+use crate::warning::Warnings;
 use flotilla_types::{Index, Instant, Position, Term};
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -13,7 +14,9 @@ pub const SHARED_FIELDS: [&str; 9] = [
 ];
 
 /// They are for the runner. A step of a trace may have them, so that a harness can print a whole answer.
-pub const RUNNER_FIELDS: [&str; 5] = ["done", "store", "wake", "reusable", "network"];
+pub const RUNNER_FIELDS: [&str; 7] = [
+    "done", "store", "wake", "reusable", "network", "advice", "hangs",
+];
 
 /// What a program expects of its network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,9 +40,20 @@ impl Network {
     }
 }
 
+/// An adapter's sentences for its users, who never see the protocol.
+#[derive(Clone, Debug, Default)]
+pub struct Advice {
+    pub failure: Option<String>,
+    /// For a search in which no server takes a snapshot.
+    pub snapshots: Option<String>,
+    /// For a program that is not repeatable.
+    pub difference: Option<String>,
+}
+
 #[derive(Clone, Debug, Default)]
 pub struct Answer {
-    pub send: Vec<Sent>,
+    /// Each with the body that its receiver gets.
+    pub send: Vec<(Sent, Option<Json>)>,
     pub apply: Vec<Applied>,
     pub change: Change,
     /// Those that it has, even if they are empty.
@@ -47,8 +61,12 @@ pub struct Answer {
     pub store: Option<Json>,
     /// By the server's own clock.
     pub wake: Option<Instant>,
-    pub reusable: bool,
-    pub network: Network,
+    pub reusable: Option<bool>,
+    pub network: Option<Network>,
+    pub advice: Option<Advice>,
+    /// Why the step will never end.
+    pub hangs: Option<String>,
+    pub warnings: Warnings,
 }
 
 impl Answer {
@@ -68,18 +86,42 @@ impl Answer {
 
     fn of(object: &Object, nodes: &[String]) -> Result<Answer, String> {
         object.only(&[&SHARED_FIELDS, &RUNNER_FIELDS])?;
-        let network = object.choice("network", &Network::ALL, Network::name)?;
-        Ok(Answer {
-            send: sends(object, nodes)?,
+        let mut warnings = object.doubled.clone();
+        let send = sends(object, nodes, &mut warnings)?;
+        if send.iter().any(|(sent, _)| sent.id.is_some()) {
+            warnings.warn("`id` in `send` has no effect, because test-raft numbers the messages");
+        }
+        let answer = Answer {
+            send,
             apply: applied(object)?,
-            change: change(object, nodes)?,
+            change: change(object, nodes, &mut warnings)?,
             fields: Fields::of(object),
             store: object.get("store", "any JSON")?,
             wake: object.millis("wake")?.map(Instant),
-            reusable: object.get("reusable", "true or false")?.unwrap_or(false),
-            network: network.unwrap_or_default(),
-        })
+            reusable: object.get("reusable", "true or false")?,
+            network: object.choice("network", &Network::ALL, Network::name)?,
+            advice: advice(object, &mut warnings)?,
+            hangs: object.get("hangs", "a sentence")?,
+            warnings,
+        };
+        match answer.warnings.first_doubt() {
+            Some(doubt) => Err(doubt.what.clone()),
+            None => Ok(answer),
+        }
     }
+}
+
+fn advice(object: &Object, warnings: &mut Warnings) -> Result<Option<Advice>, String> {
+    let Some(advice) = object.get::<Object>("advice", "an object with sentences")? else {
+        return Ok(None);
+    };
+    advice.only(&[&["failure", "snapshots", "difference"]])?;
+    warnings.add_all(&advice.doubled);
+    Ok(Some(Advice {
+        failure: advice.get("failure", "a sentence")?,
+        snapshots: advice.get("snapshots", "a sentence")?,
+        difference: advice.get("difference", "a sentence")?,
+    }))
 }
 
 pub fn server(name: &str, field: &str, nodes: &[String]) -> Result<usize, String> {
@@ -108,17 +150,24 @@ pub fn command(value: Value) -> Option<Command> {
     }
 }
 
-pub fn sends(object: &Object, nodes: &[String]) -> Result<Vec<Sent>, String> {
+pub fn sends(
+    object: &Object,
+    nodes: &[String],
+    warnings: &mut Warnings,
+) -> Result<Vec<(Sent, Option<Json>)>, String> {
     let all: Option<Vec<Object>> = object.get("send", r#"a list like [{"to":"n2","body":…}]"#)?;
     let one = |sent: &Object| {
-        sent.only(&[&["to", "body", "kind", "id"]])?;
+        sent.only(&[&["to", "body", "kind", "id", "show"]])?;
+        warnings.add_all(&sent.doubled);
+        let body: Option<Json> = sent.get("body", "any JSON")?;
         let kind = sent.choice("kind", &KINDS, |(name, _)| name)?;
-        Ok(Sent {
+        let shown = Sent {
             id: sent.get("id", WHOLE)?.map(|Whole(id)| id),
             to: server_in(sent, "to", nodes)?.ok_or("a message in `send` lacks `to`")?,
             kind: kind.map(|(name, _)| name),
-            body: sent.get("body", "any JSON")?,
-        })
+            body: sent.get("show", "any JSON")?.or_else(|| body.clone()),
+        };
+        Ok((shown, body))
     };
     all.iter().flatten().map(one).collect()
 }
@@ -138,7 +187,11 @@ pub fn applied(object: &Object) -> Result<Vec<Applied>, String> {
     all.into_iter().flatten().map(one).collect()
 }
 
-pub fn change(object: &Object, nodes: &[String]) -> Result<Change, String> {
+pub fn change(
+    object: &Object,
+    nodes: &[String],
+    warnings: &mut Warnings,
+) -> Result<Change, String> {
     let vote = object.has("vote").then(|| server_in(object, "vote", nodes));
     let base = object.get("base", "[index, term]")?;
     Ok(Change {
@@ -153,7 +206,7 @@ pub fn change(object: &Object, nodes: &[String]) -> Result<Change, String> {
             term: Term(term),
         }),
         log: object.has("log").then(|| log(object)).transpose()?,
-        matched: matched(object, nodes)?,
+        matched: matched(object, nodes, warnings)?,
     })
 }
 
@@ -167,13 +220,18 @@ fn log(object: &Object) -> Result<Arc<[Entry]>, String> {
     Ok(all.into_iter().flatten().map(entry).collect())
 }
 
-fn matched(object: &Object, nodes: &[String]) -> Result<Option<Vec<(usize, Index)>>, String> {
+fn matched(
+    object: &Object,
+    nodes: &[String],
+    warnings: &mut Warnings,
+) -> Result<Option<Vec<(usize, Index)>>, String> {
     let all: Option<Object> = object.get("match", r#"an object like {"n2":3,"n3":0}"#)?;
     let one = |(name, raw)| {
         let Whole(index) = json::parse("match", raw, WHOLE)?;
         Ok((server(name, "match", nodes)?, Index(index)))
     };
     all.as_ref()
+        .inspect(|all| warnings.add_all(&all.doubled))
         .map(|all| all.iter().map(one).collect())
         .transpose()
 }

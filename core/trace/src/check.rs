@@ -48,9 +48,11 @@ pub struct Fields(u8);
 
 impl Fields {
     pub(crate) fn of(object: &Object) -> Fields {
-        let given = Field::OF_ANSWERS
-            .into_iter()
-            .filter(|field| object.has(field.name()));
+        let given = Field::OF_ANSWERS.into_iter().filter(|field| match field {
+            Field::Term | Field::Role | Field::Commit => object.gives(field.name()),
+            // Here null means none.
+            _ => object.has(field.name()),
+        });
         given.fold(Fields::default(), Fields::with)
     }
 

@@ -1,9 +1,12 @@
 //! Reads the fields of a JSON object, with errors that name the field and what would be right.
 
-use flotilla_types::nearest;
-use serde::{Deserialize, Serialize};
+use crate::warning::Warnings;
+use flotilla_types::internal::similar;
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
+use std::fmt;
 
 /// Larger numbers are not exact in JavaScript. Sums of two don't overflow.
 const MAX_NUMBER: u64 = 1 << 53;
@@ -45,9 +48,42 @@ impl TryFrom<u64> for Whole {
 
 pub const WHOLE: &str = "a whole number from 0 to 2^53";
 
-#[derive(Deserialize)]
-#[serde(transparent)]
-pub struct Object<'a>(#[serde(borrow)] BTreeMap<String, &'a RawValue>);
+#[derive(Default)]
+pub struct Object<'a> {
+    fields: BTreeMap<String, &'a RawValue>,
+    /// About the fields that it has twice. The later value counts.
+    pub doubled: Warnings,
+}
+
+impl<'a> Deserialize<'a> for Object<'a> {
+    fn deserialize<D: Deserializer<'a>>(deserializer: D) -> Result<Object<'a>, D::Error> {
+        deserializer.deserialize_map(Object::default())
+    }
+}
+
+impl<'a> Visitor<'a> for Object<'a> {
+    type Value = Object<'a>;
+
+    fn expecting(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<M: MapAccess<'a>>(mut self, mut map: M) -> Result<Object<'a>, M::Error> {
+        while let Some((field, raw)) = map.next_entry::<String, &RawValue>()? {
+            if let Some(first) = self.raw(&field) {
+                let twice = format!("`{}` is given twice", shorten(&field, 40));
+                match first.get() == raw.get() {
+                    true => self.doubled.warn(twice),
+                    false => self
+                        .doubled
+                        .doubt(twice + ", with different values. Keep one"),
+                }
+            }
+            self.fields.insert(field, raw);
+        }
+        Ok(self)
+    }
+}
 
 impl<'a> Object<'a> {
     pub fn parse(text: &'a str) -> Result<Object<'a>, String> {
@@ -56,22 +92,33 @@ impl<'a> Object<'a> {
     }
 
     pub fn raw(&self, field: &str) -> Option<&'a RawValue> {
-        self.0.get(field).copied()
+        self.fields.get(field).copied()
     }
 
     pub fn has(&self, field: &str) -> bool {
-        self.0.contains_key(field)
+        self.fields.contains_key(field)
+    }
+
+    /// Whether it has the field with another value than null.
+    pub fn gives(&self, field: &str) -> bool {
+        self.raw(field).is_some_and(|raw| raw.get() != "null")
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&str, &'a RawValue)> {
-        self.0.iter().map(|(field, raw)| (field.as_str(), *raw))
+        self.fields
+            .iter()
+            .map(|(field, raw)| (field.as_str(), *raw))
+    }
+
+    pub fn first_unknown(&self, known: &[&[&str]]) -> Option<&str> {
+        let mut fields = self.fields.keys().map(String::as_str);
+        fields.find(|field| !known.iter().any(|some| some.contains(field)))
     }
 
     /// Refuses all other fields.
     pub fn only(&self, known: &[&[&str]]) -> Result<(), String> {
-        let known = || known.iter().copied().flatten().copied();
-        match self.0.keys().find(|field| !known().any(|k| k == *field)) {
-            Some(field) => Err(unknown_among("field", field, &Vec::from_iter(known()))),
+        match self.first_unknown(known) {
+            Some(field) => Err(unknown_among("field", field, &known.concat())),
             None => Ok(()),
         }
     }
@@ -133,15 +180,12 @@ pub fn text(raw: &RawValue) -> String {
     serde_json::from_str(raw.get()).unwrap_or_else(|_| raw.get().into())
 }
 
-pub fn unknown<'k>(what: &str, given: &str, known: impl Iterator<Item = &'k str>) -> String {
-    let (shown, similar) = (shorten(given, 40), nearest(given, known));
-    format!("there is no {what} \"{shown}\". Did you mean \"{similar}\"?")
-}
-
 pub fn unknown_among(what: &str, given: &str, known: &[&str]) -> String {
+    let guess = similar(given, known.iter().copied());
     format!(
-        "{} All are: {}",
-        unknown(what, given, known.iter().copied()),
+        "there is no {what} \"{}\".{} All are: {}",
+        shorten(given, 40),
+        guess.map_or_else(String::new, |name| format!(" Did you mean \"{name}\"?")),
         known.join(", ")
     )
 }

@@ -14,6 +14,8 @@ mod answer;
 mod caption;
 mod check;
 mod checker;
+mod coverage;
+mod find;
 mod json;
 mod line;
 mod read;
@@ -23,15 +25,17 @@ mod story;
 #[cfg(test)]
 mod tests;
 mod trace;
+mod warning;
 mod write;
 
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::answer::{Answer, Network};
+    pub use crate::answer::{Advice, Answer, Network};
     pub use crate::caption::time;
     pub use crate::check::{Check, Field, Fields};
     pub use crate::checker::{Checker, Violation};
+    pub use crate::coverage::Coverage;
     pub use crate::json::{Json, shorten};
     pub use crate::line::{
         Applied, Change, Command, Entry, Event, Fault, FaultKind, Header, Input, Line, Role, Sent,
@@ -42,4 +46,5 @@ pub mod internal {
     pub use crate::state::{Log, Server};
     pub use crate::story::{EXITS, Failure, HANGS, NEVER_STOPS, StoryStep};
     pub use crate::trace::{Message, Trace};
+    pub use crate::warning::{Warning, Warnings};
 }

@@ -102,6 +102,7 @@ pub struct Sent {
     pub to: usize,
     /// One of [`KINDS`].
     pub kind: Option<&'static str>,
+    /// As people see it: `show`, if the message has that.
     pub body: Option<Json>,
 }
 

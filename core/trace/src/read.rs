@@ -1,18 +1,27 @@
-//! Finds a trace in a text, which may be the whole output of a test.
+//! Reads a trace from a text, which may be the whole output of a test.
 
 use crate::answer::{self, RUNNER_FIELDS, SHARED_FIELDS};
 use crate::check::{Check, Field, Fields};
+use crate::find::{Found, find};
 use crate::json::{self, Object, WHOLE, Whole};
 use crate::line::{Event, Fault, FaultKind, Header, Input, Line, Step, Verdict};
 use crate::trace::Trace;
-use flotilla_types::{Duration, Instant};
+use crate::warning::Warnings;
+use flotilla_types::words::list;
+use flotilla_types::{Duration, Instant, Term};
 use serde_json::value::RawValue;
 use std::collections::BTreeSet;
+use std::fmt::Arguments;
 
 pub const MAX_BYTES: usize = 32 << 20;
 pub const MAX_LINES: usize = 100_000;
 pub const MAX_SERVERS: usize = 9;
 const MAX_NAME_CHARS: usize = 40;
+
+pub const STEP_FIELDS: [&str; 6] = ["at", "node", "do", "id", "command", "notes"];
+pub const FAULT_FIELDS: [&str; 5] = ["at", "fault", "on", "for", "id"];
+pub const VERDICT_FIELDS: [&str; 4] = ["at", "failed", "node", "says"];
+pub const INPUTS: [&str; 4] = ["start", "wake", "receive", "propose"];
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
@@ -25,51 +34,161 @@ pub enum ReadError {
     Line { number: usize, what: String },
 }
 
+/// What a trace's lines don't say about its text.
+#[derive(Clone, Debug, Default)]
+pub struct Source {
+    warnings: Warnings,
+    /// How many of the trace's lines come before the first doubt.
+    pub certain_lines: Option<usize>,
+    /// Kept only after a doubt.
+    text: Option<String>,
+    /// The lines of other output after the header, and the number of the first.
+    pub skipped: u64,
+    pub first_skipped: Option<usize>,
+}
+
 impl Trace {
     /// Skips other lines, and whatever stands before the JSON in a line, such as a logger's time.
     pub fn read(text: &str) -> Result<Trace, ReadError> {
         if text.len() > MAX_BYTES {
             return Err(ReadError::TooLarge);
         }
-        let mut trace = None;
-        for (line, number) in text.lines().zip(1..) {
-            take(&mut trace, line).map_err(|what| ReadError::Line { number, what })?;
-        }
-        trace.ok_or(ReadError::NoHeader)
+        Reader::default().read(text, |_| false)
+    }
+
+    /// A trace without its lines, from a text of any size.
+    pub fn read_header(text: &str) -> Result<Trace, ReadError> {
+        Reader::default().read(text, |reader| reader.trace.is_some())
+    }
+
+    #[must_use]
+    pub fn warnings(&self) -> &Warnings {
+        &self.source.warnings
+    }
+
+    /// Without the other output. A trace in doubt stays as it was written, so that its copy is in doubt too.
+    #[must_use]
+    pub fn text(&self) -> String {
+        self.source.text.clone().unwrap_or_else(|| self.to_string())
     }
 }
 
-fn take(trace: &mut Option<Trace>, line: &str) -> Result<(), String> {
-    let has = |field: &str| line.contains(field);
-    let is_event = || has("\"at\"") && (has("\"node\"") || has("\"fault\"") || has("\"failed\""));
-    let Some(start) = line
-        .find('{')
-        .filter(|_| is_event() || has("\"raft_trace\""))
-    else {
-        return Ok(());
-    };
-    let object = Object::parse(&line[start..])?;
-    match (trace.as_mut(), object.has("raft_trace")) {
-        (None, true) => *trace = Some(Trace::new(header(&object)?)),
-        (Some(_), true) => return Err("a second trace begins here. Keep one in a file".into()),
-        (None, false) => {}
-        (Some(trace), false) => {
-            if let Some(at) = object.millis("at")? {
-                if trace.lines().len() == MAX_LINES {
-                    return Err(format!("a trace has at most {MAX_LINES} lines"));
-                }
-                let event = event(&object, &trace.header().nodes)?;
-                let mut fields = Fields::of(&object);
-                if object.has("command") {
-                    fields = fields.with(Field::Command);
-                }
-                trace.add_fields(fields);
-                let at = Instant(at);
-                trace.push(Line { at, event })?;
+#[derive(Default)]
+struct Reader {
+    trace: Option<Trace>,
+    source: Source,
+    /// Some test runners print all output as comments.
+    has_header_in_comment: bool,
+}
+
+impl Reader {
+    fn read(mut self, text: &str, is_done: fn(&Reader) -> bool) -> Result<Trace, ReadError> {
+        let mut kept = Vec::new();
+        for (line, number) in text.lines().zip(1..) {
+            let before = self.trace.as_ref().map_or(0, |trace| trace.lines().len());
+            let mut warnings = Warnings::default();
+            if self
+                .take(line, &mut warnings)
+                .map_err(|what| self.error(number, what))?
+            {
+                kept.push(line);
+            } else if self.trace.is_some() && !line.trim().is_empty() {
+                self.source.skipped += 1;
+                self.source.first_skipped.get_or_insert(number);
+            }
+            if warnings.first_doubt().is_some() {
+                self.source.certain_lines.get_or_insert(before);
+            }
+            self.source
+                .warnings
+                .add_at(format_args!("line {number}"), &warnings);
+            if is_done(&self) {
+                break;
             }
         }
+        let mut trace = self.trace.ok_or(ReadError::NoHeader)?;
+        self.source.text = self.source.certain_lines.map(|_| kept.join("\n") + "\n");
+        trace.source = self.source;
+        Ok(trace)
     }
-    Ok(())
+
+    fn error(&self, number: usize, mut what: String) -> ReadError {
+        if let Some(doubt) = self.source.warnings.first_doubt() {
+            what += &format!(". The cause may be {doubt}");
+        }
+        ReadError::Line { number, what }
+    }
+
+    /// Returns false for other output.
+    fn take(&mut self, line: &str, warnings: &mut Warnings) -> Result<bool, String> {
+        let (prefix, object) = match find(line)? {
+            Found::Own(prefix, object) => (prefix, object),
+            Found::Similar(what) => {
+                warnings.doubt(format!("it looks like a line of the trace, but {what}"));
+                return Ok(true);
+            }
+            Found::Other => return Ok(false),
+        };
+        warnings.add_all(&object.doubled);
+        let is_comment = ["#", "//"].contains(&prefix.trim());
+        match (&mut self.trace, object.has("raft_trace")) {
+            (None, true) => {
+                self.trace = Some(Trace::new(header(&object)?));
+                self.has_header_in_comment = is_comment;
+            }
+            (Some(_), true) => return Err("a second trace begins here. Keep one in a file".into()),
+            (None, false) => warnings
+                .doubt("it comes before the line with `raft_trace`, which must be the first"),
+            (Some(trace), false) => push(trace, &object, warnings)?,
+        }
+        if is_comment && !self.has_header_in_comment {
+            warnings
+                .doubt("a trace has no comments. Remove the line, or what stands before its JSON");
+        }
+        Ok(true)
+    }
+}
+
+fn push(trace: &mut Trace, object: &Object, warnings: &mut Warnings) -> Result<(), String> {
+    let number = trace.lines().len();
+    if number == MAX_LINES {
+        return Err(format!("a trace has at most {MAX_LINES} lines"));
+    }
+    let at = Instant(object.millis("at")?.ok_or("`at` is missing")?);
+    if trace.lines().last().is_some_and(|last| at < last.at) {
+        warnings.warn("`at` goes back. The order of the lines counts, not their times");
+    }
+    let event = event(object, &trace.header().nodes, warnings)?;
+    trace.add_fields(Fields::of(object));
+    if let Event::Step(step) = &event {
+        if matches!(step.input, Input::Propose(_)) {
+            trace.add_fields(Fields::default().with(Field::Command));
+        }
+        let after = trace.before(step.node, number).after(step);
+        if after.leads() && after.term == Term::ZERO && trace.fields().has(Field::Term) {
+            warnings.warn("the server leads term 0. Is `term` missing?");
+        }
+        if !after.leads()
+            && step
+                .change
+                .matched
+                .iter()
+                .flatten()
+                .any(|(_, index)| index.0 > 0)
+        {
+            warnings.warn("`match` has no effect, because the server does not lead");
+        }
+    }
+    trace.push(Line { at, event })
+}
+
+/// `line` is like `a step "wake"`.
+fn warn_of_unused(object: &Object, fields: &[&str], line: Arguments, warnings: &mut Warnings) {
+    let given = fields.iter().filter(|field| object.gives(field));
+    let given = Vec::from_iter(given.map(|field| format!("`{field}`")));
+    if !given.is_empty() {
+        warnings.warn(format!("{line} has no use for {}", list(given)));
+    }
 }
 
 fn header(object: &Object) -> Result<Header, String> {
@@ -101,8 +220,9 @@ fn header(object: &Object) -> Result<Header, String> {
     let without: Vec<String> = object
         .get("without", "a list of checks")?
         .unwrap_or_default();
-    let ids = || Check::ALL.into_iter().map(Check::id);
-    let check = |id: &String| Check::with_id(id).ok_or_else(|| json::unknown("check", id, ids()));
+    let ids = Check::ALL.map(Check::id);
+    let check =
+        |id: &String| Check::with_id(id).ok_or_else(|| json::unknown_among("check", id, &ids));
     let without: BTreeSet<Check> = without.iter().map(check).collect::<Result<_, _>>()?;
     Ok(Header {
         nodes,
@@ -113,27 +233,37 @@ fn header(object: &Object) -> Result<Header, String> {
     })
 }
 
-fn event(object: &Object, nodes: &[String]) -> Result<Event, String> {
+fn event(object: &Object, nodes: &[String], warnings: &mut Warnings) -> Result<Event, String> {
     if let Some(kind) = object.choice("fault", &FaultKind::ALL, FaultKind::name)? {
-        return fault(kind, object, nodes).map(Event::Fault);
+        return fault(kind, object, nodes, warnings).map(Event::Fault);
     }
     let node = answer::server_in(object, "node", nodes)?;
     if let Some(failed) = object.get("failed", "a string")? {
-        object.only(&[&["at", "failed", "node", "says"]])?;
+        object.only(&[&VERDICT_FIELDS])?;
         let says = object.get("says", "a string")?;
         return Ok(Event::Failed(Verdict { failed, node, says }));
     }
-    object.only(&[
-        &SHARED_FIELDS,
-        &["at", "node", "do", "id", "command", "notes"],
-        &RUNNER_FIELDS,
-    ])?;
+    object.only(&[&SHARED_FIELDS, &STEP_FIELDS, &RUNNER_FIELDS])?;
+    let input = input(object)?;
+    let unused: &[&str] = match input {
+        Input::Start | Input::Wake => &["id", "command"],
+        Input::Receive(_) => &["command"],
+        Input::Propose(_) => &["id"],
+    };
+    warn_of_unused(
+        object,
+        unused,
+        format_args!("a step \"{}\"", input.name()),
+        warnings,
+    );
+    warn_of_unused(object, &RUNNER_FIELDS, format_args!("a trace"), warnings);
+    let send = answer::sends(object, nodes, warnings)?;
     Ok(Event::Step(Step {
         node: node.ok_or("`node` is missing: it must be a server's name")?,
-        input: input(object)?,
-        send: answer::sends(object, nodes)?,
+        input,
+        send: send.into_iter().map(|(sent, _)| sent).collect(),
         apply: answer::applied(object)?,
-        change: answer::change(object, nodes)?,
+        change: answer::change(object, nodes, warnings)?,
         notes: object
             .get("notes", "a list of strings")?
             .unwrap_or_default(),
@@ -141,8 +271,7 @@ fn event(object: &Object, nodes: &[String]) -> Result<Event, String> {
 }
 
 fn input(object: &Object) -> Result<Input, String> {
-    let names = ["start", "wake", "receive", "propose"];
-    Ok(match object.choice("do", &names, |name| name)? {
+    Ok(match object.choice("do", &INPUTS, |name| name)? {
         Some("start") => Input::Start,
         Some("receive") => Input::Receive(object.get("id", WHOLE)?.map(|Whole(id)| id)),
         Some("propose") => {
@@ -153,14 +282,19 @@ fn input(object: &Object) -> Result<Input, String> {
         None => {
             return Err(format!(
                 "`do` is missing: it must be one of {}",
-                names.join(", ")
+                INPUTS.join(", ")
             ));
         }
     })
 }
 
-fn fault(kind: FaultKind, object: &Object, nodes: &[String]) -> Result<Fault, String> {
-    object.only(&[&["at", "fault", "on", "for", "id"]])?;
+fn fault(
+    kind: FaultKind,
+    object: &Object,
+    nodes: &[String],
+    warnings: &mut Warnings,
+) -> Result<Fault, String> {
+    object.only(&[&FAULT_FIELDS])?;
     let on: Vec<&RawValue> = object.get("on", "a list of servers")?.unwrap_or_default();
     let least = match kind {
         FaultKind::Cut => 2,
@@ -179,9 +313,27 @@ fn fault(kind: FaultKind, object: &Object, nodes: &[String]) -> Result<Fault, St
         ));
     }
     let server = |raw| answer::server(&json::text(raw), "on", nodes);
+    let on: Vec<usize> = on.into_iter().map(server).collect::<Result<_, _>>()?;
+    if BTreeSet::from_iter(&on).len() < on.len() {
+        warnings.warn("`on` has a server twice");
+    } else if kind == FaultKind::Partition && on.len() == nodes.len() {
+        warnings.warn("the partition has no effect, because `on` has all servers. Name one side");
+    }
+    let unused: &[&str] = match kind {
+        FaultKind::Crash | FaultKind::Partition | FaultKind::Cut | FaultKind::Clock => &["id"],
+        FaultKind::Delay | FaultKind::Copy => &["for"],
+        FaultKind::Flaky => &["on", "id"],
+        FaultKind::Heal => &["on", "for", "id"],
+    };
+    warn_of_unused(
+        object,
+        unused,
+        format_args!("a fault \"{}\"", kind.name()),
+        warnings,
+    );
     Ok(Fault {
         kind,
-        on: on.into_iter().map(server).collect::<Result<_, _>>()?,
+        on,
         span: object.millis("for")?.map(Duration),
         id: object.get("id", WHOLE)?.map(|Whole(id)| id),
     })

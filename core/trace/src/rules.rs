@@ -40,11 +40,13 @@ rules! {
         "section 7";
     COMMIT_BY_MAJORITY: "A leader commits an entry only when a majority has stored it.",
         "figure 2: rules for leaders";
+    COMMIT_BY_MATCH: "A leader commits an entry only when a majority has stored it, and counts for a follower only the entries up to the end of an accepted append. Report `match` to learn which part is broken.",
+        "figure 2: rules for leaders";
     COMMIT_OWN_TERM: "A leader commits by counting servers only for entries of its own term. Earlier entries are committed with them.",
         "section 5.4.2 and figure 8";
     FOLLOWER_COMMIT: "A follower commits only after the logs have matched, and at most up to the last entry of that append.",
         "figure 2: AppendEntries, steps 2 and 5";
-    MATCH: "A match index begins at 0 in each term, and rises only to the end of an accepted append of that term. A follower accepts an append, even an empty one, only if it has the entry before it, with the same term.",
+    MATCH: "A match index begins at 0 in each term, and rises only to the end of an accepted append of that term. The next index and the log may have changed since that append was sent. A follower accepts an append, even an empty one, only if it has the entry before it, with the same term.",
         "figure 2: matchIndex and AppendEntries";
     APPLY_COMMITTED: "A server applies an entry only after it is committed, and a committed entry never changes.",
         "section 5.4.3";

@@ -4,11 +4,11 @@ use crate::caption::{Topic, time};
 use crate::check::Check;
 use crate::checker::{Checker, Violation};
 use crate::json::shorten;
-use crate::line::{Event, Input, Verdict};
+use crate::line::{Event, Input, Role, Verdict};
 use crate::rules::{self, Rule};
 use crate::trace::Trace;
 use flotilla_types::{Index, Position};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The values of `failed` for a program that can't be run to the end.
 pub const EXITS: &str = "exits";
@@ -29,6 +29,8 @@ pub struct Failure {
     pub title: String,
     /// Like `Committed is durable: entry 1 is committed, but n2 and n3 lack it.`
     pub sentence: String,
+    /// The sentence with the title in the place of the check, for where it stands alone.
+    pub headline: String,
     pub rule: Option<Rule>,
     /// The line at which it is known.
     pub line: usize,
@@ -46,11 +48,12 @@ pub struct StoryStep {
 }
 
 impl Trace {
-    /// Runs the checks over all lines, so keep the result.
+    /// Runs the checks over all lines before the first doubt, so keep the result.
     #[must_use]
     pub fn failure(&self) -> Option<Failure> {
         let mut checker = Checker::new(&self.header().nodes, &self.checks());
-        for (number, line) in self.lines().iter().enumerate() {
+        let certain = self.source.certain_lines.unwrap_or(usize::MAX);
+        for (number, line) in self.lines().iter().enumerate().take(certain) {
             if let Err(violation) = checker.take(line) {
                 return Some(self.violated(violation, number));
             }
@@ -70,6 +73,7 @@ impl Trace {
         let Violation { check, entry, .. } = violation;
         let topics: &[Topic] = match check {
             Check::MatchedIsStored => &[Topic::Log, Topic::Match],
+            _ if violation.rule == rules::MATCH => &[Topic::Log, Topic::Match, Topic::Commit],
             Check::AppliedInOrder | Check::AppliedWasProposed => &[Topic::Log, Topic::Apply],
             _ if violation.rule == rules::APPLY_COMMITTED => &[Topic::Log, Topic::Apply],
             _ if entry.is_some() => &[Topic::Log, Topic::Commit],
@@ -86,11 +90,17 @@ impl Trace {
         if let (Check::CommittedIsDurable | Check::MatchedIsStored, Some(index)) = (check, entry) {
             story.extend(self.answer_without(line, index));
         }
+        if check == Check::ElectionSafety {
+            for elected in violation.earlier.into_iter().chain([line]) {
+                story.extend(self.old_votes(elected));
+            }
+        }
         Failure {
             id: check.id().into(),
             check: Some(check),
             title: violation.title.into(),
             sentence: format!("{}: {}", check.name(), violation.sentence),
+            headline: format!("{}: {}", violation.title, violation.sentence),
             rule: Some(violation.rule),
             line,
             step: Some(line),
@@ -122,12 +132,20 @@ impl Trace {
             })
         };
         let step = self.latest(line, 1, is_own).next();
+        let sentence = |name: &str| match &verdict.says {
+            Some(says) => format!("{name}: {}", shorten(says, 400)),
+            None => format!("{name}."),
+        };
+        // Any other name could read like a good verdict.
+        let has_own_title =
+            rule.is_some() || [EXITS, HANGS, NEVER_STOPS].contains(&&*verdict.failed);
         Failure {
             id: verdict.failed.clone(),
             check,
-            sentence: match &verdict.says {
-                Some(says) => format!("{name}: {}", shorten(says, 400)),
-                None => format!("{name}."),
+            sentence: sentence(name),
+            headline: match has_own_title {
+                true => sentence(&title),
+                false => format!("The trace reports a failure. {}", sentence(name)),
             },
             title,
             rule,
@@ -187,6 +205,48 @@ impl Trace {
                 is_new && new.vote.is_some() && Some(new.term) == term
             })
         })
+    }
+
+    /// The votes of earlier terms that a candidate got before it won at `end`, from servers that sent it no newer one.
+    fn old_votes(&self, end: usize) -> Vec<(usize, String)> {
+        let node_of = |line: usize| self.lines()[line].step().map(|step| step.node);
+        let Some(node) = node_of(end) else {
+            return Vec::new();
+        };
+        let term = self.after(node, end).term;
+        let is_candidate = |line: &usize| {
+            let server = self.after(node, *line);
+            let asks = server.role == Some(Role::Candidate) || server.vote == Some(node);
+            server.term == term || (asks && !server.leads())
+        };
+        let own = (0..=end).rev().filter(|line| node_of(*line) == Some(node));
+        let (mut story, mut voters) = (Vec::new(), BTreeSet::new());
+        for line in own.take_while(is_candidate) {
+            let Some(message) = self.received_in(line) else {
+                continue;
+            };
+            let voter = self.after(message.from, message.sent);
+            let is_vote = match (self.content(message).kind, voter.vote) {
+                (Some("voteResponse") | None, Some(vote)) => vote == node,
+                (kind, _) => kind == Some("voteResponse"),
+            };
+            if is_vote && voters.insert(message.from) && voter.term < term {
+                let matters = |topic| matches!(topic, Topic::Input | Topic::Leader);
+                let (gets, label) = (self.caption_about(line, matters), self.label(message));
+                story.push((
+                    message.sent,
+                    self.caption_about(message.sent, |topic| topic == Topic::Term),
+                ));
+                story.push((
+                    line,
+                    format!(
+                        "{gets}. But {label} is of term {}, not of term {}",
+                        voter.term.0, term.0
+                    ),
+                ));
+            }
+        }
+        story
     }
 
     /// Whether `line` receives a copy, or a message that a fault delayed or a later one overtook.

@@ -2,6 +2,7 @@
 
 mod checks;
 mod reading;
+mod slips;
 
 use crate::internal::Trace;
 

@@ -2,6 +2,7 @@
 
 use crate::check::{Check, Fields};
 use crate::line::{Event, FaultKind, Header, Input, Line, Sent, Step};
+use crate::read::Source;
 use crate::state::Server;
 use flotilla_types::Instant;
 use std::collections::BTreeMap;
@@ -33,6 +34,7 @@ pub struct Trace {
     messages: Vec<Message>,
     /// Places in `messages`.
     by_id: BTreeMap<u64, usize>,
+    pub(crate) source: Source,
 }
 
 impl Trace {
@@ -46,6 +48,7 @@ impl Trace {
             initial: Server::default(),
             messages: Vec::new(),
             by_id: BTreeMap::new(),
+            source: Source::default(),
         }
     }
 

@@ -3,6 +3,7 @@ package raft
 
 import (
 	"bytes"
+	"fmt"
 	"math/rand"
 	"slices"
 	"sync"
@@ -105,6 +106,8 @@ func (rf *Raft) GetState() (int, bool) {
 	return rf.currentTerm, rf.state == "leader"
 }
 
+func (rf *Raft) PersistBytes() int { return rf.persister.RaftStateSize() }
+
 func (rf *Raft) Start(command any) (int, int, bool) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
@@ -146,7 +149,7 @@ func (rf *Raft) applier(applyCh chan raftapi.ApplyMsg) {
 		}
 		msg := raftapi.ApplyMsg{SnapshotValid: true, SnapshotIndex: rf.base, SnapshotTerm: rf.log[0].Term, Snapshot: rf.snapshot}
 		if next := rf.lastApplied + 1; next > rf.base {
-			msg = raftapi.ApplyMsg{CommandValid: true, CommandIndex: next, Command: rf.log[next-rf.base].Command}
+			msg = raftapi.ApplyMsg{true, rf.log[next-rf.base].Command, next, false, nil, 0, 0}
 		}
 		rf.lastApplied = max(rf.lastApplied+1, rf.base)
 		rf.mu.Unlock()
@@ -178,6 +181,8 @@ func (rf *Raft) startElection() {
 	rf.currentTerm, rf.votedFor, rf.state = rf.currentTerm+1, rf.me, "candidate"
 	rf.persist()
 	rf.resetTimer()
+	tester.AnnotateContinuous("role", "candidate", "")
+	began := tester.GetAnnotateTimestamp()
 	votes := 1
 	for peer := range rf.peers {
 		if peer == rf.me {
@@ -188,6 +193,7 @@ func (rf *Raft) startElection() {
 				votes++
 			}
 			if votes > len(rf.peers)/2 {
+				tester.AnnotateInterval("election", began, "won", fmt.Sprint(raftapi.Raft(rf).PersistBytes(), " bytes"))
 				rf.state, rf.matchIndex = "leader", make([]int, len(rf.peers))
 				rf.nextIndex = slices.Repeat([]int{rf.last() + 1}, len(rf.peers))
 				rf.broadcast()

@@ -4,10 +4,12 @@ use super::plan::fault_kinds;
 use super::starter::Starter;
 use clap::Args;
 use flotilla_core::trace::internal::{Check, FaultKind};
-use flotilla_core::types::nearest;
+use flotilla_core::types::internal::similar;
 use std::ffi::OsString;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
+
+const OUT: &str = "failures";
 
 #[derive(Debug, Args)]
 #[command(after_help = "Begin with `--new python`. The protocol is in docs/own-raft.md.")]
@@ -15,7 +17,7 @@ pub struct TestRaftArgs {
     /// The command that starts one server, like `-- python3 raft.py`
     #[arg(value_name = "PROGRAM", trailing_var_arg = true, required_unless_present_any = ["new", "trace"])]
     pub program: Vec<OsString>,
-    /// Write files to start from into this folder
+    /// Write files to start from into the current folder
     #[arg(long, value_name = "STARTER", exclusive = true)]
     pub new: Option<Starter>,
     /// First repeat the run in this file. If it still fails, shrink it further
@@ -27,7 +29,7 @@ pub struct TestRaftArgs {
     /// Leave out a check or a fault, like `progress` or `crash`. Repeat it for several. A wrong name lists them all
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = Omitted::named)]
     pub without: Vec<Omitted>,
-    /// Begin no run after this time [default: 60, or no limit with --runs]
+    /// Begin no run after this many seconds [default: 60, or no limit with --runs]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub seconds: Option<u32>,
     /// Stop after this many runs
@@ -43,7 +45,7 @@ pub struct TestRaftArgs {
     #[arg(long)]
     pub json: bool,
     /// Where to write the trace of a failure
-    #[arg(long, value_name = "DIR", default_value = "failures")]
+    #[arg(long, value_name = "DIR", default_value = OUT)]
     pub out: PathBuf,
     /// The page's address, for the link to the failure
     #[arg(long, value_name = "URL", default_value = "http://localhost:7878/")]
@@ -57,6 +59,26 @@ impl TestRaftArgs {
 
     pub fn omits_fault(&self, kind: FaultKind) -> bool {
         self.without.contains(&Omitted::Fault(kind))
+    }
+
+    /// About the options that have no effect.
+    pub fn warnings(&self) -> Vec<String> {
+        let mut unused = Vec::new();
+        if self.trace.is_some() {
+            let faults = fault_kinds().filter(|kind| self.omits_fault(*kind));
+            unused.extend(faults.map(|kind| format!("--without {}", kind.name())));
+            unused.extend((self.out.as_os_str() != OUT).then(|| "--out".into()));
+        }
+        let unused = unused
+            .iter()
+            .map(|option| format!("{option} has no effect with --trace, which runs no program"));
+        let command = TestRaftArgs::augment_args(clap::Command::new("test-raft"));
+        let misplaced = self.program.iter().filter_map(|word| {
+            let name = word.to_str()?.strip_prefix("--")?.split('=').next()?;
+            let is_own = command.get_arguments().any(|own| own.get_long() == Some(name));
+            is_own.then(|| format!("--{name} is passed to your program. If it is for test-raft, write it before the program and `--`"))
+        });
+        unused.chain(misplaced).collect()
     }
 
     /// The program as one would type it.
@@ -107,8 +129,11 @@ impl Omitted {
         let name = given.trim().to_lowercase().replace([' ', '_'], "-");
         all().find(|one| one.name() == name).ok_or_else(|| {
             format!(
-                "did you mean `{}`?\nChecks: {}\nFaults: {}",
-                nearest(&name, all().map(Omitted::name)),
+                "{}\nChecks: {}\nFaults: {}",
+                match similar(&name, all().map(Omitted::name)) {
+                    Some(name) => format!("did you mean `{name}`?"),
+                    None => "it is no check and no fault".into(),
+                },
                 checks.map(Omitted::name).join(", "),
                 Vec::from_iter(fault_kinds().map(FaultKind::name)).join(", "),
             )

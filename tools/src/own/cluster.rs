@@ -91,6 +91,10 @@ impl<'a> Cluster<'a> {
         Ok(())
     }
 
+    pub fn is_reusable(&self, node: usize) -> bool {
+        self.slots[node].is_reusable
+    }
+
     pub fn set_reusable(&mut self, node: usize, is_reusable: bool) {
         self.slots[node].is_reusable = is_reusable;
     }

@@ -33,6 +33,7 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
         starter.write()?;
         return Ok(true);
     }
+    report::warn(args, &args.warnings());
     match &args.trace {
         Some(path) => report::trace(args, path, read_trace(path)?),
         None => search::run(args),

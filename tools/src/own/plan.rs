@@ -60,13 +60,13 @@ pub fn fault_kinds() -> impl Iterator<Item = FaultKind> {
 }
 
 impl Kind {
-    fn all() -> impl Iterator<Item = Kind> {
+    pub fn all() -> impl Iterator<Item = Kind> {
         [Kind::Command]
             .into_iter()
             .chain(fault_kinds().map(Kind::Fault))
     }
 
-    fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Kind::Command => "command",
             Kind::Fault(kind) => kind.name(),

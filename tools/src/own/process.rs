@@ -5,7 +5,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use flotilla_core::trace::internal::{Answer, shorten};
 use std::collections::VecDeque;
 use std::ffi::{OsStr, OsString};
-use std::io::{BufRead, BufReader, PipeReader, Read, Write};
+use std::io::{BufRead, BufReader, ErrorKind, PipeReader, Write};
 use std::process::{ChildStdin, Command, ExitStatus};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -14,19 +14,38 @@ use std::time::Duration;
 
 /// The most output of one step.
 const MAX_STEP_BYTES: usize = 1 << 20;
-/// A step keeps its last notes, each up to this length.
+/// A step keeps its first and last notes, because the cause of a crash may be at either end.
 const MAX_NOTES: usize = 100;
+/// It stands for the notes between them.
+pub const LEFT_OUT: &str = "(more lines)";
 const MAX_NOTE_CHARS: usize = 1_000;
+
+pub const SECONDS_FOR_START: u32 = 30;
+pub const SECONDS_FOR_STEP: u32 = 5;
 
 /// A wait is counted in these ticks, so the time in which the whole machine stands still is no hang.
 const TICKS_PER_SECOND: u32 = 10;
 
+/// The first tick may come at once.
+fn ticks(seconds: u32) -> u32 {
+    seconds * TICKS_PER_SECOND + 1
+}
+
+/// Whether the text has the field `done`, even in a form that makes it no answer.
+pub fn says_done(text: &str) -> bool {
+    ["\"done\"", "\"Done\"", "'done'", "{ done: true"]
+        .iter()
+        .any(|field| text.contains(field))
+}
+
 /// Why a step has no answer.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub enum Silence {
     /// Without a status, it has only closed its output.
     Exited(Option<ExitStatus>),
     Hung,
+    /// With the cause that the program gives as `hangs`.
+    SaysItHangs(String),
     TooMuchOutput,
 }
 
@@ -132,10 +151,7 @@ impl Process {
     /// # Errors
     /// The answer breaks the protocol.
     pub fn ask(&mut self, input: &str, seconds: u32, nodes: &[String]) -> Result<Reply> {
-        // The first tick may come at once.
-        self.watched
-            .ticks_left
-            .store(seconds * TICKS_PER_SECOND + 1, SeqCst);
+        self.watched.ticks_left.store(ticks(seconds), SeqCst);
         // If it has exited, its last output is still to be read.
         drop(self.input.write_all(input.as_bytes()));
         let mut notes = VecDeque::new();
@@ -155,28 +171,58 @@ impl Process {
         let (mut bytes, mut left) = (Vec::new(), MAX_STEP_BYTES);
         while left > 0 {
             bytes.clear();
-            match (&mut self.output)
-                .take(left as u64)
-                .read_until(b'\n', &mut bytes)
-            {
-                Ok(0) | Err(_) => return Ok(Err(self.why_closed())),
-                Ok(count) => left -= count,
+            self.read_line(&mut bytes, left);
+            if bytes.is_empty() {
+                return Ok(Err(self.why_closed()));
             }
+            left -= bytes.len();
             let line = String::from_utf8_lossy(&bytes);
             let line = line.trim_end();
             match Answer::read(line, nodes).filter(|_| left > 0) {
+                Some(Ok(_)) if !bytes.ends_with(b"\n") && self.watched.has_hung.load(SeqCst) => {
+                    bail!(
+                        "it has no line end. Print a newline after each answer\n  answer: {}",
+                        shorten(line, 600)
+                    )
+                }
+                Some(Ok(Answer {
+                    hangs: Some(cause), ..
+                })) => return Ok(Err(Silence::SaysItHangs(cause))),
                 Some(Ok(answer)) => return self.refuse_second_answer(nodes).map(|()| Ok(answer)),
                 Some(Err(what)) => return Err(anyhow!("{what}\n  answer: {}", shorten(line, 600))),
                 None if line.is_empty() => {}
                 None => {
-                    if notes.len() == MAX_NOTES {
-                        notes.pop_front();
+                    if notes.len() > MAX_NOTES {
+                        notes.remove(MAX_NOTES / 2);
+                        notes[MAX_NOTES / 2] = LEFT_OUT.into();
                     }
                     notes.push_back(shorten(line, MAX_NOTE_CHARS));
                 }
             }
         }
         Ok(Err(Silence::TooMuchOutput))
+    }
+
+    /// Reads up to a line end, the end of the output, or `most` bytes.
+    fn read_line(&mut self, line: &mut Vec<u8>, most: usize) {
+        while line.len() < most && !line.ends_with(b"\n") {
+            let arrived = match self.output.fill_buf() {
+                Err(error) if error.kind() == ErrorKind::Interrupted => continue,
+                Ok([]) | Err(_) => return,
+                Ok(arrived) => arrived,
+            };
+            let end = arrived.iter().position(|byte| *byte == b'\n');
+            let count = end
+                .map_or(arrived.len(), |end| end + 1)
+                .min(most - line.len());
+            line.extend(&arrived[..count]);
+            self.output.consume(count);
+            // A program that tries to answer has started, so it needs no more time than for any step.
+            let (left, usual) = (&self.watched.ticks_left, ticks(SECONDS_FOR_STEP));
+            if left.load(SeqCst) > usual && says_done(&String::from_utf8_lossy(line)) {
+                left.fetch_min(usual, SeqCst);
+            }
+        }
     }
 
     /// It would be taken for the answer to the next input. Only one that has arrived already is noticed.

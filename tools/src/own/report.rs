@@ -1,19 +1,21 @@
 //! What `test-raft` prints. The text must suffice without the page.
 
+mod coverage;
 mod failure;
 
 use super::args::{TestRaftArgs, own_name, quoted};
-use super::run::Run;
+use super::run::{Run, Seen};
 use super::search::REPEATS;
 use super::survey::Survey;
 use crate::link;
-use anstream::println;
-use anyhow::{Context, Result, ensure};
-use flotilla_core::trace::internal::{Check, Event, Failure, Fields, Header, Trace, shorten};
+use crate::output::{self, println};
+use anyhow::{Context, Result, bail, ensure};
+use coverage::{checks, summary};
+use flotilla_core::trace::internal::{Check, Event, Failure, Header, MAX_BYTES, Trace, shorten};
+use flotilla_core::types::terminal;
 use flotilla_core::types::words::count_in_digits;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
@@ -32,6 +34,9 @@ pub struct Outcome {
     /// Whether the run of `--again` does.
     pub passes_now: bool,
     pub difference: Option<[String; 2]>,
+    /// In the run of `--again`.
+    pub missed_actions: Vec<String>,
+    pub seen: Seen,
     pub failure: Option<Shrunk>,
 }
 
@@ -95,7 +100,7 @@ impl<'a> Report<'a> {
         }
     }
 
-    pub fn difference(&self, [one, other]: &[String; 2]) {
+    pub fn difference(&self, [one, other]: &[String; 2], survey: &Survey) {
         // Long lines are shown from shortly before their first difference.
         let same = one
             .chars()
@@ -110,11 +115,16 @@ impl<'a> Report<'a> {
             ),
             None => shorten(line, 150),
         };
+        let advice = survey.advice.difference.as_deref().unwrap_or(
+            "Take time and randomness only from `now` and `random`, and reset everything at `start`.",
+        );
         self.say(&format!(
             "The program is not repeatable: two runs with one seed first differ here.\n  {}\n  {}\n\
-             Take time and randomness only from `now` and `random`, and reset everything at `start`. With goroutines, some differences remain.\n\
+             Advice: {}\n\
              The search goes on, and a failure is true anyway.",
-            shown(one), shown(other)
+            printable(&shown(one)),
+            printable(&shown(other)),
+            printable(advice)
         ));
     }
 
@@ -129,6 +139,14 @@ impl<'a> Report<'a> {
             survey.traits.fields,
             outcome.failure.is_some(),
         );
+        let warnings = Vec::from_iter(outcome.seen.warnings.iter().map(ToString::to_string));
+        warn(self.args, &warnings);
+        json["warnings"] = json!([self.args.warnings(), warnings].concat());
+        let gaps = match outcome.failure {
+            Some(_) => Vec::new(),
+            None => coverage::not_covered(self.args, survey, outcome),
+        };
+        json["not_covered"] = json!(gaps);
         json["runs"] = json!(outcome.runs);
         json["seconds"] = json!(outcome.took.as_millis() as f64 / 1e3);
         json["unit_ms"] = json!(survey.applied_after);
@@ -140,13 +158,14 @@ impl<'a> Report<'a> {
         match &outcome.failure {
             Some(shrunk) => json["failure"] = self.failure(survey, shrunk)?,
             None => self.say(&format!(
-                "Survived {} in {} s, which is no proof.",
+                "Survived {} in {} s, which is no proof.{}",
                 if outcome.passes_now {
                     format!("{} more", outcome.runs)
                 } else {
                     count_in_digits(outcome.runs, "run")
                 },
-                outcome.took.as_secs()
+                outcome.took.as_secs(),
+                coverage::text(&gaps)
             )),
         }
         if self.args.json {
@@ -177,8 +196,11 @@ impl<'a> Report<'a> {
         let failure = trace
             .failure()
             .context("the run fails, but its trace does not")?;
+        let advice = survey.advice.failure.iter();
+        let advice =
+            String::from_iter(advice.map(|advice| format!("\nNote: {}", printable(advice))));
         self.say(&format!(
-            "{}\n\n{}\n",
+            "{}\n\n{}{advice}\n",
             shrinking(shrunk),
             failure::text(&trace, &failure)
         ));
@@ -192,10 +214,14 @@ impl<'a> Report<'a> {
             )
         })?;
         let link = link::trace_link(&args.page, &text);
-        self.say(&format!(
-            "Repeat: {repeat}\n{}",
-            watch(args, &path, link.as_deref())
-        ));
+        let watch = match text.len() <= MAX_BYTES {
+            true => watch(args, &path, link.as_deref()),
+            false => format!(
+                "The page and --trace can't open this trace, because it has more than {} MiB.",
+                MAX_BYTES >> 20
+            ),
+        };
+        self.say(&format!("Repeat: {}\n{watch}", printable(&repeat)));
 
         let mut json = failure::json(&trace, &failure, link);
         json["file"] = json!(path.to_string_lossy());
@@ -217,6 +243,24 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
             .filter(|check| args.omits_check(*check)),
     );
     let (on, failure) = (trace.checks(), trace.failure());
+    let doubt = trace.warnings().first_doubt().filter(|_| failure.is_none());
+    let warnings = trace
+        .warnings()
+        .iter()
+        .filter(|warning| Some(*warning) != doubt);
+    let warnings = Vec::from_iter(warnings.map(ToString::to_string));
+    warn(args, &warnings);
+    if let Some(doubt) = doubt {
+        bail!(
+            "no verdict on {}: {}",
+            path.display(),
+            printable(&doubt.to_string())
+        );
+    }
+    let gaps = match failure {
+        Some(_) => Vec::new(),
+        None => trace.not_covered(),
+    };
     ensure!(
         failure.is_some() || !on.is_empty(),
         "no check can run on {}. Its steps need `apply`, or `term` and `role`: see docs/own-raft.md",
@@ -225,6 +269,8 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
     let link = link::trace_link(&args.page, &trace.to_string());
     if args.json {
         let mut json = summary(&on, trace.fields(), failure.is_some());
+        json["warnings"] = json!([args.warnings(), warnings].concat());
+        json["not_covered"] = json!(gaps);
         json["failure"] = json!(
             failure
                 .as_ref()
@@ -239,7 +285,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
         let tell = |failure: &Failure| failure::text(&trace, failure);
         let verdict = failure
             .as_ref()
-            .map_or_else(|| "No check fails.".into(), tell);
+            .map_or_else(|| format!("No check fails.{}", coverage::text(&gaps)), tell);
         let (checks, watch) = (
             checks(args, &on, trace.fields()),
             watch(args, path, link.as_deref()),
@@ -256,13 +302,16 @@ pub fn no_answer(run: &Run) -> String {
     let mut text = String::from("the program does not answer.");
     for line in &run.lines {
         if let Event::Failed(verdict) = &line.event {
-            text += &format!(" {}", verdict.says.as_deref().unwrap_or_default());
+            text += &format!(
+                " {}",
+                printable(verdict.says.as_deref().unwrap_or_default())
+            );
         }
     }
     for step in run.lines.iter().filter_map(|line| line.step()) {
         text += &failure::notes("It printed:", &step.notes, failure::NOTES_OF_EXIT);
     }
-    printable(&text)
+    text
 }
 
 fn trace_of(run: &Run, checks: &[Check], name: String, repeat: String) -> Result<Trace> {
@@ -314,59 +363,31 @@ fn shrinking(shrunk: &Shrunk) -> String {
     text
 }
 
-/// Which checks run, and what the others lack.
-fn checks(args: &TestRaftArgs, on: &[Check], fields: Fields) -> String {
-    let all = Check::ALL.len();
-    if on.len() == all {
-        return format!("All {all} checks can run.");
-    }
-    let mut off = BTreeMap::<String, Vec<&str>>::new();
-    for check in Check::ALL.into_iter().filter(|check| !on.contains(check)) {
-        let why = match check.lacks(fields).next() {
-            _ if args.trace.is_some() && check.needs_runner() => {
-                "Only for a running program".into()
-            }
-            Some(field) if !args.omits_check(check) => format!("Without `{}`", field.name()),
-            _ => "Left out".into(),
-        };
-        off.entry(why).or_default().push(check.id());
-    }
-    let off = String::from_iter(
-        off.iter()
-            .map(|(why, ids)| format!("\n  {why}: {}", ids.join(", "))),
-    );
-    format!("{} of {all} checks can run. These are off:{off}", on.len())
-}
-
-fn summary(on: &[Check], fields: Fields, has_failed: bool) -> Value {
-    let lacks = |check: Check| Vec::from_iter(check.lacks(fields).map(|field| field.name()));
-    let off = Check::ALL.into_iter().filter(|check| !on.contains(check));
-    json!({
-        "verdict": if has_failed { "failed" } else { "survived" },
-        "checks": Vec::from_iter(on.iter().map(|check| check.id())),
-        "off": BTreeMap::from_iter(off.map(|check| (check.id(), lacks(check)))),
-        "failure": null,
-    })
-}
-
 fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
     let serve = "Watch:  serve the page with `flotilla play` or `cargo xtask play`";
     match link.filter(|link| link.len() <= MAX_PRINTED_LINK) {
         Some(link) => format!("{serve}, and open\n{link}"),
         None if file.as_os_str() == "-" => format!("{serve}, and drop the trace on {}", args.page),
-        None => format!("{serve}, and drop {} on {}", file.display(), args.page),
+        None => format!(
+            "{serve}, and drop {} on {}",
+            printable(&file.to_string_lossy()),
+            args.page
+        ),
     }
 }
 
-/// A trace's text must not control the terminal.
+/// For each text from a trace or a program. Loggers often color their lines, and those codes would be noise.
 fn printable(text: &str) -> String {
-    let plain = console::strip_ansi_codes(text);
-    plain.replace(
-        |c: char| c.is_control() && c != '\n' && c != '\t',
-        "\u{fffd}",
-    )
+    terminal::one_line(&console::strip_ansi_codes(text))
 }
 
 fn print(text: &str) {
-    println!("{}", printable(text));
+    output::print_lines(&format!("{text}\n"));
+}
+
+/// With `--json`, they are part of the one object instead.
+pub fn warn(args: &TestRaftArgs, warnings: &[String]) {
+    for warning in warnings.iter().filter(|_| !args.json) {
+        output::warn(&printable(warning));
+    }
 }

@@ -6,9 +6,11 @@ mod step;
 use super::calm::{Calm, End};
 use super::cluster::Cluster;
 use super::network::Network;
-use super::plan::{Action, Plan, Trigger};
+use super::plan::{Action, Kind, Plan, Trigger};
 use anyhow::Result;
-use flotilla_core::trace::internal::{self as trace, Check, Checker, Fields, Json, Line};
+use flotilla_core::trace::internal::{
+    self as trace, Advice, Check, Checker, Coverage, Fields, Json, Line, Warnings,
+};
 use flotilla_core::types::{Index, Instant};
 use std::collections::BTreeMap;
 use step::Request;
@@ -26,6 +28,22 @@ pub struct Traits {
     pub network: trace::Network,
 }
 
+/// What the answers of one or more runs had.
+#[derive(Clone, Debug, Default)]
+pub struct Seen {
+    pub coverage: Coverage,
+    pub warnings: Warnings,
+    pub fields: Fields,
+}
+
+impl Seen {
+    pub fn add(&mut self, other: &Seen) {
+        self.coverage.add(other.coverage);
+        self.warnings.add_all(&other.warnings);
+        self.fields = self.fields.union(other.fields);
+    }
+}
+
 /// What all runs of a search share.
 #[derive(Clone, Debug, Default)]
 pub struct Setup {
@@ -41,9 +59,44 @@ pub struct Run {
     /// The id of the check, or the name of the verdict.
     pub failed: Option<String>,
     pub traits: Traits,
+    pub advice: Advice,
+    pub seen: Seen,
     /// In the time without faults.
     pub first_applied: Option<u64>,
     pub first_elected: Option<u64>,
+}
+
+impl Run {
+    /// A sentence for each kind of which the plan has more actions than happened.
+    pub fn missed_actions(&self) -> Vec<String> {
+        let kind_of = |line: &Line| match &line.event {
+            trace::Event::Fault(fault) => Some(Kind::Fault(fault.kind)),
+            trace::Event::Step(step) if line.at.0 < self.plan.until * 1_000 => {
+                matches!(step.input, trace::Input::Propose(_)).then_some(Kind::Command)
+            }
+            trace::Event::Step(_) | trace::Event::Failed(_) => None,
+        };
+        let missed = |kind: Kind| {
+            let planned = self
+                .plan
+                .actions
+                .iter()
+                .filter(|action| action.kind == kind)
+                .count();
+            let happened = self
+                .lines
+                .iter()
+                .filter(|line| kind_of(line) == Some(kind))
+                .count();
+            (happened < planned).then(|| {
+                format!(
+                    "The repeated run has {happened} of the {planned} `{}` actions in its plan.",
+                    kind.name()
+                )
+            })
+        };
+        Kind::all().filter_map(missed).collect()
+    }
 }
 
 /// Why a run does not go on.
@@ -113,6 +166,8 @@ struct Running<'a, 'p> {
     calm: Calm,
     lines: Vec<Line>,
     traits: Traits,
+    advice: Advice,
+    seen: Seen,
 }
 
 /// # Errors
@@ -139,6 +194,8 @@ pub fn run(cluster: &mut Cluster, setup: &Setup, plan: Plan) -> Result<Run> {
         calm: Calm::new(&plan, checks),
         lines: Vec::new(),
         traits: Traits::default(),
+        advice: Advice::default(),
+        seen: Seen::default(),
     };
     let failed = match running.play() {
         Stop::Passed => None,
@@ -148,9 +205,12 @@ pub fn run(cluster: &mut Cluster, setup: &Setup, plan: Plan) -> Result<Run> {
     let Running {
         lines,
         mut traits,
+        advice,
+        mut seen,
         calm,
         ..
     } = running;
+    seen.fields = traits.fields;
     traits.stores |= cluster.has_files();
     let (first_applied, first_elected) = (calm.first_applied(), calm.first_elected());
     Ok(Run {
@@ -158,6 +218,8 @@ pub fn run(cluster: &mut Cluster, setup: &Setup, plan: Plan) -> Result<Run> {
         lines,
         failed,
         traits,
+        advice,
+        seen,
         first_applied,
         first_elected,
     })

@@ -9,8 +9,9 @@ use super::shrink::shrink;
 use super::survey::{self, Survey};
 use super::tree::Folder;
 use super::workers::Workers;
-use anyhow::{Context, Result};
-use flotilla_core::trace::internal::HANGS;
+use crate::file;
+use anyhow::{Context, Result, bail};
+use flotilla_core::trace::internal::{HANGS, Trace};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::{Duration, Instant};
@@ -28,10 +29,11 @@ struct Search<'a> {
 
 /// Returns false if a run fails.
 pub fn run(args: &TestRaftArgs) -> Result<bool> {
+    let mut outcome = Outcome::default();
     let again = args
         .again
         .as_deref()
-        .map(|path| plan_in(path, args))
+        .map(|path| plan_in(path, args, &mut outcome))
         .transpose()?;
     let folder = Folder::new().context("can't make a temporary folder")?;
     let program = Program::new(&args.program);
@@ -43,13 +45,12 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
     };
     let (survey, mut failed) = Survey::take(args, &mut search.workers)?;
     search.report.survey(&survey);
-    let mut outcome = Outcome::default();
     if failed.is_none() {
         let choices = survey.choices(args);
         let first = again
             .clone()
             .unwrap_or_else(|| Plan::draw(args.seed.into(), &choices));
-        failed = search.run_twice(&survey.setup, first, &mut outcome)?;
+        failed = search.run_twice(&survey, first, &mut outcome)?;
         if failed.is_some() {
             outcome.runs = 1;
         } else {
@@ -60,15 +61,20 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
             (outcome.runs, failed) = search.find_failure(&survey.setup, &choices)?;
         }
     }
+    outcome.seen.add(&search.workers.seen);
     outcome.took = search.began.elapsed();
     outcome.failure = failed.map(|run| search.shrink(&survey.setup, run));
     search.report.finish(&survey, &outcome)?;
     Ok(outcome.failure.is_none())
 }
 
-fn plan_in(path: &Path, args: &TestRaftArgs) -> Result<Plan> {
-    let trace = super::read_trace(path)?;
+fn plan_in(path: &Path, args: &TestRaftArgs, outcome: &mut Outcome) -> Result<Plan> {
     let context = || format!("can't repeat the run in {}", path.display());
+    let trace = Trace::read_header(&file::read(path)?).with_context(context)?;
+    if let Some(doubt) = trace.warnings().first_doubt() {
+        bail!("{}: {doubt}", context());
+    }
+    outcome.seen.warnings.add_all(trace.warnings());
     let json = trace.header().plan.as_ref();
     let json =
         json.context("it has no plan, because test-raft did not write it. Check it with --trace");
@@ -84,18 +90,22 @@ impl Search<'_> {
     /// Returns a run that fails. The second has new processes, which also tests `reusable`.
     fn run_twice(
         &mut self,
-        setup: &Setup,
+        survey: &Survey,
         plan: Plan,
         outcome: &mut Outcome,
     ) -> Result<Option<Run>> {
+        let setup = &survey.setup;
         let first = self.workers.run(setup, plan.clone())?;
         if first.failed.as_deref() == Some(HANGS) {
             return Ok(Some(first));
         }
         let second = self.workers.run_in_new_processes(setup, plan)?;
+        if self.args.again.is_some() {
+            outcome.missed_actions = first.missed_actions();
+        }
         outcome.difference = survey::difference(&first, &second);
         if let Some(lines) = &outcome.difference {
-            self.report.difference(lines);
+            self.report.difference(lines, survey);
         }
         Ok([first, second].into_iter().find(|run| run.failed.is_some()))
     }

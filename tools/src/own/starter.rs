@@ -29,7 +29,7 @@ impl Starter {
         match self {
             Starter::Python => files!("python/" => "": "raft.py"),
             Starter::Go => files!("go-6.5840/" => "raft-6.5840/":
-                "go.mod", "main.go", "state.go", "labgob/labgob.go", "labrpc/labrpc.go",
+                "go.mod", "main.go", "state.go", "watch.go", "labgob/labgob.go", "labrpc/labrpc.go",
                 "raft/persister.go", "raftapi/raftapi.go", "tester1/tester.go"),
         }
     }
@@ -44,7 +44,8 @@ impl Starter {
             Starter::Go => format!(
                 "Wrote raft-6.5840, an adapter that needs Go 1.25 or later.\n\
                  Copy your raft.go, and the files that it needs such as util.go, into raft-6.5840/raft.\n\
-                 Its imports must be like \"6.5840/labrpc\". Then run\n  \
+                 If you have changed raftapi.go, copy that into raft-6.5840/raftapi.\n\
+                 Your imports must be like \"6.5840/labrpc\". Then run\n  \
                  cd raft-6.5840\n  go build -o server{0} .\n  {command} -- ./server{0}",
                 std::env::consts::EXE_SUFFIX
             ),

@@ -6,7 +6,9 @@ use super::report;
 use super::run::{Run, Setup, Traits};
 use super::workers::Workers;
 use anyhow::{Result, bail, ensure};
-use flotilla_core::trace::internal::{Check, Event, FaultKind, Field, HANGS, Line, Network};
+use flotilla_core::trace::internal::{
+    Advice, Check, Event, FaultKind, Field, HANGS, Line, Network,
+};
 
 const CALM_RUNS: u64 = 5;
 /// A server may start an election at once, but faults must outlast its timeouts.
@@ -16,6 +18,7 @@ const ASSUMED_UNIT: u64 = 500;
 
 pub struct Survey {
     pub traits: Traits,
+    pub advice: Advice,
     pub setup: Setup,
     /// The medians of the runs without faults.
     pub applied_after: Option<u64>,
@@ -29,13 +32,13 @@ impl Survey {
         if !first.traits.has_answered {
             bail!("{}", report::no_answer(&first));
         }
-        let mut survey = Survey::of(args, first.traits);
+        let mut survey = Survey::of(args, &first);
         if first.failed.as_deref() == Some(HANGS) {
             return Ok((survey, Some(first)));
         }
         ensure!(
             first.failed.is_some() || !survey.checks().is_empty(),
-            "no check can run. Report `apply`, or `term` and `role`, in the answers: see docs/own-raft.md"
+            "no check can run. Report `apply` in the answers, even while it is empty, or `term` and `role`: see docs/own-raft.md"
         );
         let (mut applied, mut elected) = (Vec::new(), Vec::new());
         for number in 1..=CALM_RUNS {
@@ -50,7 +53,13 @@ impl Survey {
         Ok((survey, None))
     }
 
-    fn of(args: &TestRaftArgs, mut traits: Traits) -> Survey {
+    fn of(args: &TestRaftArgs, first: &Run) -> Survey {
+        let mut traits = first.traits;
+        // A program may leave out an empty `apply`. If its commit index never rises, it has nothing to apply.
+        let never_commits = traits.fields.has(Field::Commit) && !first.seen.coverage.commits;
+        if never_commits && first.failed.is_none() && !args.omits_check(Check::Progress) {
+            traits.fields = traits.fields.with(Field::Apply);
+        }
         traits.fields = traits.fields.with(Field::Command);
         let can_run =
             |check: &Check| !args.omits_check(*check) && check.lacks(traits.fields).count() == 0;
@@ -64,6 +73,7 @@ impl Survey {
         };
         Survey {
             traits,
+            advice: first.advice.clone(),
             setup,
             applied_after: None,
             elected_after: None,

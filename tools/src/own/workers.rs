@@ -3,15 +3,18 @@
 use super::cluster::Cluster;
 use super::plan::Plan;
 use super::process::Program;
-use super::run::{self, Run, Setup};
+use super::run::{self, Run, Seen, Setup};
 use anyhow::Result;
 use std::num::NonZeroUsize;
 use std::path::Path;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::thread;
 
 pub struct Workers<'a> {
     clusters: Vec<Cluster<'a>>,
+    /// In all runs so far.
+    pub seen: Seen,
 }
 
 impl<'a> Workers<'a> {
@@ -21,11 +24,14 @@ impl<'a> Workers<'a> {
         let clusters = (0..jobs_that_fit(jobs.map_or(1, NonZeroUsize::get)))
             .map(cluster)
             .collect();
-        Workers { clusters }
+        Workers {
+            clusters,
+            seen: Seen::default(),
+        }
     }
 
     pub fn run(&mut self, setup: &Setup, plan: Plan) -> Result<Run> {
-        run::run(&mut self.clusters[0], setup, plan)
+        run::run(&mut self.clusters[0], setup, plan).inspect(|run| self.seen.add(&run.seen))
     }
 
     pub fn run_in_new_processes(&mut self, setup: &Setup, plan: Plan) -> Result<Run> {
@@ -42,10 +48,14 @@ impl<'a> Workers<'a> {
         is_wanted: impl Fn(&Result<Run>) -> bool + Sync,
     ) -> Option<(usize, Result<Run>)> {
         let (next, is_found) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let seen = Mutex::new(&mut self.seen);
         let work = |cluster: &mut Cluster| {
             while !is_found.load(SeqCst) {
                 let place = next.fetch_add(1, SeqCst);
                 let result = run::run(cluster, setup, plan(place)?);
+                if let Ok(run) = &result {
+                    seen.lock().expect("a run does not panic").add(&run.seen);
+                }
                 if is_wanted(&result) {
                     is_found.store(true, SeqCst);
                     return Some((place, result));

@@ -4,13 +4,14 @@
 //
 // Goroutines and timers run on the fake clock of testing/synctest. A step ends when all of them wait
 // for a timer, a channel, a sync.Cond or a reply. Waiting for a mutex does not count, so a server
-// that sleeps or makes a call while it holds its lock can hang.
+// that sleeps or makes a call while it holds its lock can hang. watch.go then says where.
 //
 //go:debug randseednop=0
 package main
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/gob"
 	"encoding/json"
 	"fmt"
@@ -27,7 +28,6 @@ import (
 
 	"6.5840/labrpc"
 	"6.5840/raft"
-	"6.5840/raftapi"
 	tester "6.5840/tester1"
 )
 
@@ -49,9 +49,7 @@ type stored struct{ State, Snapshot []byte }
 
 // body is a request or a reply.
 type body struct {
-	Type string `json:"type"`
-	// Text is for people. The receiver reads Gob.
-	Text    string `json:"text"`
+	Type    string `json:"type"`
 	Call    string `json:"call"`
 	IsReply bool   `json:"reply,omitempty"`
 	Gob     []byte `json:"gob"`
@@ -61,10 +59,26 @@ type message struct {
 	To   string `json:"to"`
 	Kind string `json:"kind,omitempty"`
 	Body body   `json:"body"`
+	// Show is for people. The receiver reads the body's Gob.
+	Show map[string]any `json:"show"`
+}
+
+// anyRaft has the methods that the lab has had in all years.
+type anyRaft interface {
+	Start(command any) (index int, term int, isLeader bool)
+	GetState() (term int, isLeader bool)
+}
+
+// advice is what test-raft adds to its report on these occasions.
+var advice = map[string]string{
+	"failure":   "In your Raft and its messages, n1 is server 0, n2 is server 1, and so on.",
+	"snapshots": "The adapter calls Snapshot only if your Raft has the method LogAfterSnapshot, which state.go explains.",
+	"difference": "Use the functions of math/rand, or seed your own generator within Make: init and package variables see the real clock, " +
+		"and crypto/rand and math/rand/v2 have no seed. Go also orders maps, and goroutines that wake together, at random.",
 }
 
 type server struct {
-	raft      raftapi.Raft
+	raft      anyRaft
 	names     []string
 	persister *tester.Persister
 	stored    stored
@@ -81,6 +95,7 @@ type server struct {
 
 func main() {
 	runtime.GOMAXPROCS(1)
+	go watch()
 	// synctest works only within a test.
 	test := testing.InternalTest{Name: "Server", F: func(t *testing.T) { synctest.Test(t, serve) }}
 	testing.Main(func(_, _ string) (bool, error) { return true, nil }, []testing.InternalTest{test}, nil, nil)
@@ -93,6 +108,7 @@ func serve(*testing.T) {
 		if lines.Decode(&in) != nil {
 			os.Exit(0)
 		}
+		ticksInStep.Store(1)
 		rand.Seed(int64(in.Random * 1e9))
 		if in.Do == "start" {
 			s = start(in)
@@ -106,10 +122,15 @@ func serve(*testing.T) {
 			go s.raft.Start(in.Command)
 		}
 		synctest.Wait()
-		answer, err := json.Marshal(s.answer())
+		answer := s.answer()
+		if in.Do == "start" {
+			answer["network"], answer["advice"] = "no-copies", advice
+		}
+		line, err := json.Marshal(answer)
 		check(err)
+		ticksInStep.Store(0)
 		// The Raft's own output may lack its last newline.
-		fmt.Printf("\n%s\n", answer)
+		fmt.Printf("\n%s\n", line)
 	}
 }
 
@@ -141,8 +162,9 @@ func start(in input) *server {
 	made := make(chan struct{})
 	go s.apply(applyCh, made)
 	me := slices.Index(in.Nodes, in.Node)
+	fmt.Printf("%s is server %d\n", in.Node, me)
 	arguments := []reflect.Value{reflect.ValueOf(peers), reflect.ValueOf(me), persister, applyCh}
-	s.raft = construct.Call(arguments)[0].Interface().(raftapi.Raft)
+	s.raft = construct.Call(arguments)[0].Interface().(anyRaft)
 	close(made)
 	return s
 }
@@ -236,14 +258,17 @@ func (s *server) send(to string, sent body, value any) {
 	sent.Gob = encoded.Bytes()
 	// As JSON, which shows what pointers point to.
 	text, _ := json.Marshal(value)
-	sent.Text = strings.ReplaceAll(string(text), `"`, "")
-	kind := kinds[sent.Type][0]
+	// JSON has bytes in Base64, but this service's snapshots are text.
+	snapshot := s.persister.ReadSnapshot()
+	text = bytes.ReplaceAll(text, base64.StdEncoding.AppendEncode(nil, snapshot), snapshot)
+	kind, part := kinds[sent.Type][0], "args"
 	if sent.IsReply {
-		kind = kinds[sent.Type][1]
+		kind, part = kinds[sent.Type][1], "reply"
 	}
+	show := map[string]any{"type": sent.Type, part: strings.ReplaceAll(string(text), `"`, "")}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.outbox = append(s.outbox, message{to, kind, sent})
+	s.outbox = append(s.outbox, message{to, kind, sent, show})
 }
 
 func (s *server) answer() map[string]any {
@@ -254,7 +279,7 @@ func (s *server) answer() map[string]any {
 	if log, ok := answer["log"].([][]any); ok && answer["base"] == nil {
 		renumber(s.applied, log)
 	}
-	answer["done"], answer["network"] = true, "no-copies"
+	answer["done"] = true
 	answer["send"], answer["apply"] = s.outbox, s.applied
 	s.outbox, s.applied = nil, nil
 	now := stored{s.persister.ReadRaftState(), s.persister.ReadSnapshot()}

@@ -9,6 +9,7 @@ import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
 import { moreMenu, runMenu } from '../commands/menus';
 import { unmetExpectations } from '../drawing/checks';
 import { formatCount } from '../drawing/words';
+import { traceStatus } from '../trace/status';
 import { phone } from '../ui/phone';
 import { getPage } from './page.svelte';
 
@@ -23,7 +24,7 @@ const alerts = $derived(session.shown.nodes.reduce((sum, node) => sum + node.ale
 const status = $derived.by(() => {
   const { trace, violations } = session.shown;
   if (violations.length > 0 || trace?.failure) return { says: 'Check failed', look: 'bad' };
-  if (trace?.checks.every(({ off }) => off)) return { says: 'No check can run', look: 'warn' };
+  if (trace) return traceStatus(trace);
   if (unmetExpectations(session).length > 0) return { says: 'Expectation not met', look: 'bad' };
   if ((session.shown.scenario?.mutants.length ?? 0) > 0 && !lessons.hidesBug) {
     return { says: 'Known bug is on', look: 'bad' };

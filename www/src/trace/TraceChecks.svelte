@@ -11,9 +11,10 @@ import Prose from '../ui/Prose.svelte';
 let { trace }: { trace: TraceView } = $props();
 const { story, panel } = getPage();
 
-const { failure, checks } = $derived(trace);
+const { failure, checks, inDoubt, warnings, notCovered } = $derived(trace);
+const hasVerdict = $derived(Boolean(failure) || !inDoubt);
 const others = $derived(checks.filter(({ name }) => name !== failure?.check));
-const passed = $derived(others.filter(({ off }) => !off));
+const passed = $derived(hasVerdict ? others.filter(({ off }) => !off) : []);
 const off = $derived(others.filter(({ off }) => off));
 
 function show(): void {
@@ -33,6 +34,17 @@ function show(): void {
       <p>{failure.sentence}</p>
     </section>
   {/if}
+  {#each [
+    { heading: hasVerdict ? 'Warnings' : 'No verdict', list: warnings },
+    { heading: 'Not covered', list: failure || inDoubt ? [] : notCovered },
+  ].filter(({ list }) => list.length > 0) as { heading, list } (heading)}
+    <section class="sentences" aria-label={heading}>
+      <h3>{heading}</h3>
+      {#each list as sentence, at (at)}
+        <p>{sentence}</p>
+      {/each}
+    </section>
+  {/each}
   {#each [
     { heading: failure ? 'Pass until then' : 'Pass', list: passed },
     { heading: 'Off', list: off },
@@ -63,6 +75,11 @@ function show(): void {
   padding: 10px 10px 12px 14px;
   border-radius: 12px;
   background: color-mix(in srgb, var(--bad) 9%, var(--card));
+  font-size: 14px;
+  overflow-wrap: anywhere;
+}
+.sentences p {
+  margin-top: 4px;
   font-size: 14px;
   overflow-wrap: anywhere;
 }

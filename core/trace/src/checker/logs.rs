@@ -6,12 +6,14 @@
 use super::{Moment, Violation};
 use crate::caption::command;
 use crate::check::Check;
-use crate::line::Entry;
+use crate::line::{Entry, Input};
 use crate::rules::{self, Rule};
 use crate::state::{Log, Server};
 use flotilla_types::words::list;
 use flotilla_types::{Index, Position, Term};
 use std::collections::BTreeMap;
+
+const MISCOUNTED: &str = "A leader counts an entry that is not stored";
 
 /// An entry, and the step that first had it or committed it.
 struct Seen {
@@ -96,6 +98,22 @@ impl Logs {
 
     fn lost(&self, now: &Moment, position: Position) -> Option<Rule> {
         (0..now.servers.len()).find_map(|node| self.lost_by(now, node, position))
+    }
+
+    /// A follower that the step's server counts for this entry, although it neither has it nor has lost it.
+    fn miscounted(&self, now: &Moment, position: Position) -> Option<usize> {
+        let had = |node: usize| {
+            let former = self.losses[node].iter().map(|loss| &loss.log);
+            former
+                .chain([&now.servers[node].log])
+                .any(|log| log.has(position))
+        };
+        let counted = now
+            .after
+            .matched
+            .iter()
+            .filter(|(_, index)| *index >= position.index);
+        counted.map(|(node, _)| *node).find(|node| !had(*node))
     }
 
     fn matching(&mut self, now: &Moment) -> Result<(), Violation> {
@@ -268,18 +286,27 @@ impl Logs {
         };
         let (index, lacking) = (position.index, lacking(position));
         let verb = if lacking.len() == 1 { "lacks" } else { "lack" };
-        let loss = self.lost(now, position);
+        let mut sentence = format!(
+            "entry {index} is committed, but {} {verb} it.",
+            list(&lacking)
+        );
+        let (title, rule) = match (self.lost(now, position), self.miscounted(now, position)) {
+            (Some(rule), _) => ("A committed entry is lost", rule),
+            (None, Some(node)) => {
+                sentence += &format!(
+                    " {} counts it as stored on {}.",
+                    now.name(),
+                    now.names[node]
+                );
+                (MISCOUNTED, rules::MATCH)
+            }
+            (None, None) => ("An entry is committed too early", rule_of_commit(now)),
+        };
         Err(Violation {
             check: Check::CommittedIsDurable,
-            title: match loss {
-                Some(_) => "A committed entry is lost",
-                None => "An entry is committed too early",
-            },
-            sentence: format!(
-                "entry {index} is committed, but {} {verb} it.",
-                list(&lacking)
-            ),
-            rule: loss.unwrap_or_else(|| rule_of_commit(now)),
+            title,
+            sentence,
+            rule,
             entry: Some(index),
             earlier: Some(seen.line),
         })
@@ -343,7 +370,7 @@ impl Logs {
                 }
                 return Err(Violation {
                     check: Check::MatchedIsStored,
-                    title: "A leader counts an entry that is not stored",
+                    title: MISCOUNTED,
                     sentence: format!(
                         "{name} counts entry {index} as stored on {0}, but {0} lacks it. So {name} could commit it without a majority.",
                         now.names[node]
@@ -393,6 +420,9 @@ fn rule_of_commit(now: &Moment) -> Rule {
     match now.after.role {
         _ if now.is_start() => rules::STORE,
         Some(_) if !now.after.leads() => rules::FOLLOWER_COMMIT,
+        _ if now.after.matched.is_empty() && matches!(now.step.input, Input::Receive(_)) => {
+            rules::COMMIT_BY_MATCH
+        }
         _ => rules::COMMIT_BY_MAJORITY,
     }
 }

@@ -1,7 +1,7 @@
 //! Each check fails at the right line, and lets pass what a correct Raft may do.
 
-use super::trace;
-use crate::internal::{Check, Field, Rule};
+use super::{text, trace};
+use crate::internal::{Check, Field, Rule, Trace};
 use crate::rules;
 
 const LEADS: &str = "n1 'term':1,'role':'leader','log':[[1,'a']],'commit':0";
@@ -358,4 +358,51 @@ fn a_harness_may_have_its_own_verdict() {
         (&*failure.sentence, failure.step),
         ("TestBackup: no agreement", Some(0))
     );
+}
+
+#[test]
+fn a_wrong_match_index_is_not_blamed_on_the_rule_for_commits() {
+    let sentence = "Committed is durable: entry 1 is committed, but n2 and n3 lack it.";
+    let counted = format!("{sentence} n1 counts it as stored on n2.");
+    let commits = |more: &str| format!("n1 'do':'receive','commit':1{more}");
+    fails(
+        &[LEADS, &commits(",'match':{'n2':1}")],
+        &counted,
+        rules::MATCH,
+    );
+    fails(
+        &[LEADS, &commits(",'match':{'n2':0}")],
+        sentence,
+        rules::COMMIT_BY_MAJORITY,
+    );
+    fails(&[LEADS, &commits("")], sentence, rules::COMMIT_BY_MATCH);
+}
+
+#[test]
+fn a_story_names_the_votes_of_an_earlier_term() {
+    let (asks, gets) = ("n1 'term':2,'vote':'n1'", "n1 'do':'receive','id':1");
+    // The vote arrives late, or the candidate keeps its count.
+    for [first, second] in [[asks, gets], [gets, asks]] {
+        let text = text(&[
+            "n1 'term':1,'role':'candidate','vote':'n1'",
+            "n2 'term':1,'vote':'n1','send':[{'id':1,'to':'n1'}]",
+            first,
+            second,
+            "n3 'term':2,'vote':'n1','send':[{'id':2,'to':'n1'}]",
+            "n1 'do':'receive','id':2,'role':'leader'",
+        ]);
+        let trace = Trace::read(&text.replacen(']', ",4,5]", 1)).unwrap();
+        let story = trace.failure().expect("it fails").story;
+        let old = story
+            .iter()
+            .map(|step| &*step.text)
+            .filter(|text| text.contains("term 1"));
+        assert_eq!(
+            Vec::from_iter(old),
+            [
+                "n2 votes for n1 in term 1",
+                "n1 gets message #1 from n2. But message #1 is of term 1, not of term 2"
+            ]
+        );
+    }
 }

@@ -4,7 +4,7 @@ use super::{HEADER, text, trace};
 use crate::internal::{Answer, MAX_BYTES, MAX_LINES, ReadError, Trace};
 use flotilla_types::{Index, Instant, Term};
 
-const EVERYTHING: [&str; 8] = [
+pub const EVERYTHING: [&str; 8] = [
     "n1 'do':'start','term':1,'role':'leader','vote':'n1','commit':2,'base':[1,1],'log':[[1,null]],'match':{'n2':0}",
     "n1 'do':'propose','command':'a','apply':[[1],[2,null]],'notes':['<b>\\n']",
     "n1 'do':'wake','send':[{'id':1,'to':'n2','kind':'append','body':{'z':1e400, 'a':[]}},{'id':2,'to':'n3'}]",
@@ -79,7 +79,7 @@ fn an_error_names_the_line_and_what_would_be_right() {
         ),
         (
             &["n4 'term':1"],
-            r#"line 2: in `node`, there is no server "n4". Did you mean "n1"? All are: n1, n2, n3"#,
+            r#"line 2: in `node`, there is no server "n4". All are: n1, n2, n3"#,
         ),
         (
             &["n1 'role':'Leader'"],

@@ -19,6 +19,12 @@ border! {
         pub fields: Vec<&'static str>,
         pub checks: Vec<TraceCheck>,
         pub failure: Option<TraceFailure>,
+        /// Whether the meaning of a line is in doubt. The checks end there.
+        pub in_doubt: bool,
+        /// Each names a line of the text.
+        pub warnings: Vec<String>,
+        /// What a good verdict does not cover, apart from the checks that are off.
+        pub not_covered: Vec<String>,
     }
 
     pub struct TraceCheck {

@@ -69,7 +69,7 @@ impl TraceSession {
     /// The trace without the other lines of its text.
     #[must_use]
     pub fn text(&self) -> String {
-        self.run.trace.to_string()
+        self.run.trace.text()
     }
 
     #[must_use]

@@ -15,6 +15,7 @@ pub(super) fn scenario(run: &Run) -> ScenarioView {
     let name = run.trace.header().name.as_deref();
     let name = name.filter(|name| !name.trim().is_empty());
     let servers = words::count(run.names().len() as u64, "server", "servers");
+    let warning = run.trace.warnings().first_doubt();
     ScenarioView {
         name: shorten(name.unwrap_or("Trace"), MAX_NAME_CHARS),
         about: format!(
@@ -24,7 +25,7 @@ pub(super) fn scenario(run: &Run) -> ScenarioView {
         nodes: run.names().len() as u32,
         actions: Vec::new(),
         mutants: Vec::new(),
-        notice: String::new(),
+        notice: warning.map(words::sentence).unwrap_or_default(),
     }
 }
 
@@ -42,6 +43,9 @@ pub(super) fn view(run: &Run) -> TraceView {
         names: run.names().to_vec(),
         fields: fields.map(Field::name).collect(),
         checks: Check::ALL.map(check).into(),
+        in_doubt: run.trace.warnings().first_doubt().is_some(),
+        warnings: run.trace.warnings().iter().map(words::sentence).collect(),
+        not_covered: run.trace.not_covered(),
         failure: run.failure.as_ref().map(|failure| TraceFailure {
             time: run.time(failure.line),
             check: failure.check.map(Check::name),

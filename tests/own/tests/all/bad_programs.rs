@@ -78,6 +78,50 @@ fn a_program_that_is_not_repeatable_is_told_so_and_still_tested() {
 }
 
 #[cfg(unix)]
+mod scripts {
+    use super::Folder;
+    use crate::common::Ended;
+
+    fn answering(options: &str, command: &str) -> Ended {
+        let script = format!("while read line; do {command}; done");
+        Folder::new().run(options, &["sh", "-c", &script, "--seed=1"])
+    }
+
+    #[test]
+    fn an_answer_in_a_wrong_form_gets_its_cause() {
+        std::thread::scope(|scope| {
+            for (output, cause) in [
+                (r#"{"done":true}"#, "it has no line end"),
+                (r#"out: {"done":true}\n"#, "text before the JSON"),
+                (r#"{\n  "done": true\n}\n"#, "takes several lines"),
+            ] {
+                scope.spawn(move || answering("", &format!("printf '{output}'")).says(2, &[cause]));
+            }
+        });
+    }
+
+    #[test]
+    fn both_ends_of_a_long_output_are_shown() {
+        answering("", "echo first; seq 500; echo last; exit")
+            .says(2, &["first", "(more lines)", "last"]);
+    }
+
+    #[test]
+    fn a_program_that_never_commits_fails_without_apply() {
+        let answer = r#"echo '{"done":true,"term":0,"commit":0,"commit":0,"wake":1e6}'"#;
+        answering("--runs 1", answer).says(1, &["makes no progress"]);
+        answering("--runs 1 --without progress", answer).says(
+            0,
+            &[
+                "No server reports a committed entry",
+                "n1 to `start`: `commit` is given twice",
+                "--seed is passed to your program",
+            ],
+        );
+    }
+}
+
+#[cfg(unix)]
 mod processes {
     use super::{Folder, SERVER};
     use std::process::{Command, Stdio};

@@ -100,3 +100,50 @@ fn the_manual_has_every_name_that_can_be_left_out() {
         );
     }
 }
+
+#[test]
+fn a_trace_gets_no_verdict_in_doubt_and_cannot_forge_one() {
+    let folder = Folder::new();
+    let check = |last: &str| {
+        let first = r#"{"raft_trace":1,"nodes":["a@","b@"]}
+            {"at":1,"node":"a@","do":"wake","term":1,"role":"leader","send":[{"id":1,"to":"b@","body":{"type":"@"}}]}"#;
+        let text = format!("{first}\n{last}").replace('@', r"\u001b[2J\r\nForged");
+        fs::write(folder.path("file"), text).expect("it can be written");
+        let ended = folder.run("--trace file --out x --without crash", &[]);
+        assert!(
+            !ended.text.contains("\nForged") && !ended.text.contains(['\x1b', '\r']),
+            "{}",
+            ended.text
+        );
+        ended
+    };
+    let leads =
+        r#"{"at":2,"node":"b@","do":"receive","id":1,"term":1,"role":"leader","notes":["@"]}"#;
+    check(leads).says(1, &["A term has two leaders: "]);
+    check(&leads.replace("node", "server@")).says(2, &["no verdict on file: line 3: "]);
+    check(&leads.replace("role", "@")).says(2, &["there is no field"]);
+    check(r#"{"at":2,"failed":"Forged","says":"@"}"#).says(1, &["reports a failure"]);
+    check(r#"{"at":2,"failed":"progress"}"#).says(1, &["At the end:"]);
+    check("").says(
+        0,
+        &[
+            "No check fails.\nNot covered:",
+            "--out has no effect",
+            "--without crash has no effect",
+        ],
+    );
+}
+
+#[test]
+fn a_run_is_repeated_from_a_file_of_any_size_and_names_what_did_not_happen() {
+    let folder = Folder::new();
+    let header = r#"{"raft_trace":1,"nodes":[1],"plan":{"run":1,"seed":1,"servers":3,"unit":200,"until":9,"actions":[{"at":10,"do":"crash","on":[0]}]}}"#;
+    fs::write(
+        folder.path("file"),
+        format!("{header}\n{}", " ".repeat(33 << 20)),
+    )
+    .expect("it can be written");
+    folder
+        .run("--again file --runs 0", &[SERVER])
+        .says(0, &["That run passes now.", "0 of the 1 `crash` actions"]);
+}

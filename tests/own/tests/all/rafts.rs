@@ -42,7 +42,14 @@ fn an_ordered_network_keeps_the_order() {
 #[test]
 fn a_fault_can_be_left_out() {
     let ended = Folder::new().run("--runs 10 --without crash", &[SERVER, "exits-at-restart"]);
-    ended.says(0, &["Survived 10 runs"]);
+    ended.says(
+        0,
+        &[
+            "Survived 10 runs",
+            "No server restarts.",
+            "left out: crash.",
+        ],
+    );
 }
 
 #[test]
@@ -54,13 +61,14 @@ fn a_failure_is_told_in_a_few_lines_and_passes_after_a_mend() {
         Without faults, a command is applied after 190 ms. All 15 checks can run.
         Run 1 fails. Shrunk from 18 actions to 1: 1 fault and 0 commands.
 
-        The vote is kept: n2 forgets its vote for n2 in term 1, so it could vote again.
+        A vote is forgotten: n2 forgets its vote for n2 in term 1, so it could vote again.
           184 ms  n2 starts an election for term 1
           189 ms  n1 votes for n2 in term 1
           190 ms  n2 leads term 1
           191 ms  n3 votes for n2 in term 1
           240 ms  n2 crashes
           266 ms  n2 restarts, and has no vote
+        Check: vote-is-kept
         Rule: A server stores its term, its vote and its log before it answers, and reads them at its start. (Raft paper, figure 2: persistent state)
 
     "#]].assert_eq(story);

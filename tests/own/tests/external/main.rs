@@ -137,15 +137,43 @@ fn a_raft_with_goroutines_runs_in_the_adapter() {
         .says(0, &["All 15 checks can run", "Survived 5 runs"]);
 
     fs::remove_file(module.join("raft/flotilla.go")).expect("it is there");
+    let source = module.join("raft/raft.go");
+    let sleep = "\t\ttime.Sleep(10 * time.Millisecond)\n";
+    let cases: [(&str, &str, i32, &[&str]); 3] = [
+        (
+            sleep,
+            "\t\t// It polls.\n",
+            2,
+            &["loops without waiting", ": ticker runs"],
+        ),
+        (
+            "\tvotes := 1\n",
+            "\tvotes := 1; time.Sleep(time.Second)\n",
+            1,
+            &["holds a lock", ": startElection sleeps", "n1 is server 0"],
+        ),
+        (
+            "func (rf *Raft) resetTimer() {",
+            "var own = rand.New(rand.NewSource(time.Now().UnixNano()))\nfunc (rf *Raft) resetTimer() { rand := own",
+            0,
+            &[
+                "generator within Make",
+                "installs a snapshot. The adapter calls",
+            ],
+        ),
+    ];
+    for (right, wrong, code, parts) in cases {
+        replace(&source, right, wrong);
+        build();
+        folder.run("--runs 0", &program).says(code, parts);
+        replace(&source, wrong, right);
+    }
+
     let vote = "rf.votedFor, reply.Success = args.Candidate, true\n";
-    replace(
-        &module.join("raft/raft.go"),
-        &format!("{vote}\t\trf.persist()\n"),
-        vote,
-    );
+    replace(&source, &format!("{vote}\t\trf.persist()\n"), vote);
     build();
     folder.run("--runs 200", &program).says(
         1,
-        &["All 15 checks can run", "The vote is kept", "restarts"],
+        &["All 15 checks can run", "A vote is forgotten", "restarts"],
     );
 }

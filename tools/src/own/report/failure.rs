@@ -1,5 +1,7 @@
 //! A failure as text, and as JSON.
 
+use super::printable;
+use crate::own::process::LEFT_OUT;
 use flotilla_core::trace::internal::{Check, Failure, Json, Trace, shorten, time};
 use serde_json::{Value, json};
 
@@ -9,7 +11,7 @@ pub const NOTES_OF_EXIT: usize = 20;
 const MAX_CHARS: usize = 240;
 
 pub fn text(trace: &Trace, failure: &Failure) -> String {
-    let mut text = failure.sentence.clone();
+    let mut text = printable(&failure.headline);
     let at = |line: usize| time(trace.lines()[line].at);
     let width = failure
         .story
@@ -18,7 +20,7 @@ pub fn text(trace: &Trace, failure: &Failure) -> String {
         .max()
         .unwrap_or(0);
     for step in &failure.story {
-        text += &format!("\n  {:>width$}  {}", at(step.line), step.text);
+        text += &format!("\n  {:>width$}  {}", at(step.line), printable(&step.text));
     }
     if let Some(line) = failure.step {
         text += &details(trace, failure, line);
@@ -26,8 +28,14 @@ pub fn text(trace: &Trace, failure: &Failure) -> String {
     if failure.check == Some(Check::Progress) {
         text += "\nAt the end:";
         for node in 0..trace.header().nodes.len() {
-            text += &format!("\n  {}", trace.state_in_words(node, failure.line));
+            text += &format!(
+                "\n  {}",
+                printable(&trace.state_in_words(node, failure.line))
+            );
         }
+    }
+    if let Some(check) = failure.check {
+        text += &format!("\nCheck: {}", check.id());
     }
     if let Some(rule) = failure.rule {
         text += &format!("\nRule: {} ({})", rule.says, rule.source);
@@ -46,11 +54,14 @@ fn details(trace: &Trace, failure: &Failure, line: usize) -> String {
     for message in received.into_iter().chain(answer) {
         if let Some(body) = trace.content(message).body.as_ref().map(Json::text) {
             let (label, body) = (trace.label(message), shorten(body, MAX_CHARS));
-            text += &format!("\nThe body of {label}: {body}");
+            text += &format!("\nThe body of {}: {}", printable(&label), printable(&body));
         }
     }
     if let Some(step) = trace.lines()[line].step() {
-        let heading = format!("In that step, {} printed:", trace.header().nodes[step.node]);
+        let heading = format!(
+            "In that step, {} printed:",
+            printable(&trace.header().nodes[step.node])
+        );
         let most = if failure.check.is_some() {
             NOTES
         } else {
@@ -63,13 +74,16 @@ fn details(trace: &Trace, failure: &Failure, line: usize) -> String {
 
 /// Both ends of a long output: Go and Java print the cause of a crash first, and Python last.
 pub fn notes(heading: &str, notes: &[String], most: usize) -> String {
-    let mut lines = Vec::from_iter(notes.iter().map(|note| shorten(note, MAX_CHARS)));
+    let mut lines = Vec::from_iter(
+        notes
+            .iter()
+            .map(|note| printable(&shorten(note, MAX_CHARS))),
+    );
     if lines.is_empty() {
         return String::new();
     }
     if lines.len() > most + 1 {
-        let left_out = format!("({} more lines)", lines.len() - most);
-        lines.splice(most / 2..notes.len() - most / 2, [left_out]);
+        lines.splice(most / 2..notes.len() - most / 2, [LEFT_OUT.into()]);
     }
     format!("\n{heading}\n  {}", lines.join("\n  "))
 }
@@ -82,6 +96,7 @@ pub fn json(trace: &Trace, failure: &Failure, link: Option<String>) -> Value {
     let step = failure.step.and_then(|line| trace.lines()[line].step());
     json!({
         "check": failure.id,
+        "title": failure.title,
         "sentence": failure.sentence,
         "rule": failure.rule.map(|rule| rule.says),
         "source": failure.rule.map(|rule| rule.source),

@@ -3,16 +3,13 @@
 use super::{Event, InFlight, Running, Stop};
 use crate::own::calm::End;
 use crate::own::plan::rng_for;
-use crate::own::process::Silence;
+use crate::own::process::{SECONDS_FOR_START, SECONDS_FOR_STEP, Silence, says_done};
 use anyhow::anyhow;
 use flotilla_core::trace::internal::{
     self as trace, Answer, EXITS, HANGS, Input, Json, NEVER_STOPS, Sent, Step, Verdict, shorten,
 };
 use flotilla_core::types::{Index, Instant, Term};
 use serde_json::json;
-
-const SECONDS_FOR_START: u32 = 30;
-const SECONDS_FOR_STEP: u32 = 5;
 
 /// Without idle ticks. It also limits the messages.
 const MAX_STEPS: u64 = 50_000;
@@ -70,7 +67,7 @@ impl Running<'_, '_> {
             change: trace::Change::default(),
             notes: reply.notes,
         };
-        let answer = match reply.answer {
+        let mut answer = match reply.answer {
             Ok(answer) => answer,
             Err(silence) => {
                 let (failed, what) = explain(silence, seconds, &step.notes);
@@ -81,17 +78,25 @@ impl Running<'_, '_> {
         };
         let before = self.checker.servers()[node].clone();
         before.accepts(&answer.change).map_err(unusable)?;
-        self.keep(&step, &answer);
+        self.keep(&step, &mut answer);
+        self.seen.warnings.add_at(
+            format_args!("the answer of {name} to `{}`", step.input.name()),
+            &answer.warnings,
+        );
         step.change = if step.input == Input::Start {
             answer.change
         } else {
             before.news(answer.change)
         };
-        (step.send, step.apply) = (answer.send, answer.apply);
-        for sent in &mut step.send {
+        step.apply = answer.apply;
+        let mut send = Vec::new();
+        for (mut sent, body) in answer.send {
             self.budget.messages += 1;
-            self.budget.message_bytes += sent.body.as_ref().map_or(0, |body| body.text().len());
+            let bytes = |body: &Option<Json>| body.as_ref().map_or(0, |body| body.text().len());
+            self.budget.message_bytes += bytes(&body).max(bytes(&sent.body));
             sent.id = Some(self.budget.messages);
+            send.push(Sent { body, ..sent });
+            step.send.push(sent);
         }
         if step.is_idle() && (step.notes.is_empty() || self.lines.len() > MAX_LINES_WITH_IDLE_TICKS)
         {
@@ -106,7 +111,9 @@ impl Running<'_, '_> {
             .step(self.now, step, origin, self.checker.servers(), &self.names);
         self.budget.steps += u64::from(!step.is_idle());
         self.budget.note_bytes += step.notes.iter().map(String::len).sum::<usize>();
-        let send = step.send.clone();
+        self.seen
+            .coverage
+            .note(step, &before, &self.checker.servers()[node]);
         if let Some(end) = end {
             return Err(self.end(end));
         }
@@ -143,7 +150,7 @@ impl Running<'_, '_> {
     }
 
     /// Takes from an answer what is not part of the trace.
-    fn keep(&mut self, step: &Step, answer: &Answer) {
+    fn keep(&mut self, step: &Step, answer: &mut Answer) {
         let (node, traits) = (step.node, &mut self.traits);
         traits.has_answered = true;
         traits.fields = traits.fields.union(answer.fields);
@@ -153,8 +160,29 @@ impl Running<'_, '_> {
             let first = log.as_ref().and_then(|log| log.first());
             traits.has_entry_zero = first.is_some_and(|entry| entry.term == Term::ZERO)
                 && commit.is_none_or(|commit| commit == Index::ZERO);
-            traits.network = answer.network;
-            self.cluster.set_reusable(node, answer.reusable);
+            traits.network = answer.network.unwrap_or_default();
+            self.advice = answer.advice.take().unwrap_or_default();
+            self.cluster
+                .set_reusable(node, answer.reusable == Some(true));
+        }
+        for (field, differs) in [
+            (
+                "network",
+                answer
+                    .network
+                    .is_some_and(|network| network != traits.network),
+            ),
+            (
+                "reusable",
+                answer.reusable == Some(!self.cluster.is_reusable(node)),
+            ),
+            ("advice", answer.advice.is_some()),
+        ] {
+            if differs {
+                answer
+                    .warnings
+                    .warn(format!("`{field}` has an effect only at `start`"));
+            }
         }
         let host = &mut self.hosts[node];
         let is_past = |wake: Instant| wake.0 / 1_000 < self.now + host.clock_ahead;
@@ -219,7 +247,7 @@ impl Running<'_, '_> {
             return Ok(());
         };
         let says = format!(
-            "the run has more than {what} after {} ms. Does each message cause another?",
+            "the run has more than {what} after {} ms. Does each message cause another, or does a loop send without a pause?",
             self.now
         );
         Err(self.fail(NEVER_STOPS, node, says))
@@ -242,19 +270,27 @@ fn explain(silence: Silence, seconds: u32, notes: &[String]) -> (&'static str, S
             None => (EXITS, format!("ends with {status}.")),
         },
         Silence::Exited(None) => (EXITS, "closes its output.".into()),
-        Silence::Hung => {
-            let may_be_answer = |note: &String| note.contains("done") || note.starts_with('{');
-            let hint = match notes.iter().any(may_be_answer) {
-                true => {
-                    " An answer is a line of JSON with nothing before it, and has \"done\":true."
-                }
-                false => "",
-            };
-            (
-                HANGS,
-                format!("gives no answer in {seconds} s. Is the output flushed?{hint}"),
-            )
-        }
-        Silence::TooMuchOutput => (NEVER_STOPS, "prints more than 1 MiB in one step.".into()),
+        Silence::Hung => (HANGS, why_no_answer(seconds, notes)),
+        Silence::SaysItHangs(cause) => (HANGS, format!("can't end its step. {cause}")),
+        Silence::TooMuchOutput => (
+            NEVER_STOPS,
+            "prints more than 1 MiB in one step. Does a loop poll without sleeping? Time stands still during a step.".into(),
+        ),
     }
+}
+
+fn why_no_answer(seconds: u32, notes: &[String]) -> String {
+    const FORM: &str =
+        "An answer is one line of JSON with nothing before it, and has \"done\":true.";
+    let Some(attempt) = notes.iter().rfind(|note| says_done(note)) else {
+        return format!("gives no answer in {seconds} s. Is the output flushed? {FORM}");
+    };
+    let slip = match attempt.trim_start().find('{') {
+        None => "its JSON takes several lines",
+        Some(0) => "what it prints lacks \"done\":true",
+        Some(_) => "it prints text before the JSON",
+    };
+    format!(
+        "gives no answer in {SECONDS_FOR_STEP} s: {slip}. {FORM} If that was only a log, is the output flushed?"
+    )
 }

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"fmt"
 	"sync"
+	"time"
 )
 
 type Persister struct {
@@ -30,5 +31,17 @@ func (p *Persister) ReadSnapshot() []byte  { return p.read(&p.snapshot) }
 func (p *Persister) RaftStateSize() int    { return len(p.ReadRaftState()) }
 func (p *Persister) SnapshotSize() int     { return len(p.ReadSnapshot()) }
 
-// Annotate adds a note to the step.
+// Annotate adds a note to the step. Notes have no duration and no color.
 func Annotate(tag, title, details string) { fmt.Println(tag, title, details) }
+
+func AnnotatePointColor(tag, title, details, _ string)      { Annotate(tag, title, details) }
+func AnnotateContinuous(tag, title, details string)         { Annotate(tag, title, details) }
+func AnnotateContinuousColor(tag, title, details, _ string) { Annotate(tag, title, details) }
+func AnnotateContinuousEnd(tag string)                      { fmt.Println(tag, "ends") }
+func GetAnnotateTimestamp() int64                           { return time.Now().UnixNano() }
+
+func AnnotateInterval(tag string, _ int64, title, details string) { Annotate(tag, title, details) }
+
+func AnnotateIntervalColor(tag string, _ int64, title, details, _ string) {
+	Annotate(tag, title, details)
+}

@@ -1,0 +1,140 @@
+//! Tells the lines of a trace from the other output of a test.
+//!
+//! A line that only resembles one is neither: to skip it in silence could hide a failure.
+
+use crate::answer::{RUNNER_FIELDS, SHARED_FIELDS};
+use crate::json::{Object, shorten};
+use crate::line::FaultKind;
+use crate::read::{FAULT_FIELDS, INPUTS, STEP_FIELDS, VERDICT_FIELDS};
+use flotilla_types::internal::similar;
+use serde_json::Deserializer;
+
+/// Each brace may cost a pass over the line, so only the first ones are tried.
+const MAX_BRACES: usize = 16;
+/// With `at`, one of these makes an object a line of a trace.
+const SUBJECTS: [&str; 3] = ["node", "fault", "failed"];
+
+pub enum Found<'a> {
+    /// With the logger's prefix.
+    Own(&'a str, Object<'a>),
+    /// With what is wrong.
+    Similar(String),
+    Other,
+}
+
+pub fn find(line: &str) -> Result<Found<'_>, String> {
+    // `rest` begins after the last valid object.
+    let (mut found, mut rest) = (Found::Other, 0);
+    for (start, _) in line.match_indices('{').take(MAX_BRACES) {
+        if start < rest {
+            continue;
+        }
+        let (prefix, json) = line.split_at(start);
+        let mut objects = Deserializer::from_str(json).into_iter::<Object>();
+        let Some(Ok(object)) = objects.next() else {
+            // Otherwise the brace is part of a prefix, like `node{id=1}: `.
+            if json[1..].trim_start().starts_with('"')
+                && is_own(|field| json.contains(&format!("\"{field}\"")))
+            {
+                Object::parse(json)?;
+            }
+            continue;
+        };
+        let end = start + objects.byte_offset();
+        if is_own(|field| object.gives(field)) {
+            return match (
+                line[end..].trim(),
+                resembles_text(&line[rest..start]),
+                found,
+            ) {
+                ("", false, Found::Other) => Ok(Found::Own(prefix, object)),
+                _ => Err("it must have one JSON object, and nothing after it".into()),
+            };
+        }
+        if resembles_text(&line[rest..start]) {
+            break;
+        }
+        if resembles(&object) {
+            found = Found::Similar(what_it_lacks(&object));
+        }
+        rest = end;
+    }
+    Ok(match resembles_text(&line[rest..]) {
+        true => {
+            Found::Similar("it must be valid JSON in one line, with straight double quotes".into())
+        }
+        false => found,
+    })
+}
+
+fn is_own(has: impl Fn(&str) -> bool) -> bool {
+    has("raft_trace") || (has("at") && SUBJECTS.into_iter().any(has))
+}
+
+fn known_fields() -> impl Iterator<Item = &'static str> {
+    let all = [
+        &STEP_FIELDS[..],
+        &SHARED_FIELDS,
+        &FAULT_FIELDS,
+        &VERDICT_FIELDS,
+    ];
+    all.into_iter().flatten().copied()
+}
+
+/// It says when or what, in the words of a trace, and most of its fields are like those of one.
+fn resembles(object: &Object) -> bool {
+    let (mut has_time, mut says_what) = (false, false);
+    for (field, raw) in object.iter() {
+        let value = raw.get();
+        let is = |name: &str| value.trim_matches('"').eq_ignore_ascii_case(name);
+        match field.trim().to_ascii_lowercase().as_str() {
+            "at" => has_time = value.parse::<f64>().is_ok(),
+            // An input of the protocol, which a harness may log, has `do` too.
+            "do" if INPUTS.into_iter().any(is) && !object.has("random") => return true,
+            "fault" => says_what |= FaultKind::ALL.map(FaultKind::name).into_iter().any(is),
+            "failed" => says_what |= value.starts_with('"'),
+            _ => {}
+        }
+    }
+    let known = || {
+        object
+            .iter()
+            .filter_map(|(field, _)| similar(field, known_fields()))
+            .count()
+    };
+    let all = object.iter().count();
+    (says_what && 2 * known() >= all) || (has_time && 2 * known() > all)
+}
+
+/// For text that is no JSON: a line that is cut off or indented, or an object as Python or JavaScript prints it.
+fn resembles_text(text: &str) -> bool {
+    let quotes = ['"', '\'', '“', '”', '‘', '’'];
+    let (mut has_time, mut says_what) = (false, false);
+    for (before, value) in text.split(':').zip(text.split(':').skip(1)) {
+        let field = before.rsplit(['{', ',']).next().unwrap_or_default().trim();
+        match field.trim_matches(quotes) {
+            "at" if value.trim_start().starts_with(|c: char| c.is_ascii_digit()) => {
+                has_time = true;
+                says_what |= field == "\"at\"";
+            }
+            "do" | "fault" | "failed" => says_what = true,
+            _ => {}
+        }
+    }
+    has_time && says_what
+}
+
+fn what_it_lacks(object: &Object) -> String {
+    let lacks = match (object.gives("at"), object.has("do")) {
+        (false, _) => "`at`",
+        (true, true) => "`node`",
+        (true, false) => "`node`, `fault` or `failed`",
+    };
+    match object.first_unknown(&[&Vec::from_iter(known_fields()), &RUNNER_FIELDS]) {
+        Some(field) => format!(
+            "it lacks {lacks}, and has the unknown field \"{}\"",
+            shorten(field, 40)
+        ),
+        None => format!("it lacks {lacks}"),
+    }
+}

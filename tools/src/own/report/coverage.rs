@@ -1,0 +1,87 @@
+//! What was checked, and what a good verdict does not cover.
+
+use super::{Outcome, printable};
+use crate::own::args::TestRaftArgs;
+use crate::own::plan::fault_kinds;
+use crate::own::survey::Survey;
+use flotilla_core::trace::internal::{Check, FaultKind, Field, Fields, Network};
+use flotilla_core::types::words::list;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Which checks run, and what the others lack.
+pub fn checks(args: &TestRaftArgs, on: &[Check], fields: Fields) -> String {
+    let all = Check::ALL.len();
+    if on.len() == all {
+        return format!("All {all} checks can run.");
+    }
+    let mut off = BTreeMap::<String, Vec<&str>>::new();
+    for check in Check::ALL.into_iter().filter(|check| !on.contains(check)) {
+        let why = match check.lacks(fields).next() {
+            _ if args.trace.is_some() && check.needs_runner() => {
+                "Only for a running program".into()
+            }
+            Some(field) if !args.omits_check(check) => format!("Without `{}`", field.name()),
+            _ => "Left out".into(),
+        };
+        off.entry(why).or_default().push(check.id());
+    }
+    let off = String::from_iter(
+        off.iter()
+            .map(|(why, ids)| format!("\n  {why}: {}", ids.join(", "))),
+    );
+    format!("{} of {all} checks can run. These are off:{off}", on.len())
+}
+
+pub fn summary(on: &[Check], fields: Fields, has_failed: bool) -> Value {
+    let lacks = |check: Check| Vec::from_iter(check.lacks(fields).map(|field| field.name()));
+    let off = Check::ALL.into_iter().filter(|check| !on.contains(check));
+    json!({
+        "verdict": if has_failed { "failed" } else { "survived" },
+        "checks": Vec::from_iter(on.iter().map(|check| check.id())),
+        "off": BTreeMap::from_iter(off.map(|check| (check.id(), lacks(check)))),
+        "failure": null,
+    })
+}
+
+/// Like `Trace::not_covered`, for all runs of a search.
+pub fn not_covered(args: &TestRaftArgs, survey: &Survey, outcome: &Outcome) -> Vec<String> {
+    let (seen, fields) = (&outcome.seen, survey.traits.fields);
+    let mut gaps = seen.coverage.gaps();
+    if let (Some(gap), Some(advice)) = (gaps.last_mut(), &survey.advice.snapshots)
+        && !seen.coverage.takes_snapshot
+    {
+        *gap += &format!(" {advice}");
+    }
+    if !seen.fields.has(Field::Apply) && !args.omits_check(Check::Progress) {
+        gaps.push("No answer has `apply`. If your program leaves out an empty one, it never applies a command.".into());
+    }
+    let lacking = BTreeSet::from_iter(Check::ALL.into_iter().flat_map(|check| check.lacks(fields)));
+    for field in lacking.into_iter().filter(|field| seen.fields.has(*field)) {
+        gaps.push(format!(
+            "`{}` is not checked, because only later runs have it. Give it in every answer.",
+            field.name()
+        ));
+    }
+    let faults = survey.choices(args).faults;
+    let unused = Vec::from_iter(
+        fault_kinds()
+            .filter(|kind| !faults.contains(kind))
+            .map(FaultKind::name),
+    );
+    if !unused.is_empty() {
+        gaps.push(format!("These faults are left out: {}.", list(unused)));
+    }
+    if survey.setup.network == Network::Ordered {
+        gaps.push("No message overtakes another.".into());
+    }
+    gaps.extend_from_slice(&outcome.missed_actions);
+    gaps
+}
+
+/// The lines that follow a good verdict.
+pub fn text(gaps: &[String]) -> String {
+    let heading = gaps.first().map(|_| "\nNot covered:".into());
+    let lines = gaps.iter().map(|gap| format!("\n  {}", printable(gap)));
+    heading.into_iter().chain(lines).collect()
+}
