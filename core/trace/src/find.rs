@@ -81,19 +81,25 @@ fn known_fields() -> impl Iterator<Item = &'static str> {
     all.into_iter().flatten().copied()
 }
 
-/// It says when or what, in the words of a trace, and most of its fields are like those of one.
+/// It says what happens in the words of a trace, or hints at that and has mostly the fields of one.
 fn resembles(object: &Object) -> bool {
-    let (mut has_time, mut says_what) = (false, false);
+    // An input of the protocol, which a harness may log, has `do` too.
+    if object.has("random") {
+        return false;
+    }
+    let faults = FaultKind::ALL.map(FaultKind::name);
+    let (mut hints, mut says_what) = (false, false);
     for (field, raw) in object.iter() {
-        let value = raw.get();
-        let is = |name: &str| value.trim_matches('"').eq_ignore_ascii_case(name);
+        let value = raw.get().trim_matches('"');
+        let is = |name: &str| value.eq_ignore_ascii_case(name);
         match field.trim().to_ascii_lowercase().as_str() {
-            "at" => has_time = value.parse::<f64>().is_ok(),
-            // An input of the protocol, which a harness may log, has `do` too.
-            "do" if INPUTS.into_iter().any(is) && !object.has("random") => return true,
-            "fault" => says_what |= FaultKind::ALL.map(FaultKind::name).into_iter().any(is),
-            "failed" => says_what |= value.starts_with('"'),
-            _ => {}
+            "at" => hints |= value.starts_with(|c: char| c.is_ascii_digit()),
+            "do" if INPUTS.into_iter().any(is) => return true,
+            "do" => hints = true,
+            "fault" => says_what |= faults.into_iter().any(is),
+            "failed" => says_what |= raw.get().starts_with('"'),
+            other if faults.contains(&other) => says_what |= object.has("at"),
+            _ => hints |= INPUTS.into_iter().any(is),
         }
     }
     let known = || {
@@ -103,25 +109,30 @@ fn resembles(object: &Object) -> bool {
             .count()
     };
     let all = object.iter().count();
-    (says_what && 2 * known() >= all) || (has_time && 2 * known() > all)
+    (says_what && 2 * known() >= all) || (hints && 2 * known() > all)
 }
 
 /// For text that is no JSON: a line that is cut off or indented, or an object as Python or JavaScript prints it.
 fn resembles_text(text: &str) -> bool {
     let quotes = ['"', '\'', '“', '”', '‘', '’'];
-    let (mut has_time, mut says_what) = (false, false);
-    for (before, value) in text.split(':').zip(text.split(':').skip(1)) {
+    let (mut has_place, mut says_what) = (false, false);
+    let is_step = text.contains("node") && !text.contains("random");
+    let parts = || text.split([':', '=']);
+    for (before, value) in parts().zip(parts().skip(1)) {
         let field = before.rsplit(['{', ',']).next().unwrap_or_default().trim();
+        let is_number = value.trim_start().starts_with(|c: char| c.is_ascii_digit());
         match field.trim_matches(quotes) {
-            "at" if value.trim_start().starts_with(|c: char| c.is_ascii_digit()) => {
-                has_time = true;
-                says_what |= field == "\"at\"";
+            "at" if is_number && field == "\"at\"" => return true,
+            "at" => has_place |= is_number,
+            "do" => {
+                says_what = true;
+                has_place |= is_step;
             }
-            "do" | "fault" | "failed" => says_what = true,
+            "fault" | "failed" => says_what = true,
             _ => {}
         }
     }
-    has_time && says_what
+    has_place && says_what
 }
 
 fn what_it_lacks(object: &Object) -> String {

@@ -4,11 +4,11 @@ use crate::answer::{self, RUNNER_FIELDS, SHARED_FIELDS};
 use crate::check::{Check, Field, Fields};
 use crate::find::{Found, find};
 use crate::json::{self, Object, WHOLE, Whole};
-use crate::line::{Event, Fault, FaultKind, Header, Input, Line, Step, Verdict};
+use crate::line::{Event, Fault, FaultKind, Header, Input, Line, Role, Step, Verdict};
 use crate::trace::Trace;
 use crate::warning::Warnings;
 use flotilla_types::words::list;
-use flotilla_types::{Duration, Instant, Term};
+use flotilla_types::{Duration, Instant};
 use serde_json::value::RawValue;
 use std::collections::BTreeSet;
 use std::fmt::Arguments;
@@ -77,6 +77,7 @@ impl Trace {
 struct Reader {
     trace: Option<Trace>,
     source: Source,
+    terms: Terms,
     /// Some test runners print all output as comments.
     has_header_in_comment: bool,
 }
@@ -139,7 +140,7 @@ impl Reader {
             (Some(_), true) => return Err("a second trace begins here. Keep one in a file".into()),
             (None, false) => warnings
                 .doubt("it comes before the line with `raft_trace`, which must be the first"),
-            (Some(trace), false) => push(trace, &object, warnings)?,
+            (Some(trace), false) => push(trace, &object, &mut self.terms, warnings)?,
         }
         if is_comment && !self.has_header_in_comment {
             warnings
@@ -149,7 +150,32 @@ impl Reader {
     }
 }
 
-fn push(trace: &mut Trace, object: &Object, warnings: &mut Warnings) -> Result<(), String> {
+/// A leader that never gave its term would lead term 0, where it meets no other leader.
+#[derive(Default)]
+struct Terms {
+    given: [bool; MAX_SERVERS],
+    leader_without: Option<usize>,
+}
+
+impl Terms {
+    fn note(&mut self, step: &Step, trace: &Trace, warnings: &mut Warnings) {
+        self.given[step.node] |= step.change.term.is_some();
+        if step.change.role == Some(Role::Leader) && !self.given[step.node] {
+            self.leader_without = Some(step.node);
+        }
+        if let Some(node) = self.leader_without.take_if(|_| self.given.contains(&true)) {
+            let name = &trace.header().nodes[node];
+            warnings.doubt(format!("{name} leads, but has given no `term`"));
+        }
+    }
+}
+
+fn push(
+    trace: &mut Trace,
+    object: &Object,
+    terms: &mut Terms,
+    warnings: &mut Warnings,
+) -> Result<(), String> {
     let number = trace.lines().len();
     if number == MAX_LINES {
         return Err(format!("a trace has at most {MAX_LINES} lines"));
@@ -165,8 +191,8 @@ fn push(trace: &mut Trace, object: &Object, warnings: &mut Warnings) -> Result<(
             trace.add_fields(Fields::default().with(Field::Command));
         }
         let after = trace.before(step.node, number).after(step);
-        if after.leads() && after.term == Term::ZERO && trace.fields().has(Field::Term) {
-            warnings.warn("the server leads term 0. Is `term` missing?");
+        if trace.header().plan.is_none() {
+            terms.note(step, trace, warnings);
         }
         if !after.leads()
             && step

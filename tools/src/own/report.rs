@@ -86,8 +86,10 @@ impl<'a> Report<'a> {
             (None, Some(time)) => format!("Without faults, a leader is elected after {time} ms. "),
             (None, None) => String::new(),
         };
-        self.say(&(speed + &checks(self.args, survey.checks(), survey.traits.fields)));
-        if !survey.traits.stores {
+        if survey.is_complete {
+            self.say(&(speed + &checks(self.args, survey.checks(), survey.traits.fields)));
+        }
+        if survey.is_complete && !survey.traits.stores {
             self.say("No server is restarted, because the program uses neither `store` nor its `folder`.");
         }
         if survey.traits.past_wakes > USUAL_PAST_WAKES {

@@ -19,6 +19,8 @@ const ASSUMED_UNIT: u64 = 500;
 pub struct Survey {
     pub traits: Traits,
     pub advice: Advice,
+    /// If the first run ends early, the program has not shown all its traits.
+    pub is_complete: bool,
     pub setup: Setup,
     /// The medians of the runs without faults.
     pub applied_after: Option<u64>,
@@ -73,6 +75,7 @@ impl Survey {
         };
         Survey {
             traits,
+            is_complete: first.failed.is_none(),
             advice: first.advice.clone(),
             setup,
             applied_after: None,

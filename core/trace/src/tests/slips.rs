@@ -116,6 +116,14 @@ fn a_line_in_doubt_ends_the_checks_also_in_a_copy() {
         (SECOND.replace('"', "”"), "valid JSON"),
         (SECOND.replace('"', ""), "valid JSON"),
         (SECOND.replace(',', ",\n  "), "in one line"),
+        (SECOND.replace("\"term\":1,", ""), "has given no `term`"),
+        (
+            SECOND.replace("at", "t").replace("do", "action"),
+            "lacks `at`",
+        ),
+        (SECOND.replace("at", "t").replace('}', ",}"), "valid JSON"),
+        (r#"{"at":2,"crash":"n1"}"#.into(), "unknown field \"crash\""),
+        (SECOND.replace('"', "").replace(':', "="), "valid JSON"),
         (SECOND[1..].into(), "valid JSON"),
         (SECOND[..11].into(), "valid JSON"),
         (format!("// {SECOND}"), "no comments"),
@@ -174,7 +182,6 @@ fn a_value_without_an_effect_gets_one_warning() {
         ("n2 'store':1", "a trace has no use for `store`"),
         ("n2 'term':1,'term':1", "`term` is given twice"),
         ("n2 'match':{'n1':1}", "`match` has no effect"),
-        ("n2 'role':'leader'", "the server leads term 0"),
         (
             "'fault':'heal','on':['n1']",
             "a fault \"heal\" has no use for `on`",
