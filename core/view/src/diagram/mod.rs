@@ -296,11 +296,13 @@ fn bands(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<BandView>
     else {
         return bands;
     };
-    let mut open: Vec<(Instant, LaneState)> = Vec::new();
+    let mut open: Vec<(Instant, Option<LaneState>)> = Vec::new();
     open.extend(first.states.iter().map(|state| (from, *state)));
-    let mut close = |lane: usize, (since, state): (Instant, LaneState), until: Instant| {
+    let mut close = |lane: usize, (since, state): (Instant, Option<LaneState>), until: Instant| {
         let (since, until) = (since.max(from), until.min(to));
-        if since < until {
+        if let Some(state) = state
+            && since < until
+        {
             bands.push(BandView {
                 lane: lane as u32,
                 from: since.0,
@@ -314,7 +316,7 @@ fn bands(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<BandView>
     for change in role_changes.filter(|change| change.time >= first.begins && change.time <= to) {
         let lane = change.lane as usize;
         close(lane, open[lane], change.time);
-        open[lane] = (change.time, change.state);
+        open[lane] = (change.time, Some(change.state));
     }
     for (lane, state) in open.into_iter().enumerate() {
         close(lane, state, to);

@@ -130,11 +130,6 @@ pub(crate) struct LaneState {
     pub term: u64,
 }
 
-const NOT_ADDED: LaneState = LaneState {
-    role: BandRole::Down,
-    term: 0,
-};
-
 impl LaneState {
     fn of(node: &Node) -> LaneState {
         let (role, term) = match node.status() {
@@ -172,8 +167,8 @@ pub(crate) struct Slice {
     pub ends: Instant,
     /// When the first of its messages was sent.
     pub earliest: Instant,
-    /// At its start, like `cuts`.
-    pub states: Vec<LaneState>,
+    /// At its start, like `cuts`. None for a server that is added later.
+    pub states: Vec<Option<LaneState>>,
     pub cuts: SmallSet<(u16, u16)>,
     pub arrows: Vec<Arrow>,
     pub marks: Vec<Mark>,
@@ -190,12 +185,7 @@ impl Slice {
             ends: world.now(),
             earliest: world.now(),
             states: (0..lanes.servers)
-                .map(|lane| {
-                    world
-                        .nodes()
-                        .get(usize::from(lane))
-                        .map_or(NOT_ADDED, LaneState::of)
-                })
+                .map(|lane| world.nodes().get(usize::from(lane)).map(LaneState::of))
                 .collect(),
             cuts: cuts(lanes, world),
             arrows: Vec::new(),
@@ -219,7 +209,7 @@ fn cuts(lanes: Lanes, world: &World) -> SmallSet<(u16, u16)> {
 pub(super) struct Writer {
     pub slice: Slice,
     lanes: Lanes,
-    states: Vec<LaneState>,
+    states: Vec<Option<LaneState>>,
     cuts: SmallSet<(u16, u16)>,
     /// Of messages in flight.
     labels: SmallMap<MessageId, Arc<str>>,
@@ -298,8 +288,8 @@ impl Writer {
     fn record_changes(&mut self, world: &World, time: Instant) {
         for (lane, node) in world.nodes().iter().enumerate() {
             let state = LaneState::of(node);
-            if self.states[lane] != state {
-                self.states[lane] = state;
+            if self.states[lane] != Some(state) {
+                self.states[lane] = Some(state);
                 let lane = lane as u16;
                 self.slice
                     .role_changes

@@ -14,7 +14,7 @@ pub(super) fn slice(run: &Run, network: &Network) -> Slice {
         begins: Instant::ZERO,
         ends: Instant(run.end()),
         earliest: Instant::ZERO,
-        states: vec![state(run, &Server::default()); run.names().len()],
+        states: vec![Some(state(run, &Server::default())); run.names().len()],
         cuts: SmallSet::new(),
         arrows: arrows(run, network),
         marks: (0..run.len()).filter_map(|line| mark(run, line)).collect(),

@@ -199,6 +199,9 @@ fn every_view_follows_a_server_that_is_added_and_going_back_takes_it_away() {
         assert_eq!(session.comparison().servers.len(), servers as usize);
         assert_eq!(session.window(&query).servers, 4);
     }
+    let bands = session.window(&query).bands;
+    let first = bands.iter().find(|it| it.lane == 3);
+    assert_eq!(first.map(|it| it.from), Some(1_000_000));
     let needed = "the action \"n4 crashed\" is on a server that would not exist yet, but must be taken back or moved first";
     assert_eq!(
         session
