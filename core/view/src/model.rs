@@ -67,7 +67,7 @@ pub use logs::{
 };
 pub use message::{Field, MessageDetail, MessageView};
 pub use network::{
-    CatchUpView, LinkEnds, LinkValues, StageLink, StageNetwork, StageServer, StageSite,
+    CatchUpView, LinkEnds, LinkValues, StageLink, StageNetwork, StageServer, StageSide, StageSite,
 };
 pub use prompt::{ExchangeView, PromptView, RedisCommandInfo};
 pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};

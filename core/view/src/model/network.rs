@@ -12,12 +12,29 @@ border! {
         pub links: Vec<StageLink>,
         /// What `[network]` says.
         pub usual: LinkValues,
+        /// Of a partition, by their first servers. Empty unless exactly the links between them fail.
+        pub sides: Vec<StageSide>,
+    }
+
+    #[non_exhaustive]
+    pub struct StageSide {
+        pub servers: Vec<u32>,
+        /// It has a leader that can commit, or will elect one.
+        pub majority: bool,
+        /// Of the voters: `3 of 5`, `2 of 5 running`.
+        pub share: String,
+        /// `can write`, `no majority`.
+        pub can: &'static str,
+        /// None of its servers runs.
+        pub is_down: bool,
     }
 
     #[non_exhaustive]
     pub struct StageSite {
         pub name: String,
         pub servers: Vec<u32>,
+        /// What it can do in a partition between sites, the longest form first: `3 of 5, can write`.
+        pub labels: Vec<String>,
     }
 
     #[non_exhaustive]

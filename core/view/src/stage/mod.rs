@@ -6,6 +6,7 @@
 pub(crate) mod caches;
 mod catch_up;
 pub(crate) mod network;
+pub(crate) mod partition;
 mod recent;
 
 use crate::explain::cache::{command_text, told};

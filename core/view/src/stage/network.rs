@@ -1,6 +1,7 @@
 //! Sites and links, with their values and how full they are.
 
 use super::catch_up::progress;
+use super::partition;
 use crate::explain::{list, span};
 use crate::model::{LinkEnds, LinkValues, StageLink, StageNetwork, StageSite};
 use flotilla_raft::ProgressState;
@@ -16,8 +17,14 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
     let mut sites = Vec::from_iter(network.sites().iter().map(|(name, nodes)| StageSite {
         name: name.clone(),
         servers: nodes.iter().map(|it| it.0).collect(),
+        labels: Vec::new(),
     }));
     sites.sort_by_key(|site| site.servers.iter().min().copied());
+    let sides = partition::of_world(world, now);
+    let labeled = |site: &StageSite| StageSite {
+        labels: partition::site_labels(site, &sites, &sides),
+        ..site.clone()
+    };
     let connections = sites.iter().enumerate().flat_map(|(place, one)| {
         let others = sites[place + 1..].iter();
         others.map(|other| Route::Connection(one.name.clone(), other.name.clone()))
@@ -33,7 +40,8 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
     StageNetwork {
         links: routes.map(|route| link(world, route, now)).collect(),
         usual: values(&usual),
-        sites,
+        sites: sites.iter().map(labeled).collect(),
+        sides,
     }
 }
 

@@ -203,7 +203,7 @@ impl TraceSession {
 
     #[must_use]
     pub fn stage(&self) -> StageView {
-        screen::stage(&self.run, self.step())
+        screen::stage(&self.run, self.step(), &self.network.cuts_at(self.time))
     }
 
     pub fn changed_logs(&mut self) -> Option<&LogsView> {

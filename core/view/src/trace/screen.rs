@@ -4,15 +4,16 @@ use super::run::Run;
 use crate::logs::entries::{push, range_text};
 use crate::model::trace::TraceNodeDetail;
 use crate::model::{
-    BarView, EntriesLook, EntriesView, EntryView, LinkValues, LogRow, LogsView, MembershipView,
-    NodeStatus, NodeView, PositionView, ProgressView, ServerLog, StageEntry, StageNetwork,
-    StageServer, StageView, Tone,
+    BarView, CutView, EntriesLook, EntriesView, EntryView, LinkValues, LogRow, LogsView,
+    MembershipView, NodeStatus, NodeView, PositionView, ProgressView, ServerLog, StageEntry,
+    StageNetwork, StageServer, StageView, Tone,
 };
 use crate::screen::empty_node;
+use crate::stage::partition;
 use flotilla_raft::Standing;
 use flotilla_replica::RoleKind;
 use flotilla_trace::internal::{Entry, Field, Log, Role, Server, shorten};
-use flotilla_types::Index;
+use flotilla_types::{Index, Instant};
 use std::collections::BTreeMap;
 
 /// The newest entries of a log are told apart, and the rest is counted.
@@ -104,7 +105,7 @@ fn servers(run: &Run, step: usize) -> impl Iterator<Item = &Server> {
     (0..run.names().len()).map(move |node| run.trace.before(node, step))
 }
 
-pub(super) fn stage(run: &Run, step: usize) -> StageView {
+pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
     // In a faulty Raft, one index and term can have two commands. Then its cells name neither.
     let mut known: BTreeMap<(u64, u64), Option<String>> = BTreeMap::new();
     for (index, entry) in servers(run, step).flat_map(|it| newest(&it.log, ENTRIES_WITH_COMMANDS)) {
@@ -129,6 +130,11 @@ pub(super) fn stage(run: &Run, step: usize) -> StageView {
         is_throttled: false,
         catch_up: None,
     };
+    let voters = (0..run.names().len()).map(|place| partition::Server {
+        view: node(run, place, step),
+        is_stalled: false,
+        may_campaign: true,
+    });
     StageView {
         keys: Vec::new(),
         caches: Vec::new(),
@@ -144,6 +150,7 @@ pub(super) fn stage(run: &Run, step: usize) -> StageView {
             sites: Vec::new(),
             links: Vec::new(),
             usual: LinkValues::default(),
+            sides: partition::sides(voters, cuts, |_, _| false, Instant::ZERO),
         },
     }
 }
