@@ -22,7 +22,7 @@ async function edit(page: Page): Promise<void> {
   await open(page);
   await drop(page, 'small.toml', `# My note\n${SMALL}`);
   await command(page, 'Edit as text');
-  await field(page).click();
+  await expect(field(page)).toBeFocused();
   await page.keyboard.press('ControlOrMeta+End');
 }
 

@@ -97,6 +97,10 @@ const FUNCTIONS: Record<string, string> = {
   'membership change': 'n1: Members',
   increment: 'c1: Send a request',
   'hit rate': 'c1: Workload',
+  'hit ratio': 'Show Charts',
+  flap: 'Cut links',
+  'snapshot interval': 'Setting: Entries',
+  'crash the primary': 'Crash the leader',
   model: 'Model',
   // Views, lessons, tests.
   'space-time': 'Show Sequence',

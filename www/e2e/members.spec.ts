@@ -1,5 +1,6 @@
 /** Members and leadership change by hand. */
 import {
+  accessible,
   card,
   choose,
   drop,
@@ -49,6 +50,7 @@ test('a server is removed, and its number is never used again', async ({ page })
 test('a leader shuts down', async ({ page }) => {
   const changes = page.getByRole('status', { name: 'Changes in progress' });
   await card(page, first, 'More');
+  await accessible(page, 'a menu that scrolls');
   await choose(page, 'Shut down');
   await expect(changes).toContainText(`Shutting down: n${first}`);
   await playUntil(page, async () => {

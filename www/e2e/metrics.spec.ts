@@ -3,6 +3,7 @@ import type { Page } from '@playwright/test';
 import {
   accessibleInBothThemes,
   BUSY,
+  command,
   drop,
   expect,
   fits,
@@ -48,6 +49,10 @@ test('ten charts fit the stage, and show the numbers of the moment shown', async
   await expect(number(page, 'hits')).toHaveText(/^\d+%$/);
   await goTo(page, 300_000);
   await expect(number(page, 'hits')).toHaveText('–');
+  await goTo(page, 2_900_000);
+  const overall = await number(page, 'hits').textContent();
+  await command(page, 'c1: Workload');
+  await expect(page.locator('[data-hits]')).toContainText(`now, ${overall} of`);
 });
 
 test('the line in the charts is the position of the timeline, and can be dragged', async ({

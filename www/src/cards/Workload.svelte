@@ -6,7 +6,8 @@ import { formatCount } from '../drawing/words';
 import HitRate from './HitRate.svelte';
 import { askPolicy } from './policy.svelte';
 
-const { session } = getPage();
+const page = getPage();
+const { session } = page;
 const { shown, actions } = session;
 
 const DISTRIBUTIONS = [
@@ -74,7 +75,12 @@ function evictBy(chosen: EvictionPolicy): void {
       : { do: 'configure_cache', policy: chosen },
   );
 }
+function showWindow(): void {
+  page.wantedSetting = 'clients.window';
+  page.panel.open('settings');
+}
 const busy = $derived(shown.clients.filter((client) => client.hasWorkload).length);
+const queued = $derived(shown.clients.reduce((sum, client) => sum + client.queued, 0));
 </script>
 
 <p class="soft small">
@@ -110,12 +116,19 @@ const busy = $derived(shown.clients.filter((client) => client.hasWorkload).lengt
     >Keys <input type="number" min="1" max="10000" required bind:value={keys}></label
   >
   <label class="labeled">
-    Requests per second
+    Requests per second, at most
     <input type="number" min="1" max="1000" required bind:value={rate}>
   </label>
   <label class="labeled"
     >Reads, % <input type="number" min="0" max="100" required bind:value={reads}></label
   >
+  <p class="soft small">
+    The rate is for each client. It waits for its answers, so it sends less if they are slow.
+    <button type="button" class="link" onclick={showWindow}>Send more at once</button>
+    {#if busy > 0}
+      <br>Not sent yet: <span class="num">{formatCount(queued, 'request')}</span>
+    {/if}
+  </p>
   <label class="labeled">
     Kind of read
     <select bind:value={path}>
@@ -183,6 +196,12 @@ form {
   gap: 12px;
   padding-top: 16px;
   border-top: 1px solid var(--line);
+}
+form p {
+  grid-column: 1 / -1;
+}
+.link {
+  font-size: inherit;
 }
 .check {
   display: flex;

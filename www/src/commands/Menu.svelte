@@ -52,6 +52,42 @@ function close(): void {
   </DropdownMenu.Item>
 {/snippet}
 
+{#snippet entries()}
+  {#each menu.entries as entry, place (place)}
+    {#if entry === 'column'}
+      <div class="menu-column"></div>
+    {:else if entry === 'line'}
+      <DropdownMenu.Separator class="menu-line" />
+    {:else if 'heading' in entry}
+      <div class="menu-heading">{entry.heading}</div>
+    {:else if 'text' in entry}
+      <p class="menu-text">{entry.text}</p>
+    {:else if entry.entries}
+      <DropdownMenu.Sub>
+        <DropdownMenu.SubTrigger class="menu-item" disabled={entry.disabled ?? false}>
+          {@render content(entry)}
+          <ChevronRight />
+        </DropdownMenu.SubTrigger>
+        <DropdownMenu.SubContent class="menu floats" sideOffset={10} alignOffset={-8}>
+          <div class="menu-heading of-sheet">{entry.name}</div>
+          {#each entry.entries as choice (choice.name)}
+            <DropdownMenu.Item class="menu-item" onSelect={() => void choice.run?.()}>
+              {@render content(choice)}
+            </DropdownMenu.Item>
+          {/each}
+        </DropdownMenu.SubContent>
+      </DropdownMenu.Sub>
+    {:else if entry.before}
+      <div class="menu-row">
+        <span>{entry.before}</span>
+        {@render choice(entry)}
+      </div>
+    {:else}
+      {@render choice(entry)}
+    {/if}
+  {/each}
+{/snippet}
+
 <DropdownMenu.Root open onOpenChange={(open) => !open && close()}>
   <DropdownMenu.Portal>
     <DropdownMenu.Content
@@ -67,39 +103,12 @@ function close(): void {
         if (menu.at instanceof HTMLElement && openedByKey) menu.at.focus();
       }}
     >
-      {#each menu.entries as entry, place (place)}
-        {#if entry === 'column'}
-          <div class="menu-column"></div>
-        {:else if entry === 'line'}
-          <DropdownMenu.Separator class="menu-line" />
-        {:else if 'heading' in entry}
-          <div class="menu-heading">{entry.heading}</div>
-        {:else if 'text' in entry}
-          <p class="menu-text">{entry.text}</p>
-        {:else if entry.entries}
-          <DropdownMenu.Sub>
-            <DropdownMenu.SubTrigger class="menu-item" disabled={entry.disabled ?? false}>
-              {@render content(entry)}
-              <ChevronRight />
-            </DropdownMenu.SubTrigger>
-            <DropdownMenu.SubContent class="menu floats" sideOffset={10} alignOffset={-8}>
-              <div class="menu-heading of-sheet">{entry.name}</div>
-              {#each entry.entries as choice (choice.name)}
-                <DropdownMenu.Item class="menu-item" onSelect={() => void choice.run?.()}>
-                  {@render content(choice)}
-                </DropdownMenu.Item>
-              {/each}
-            </DropdownMenu.SubContent>
-          </DropdownMenu.Sub>
-        {:else if entry.before}
-          <div class="menu-row">
-            <span>{entry.before}</span>
-            {@render choice(entry)}
-          </div>
-        {:else}
-          {@render choice(entry)}
-        {/if}
-      {/each}
+      {#snippet child({ props, wrapperProps })}
+        <!-- It is outside of the page's landmarks, and a long one scrolls, which needs a stop for keys. -->
+        <section {...wrapperProps} aria-label="Menu">
+          <div {...props} role="menu" tabindex="0">{@render entries()}</div>
+        </section>
+      {/snippet}
     </DropdownMenu.Content>
   </DropdownMenu.Portal>
 </DropdownMenu.Root>

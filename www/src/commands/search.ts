@@ -22,6 +22,7 @@ import type { Icon } from '../ui/icon';
 import { clusterResults } from './cluster';
 import { COMMANDS, command, hasKey, isOffered, takeBackName } from './commands';
 import { faultChoices, faultName, SERVER_FAULTS } from './faults';
+import { reworded } from './synonyms';
 
 export interface SearchResult {
   name: string;
@@ -182,6 +183,7 @@ function allResults(page: Page): SearchResult[] {
     table.settings.map((one) => ({
       name: `Setting: ${settingName(one.name)}`,
       icon: Sliders,
+      about: one.path,
       keywords: `${one.path} ${one.about}`,
       run: () => {
         page.wantedSetting = one.path;
@@ -301,12 +303,14 @@ export function search(page: Page, text: string): SearchResult[] {
   // Whoever asks for the rules gets all of them.
   const max =
     MAX_RESULTS + (/^(the )?rules?$/.test(words.join(' ')) ? ruleResults(page).length : 0);
+  const wordings = [words, ...reworded(words.join(' ')).map((other) => other.split(' '))];
   const results = allResults(page)
     .flatMap((found) => {
-      const rank = rankOf(found, words);
-      return rank === undefined ? [] : [{ found, rank }];
+      const ranks = wordings.map((one) => rankOf(found, one));
+      const wording = ranks.findIndex((rank) => rank !== undefined);
+      return wording < 0 ? [] : [{ found, isReworded: wording > 0, rank: ranks[wording] ?? 0 }];
     })
-    .sort((a, b) => a.rank - b.rank)
+    .sort((a, b) => Number(a.isReworded) - Number(b.isReworded) || a.rank - b.rank)
     .slice(0, max)
     .map(({ found }) => found);
   return withRedisCommand(page, text, results, max);

@@ -35,7 +35,7 @@ export function hitRateCurve(found: HitsView, width: number, height: number): Hi
   };
 }
 
-function hitRate(hits: readonly number[], misses: readonly number[]) {
+export function hitRate(hits: readonly number[], misses: readonly number[]) {
   const sum = (of: readonly number[]): number => of.reduce((total, one) => total + one, 0);
   const [found, missed] = [sum(hits), sum(misses)];
   const reads = found + missed;

@@ -23,7 +23,7 @@ export function changeText(members: MembershipView): string | undefined {
     return `Joint consensus: majorities of ${serverNames(members.outgoing)} and of ${serverNames(members.voters)} must both agree.`;
   }
   if (members.votesOnHold.length > 0) {
-    return `${serverNames(members.votesOnHold)} may lack data of this cluster: the vote is on hold until the server has caught up.`;
+    return `${serverNames(members.votesOnHold)} may lack data: the vote is on hold until the server has caught up.`;
   }
   if (members.nextVoters) {
     const coming = members.nextVoters.filter((id) => !members.voters.includes(id));

@@ -36,6 +36,12 @@ $effect(() => {
 });
 $effect(() => current && field?.markProblems(current));
 $effect(() => current && field?.markLine(lastAction));
+let hasBegun = false;
+$effect(() => {
+  if (hasBegun || !current || !field) return;
+  hasBegun = true;
+  field.begin(error?.from ?? lastAction ?? current.actions[0]?.[1]);
+});
 
 /** Returns whether the text is right, and still in the field. */
 async function check(): Promise<boolean> {

@@ -13,6 +13,7 @@ import { setDiagnostics } from '@codemirror/lint';
 import { StateEffect, StateField } from '@codemirror/state';
 import { Decoration, type DecorationSet, EditorView, keymap, lineNumbers } from '@codemirror/view';
 import type { CheckedText, CompletionView, MarkedText } from '../core/core';
+import { phone } from '../ui/phone';
 
 export interface FieldOwner {
   change: (text: string) => void;
@@ -130,7 +131,8 @@ export class Field {
           ...defaultKeymap,
           ...historyKeymap.map((key) => ({ ...key, stopPropagation: true })),
         ]),
-        EditorView.lineWrapping,
+        // One action is one line. A phone would show too little of it.
+        phone.current ? EditorView.lineWrapping : [],
         EditorView.contentAttributes.of({ 'aria-label': 'Scenario', tabindex: '0' }),
         EditorView.updateListener.of(({ docChanged, state }) => {
           if (docChanged) owner.change(state.doc.toString());
@@ -138,6 +140,7 @@ export class Field {
         }),
       ],
     });
+    this.#view.focus();
   }
 
   /** Replaces only what differs, so that the cursor and the scroll position stay. */
@@ -150,6 +153,16 @@ export class Field {
     while (from + kept < shorter && old.at(-1 - kept) === text.at(-1 - kept)) kept += 1;
     const insert = text.slice(from, text.length - kept);
     this.#view.dispatch({ changes: { from, to: old.length - kept, insert } });
+  }
+
+  /** Puts the cursor at an action, or else at the end of the fields, where the list of actions belongs. */
+  begin(action: number | undefined): void {
+    const { doc, selection } = this.#view.state;
+    // The reader has moved it already.
+    if (selection.main.head > 0) return;
+    const line = doc.lineAt(action ?? doc.toString().search(/\n\[|$/));
+    const effects = EditorView.scrollIntoView(line.from, { y: 'start', yMargin: 48 });
+    this.#view.dispatch({ selection: { anchor: action ?? line.to }, effects });
   }
 
   select({ from, to }: MarkedText): void {

@@ -5,7 +5,8 @@ import { changeText, leaderOf, serverNames } from '../drawing/membership';
 /** A membership change, a handover or a shutdown in progress. A story tells these in its text. */
 const { session, story } = getPage();
 const leader = $derived(leaderOf(session.shown.nodes));
-const lines = $derived.by(() => {
+const text = $derived.by(() => {
+  if (story.isShown) return '';
   const texts: string[] = [];
   const change = leader && changeText(leader.membership);
   if (change) texts.push(change);
@@ -16,26 +17,34 @@ const lines = $derived.by(() => {
     .filter((node) => node.shuttingDown)
     .map((node) => node.id);
   if (shuttingDown.length > 0) texts.push(`Shutting down: ${serverNames(shuttingDown)}.`);
-  return texts;
+  return texts.join(' ');
 });
 </script>
 
 <div class="changes" role="status" aria-label="Changes in progress">
-  {#each story.isShown ? [] : lines as line (line)}
-    <p>{line}</p>
-  {/each}
+  {#if text}
+    <p data-tip={text}>{text}</p>
+  {/if}
 </div>
 
 <style>
 .changes {
   position: absolute;
-  top: 20px;
-  left: calc(var(--left) + 24px);
+  top: 9px;
+  left: calc(var(--left) + 16px);
   /* It ends before the first server, which stands in the middle. */
-  max-width: min(300px, (100% - var(--left) - var(--right)) / 2 - 64px);
+  max-width: min(420px, (100% - var(--left) - var(--right)) / 2 - 44px);
   font-size: 13px;
   color: var(--soft);
-  pointer-events: none;
+}
+/* Cards and sites begin below two lines. */
+p {
+  display: -webkit-box;
+  -webkit-box-orient: vertical;
+  -webkit-line-clamp: 2;
+  line-clamp: 2;
+  overflow: hidden;
+  line-height: 16px;
 }
 @media (max-width: 699px) {
   .changes {

@@ -20,10 +20,12 @@ interface Props {
   faults: readonly EventView[];
   /** The chosen server is down at the moment shown. */
   isDown: boolean;
+  /** Of all servers, from the start to the moment shown. It takes the place of the large number. */
+  overall: number | undefined;
   ontime: (time: number) => void;
   ontable: () => void;
 }
-let { chart, until, servers, chosen, span, time, faults, isDown, ontime, ontable }: Props =
+let { chart, until, servers, chosen, span, time, faults, isDown, overall, ontime, ontable }: Props =
   $props();
 
 /** Room for the names at the ends of the lines, in pixels. */
@@ -36,6 +38,12 @@ let height = $state(0);
 const width = $derived(Math.max(1, boxWidth - NAMES));
 const drawn = $derived(layoutChart(chart, until, servers, span, { width, height }));
 const value = $derived(chart.servers[servers.indexOf(chosen)]?.[spanAt(until, time)]);
+const large = $derived(overall ?? value);
+/** A number of the last moment must not be taken for that of the run. */
+const covers = $derived.by(() => {
+  if (overall === undefined) return value == null ? '' : 'now';
+  return value == null ? 'overall' : `overall, ${measureText(value, chart.unit)} now`;
+});
 const axis = $derived({ span, begin: 0, end: width, vertical: false });
 const now = $derived(pixelAt(axis, time));
 /** Times with many digits need more room. */
@@ -62,9 +70,12 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
 <figure data-chart={chart.id}>
   <button class="link" data-tip="{chart.help}. Click for a table." onclick={ontable}>
     <span class="soft" data-picture>{chart.name}</span>
-    <b class="num" class:none={value == null} data-number={chart.id} data-picture>
-      {isDown && value == null ? `n${chosen} is down` : measureText(value, chart.unit)}
-    </b>
+    <span class="value">
+      <b class="num" class:none={large == null} data-number={chart.id} data-picture>
+        {isDown && large == null ? `n${chosen} is down` : measureText(large, chart.unit)}
+      </b>
+      <small data-picture>{covers}</small>
+    </span>
   </button>
   <div
     class="plot"
@@ -140,6 +151,7 @@ figure {
 }
 button {
   display: grid;
+  grid-template-columns: minmax(0, 1fr);
   justify-content: start;
   justify-items: start;
   gap: 0;
@@ -157,6 +169,16 @@ b {
   font-size: 22px;
   font-weight: 600;
   line-height: 28px;
+}
+.value {
+  max-width: 100%;
+  overflow: hidden;
+  text-overflow: ellipsis;
+}
+small {
+  font-size: 12px;
+  font-weight: 400;
+  color: var(--soft);
 }
 b.none {
   font-size: 13px;

@@ -2,6 +2,7 @@
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { EventView, SeriesView } from '../core/core';
+import { hitRate } from '../drawing/hits';
 import { formatTime } from '../drawing/words';
 import { Measures } from '../session/measures.svelte';
 import { REPLACED } from '../session/replaced';
@@ -34,6 +35,7 @@ const named = $derived.by(() => {
   );
   return faults.slice(first, first + NAMED_FAULTS);
 });
+const found = $derived(hitRate(session.shown.found?.hits ?? [], session.shown.found?.misses ?? []));
 const isDown = $derived(session.shown.nodes.find(({ id }) => id === chosen)?.status !== 'up');
 
 $effect(() => {
@@ -66,6 +68,7 @@ $effect(() => {
         time={session.shown.time}
         {faults}
         {isDown}
+        overall={chart.id === 'hits' && found.reads > 0 ? found.percent : undefined}
         ontime={(time) => void session.playback.goTo(Math.min(time, session.shown.headTime))}
         ontable={() => (table = chart.id)}
       />
