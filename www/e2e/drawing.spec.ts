@@ -15,12 +15,7 @@ import {
   straightRoute,
 } from '../src/drawing/geometry';
 import { readableLabels } from '../src/drawing/labels';
-import {
-  cutOnRoute,
-  dividingLine,
-  partitionGroups,
-  placeGroupLabels,
-} from '../src/drawing/partition';
+import { cutOnRoute, dividingLine, placeGroupLabels } from '../src/drawing/partition';
 import { fitRequests, type LabeledRequest, layoutRequests } from '../src/drawing/request-chart';
 import { timeAt } from '../src/drawing/time-axis';
 import { lastCommitted } from '../src/drawing/words';
@@ -204,29 +199,6 @@ test('the disk of a server that is down does not say what the cluster has commit
   expect(lastCommitted(nodes)).toBe(58);
 });
 
-test('a side of a partition can write only while it has a leader', () => {
-  const side = (crashed: readonly number[], leader: number, time = 500): string[] => {
-    const nodes = [1, 2, 3, 4, 5].map((id) =>
-      server(id, {
-        status: crashed.includes(id) ? 'down' : 'up',
-        role: id === leader ? 'leader' : 'follower',
-        stickiness: { until: id * 100 },
-      }),
-    );
-    const pairs = [1, 2, 3].flatMap((a) => [4, 5].map((b) => [a, b] as const));
-    const cuts = pairs.flatMap(([a, b]) => [
-      { from: a, to: b },
-      { from: b, to: a },
-    ]);
-    return partitionGroups(nodes, cuts, time).map(({ share, can }) => `${share}: ${can}`);
-  };
-  expect(side([], 4)).toEqual(['3 of 5: can elect a leader', '2 of 5: no majority']);
-  // n3 still sticks to its leader, and the election needs all three.
-  expect(side([], 4, 299)).toEqual(["3 of 5: can't elect yet", '2 of 5: no majority']);
-  expect(side([], 1)).toEqual(['3 of 5: can write', '2 of 5: no majority']);
-  expect(side([3], 1)).toEqual(['2 of 5 running: no majority', '2 of 5: no majority']);
-});
-
 test('each group of a split cluster has its label on its own side of the line, away from clients', () => {
   const areas = [
     { width: 1408, height: 672, left: 392, right: 352, top: 0, bottom: 0, narrow: false },
@@ -239,8 +211,14 @@ test('each group of a split cluster has its label on its own side of the line, a
     for (const alone of [1, 2, 3]) {
       const others = [1, 2, 3].filter((id) => id !== alone);
       const groups = [
-        { servers: [alone], majority: false, share: '1 of 3', can: 'no majority' },
-        { servers: others, majority: true, share: '2 of 3', can: 'can elect a leader' },
+        { servers: [alone], majority: false, share: '1 of 3', can: 'no majority', isDown: false },
+        {
+          servers: others,
+          majority: true,
+          share: '2 of 3',
+          can: 'can elect a leader',
+          isDown: false,
+        },
       ];
       const stage = layoutStage(area, 3, 2);
       const [from, to] = dividingLine(groups, stage) ?? [];
@@ -289,6 +267,7 @@ test('what a side of a partition can do covers no server and no link of a side',
           majority: side.length * 2 > servers,
           share: `${side.length} of ${servers}`,
           can: 'no majority',
+          isDown: false,
         }));
         const links = sides.flatMap((side) =>
           side.flatMap((from) => side.map((to) => [stage.nodes[from - 1], stage.nodes[to - 1]])),

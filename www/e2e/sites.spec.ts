@@ -1,7 +1,12 @@
 /** Sites, the cards of links, and new servers. What is true of them is tested in `core/view`. */
+
+import type { MessageView, StageNetwork } from '../src/core/core';
 import { arrangeStage } from '../src/drawing/arrangement';
-import { around, distanceToBox, overlap } from '../src/drawing/geometry';
-import { groupsOf, pipeOfLink } from '../src/drawing/sites';
+import { around, distance, distanceToBox, overlap, piecesOf } from '../src/drawing/geometry';
+import { onePerPipe, placePipes } from '../src/drawing/links';
+import { crosses } from '../src/drawing/partition';
+import { linksOf } from '../src/drawing/site-lines';
+import { groupsOf, siteLines } from '../src/drawing/sites';
 import {
   accessibleInBothThemes,
   card,
@@ -98,6 +103,9 @@ test('servers stand in their sites, and apart', () => {
     WIDE,
     { ...WIDE, right: 352 },
     { ...NO_INSET, width: 390, height: 660, narrow: true },
+    // Frames in an article.
+    { ...NO_INSET, width: 700, height: 416, narrow: true },
+    { ...NO_INSET, width: 360, height: 416, narrow: true },
   ];
   for (const area of areas)
     for (const sizes of [
@@ -107,6 +115,7 @@ test('servers stand in their sites, and apart', () => {
       [5, 4],
       [8, 1],
       [2, 2, 1],
+      [3, 2, 2],
       [3, 3, 3],
       [2, 2, 2, 2],
       Array(9).fill(1),
@@ -116,7 +125,7 @@ test('servers stand in their sites, and apart', () => {
         name: `${at}`,
         servers: Array.from({ length }, () => ++servers),
       }));
-      const stage = arrangeStage(area, servers, 2, groupsOf(sites, servers));
+      const stage = arrangeStage(area, servers, 2, sites);
       const faults = stage.nodes.filter((node, at) => {
         const site = stage.sites[sites.findIndex((one) => one.servers.includes(at + 1))];
         const box = around(node, stage.radius, stage.radius, stage.radius);
@@ -142,11 +151,68 @@ test('a pipe has a place even on a stage without room', () => {
     { name: 'a', servers: [1] },
     { name: 'b', servers: [2] },
   ];
-  const { sites } = arrangeStage({ ...NO_INSET, width: 0, height: 0, narrow: true }, 2, 1, groups);
-  expect(pipeOfLink(groups, sites, 1, 2)?.map(({ x, y }) => Number.isFinite(x + y))).toEqual([
-    true,
-    true,
-  ]);
+  const stage = arrangeStage({ ...NO_INSET, width: 0, height: 0, narrow: true }, 2, 1, groups);
+  const line = siteLines(groups, stage, () => false).bends(1, 2);
+  expect(line?.every(({ x, y }) => Number.isFinite(x + y))).toBe(true);
+});
+
+/** `delays` are those from the first site to each later one, then from the second, and so on. */
+function networkOf(
+  servers: Record<string, number[]>,
+  delays: readonly number[] = [],
+): StageNetwork {
+  const names = Object.keys(servers);
+  const pairs = names.flatMap((from, at) => names.slice(at + 1).map((to) => ({ from, to })));
+  return {
+    sites: names.map((name) => ({ name, servers: servers[name] })),
+    links: pairs.map((ends, at) => ({ ends, own: { delay: delays[at] }, words: [''] })),
+    usual: {},
+  } as StageNetwork;
+}
+
+test('a longer delay has a longer pipe, and West is left of East', () => {
+  const three = { East: [1], North: [2, 3], West: [4, 5] };
+  for (const network of [
+    networkOf(three, [30, 80, 110]),
+    networkOf(three, [110, 30, 80]),
+    networkOf(three, [80, 110, 30]),
+    networkOf({ ...three, North: [2], South: [3] }, [60, 10, 50, 20, 40, 30]),
+  ])
+    for (const area of [WIDE, { ...NO_INSET, width: 390, height: 660, narrow: true }]) {
+      const groups = groupsOf(network, 5);
+      const stage = arrangeStage(area, 5, 1, groups);
+      const delays = placePipes(network, [], groups, stage, undefined)
+        .sort((a, b) => distance(a.from, a.to) - distance(b.from, b.to))
+        .map(({ link }) => link.own.delay ?? 0);
+      expect(delays).toEqual(delays.toSorted((a, b) => a - b));
+      const [west = 0, east = 0] = ['West', 'East'].map((wanted) => {
+        const site = stage.sites[groups.findIndex(({ name }) => name === wanted)];
+        return site && site.left + site.right;
+      });
+      expect(west).toBeLessThan(east);
+    }
+});
+
+test('two sites have one line, which crosses no cache and has one label', () => {
+  const network = networkOf({ West: [1, 2, 3], East: [4, 5] });
+  const groups = groupsOf(network, 5);
+  for (const area of [
+    WIDE,
+    { ...WIDE, right: 372 },
+    { ...NO_INSET, width: 374, height: 660, narrow: true },
+  ]) {
+    const stage = arrangeStage(area, 5, 1, groups);
+    const { lines } = siteLines(groups, stage, () => false);
+    const drawn = [
+      ...lines.flatMap(piecesOf),
+      ...linksOf(stage.nodes.slice(0, 3)),
+      ...linksOf(stage.nodes.slice(3)),
+    ];
+    expect(lines).toHaveLength(1);
+    expect(stage.caches.filter((box) => !drawn.some((line) => crosses(line, box)))).toHaveLength(5);
+  }
+  const messages = ['n4', 'n5', 'n2', 'c4'].map((to) => ({ from: 'n1', to }) as MessageView);
+  expect(onePerPipe(messages, network).map(({ to }) => to)).toEqual(['n4', 'n2', 'c4']);
 });
 
 test("no cache touches a client's card", () => {

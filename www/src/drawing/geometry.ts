@@ -321,8 +321,8 @@ export interface Route {
   direction: Point;
   /** The control point of a quadratic curve. */
   bend?: Point;
-  /** Instead of that, the two ends of the pipe between two sites. */
-  via?: readonly [Point, Point];
+  /** Instead of that, the corners of the line between two sites. */
+  via?: readonly Point[];
   /** Its link is cut here, from 0 to 1: messages are lost at this point. */
   cut?: number;
 }
@@ -338,24 +338,24 @@ export const straightRoute = (a: Place, b: Place): Route => ({
   direction: directionTo(a.at, b.at),
 });
 
-export const routeThrough = (a: Place, b: Place, via: readonly [Point, Point]): Route => ({
-  from: edge(a, via[0], 0.9),
-  to: edge(b, via[1], 0.9),
-  direction: directionTo(...via),
-  via,
-});
+export const routeThrough = (a: Place, b: Place, via: readonly Point[]): Route => {
+  // The line to a pipe can begin at the server itself.
+  const corners = via.filter((at) => [a, b].every((end) => distance(at, end.at) > end.radius));
+  return {
+    from: edge(a, corners[0] ?? b.at, 0.9),
+    to: edge(b, corners.at(-1) ?? a.at, 0.9),
+    direction: directionTo(a.at, b.at),
+    via: corners,
+  };
+};
+
+export const distance = (a: Point, b: Point): number => Math.hypot(b.x - a.x, b.y - a.y);
+export const piecesOf = (points: readonly Point[]): [Point, Point][] =>
+  points.slice(1).map((point, at) => [points[at] ?? point, point]);
 
 /** The straight piece of a route through a pipe on which a message is, and how far along that. */
-function pieceOf(
-  { from, to }: Route,
-  [first, last]: readonly [Point, Point],
-  part: number,
-): [Point, Point, number] {
-  const pieces = [
-    [from, first],
-    [first, last],
-    [last, to],
-  ] as const;
+function pieceOf({ from, to }: Route, via: readonly Point[], part: number): [Point, Point, number] {
+  const pieces = piecesOf([from, ...via, to]);
   const lengths = pieces.map(([a, b]) => Math.hypot(b.x - a.x, b.y - a.y));
   let left = part * lengths.reduce((sum, length) => sum + length);
   for (const [at, [a, b]] of pieces.entries()) {
@@ -363,7 +363,7 @@ function pieceOf(
     if (left < length) return [a, b, left / length];
     left -= length;
   }
-  return [last, to, 1];
+  return [via.at(-1) ?? from, to, 1];
 }
 
 /** How far a route bends, relative to its length. The first one that stays on the stage, away from all servers, is used. */
@@ -408,7 +408,7 @@ export function routeAround(
   return routes.reduce((best, one) => (one.room > best.room ? one : best)).route;
 }
 
-const interpolate = (a: Point, b: Point, part: number): Point => ({
+export const interpolate = (a: Point, b: Point, part: number): Point => ({
   x: a.x + (b.x - a.x) * part,
   y: a.y + (b.y - a.y) * part,
 });

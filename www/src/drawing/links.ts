@@ -1,8 +1,9 @@
 /** Links between servers and connections between sites: which is which, and where their pipes and words stand. */
-import type { CutView, LinkEnds, StageLink, StageNetwork } from '../core/core';
+import type { CutView, LinkEnds, MessageView, StageLink, StageNetwork } from '../core/core';
 import { widthOf } from './fit';
-import { around, type Box, type Point, type StageLayout } from './geometry';
-import { type Group, pipeBetween } from './sites';
+import { around, type Box, distance, interpolate, type Point, type StageLayout } from './geometry';
+import { gateOf } from './site-lines';
+import type { Group } from './sites';
 
 export const isBetweenSites = (ends: LinkEnds): ends is { from: string; to: string } =>
   typeof ends.from === 'string';
@@ -49,7 +50,7 @@ export interface PlacedPipe {
   thickness: number;
   isCut: boolean;
   lines: readonly PipeLine[];
-  /** What its words cover. */
+  /** What its words cover, with a margin, so that no label reads as a part of them. */
   boxes: readonly Box[];
 }
 
@@ -66,9 +67,18 @@ export function placePipes(
 ): PlacedPipe[] {
   const links = network?.links ?? [];
   const size = pipeFontSize(stage);
-  return links.flatMap((link) => {
-    const [from, to] = pipeOf(link.ends, groups, stage) ?? [];
-    if (from === undefined || to === undefined) return [];
+  const spans = links.flatMap((link) => {
+    const ends = pipeOf(link.ends, groups, stage);
+    return ends ? { link, ends, room: distance(...ends), delay: delayOf(link, network) } : [];
+  });
+  return spans.map((span) => {
+    const { link } = span;
+    // Wherever its ends stand, a pipe is shorter than each one with a longer delay.
+    const lengths = spans
+      .filter(({ delay }) => delay >= span.delay)
+      .map(({ room, delay }) => room * (0.6 + (0.4 * (span.delay + 1)) / (delay + 1)));
+    const spare = (1 - Math.min(...lengths) / (span.room || 1)) / 2;
+    const [from, to] = [interpolate(...span.ends, spare), interpolate(...span.ends, 1 - spare)];
     const cut = directionsOf(link.ends, network).every((one) => isCut(cuts, one));
     const isLarge = isBetweenSites(link.ends) && links.length <= MAX_WORDED;
     const thickness = isLarge ? 22 : 12;
@@ -77,7 +87,7 @@ export function placePipes(
       links.length <= MAX_WORDED || isFull || (selected && isSameLink(selected, link.ends));
     const length = Math.hypot(to.x - from.x, to.y - from.y);
     const isLevel = Math.abs(to.y - from.y) < length * 0.3;
-    const room = isLevel ? Math.max(80, length) : 130;
+    const room = isLevel ? Math.max(80, span.room) : 130;
     const words = [...link.words, ...(link.isOneWay ? ['one way'] : [])];
     const values = wrap(
       words.map((word, at) => (at < words.length - 1 ? `${word},` : word)),
@@ -105,8 +115,35 @@ export function placePipes(
         : (row - texts.length / 2) * LINE_HEIGHT + 12;
       return { text, tone: isValue ? 'values' : cut ? 'cut' : 'full', at: { x, y: middle.y + y } };
     });
-    const boxes = lines.map(({ text, at }) => around(at, widthOf(text, size) / 2, 13, 4));
+    const boxes = lines.map(({ text, at }) => around(at, widthOf(text, size) / 2 + 20, 13, 4));
     return { link, from, to, thickness, isCut: cut, lines, boxes };
+  });
+}
+
+/** The link between two servers if it has limits of its own, and then the connection that it runs through. */
+function linksBetween(from: number, to: number, network: StageNetwork | undefined): StageLink[] {
+  const sites = { from: siteOf(network, from) ?? '', to: siteOf(network, to) ?? '' };
+  return [{ from, to }, sites].flatMap(
+    (wanted) => network?.links.find(({ ends }) => isSameLink(ends, wanted)) ?? [],
+  );
+}
+
+function delayOf({ ends, own }: StageLink, network: StageNetwork | undefined): number {
+  const shared = isBetweenSites(ends) ? undefined : linksBetween(ends.from, ends.to, network)[1];
+  return own.delay ?? shared?.own.delay ?? network?.usual.delay ?? 0;
+}
+
+/** A pipe has words of its own, and room for the label of one message: the first. */
+export function onePerPipe(
+  messages: readonly MessageView[],
+  network: StageNetwork | undefined,
+): MessageView[] {
+  const taken = new Set<StageLink>();
+  const server = (address: string): number =>
+    address.startsWith('n') ? Number(address.slice(1)) : 0;
+  return messages.filter(({ from, to }) => {
+    const pipe = linksBetween(server(from), server(to), network).at(-1);
+    return pipe === undefined || (!taken.has(pipe) && taken.add(pipe));
   });
 }
 
@@ -121,16 +158,12 @@ function pipeOf(
     const [one, other] = [ends.from, ends.to].map(
       (end) => stage.sites[groups.findIndex(({ name }) => name === end)],
     );
-    return one && other && pipeBetween(one, other);
+    return one && other && [gateOf(one, other, stage.sites), gateOf(other, one, stage.sites)];
   }
   const [a, b] = [stage.nodes[ends.from - 1], stage.nodes[ends.to - 1]];
   if (a === undefined || b === undefined) return undefined;
   const margin = Math.min(0.4, (stage.radius + 22) / Math.hypot(b.x - a.x, b.y - a.y));
-  const at = (part: number): Point => ({
-    x: a.x + (b.x - a.x) * part,
-    y: a.y + (b.y - a.y) * part,
-  });
-  return [at(margin), at(1 - margin)];
+  return [interpolate(a, b, margin), interpolate(a, b, 1 - margin)];
 }
 
 function wrap(words: readonly string[], room: number, size: number): string[] {

@@ -1,5 +1,5 @@
-/** The groups into which cut links divide the servers. */
-import type { CutView, NodeView } from '../core/core';
+/** Where the sides of a partition have their labels and their dividing line. The core says what each can do. */
+import type { StageSide } from '../core/core';
 import {
   around,
   type Box,
@@ -10,66 +10,6 @@ import {
   type StageLayout,
 } from './geometry';
 import { noteBoxes } from './notes';
-import { connectedGroups } from './stroke';
-
-export interface PartitionGroup {
-  /** Numbers of its servers. */
-  servers: readonly number[];
-  majority: boolean;
-  /** `3 of 5`, or `2 of 5 running` */
-  share: string;
-  /** `can write`, or what else it can do. */
-  can: string;
-  /** None of its servers runs, so it has no label. */
-  isDown?: boolean;
-}
-
-const key = (from: number, to: number): string => `${from}>${to}`;
-
-/**
- * Empty unless exactly the links between the groups are cut, in both directions: then the cut links are
- * drawn one by one.
- */
-export function partitionGroups(
-  nodes: readonly NodeView[],
-  cuts: readonly CutView[],
-  time: number,
-): readonly PartitionGroup[] {
-  if (cuts.length === 0) return [];
-  const cut = new Set(cuts.map(({ from, to }) => key(from, to)));
-  const apart = (a: number, b: number): boolean => cut.has(key(a, b)) && cut.has(key(b, a));
-  const groups = connectedGroups(nodes.length, apart);
-  const groupOf = new Map(groups.flatMap((group, at) => group.map((id) => [id, at] as const)));
-  const onlyBetween = cuts.every(({ from, to }) => groupOf.get(from) !== groupOf.get(to));
-  if (groups.length < 2 || !onlyBetween) return [];
-  // A server that is down knows no voters.
-  const newest = nodes.reduce((a, b) =>
-    b.membership.index > a.membership.index || a.membership.voters.length === 0 ? b : a,
-  );
-  const voters = newest.membership.voters;
-  return groups.map((servers) => {
-    const count = voters.filter((id) => servers.includes(id)).length;
-    const down = voters.filter(
-      (id) => servers.includes(id) && nodes.some((node) => node.id === id && node.status !== 'up'),
-    ).length;
-    const majority = (count - down) * 2 > voters.length;
-    const share = `${count - down} of ${voters.length}${down > 0 ? ' running' : ''}`;
-    const leads = nodes.some(
-      ({ id, status, role }) => servers.includes(id) && status === 'up' && role === 'leader',
-    );
-    // A server that has heard from a leader votes for no other one for a while.
-    const mayVote = nodes.filter(
-      ({ id, status, stickiness }) =>
-        servers.includes(id) &&
-        voters.includes(id) &&
-        status === 'up' &&
-        (stickiness?.until ?? 0) <= time,
-    );
-    const elects = mayVote.length * 2 > voters.length ? 'can elect a leader' : "can't elect yet";
-    const can = majority ? (leads ? 'can write' : elects) : 'no majority';
-    return { servers, majority, share, can, ...(down === servers.length && { isDown: true }) };
-  });
-}
 
 /** On a piece of its group's area, which `box` adds if the label does not fit into that. */
 export interface GroupLabel {
@@ -97,7 +37,7 @@ type Line = readonly [Point, Point];
  * server or a client: the color of the area says the same.
  */
 export function placeGroupLabels(
-  groups: readonly PartitionGroup[],
+  groups: readonly StageSide[],
   stage: StageLayout,
   room: Box,
   narrow: boolean,
@@ -120,7 +60,7 @@ export function placeGroupLabels(
         : around(at, 60, 70, 80),
     ),
   ];
-  const placesOf = ({ servers }: PartitionGroup): Point[] =>
+  const placesOf = ({ servers }: StageSide): Point[] =>
     servers.flatMap((id) => nodes[id - 1] ?? []);
   const areas = groups.map(placesOf);
   const links = nodes.flatMap((one, at) =>
@@ -255,7 +195,7 @@ function areaTest(places: readonly Point[], reach: number): (point: Point) => bo
     ((places.length > 2 && edges.every((edge) => sideOf(edge, point))) ||
       edges.some((edge) => distanceToLine(edge, point) < reach));
 }
-function distanceToLine([from, to]: Line, { x, y }: Point): number {
+export function distanceToLine([from, to]: Line, { x, y }: Point): number {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const part = ((x - from.x) * dx + (y - from.y) * dy) / (dx * dx + dy * dy || 1);
   const along = Math.max(0, Math.min(1, part));
@@ -264,7 +204,7 @@ function distanceToLine([from, to]: Line, { x, y }: Point): number {
 
 /** If there are two groups, and a straight line separates them: through the middles of the two gaps. */
 export function dividingLine(
-  groups: readonly PartitionGroup[],
+  groups: readonly StageSide[],
   { nodes, radius }: StageLayout,
 ): Line | undefined {
   const [one, other] = groups;

@@ -1,5 +1,5 @@
 /** The layout of a cluster with sites: an area for each, its servers on a ring inside, and a pipe between each two. */
-import type { StageSite } from '../core/core';
+import type { StageNetwork } from '../core/core';
 import {
   around,
   type Box,
@@ -9,9 +9,13 @@ import {
   overlap,
   overlaps,
   type Point,
+  piecesOf,
   type StageArea,
   type StageLayout,
 } from './geometry';
+import { crosses, grow } from './partition';
+import { BYPASS, gateOf, LOWERED, lineToGate, linksOf, middleOf } from './site-lines';
+import type { Bends } from './stroke';
 
 /** A site, or without a name the servers that stand in none. */
 export interface Group {
@@ -19,32 +23,42 @@ export interface Group {
   servers: readonly number[];
 }
 
-/** Empty without sites. */
-export function groupsOf(sites: readonly StageSite[], servers: number): Group[] {
+const eastward = (name: string): number => Number(/east/i.test(name)) - Number(/west/i.test(name));
+
+/** From left to right, wherever servers are moved. Empty without sites. */
+export function groupsOf(network: StageNetwork | undefined, servers: number): Group[] {
+  const sites = (network?.sites ?? [])
+    .map((site) => ({ name: site.name, servers: site.servers }))
+    .sort((a, b) => eastward(a.name) - eastward(b.name) || a.name.localeCompare(b.name, 'en'));
+  if (network && sites.length === 3) {
+    // The two that are farthest apart stand outside.
+    const delays = sites.map(({ name }) => {
+      const opposite = network.links.find(({ ends }) => ends.from !== name && ends.to !== name);
+      return opposite?.own.delay ?? network.usual.delay ?? 0;
+    });
+    const middle = [1, 0, 2].find((at) => delays[at] === Math.max(...delays)) ?? 1;
+    sites.splice(1, 0, ...sites.splice(middle, 1));
+  }
   const others = Array.from({ length: servers }, (_, at) => at + 1).filter((id) =>
     sites.every((site) => !site.servers.includes(id)),
   );
-  return sites.length > 0 && others.length > 0 ? [...sites, { servers: others }] : [...sites];
+  return sites.length > 0 && others.length > 0 ? [...sites, { servers: others }] : sites;
 }
 
 /** All in pixels. */
-const NAME_HEIGHT = 22;
 const PADDING = 7;
+/** Beside the servers, for the lines to pipes. */
+const MARGIN = 12;
 /** One key, without a title. */
 const CACHE_HEIGHT = 30;
 const BADGE = 14;
 const MIN_RADIUS = 12;
 /** In radii, so that a few stay together in a large area. */
-const MAX_SPREAD = 6.5;
+const MAX_SPREAD = 6;
 
 /** The column and the row of each area, from 0 to 1, by their number. More than four stand around the ninth. */
 const CELLS: Readonly<Record<number, readonly (readonly [number, number])[]>> = {
   1: [[0, 0]],
-  3: [
-    [0, 0],
-    [1, 0],
-    [0.5, 1],
-  ],
   4: [
     [0, 0],
     [1, 0],
@@ -70,11 +84,6 @@ const RING = [
   [0, 0.5],
   [0.5, 0.5],
 ] as const;
-
-const middleOf = ({ left, right, top, bottom }: Box): Point => ({
-  x: (left + right) / 2,
-  y: (top + bottom) / 2,
-});
 
 export function layoutSites(
   area: StageArea,
@@ -111,13 +120,14 @@ export function layoutSites(
   };
   const largest = narrow ? 40 : area.large ? 56 : 48;
   // Smaller servers lose their words, so the caches go first.
-  for (const [cacheWidth, smallest] of [
-    [120, 41],
-    [92, narrow ? 22 : 30],
-    [0, MIN_RADIUS],
+  for (const [cacheWidth, smallest, mayCoverLines] of [
+    [120, 41, false],
+    [92, narrow ? 20 : 28, false],
+    [92, narrow ? 20 : 28, true],
+    [0, MIN_RADIUS, true],
   ] as const)
     for (let radius = largest; radius >= smallest; radius -= 1) {
-      const placed = placeServers(groups, sites, base.middle, radius, cacheWidth);
+      const placed = placeServers(groups, sites, { radius, cacheWidth, mayCoverLines });
       if (placed.fits || radius === MIN_RADIUS)
         return { ...base, radius, nodes: placed.nodes, caches: placed.caches };
     }
@@ -159,85 +169,146 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
   // Panels can leave less than no room.
   const wide = Math.max(room.right - room.left, 2 * gap);
   const tall = Math.max(room.bottom - room.top, 4 * MIN_RADIUS);
-  const [right, bottom] = [room.left + wide, room.top + tall];
-  if (groups.length === 2) {
-    // Two servers stand one above the other.
-    const [one = 1, other = 1] = groups.map(({ servers }) =>
-      Math.sqrt(Math.max(2, servers.length) - 1),
-    );
-    const end = room.left + ((wide - gap) * one) / (one + other);
-    return [
-      { ...room, right: end, bottom },
-      { ...room, left: end + gap, right, bottom },
-    ];
-  }
   const count = groups.length;
-  // On a wide stage, the third of three stands between the others, below their pipe.
-  const isStaggered = count === 3 && wide > 1.6 * tall;
-  const columns = count === 1 ? 1 : count < 5 && !isStaggered ? 2 : 3;
+  if (count === 2 || count === 3) {
+    const between = count === 2 ? gap : Math.max(44, gap / 2, Math.min(84, wide / 8));
+    // Two servers stand one above the other.
+    const weights = groups.map(({ servers }) => Math.sqrt(Math.max(2, servers.length) - 1));
+    const unit = (wide - between * (count - 1)) / weights.reduce((sum, one) => sum + one);
+    let right = room.left - between;
+    return weights.map((weight, at) => {
+      const left = right + between;
+      right = left + weight * unit;
+      const lifted = count === 3 && at === 1 ? Math.min(BYPASS, tall / 3) : 0;
+      return { left, right, top: room.top, bottom: room.top + tall - lifted };
+    });
+  }
+  const columns = count === 1 ? 1 : count < 5 ? 2 : 3;
   const rows = count === 1 ? 1 : count < 6 ? 2 : 3;
   const [beside, below] = [gap / (columns - 1 || 1), Math.min(60, (tall * 0.16) / (rows - 1 || 1))];
   const width = (wide - beside * (columns - 1)) / columns;
-  const height = isStaggered ? tall * 0.62 : (tall - below * (rows - 1)) / rows;
-  return (CELLS[count] ?? RING.slice(0, count)).map(([column, row]) => {
+  const height = (tall - below * (rows - 1)) / rows;
+  const cells = (CELLS[count] ?? RING.slice(0, count)).toSorted(
+    (a, b) => a[0] - b[0] || b[1] - a[1],
+  );
+  return cells.map(([column, row]) => {
     const [left, top] = [room.left + column * (wide - width), room.top + row * (tall - height)];
     return { left, right: left + width, top, bottom: top + height };
   });
 }
 
-/** `cacheWidth` is 0 without caches. */
+interface Sizes {
+  radius: number;
+  /** 0 without caches. */
+  cacheWidth: number;
+  /** Whether caches and servers may stand on the way of messages. */
+  mayCoverLines: boolean;
+}
+
 function placeServers(
   groups: readonly Group[],
   areas: readonly Box[],
-  middle: number,
-  radius: number,
-  cacheWidth: number,
+  sizes: Sizes,
 ): { nodes: Point[]; caches: Box[]; fits: boolean } {
-  const crown = 25 * crownScale(radius);
-  const side = Math.max(radius, cacheWidth / 2) + PADDING;
-  const cacheOf = ({ x, y }: Point): Box =>
-    around({ x, y: y + radius + BADGE }, cacheWidth / 2, 0, CACHE_HEIGHT);
-  const hasRoom = (ring: readonly Point[]): boolean =>
-    !overlaps({ nodes: ring, radius, noteRoom: 0 }) &&
-    (cacheWidth === 0 ||
-      ring.every((one) =>
-        ring.every(
-          (other) =>
-            one === other ||
-            (distanceToBox(other, cacheOf(one)) > radius + 4 &&
-              !overlap(cacheOf(one), cacheOf(other)) &&
-              !overlap(cacheOf(one), around(other, 24, radius + crown, 0))),
-        ),
-      ));
   const nodes: Point[] = [];
+  const caches: Box[] = [];
   let fits = true;
-  groups.forEach(({ servers }, at) => {
-    const area = areas[at];
-    if (area === undefined) return;
-    const inner = {
-      left: area.left + side,
-      right: area.right - side,
-      top: area.top + NAME_HEIGHT + crown + radius,
-      bottom: area.bottom - radius - BADGE - (cacheWidth > 0 ? CACHE_HEIGHT : 0) - PADDING,
-    };
-    const outward = Math.sign(Math.round(middleOf(area).x - middle));
-    const [facing, turned] = [
-      ringIn(inner, servers.length, 0, outward || -1, radius),
-      // The first server, which mostly leads, is next to the pipe.
-      ringIn(inner, servers.length, 0.25, -outward || -1, radius),
-    ];
-    // An area in the middle has the others above it.
-    const rings = outward === 0 ? [turned, facing] : [facing, turned];
-    const ring = rings.find(hasRoom);
-    // In a flatter ring, a link would run through a server.
-    const least = servers.length > 2 ? 1.3 * radius : 0;
-    fits &&=
-      ring !== undefined && Math.min(inner.right - inner.left, inner.bottom - inner.top) >= least;
+  for (const [at, area] of areas.entries()) {
+    const { name, servers = [] } = groups[at] ?? {};
+    const gates = areas
+      .filter((other, place) => name && groups[place]?.name && other !== area)
+      .map((other) => gateOf(area, other, areas));
+    const clear = placeInArea(servers.length, area, gates, { ...sizes, mayCoverLines: false });
+    const site =
+      !clear.caches && sizes.mayCoverLines
+        ? placeInArea(servers.length, area, gates, sizes)
+        : clear;
+    fits &&= site.caches !== undefined;
+    if (!fits && sizes.radius > MIN_RADIUS) break;
     servers.forEach((id, place) => {
-      nodes[id - 1] = (ring ?? rings[0])?.[place] ?? middleOf(inner);
+      nodes[id - 1] = site.ring[place] ?? middleOf(area);
+      const cache = site.caches?.[place];
+      if (cache) caches[id - 1] = cache;
     });
+  }
+  return { nodes, caches, fits };
+}
+
+/** The result has no `caches` if the servers or their caches don't fit. */
+function placeInArea(
+  count: number,
+  area: Box,
+  gates: readonly Point[],
+  sizes: Sizes,
+): { ring: Point[]; caches?: Box[] } {
+  const { radius, cacheWidth } = sizes;
+  const end = radius + BADGE + PADDING;
+  const cache = cacheWidth > 0 ? CACHE_HEIGHT + 2 : 0;
+  const outward = gates.some(({ x }) => x === area.left) ? 1 : -1;
+  // Without height for caches above the servers, there may be width for them.
+  const rings = [cache, 0].flatMap((above) => {
+    const inner = {
+      left: area.left + radius + MARGIN,
+      right: area.right - radius - MARGIN,
+      top: area.top + 2 * LOWERED + end + above,
+      bottom: area.bottom - end - cache,
+    };
+    // In a flatter ring, a link would run through a server.
+    const least = count > 2 ? 1.3 * radius : 0;
+    if (Math.min(inner.right - inner.left, inner.bottom - inner.top) < least) return [];
+    return [0, 0.25, 0.75].map((turn) =>
+      ringIn(inner, count, turn, turn === 0 ? outward : -outward, radius),
+    );
   });
-  return { nodes, caches: cacheWidth > 0 ? nodes.map(cacheOf) : [], fits };
+  // In a narrow area, the second of three moves down, so that its cache is below its link to the third.
+  const [first, second, third] = rings[0] ?? [];
+  if (count === 3 && first && second && third)
+    rings.splice(1, 0, [first, { ...second, y: third.y - CACHE_HEIGHT - 4 }, third]);
+  for (const ring of rings) {
+    if (overlaps({ nodes: ring, radius, noteRoom: 0 })) continue;
+    const lines = gates.map((gate) => lineToGate(gate, area, ring, radius));
+    const endsAtServer = count > 1 && lines.some(([start]) => ring.some((at) => at === start));
+    if (endsAtServer && !sizes.mayCoverLines) continue;
+    const drawn = sizes.mayCoverLines ? [] : [...linksOf(ring), ...lines.flatMap(piecesOf)];
+    const caches = cacheWidth > 0 ? placeCaches(ring, area, drawn, sizes) : [];
+    if (caches) return { ring, caches };
+  }
+  const tight = { ...grow(area, -radius - 2), top: area.top + 2 * LOWERED + radius };
+  return { ring: ringIn(tight, count, 0, outward, radius) };
+}
+
+/** Below each server, or else above it if no other is closer. Undefined unless all have room. */
+function placeCaches(
+  ring: readonly Point[],
+  area: Box,
+  lines: readonly [Point, Point][],
+  { radius, cacheWidth }: Sizes,
+): Box[] | undefined {
+  const [half, crown] = [cacheWidth / 2, radius + 25 * crownScale(radius)];
+  const [first, last] = [area.left + half + 4, area.right - half - 4];
+  const caches: Box[] = [];
+  const isFree = (box: Box): boolean =>
+    box.top >= area.top + 2 * LOWERED &&
+    ring.every(
+      (at) =>
+        distanceToBox(at, box) > radius + 4 && !overlap(box, around(at, 24, crown, radius + 11)),
+    ) &&
+    !caches.some((other) => overlap(grow(other, 2), box)) &&
+    // With the messages on them.
+    !lines.some((line) => crosses(line, grow(box, 4)));
+  for (const { x, y } of ring) {
+    const columns = [x, x - half + radius, x + half - radius].map((at) =>
+      Math.max(first, Math.min(last, at)),
+    );
+    const isOwn = (box: Box): boolean =>
+      ring.every((at) => distanceToBox(at, box) >= distanceToBox({ x, y }, box));
+    const box = [y + radius + BADGE, y - crown - CACHE_HEIGHT - 1]
+      .flatMap((top) => columns.map((at) => around({ x: at, y: top }, half, 0, CACHE_HEIGHT)))
+      .find((one) => isFree(one) && (one.top > y || isOwn(one)));
+    if (box === undefined || first > last) return undefined;
+    caches.push(box);
+  }
+  return caches;
 }
 
 /** Unless it is turned, a gap of the ring faces the other sites, so that no link to them crosses a server. */
@@ -266,26 +337,30 @@ function ringIn(box: Box, count: number, turn: number, outward: number, radius: 
   return xs.map((x, at) => ({ x, y: ys[at] ?? 0 }));
 }
 
-/** Where the pipe between two areas leaves the first, and where it enters the second. */
-export function pipeBetween(one: Box, other: Box): [Point, Point] {
-  const gate = (box: Box, toward: Box): Point => {
-    const [from, to] = [middleOf(box), middleOf(toward)];
-    const [x, y] = [to.x - from.x, to.y - from.y];
-    const part = Math.min((box.right - from.x) / Math.abs(x), (box.bottom - from.y) / Math.abs(y));
-    return { x: from.x + x * part, y: from.y + y * part };
-  };
-  return [gate(one, other), gate(other, one)];
-}
-
-/** The pipe that a message between two servers takes; undefined unless they stand in two sites. */
-export function pipeOfLink(
+/** The lines between all sites, and the one that a message takes. It takes none within a site. */
+export function siteLines(
   groups: readonly Group[],
-  areas: readonly Box[],
-  from: number,
-  to: number,
-): [Point, Point] | undefined {
-  const [one, other] = [from, to].map(
-    (id) => areas[groups.findIndex(({ name, servers }) => name && servers.includes(id))],
+  { sites, nodes, radius }: StageLayout,
+  isCut: (from: number, to: number) => boolean,
+): { lines: Point[][]; bends: Bends } {
+  const half = (from: number, to: number): Point[] => {
+    const [area, other] = [from, to].map((at) => groups[at]?.name && sites[at]);
+    if (!area || !other || from === to) return [];
+    const servers = groups[from]?.servers.flatMap((id) => nodes[id - 1] ?? []) ?? [];
+    const open = linksOf(servers).filter(
+      ([a, b]) => !isCut(nodes.indexOf(a) + 1, nodes.indexOf(b) + 1),
+    );
+    return lineToGate(gateOf(area, other, sites), area, servers, radius, open);
+  };
+  const all = groups.map((_, from) =>
+    groups.map((_, to) => [...half(from, to), ...half(to, from).reverse()]),
   );
-  return one && other && one !== other ? pipeBetween(one, other) : undefined;
+  const groupOf = (id: number): number => groups.findIndex(({ servers }) => servers.includes(id));
+  return {
+    lines: all.flatMap((row, from) => row.slice(from + 1)),
+    bends: (from, to) => {
+      const line = all[groupOf(from)]?.[groupOf(to)];
+      return line?.length ? line : undefined;
+    },
+  };
 }

@@ -1,6 +1,6 @@
 /** A stroke across links or around servers: what it would cut or heal. */
 import type { CutView } from '../core/core';
-import type { Point } from './geometry';
+import { type Point, piecesOf } from './geometry';
 
 /** Two servers, by number, the lower first. */
 export type Link = readonly [number, number];
@@ -15,9 +15,6 @@ export interface StrokeEffect {
   /** Servers that still reach each other afterwards. */
   groups: readonly (readonly number[])[];
 }
-
-const piecesOf = (points: readonly Point[]): [Point, Point][] =>
-  points.slice(1).map((point, at) => [points[at] ?? point, point]);
 
 /** The links between servers that a stroke crosses; the first server is number 1. */
 function crossedLinks(path: readonly Point[], servers: readonly Point[], bends?: Bends): Link[] {
@@ -83,10 +80,7 @@ export function strokeEffect(
 }
 
 /** Servers that reach each other, directly or through others. */
-export function connectedGroups(
-  count: number,
-  apart: (a: number, b: number) => boolean,
-): number[][] {
+function connectedGroups(count: number, apart: (a: number, b: number) => boolean): number[][] {
   const left = new Set(Array.from({ length: count }, (_, at) => at + 1));
   const groups: number[][] = [];
   for (const first of left) {

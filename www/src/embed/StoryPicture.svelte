@@ -19,7 +19,7 @@ let height = $state(0);
 const servers = $derived(shown.nodes.length);
 const clients = $derived(shown.clients.length);
 /** As a text, so that only a change makes a new layout. */
-const groups = $derived(JSON.stringify(groupsOf(shown.stage?.network.sites ?? [], servers)));
+const groups = $derived(JSON.stringify(groupsOf(shown.stage?.network, servers)));
 /** A story speaks of the caches, so the cluster is drawn smaller until they have room. */
 const scale = $derived(
   SCALES.find((by) => {

@@ -89,11 +89,7 @@ const toggleCut = ({ from, to, cut }: Direction): void => {
   {@const [there, back] = link.directions}
   {@const both = there.cut && back.cut}
   {#if link.isInPipe}
-    <polyline
-      class="to-pipe"
-      points={link.line}
-      data-cut={both ? `${link.one}<>${link.other}` : undefined}
-    />
+    <g data-cut={both ? `${link.one}<>${link.other}` : undefined}></g>
   {:else if there.cut !== back.cut}
     {@const direction = there.cut ? back : there}
     {@const cut = there.cut ? there : back}
@@ -163,11 +159,6 @@ polyline {
   fill: none;
   stroke-linejoin: round;
   pointer-events: none;
-}
-/* Several lie on each other, so it has no transparency. */
-.to-pipe {
-  stroke: var(--wire);
-  stroke-width: 1.5;
 }
 .selected {
   stroke: var(--ink);

@@ -1,9 +1,10 @@
 <script lang="ts">
-import type { GroupLabel, PartitionGroup } from '../drawing/partition';
+import type { StageSide } from '../core/core';
+import type { GroupLabel } from '../drawing/partition';
 
 /** What each group can do. They lie below all messages. */
 interface Props {
-  groups: readonly PartitionGroup[];
+  groups: readonly StageSide[];
   labels: readonly (GroupLabel | undefined)[];
   narrow: boolean;
 }

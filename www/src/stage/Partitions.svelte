@@ -1,10 +1,11 @@
 <script lang="ts">
+import type { StageSide } from '../core/core';
 import { areaPath, type StageLayout } from '../drawing/geometry';
-import { AREA_MARGIN, type dividingLine, type PartitionGroup } from '../drawing/partition';
+import { AREA_MARGIN, type dividingLine } from '../drawing/partition';
 
 /** Servers that still reach each other stand on one pale area. Small groups lie on large ones, with a gap. */
 interface Props {
-  groups: readonly PartitionGroup[];
+  groups: readonly StageSide[];
   stage: StageLayout;
   line: ReturnType<typeof dividingLine>;
 }
@@ -15,7 +16,7 @@ const width = $derived(2 * (stage.radius + AREA_MARGIN));
 const largestFirst = $derived(
   groups.toSorted((one, other) => other.servers.length - one.servers.length),
 );
-const shapeOf = ({ servers }: PartitionGroup): string =>
+const shapeOf = ({ servers }: StageSide): string =>
   areaPath(servers.flatMap((id) => stage.nodes[id - 1] ?? []));
 </script>
 

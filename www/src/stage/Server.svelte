@@ -60,6 +60,8 @@ const votes = $derived(up && !leads ? node.votes : undefined);
 const big = $derived(radius > 40);
 const crown = $derived(crownScale(radius));
 const badge = $derived(badgeOf(radius));
+/** The badges of a tiny server stand off its edge, so that they don't cover its name. */
+const rim = $derived(Math.max(radius, 26));
 const thick = $derived(votes ? 9 : 6);
 /** A long word for its state has two lines in a small circle. */
 const role = $derived(
@@ -180,7 +182,11 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
       transform="rotate(-90)"
     />
   {/if}
-  <text class="name" y={votes ? -radius * 0.12 : (big ? 1 : 0) - raised} font-size={nameSize}>
+  <text
+    class="name"
+    y={votes ? -radius * 0.12 : radius < 20 ? 4 : (big ? 1 : 0) - raised}
+    font-size={nameSize}
+  >
     {reported ? cutName(name, nameRoom, nameSize) : name}
   </text>
   {#if radius > MIN_ROLE_RADIUS[votes ? 'candidate' : role.length > 9 ? 'long' : 'short']}
@@ -207,13 +213,13 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
     {/if}
   {/each}
   {#if up && reported?.includes('term') !== false}
-    <g transform="translate(0 {radius + 1}) scale({badge.scale})">
+    <g transform="translate(0 {Math.max(radius + 1, 19)}) scale({badge.scale})">
       <rect class="badge" x={-badge.width / 2} y="-10" width={badge.width} height="20" rx="10" />
       <text class="term" y="4.3">{big ? 'term ' : ''}{node.term}</text>
     </g>
   {/if}
   {#if speed}
-    <g class="speed" transform="translate({-radius * 0.74} {-radius * 0.74})" data-pace={speed}>
+    <g class="speed" transform="translate({-rim * 0.74} {-rim * 0.74})" data-pace={speed}>
       <circle r="12" />
       <path
         d={speed === 'paused'
@@ -223,12 +229,12 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
     </g>
   {/if}
   {#each faults as { part, word } (part)}
-    <FaultBadge {part} {word} {radius} />
+    <FaultBadge {part} {word} radius={rim} />
   {/each}
   {#if alert}
     <g
       class="alert {alert.severity}"
-      transform="translate({radius * 0.76} {-radius * 0.76})"
+      transform="translate({rim * 0.76} {-rim * 0.76})"
       data-badge={alert.name}
     >
       <title>{node.alerts.map((one) => one.caption).join('\n')}</title>

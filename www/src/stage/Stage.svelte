@@ -34,14 +34,15 @@ import {
   isBetweenSites,
   isSameLink,
   linkName,
+  onePerPipe,
   pipeFontSize,
   placePipes,
   siteOf,
 } from '../drawing/links';
 import { nearestMessage, placeMessages } from '../drawing/message-positions';
 import { noteBoxes, placeMajorities } from '../drawing/notes';
-import { cutOnRoute, dividingLine, partitionGroups, placeGroupLabels } from '../drawing/partition';
-import { type Group, groupsOf, pipeBetween, pipeOfLink } from '../drawing/sites';
+import { cutOnRoute, dividingLine, placeGroupLabels } from '../drawing/partition';
+import { type Group, groupsOf, siteLines } from '../drawing/sites';
 import Marks from '../learn/Marks.svelte';
 import { Gesture } from '../session/gesture.svelte';
 import PrintedOnStage from '../trace/PrintedOnStage.svelte';
@@ -76,8 +77,8 @@ interface Props {
 let { page, inset, narrow, explains = false }: Props = $props();
 const { session, tool, zoom, panel, lessons, recovery, story, keys } = untrack(() => page);
 const { shown } = session;
-const bends = (from: number, to: number): [Point, Point] | undefined =>
-  pipeOfLink(groups, stage.sites, from, to);
+const bends = (from: number, to: number): readonly Point[] | undefined =>
+  betweenSites.bends(from, to);
 const gesture = new Gesture(session, bends);
 
 /** With more messages than this, each is only a shape. */
@@ -123,7 +124,7 @@ const hasModel = $derived(service !== undefined);
 const area = $derived({ width, height, narrow, large: page.presenting.isOn, ...inset });
 const network = $derived(shown.stage?.network);
 /** As a text, so that only a change makes a new layout. */
-const groupsText = $derived(JSON.stringify(groupsOf(network?.sites ?? [], serverCount)));
+const groupsText = $derived(JSON.stringify(groupsOf(network, serverCount)));
 const groups: readonly Group[] = $derived(JSON.parse(groupsText));
 const hasSites = $derived(groups.length > 0);
 const arranged = $derived(
@@ -131,7 +132,7 @@ const arranged = $derived(
     ? layoutStage(area, serverCount, 0)
     : arrangeStage({ ...area, notes: hasNotes, model: hasModel }, serverCount, clientCount, groups),
 );
-const partition = $derived(partitionGroups(shown.nodes, shown.cuts, shown.time));
+const partition = $derived(network?.sides ?? []);
 /** They are new objects with each frame, and the search for places takes longer than one. */
 const partitionText = $derived(JSON.stringify(partition));
 const { layout, groupLabels } = $derived.by(() => {
@@ -188,6 +189,7 @@ const explanation = $derived.by(() => {
 });
 const cutNames = $derived(shown.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
 const cutLinks = $derived(new Set(cutNames.split(',')));
+const betweenSites = $derived(siteLines(groups, stage, (a, b) => cutLinks.has(`n${a}>n${b}`)));
 const divider = $derived(hasSites ? undefined : dividingLine(partition, stage));
 
 function place(address: string): Place | undefined {
@@ -214,8 +216,7 @@ function findRoute(from: string, to: string): Route | undefined {
     stage.clientSize === 'card' ? stage.clients.filter((at) => at !== a.at && at !== b.at) : [];
   const boxes = cards.map((at) => around(at, CARD.width / 2, CARD.height / 2, CARD.height / 2));
   // A client's way must not seem to lead through a pipe.
-  const [west, east] = stage.sites;
-  const pipeEnds = west && east ? pipeBetween(west, east).map((at) => around(at, 12, 12, 12)) : [];
+  const pipeEnds = betweenSites.lines.flat().map((at) => around(at, 12, 12, 12));
   return routeAround(a, b, others, stage, [...stage.caches, ...boxes, ...pipeEnds]);
 }
 /** Routes depend only on the layout and on cuts, so each is computed once. */
@@ -273,7 +274,7 @@ const labels = $derived.by((): ReturnType<typeof readableLabels> => {
       .filter((_, at) => shown.stage?.servers[at]?.catchUp)
       .map((at) => around(at, 80, stage.radius + 32, 0)),
   ];
-  return readableLabels(labelable, routeOf, shown.time, stage, others);
+  return readableLabels(onePerPipe(labelable, network), routeOf, shown.time, stage, others);
 });
 /** Where the mouse is. Of many messages, the one under it has a label. */
 let pointer: Point | undefined = $state.raw();
@@ -488,7 +489,7 @@ function onkeydown(event: KeyboardEvent): void {
         {/each}
       </defs>
       {#if hasSites}
-        <Sites {groups} areas={stage.sites} {partition} {narrow} />
+        <Sites {groups} areas={stage.sites} lines={betweenSites.lines} {network} {narrow} />
       {:else if partition.length > 0}
         <Partitions groups={partition} {stage} line={divider} />
       {/if}
