@@ -47,17 +47,17 @@ let ttl = $state(0);
 let readThrough = $state(true);
 
 function start(): void {
+  // A file with fields that have no effect opens with a warning.
+  const writes = reads < 100 || readThrough;
   const action: Action = {
     do: 'workload',
     rate,
     keys,
     distribution,
-    value_least: Math.min(least, most),
-    value_most: Math.max(least, most),
     reads_percent: reads,
-    path,
-    read_through: readThrough,
-    ...(ttl > 0 ? { ttl: `${ttl}ms` } : {}),
+    ...(reads > 0 && { path, read_through: readThrough }),
+    ...(writes && { value_least: Math.min(least, most), value_most: Math.max(least, most) }),
+    ...(writes && ttl > 0 && { ttl: `${ttl}ms` }),
   };
   void actions.act(action);
 }

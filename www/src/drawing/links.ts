@@ -78,7 +78,10 @@ export function placePipes(
       .filter(({ delay }) => delay >= span.delay)
       .map(({ room, delay }) => room * (0.6 + (0.4 * (span.delay + 1)) / (delay + 1)));
     const spare = (1 - Math.min(...lengths) / (span.room || 1)) / 2;
-    const [from, to] = [interpolate(...span.ends, spare), interpolate(...span.ends, 1 - spare)];
+    const [a, b] = span.ends;
+    // Diagonals cross in the middle, where one pipe would hide the other.
+    const shift = isBetweenSites(link.ends) && a.x !== b.x && a.y !== b.y ? spare * 0.7 : 0;
+    const [from, to] = [interpolate(a, b, spare - shift), interpolate(a, b, 1 - spare - shift)];
     const cut = directionsOf(link.ends, network).every((one) => isCut(cuts, one));
     const isLarge = isBetweenSites(link.ends) && links.length <= MAX_WORDED;
     const thickness = isLarge ? 22 : 12;
