@@ -1,8 +1,10 @@
 //! What operators do to one machine, rightly or not: its files of settings, its calendar clock, and `init`.
 
+use super::scenario::set_cache_setting;
 use super::step::{Place, SimEventKind};
 use super::world::World;
-use flotilla_replica::Config;
+use flotilla_cache::internal::later_policy;
+use flotilla_replica::{CacheOverrides, Config};
 use flotilla_types::{CalendarTime, ClusterId, Duration, Instant, NodeId, Settings};
 use std::sync::Arc;
 
@@ -11,6 +13,7 @@ use std::sync::Arc;
 pub(super) struct Setup {
     /// `None` for the settings of the scenario.
     pub(super) config: Option<Arc<Config>>,
+    pub(super) overrides: Option<Arc<CacheOverrides>>,
     pub(super) is_mistyped: bool,
     /// How far its calendar is ahead of simulated time, in microseconds.
     pub(super) calendar_offset: i64,
@@ -42,9 +45,15 @@ impl World {
 
     pub(super) fn edit_setting(&mut self, id: NodeId, name: &str, value: &str) {
         let shared = Arc::clone(&self.config);
-        let config = self.node_mut(id).setup.config.get_or_insert(shared);
+        let overrides = Arc::new(self.current_scenario().overrides.clone());
+        let has_later_policy = later_policy(&overrides.from_level_three).is_some();
+        let setup = &mut self.node_mut(id).setup;
+        let config = Arc::make_mut(setup.config.get_or_insert(shared));
+        let overrides = Arc::make_mut(setup.overrides.get_or_insert(overrides));
+        // A later policy that the scenario itself names stays among the overrides, as released runs need.
+        let is_set = has_later_policy && config.cache.set(name, value).is_ok();
         // A valid scenario has no action for which this fails.
-        if Arc::make_mut(config).cache.set(name, value).is_ok() {
+        if is_set || set_cache_setting(&mut config.cache, overrides, name, value).is_ok() {
             let (name, value) = (name.into(), value.into());
             self.record(Place::Node(id), SimEventKind::SettingEdited { name, value });
         }

@@ -55,7 +55,8 @@ impl World {
         let config = Arc::clone(self.node(id).setup.config.as_ref().unwrap_or(&self.config));
         let seed = self.current_scenario().seed;
         let (scripts, release) = (self.scripts(), self.current_scenario().release);
-        let overrides = self.current_scenario().overrides.clone();
+        let edited = self.node(id).setup.overrides.as_deref();
+        let overrides = edited.unwrap_or(&self.current_scenario().overrides).clone();
         let node = self.node_mut(id);
         node.powered = true;
         node.runs += 1;

@@ -13,6 +13,7 @@
 mod action;
 mod application;
 mod as_command;
+mod cache_settings;
 pub(crate) mod described;
 pub mod editing;
 mod exercise;
@@ -54,6 +55,7 @@ mod typescript {
 pub use action::{Action, DiskPart, Keep, ReadPath, TimedAction};
 pub use application::Application;
 pub use as_command::AsCommand;
+pub(crate) use cache_settings::set_cache_setting;
 pub use described::{Field, FieldKind, Verb};
 pub use exercise::{Answer, Exercise, Question, Task, own_actions};
 pub use file::{ScenarioFile, Warning};

@@ -1,6 +1,7 @@
 //! Finds the settings of a scenario by their paths: `raft.heartbeat_interval` is
 //! `heartbeat_interval` in the table `[raft]`.
 
+use super::cache_settings::set_cache_setting;
 use super::model::Scenario;
 use super::spelling::{known_settings, plain_settings};
 use flotilla_types::{ConfigError, Instant, Settings};
@@ -62,7 +63,16 @@ impl Scenario {
             let settings = known.ok_or_else(|| ConfigError::unknown(path, &names))?;
             let plain = plain_settings(&known_settings(table, settings), name, value);
             for (name, value) in plain.map_err(|e| e.within(table))? {
-                settings.set(name, &value).map_err(|e| e.within(table))?;
+                let set = match scenario.table_mut(table).filter(|_| table != "cache") {
+                    Some(settings) => settings.set(name, &value),
+                    None => set_cache_setting(
+                        &mut scenario.server.cache,
+                        &mut scenario.overrides,
+                        name,
+                        &value,
+                    ),
+                };
+                set.map_err(|e| e.within(table))?;
             }
         }
         scenario.validate()?;

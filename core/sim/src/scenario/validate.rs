@@ -7,7 +7,7 @@ use crate::clock::Clock;
 use crate::network::{Bandwidth, MessageId};
 use flotilla_redis::split_line;
 use flotilla_replica::ClientId;
-use flotilla_types::{ConfigError, Duration, Instant, NodeId, Settings, check_range};
+use flotilla_types::{ConfigError, Duration, Instant, NodeId, check_range};
 
 /// Of one application, and by hand.
 pub(crate) const MAX_CONNECTIONS: u32 = 100;
@@ -159,7 +159,8 @@ impl Action {
             Action::EditSetting { node, name, value } => {
                 server("node", *node)?;
                 let mut config = flotilla_cache::Config::default();
-                config.set(name, value).and_then(|()| config.validate())
+                super::set_cache_setting(&mut config, &mut Default::default(), name, value)?;
+                config.validate()
             }
             Action::Partition { groups } => check_groups(groups, server),
             Action::Cut { from, to } | Action::Mend { from, to } => link(*from, *to),

@@ -1,0 +1,58 @@
+//! The table `[cache]` as one list. A server keeps the settings of levels 1 and 2 apart from the later ones.
+
+use super::model::Scenario;
+use flotilla_cache::internal::EvictionPolicy;
+use flotilla_cache::{AddedConfig, Config};
+use flotilla_replica::CacheOverrides;
+use flotilla_types::{ConfigError, Level, Setting, Settings};
+
+const POLICY: &str = "policy";
+
+/// Leaves `config` and `overrides` as a file with this line would.
+pub(crate) fn set_cache_setting(
+    config: &mut Config,
+    overrides: &mut CacheOverrides,
+    name: &str,
+    text: &str,
+) -> Result<(), ConfigError> {
+    let mut added = AddedConfig::default();
+    let later = if name == POLICY {
+        let policy = EvictionPolicy::read(Level::NEWEST, text);
+        let policy = policy.map_err(|accepted| ConfigError::unread(name, text, accepted))?;
+        config.policy = policy.nearest();
+        policy.is_later().then(|| policy.to_string())
+    } else if AddedConfig::has(name) {
+        added.set(name, text)?;
+        added.check_ranges()?;
+        let mut all = added.settings().into_iter();
+        all.find(|it| it.given != it.default).map(|it| it.given)
+    } else {
+        return config.set(name, text);
+    };
+    let list = &mut overrides.from_level_three;
+    list.retain(|(known, _)| known != name);
+    list.extend(later.map(|value| (name.into(), value)));
+    let order = added.settings();
+    list.sort_by_key(|(name, _)| order.iter().take_while(|it| it.name != name).count());
+    Ok(())
+}
+
+impl Scenario {
+    /// Also those that [`Scenario::tables`] lacks.
+    #[must_use]
+    pub fn cache_settings(&self) -> Vec<Setting> {
+        let mut all = self.server.cache.settings();
+        all.extend(AddedConfig::default().settings());
+        for setting in &mut all {
+            let mut later = self.overrides.from_level_three.iter();
+            if let Some((_, value)) = later.find(|(name, _)| name == setting.name) {
+                setting.given.clone_from(value);
+            }
+            if setting.name == POLICY {
+                let policies = EvictionPolicy::all_at(self.server.level);
+                setting.choices = policies.map(EvictionPolicy::name).collect();
+            }
+        }
+        all
+    }
+}
