@@ -49,7 +49,7 @@ pub enum Command {
     ///
     /// Exit code 0: it was printed. 2: the file can't be read.
     Summary(SummaryArgs),
-    /// Run a scenario or the incident of a recording with two settings, 20 seeds each, and print what differs
+    /// Run a scenario or the incident of a recording in two variants, 20 seeds each, and print what differs
     ///
     /// Exit code 0: it was printed. 2: the file can't be read, or a setting is wrong.
     Compare(CompareArgs),
@@ -235,9 +235,18 @@ pub struct CompareArgs {
     /// A scenario file, or a file of `flotilla record save`; `-` reads standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// A setting of B, such as raft.election_timeout=500ms or link.n1-n2.loss=5%; repeat for several
-    #[arg(long, value_name = "PATH=VALUE", value_parser = setting, required = true)]
+    /// What B has, such as raft.election_timeout=500ms, nodes=5, reads=lease or link.n1-n2.loss=5%; repeat for several
+    #[arg(long, value_name = "PATH=VALUE", value_parser = setting, required_unless_present = "with")]
     pub set: Vec<SettingChange>,
+    /// What A and B both have, such as load=steady or fault=crash-leader; --set overrides it for B
+    #[arg(long, value_name = "PATH=VALUE", value_parser = setting)]
+    pub both: Vec<SettingChange>,
+    /// Another scenario file as B
+    #[arg(long, value_name = "FILE")]
+    pub with: Option<PathBuf>,
+    /// Also print the range of each measure that shows no large difference
+    #[arg(long)]
+    pub all: bool,
     /// The incident of a recording, by its number in `summary` [default: 1]
     #[arg(long, value_name = "N")]
     pub incident: Option<NonZeroUsize>,

@@ -1,11 +1,13 @@
-//! `compare`: runs a scenario or the incident of a recording with two settings, and prints the page's result.
+//! `compare`: runs a scenario or the incident of a recording in two variants, and prints the page's result.
 
 use crate::cli::CompareArgs;
-use crate::output::println;
-use crate::{link, pool, summary};
+use crate::output::{println, warn};
+use crate::{file, link, pool, summary};
 use anyhow::{Context, Result, ensure};
 use flotilla_core::types::Instant;
-use flotilla_core::view::{CompareReport, Experiment, RunOutcome, compare_report};
+use flotilla_core::view::{
+    CompareReport, Experiment, MeasureRow, RunOutcome, SettingChange, compare_report,
+};
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread;
@@ -26,18 +28,37 @@ pub fn run(args: &CompareArgs) -> Result<bool> {
         incident + 1
     );
     let subject = session.compare_subject(incident)?;
-    let experiment = Experiment::new(&subject.encoded, &args.set)?;
+    let changes = changes(args)?;
+    let experiment = Experiment::new(&subject.encoded, &changes)?;
     let setup = experiment.setup();
+    setup.warnings.iter().for_each(|text| warn(text));
     let report = compare_report(setup, &outcomes(&experiment, args.jobs));
-    print(&report, &setup.sides);
+    print(&report, &setup.sides, args);
     // A scenario that is too long for a link still has its result.
     let link = subject
         .toml
-        .and_then(|toml| link::to_comparison(&args.page, &toml, &args.set).ok());
+        .and_then(|toml| link::to_comparison(&args.page, &toml, &changes).ok());
     if let Some(link) = link {
         println!("\n{link}");
     }
     Ok(true)
+}
+
+fn changes(args: &CompareArgs) -> Result<Vec<SettingChange>> {
+    let shared = args.both.iter().map(|it| SettingChange {
+        path: format!("both.{}", it.path),
+        value: it.value.clone(),
+    });
+    let mut changes = Vec::from_iter(shared.chain(args.set.iter().cloned()));
+    if let Some(path) = &args.with {
+        let read = || -> Result<String> { file::text(file::bytes(path)?) };
+        let value = read().with_context(|| format!("can't read {}", path.display()))?;
+        changes.push(SettingChange {
+            path: "scenario".into(),
+            value,
+        });
+    }
+    Ok(changes)
 }
 
 fn outcomes(experiment: &Experiment, threads: Option<NonZeroUsize>) -> Vec<RunOutcome> {
@@ -62,11 +83,21 @@ fn outcomes(experiment: &Experiment, threads: Option<NonZeroUsize>) -> Vec<RunOu
     all
 }
 
-fn print(report: &CompareReport, [a, b]: &[String; 2]) {
+fn print(report: &CompareReport, [a, b]: &[String; 2], args: &CompareArgs) {
     println!("{}\n{}", report.headline, report.about);
-    report.mismatch.iter().for_each(|text| println!("{text}"));
+    report
+        .mismatch
+        .iter()
+        .chain(&report.advice)
+        .for_each(|text| println!("{text}"));
     println!("\nA  {a}\nB  {b}");
-    for row in &report.rows {
+    let measured = report
+        .rows
+        .iter()
+        .filter(|row| row.lines.iter().any(|it| !it.dots.is_empty()));
+    let (folded, drawn): (Vec<&MeasureRow>, Vec<_>) =
+        measured.partition(|row| row.is_folded && !args.all);
+    for row in drawn {
         println!("\n{}", format!("{}. {}", row.name, row.verdict).trim_end());
         for line in &row.lines {
             let range = match &line.dots[..] {
@@ -80,6 +111,15 @@ fn print(report: &CompareReport, [a, b]: &[String; 2]) {
             let text = format!("   {:<4} {:>8}  {range}", line.label, line.typical);
             println!("{}", text.trim_end());
         }
+    }
+    if !folded.is_empty() {
+        println!();
+    }
+    for row in folded {
+        let lines = row.lines.iter().filter(|it| !it.dots.is_empty());
+        let values = Vec::from_iter(lines.map(|it| format!("{} {}", it.label, it.typical)));
+        let text = format!("{}: {}. {}", row.name, values.join(", "), row.verdict);
+        println!("{}", text.trim_end());
     }
     if !report.notes.is_empty() {
         println!();

@@ -1,4 +1,4 @@
-//! Two settings side by side. The runs are made in workers of their own.
+//! Two variants side by side. The runs are made in workers of their own.
 
 use crate::{Playground, memory, to_js};
 use flotilla_core::view::{self, CompareSetup, RunOutcome, SettingChange};
@@ -59,6 +59,11 @@ impl Playground {
     #[wasm_bindgen(js_name = settingsOfBranch, unchecked_return_type = "SettingChange[]")]
     pub fn settings_of_branch(&self, id: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.settings_of_branch(id)?)
+    }
+
+    #[wasm_bindgen(js_name = changesToBranch, unchecked_return_type = "SettingChange[]")]
+    pub fn changes_to_branch(&self, id: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.changes_to_branch(id)?)
     }
 
     #[wasm_bindgen(js_name = openComparedRun)]

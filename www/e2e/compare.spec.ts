@@ -1,4 +1,4 @@
-/** Two settings side by side. The core's tests have what the runs mean, and when they differ. */
+/** Two variants side by side. The core's tests have what the runs mean, and when they differ. */
 import type { Page } from '@playwright/test';
 import {
   accessible,
@@ -16,16 +16,16 @@ import {
   test,
 } from './cluster';
 
-const view = (page: Page) => page.getByRole('region', { name: 'Comparison of two settings' });
+const view = (page: Page) => page.getByRole('region', { name: 'Comparison of A and B' });
 const headline = (page: Page) => view(page).getByRole('heading', { level: 2 });
 const dots = (page: Page) =>
   view(page).getByRole('listitem', { name: 'Longest wait' }).getByRole('button');
-const LONGER = /^With election timeout 1s to 2s, clients wait .* as long$/;
+const LONGER = /^With election timeout 1s to 2s, the longest wait is .* s instead of .* ms$/;
 
 alone('a comparison can be stopped, opens a run by its dot, and has a link', async ({ page }) => {
   await open(page);
   await scenario(page, 'leader-crash');
-  await command(page, 'Compare two settings');
+  await command(page, 'Compare two variants');
   await expect(dots(page)).toHaveCount(20);
   const field = view(page).getByLabel('Election timeout in B');
   await field.fill('soon');
@@ -55,6 +55,34 @@ alone('a comparison can be stopped, opens a run by its dot, and has a link', asy
   await expect(headline(page)).toHaveText(LONGER);
   await expect(dots(page).last()).toHaveAttribute('aria-label', last ?? '');
   await fits(page);
+
+  await dots(page).last().click();
+  await expect(notice(page)).toContainText('This is run B');
+  await page.goBack();
+  await expect(headline(page)).toHaveText(LONGER);
+});
+
+alone('a named question runs with one click, and the form goes on from it', async ({ page }) => {
+  await open(page);
+  await scenario(page, 'story-write');
+  await command(page, 'Compare two variants');
+  await view(page).getByRole('button', { name: 'What if the cache is too small?' }).click();
+  await expect(headline(page)).toContainText('With cache capacity 2kb, the hit rate is');
+  const elections = view(page).getByRole('listitem', { name: 'Elections' });
+  await expect(elections).toHaveCount(0);
+  await view(page).getByText('more measures').click();
+  await expect(elections).toContainText('The same');
+
+  await view(page).getByRole('button', { name: 'Change…' }).click();
+  await accessible(page);
+  await view(page).getByRole('button', { name: 'Remove Cache capacity' }).click();
+  await view(page).getByLabel('Fault in A').selectOption('A paused leader');
+  await view(page).getByLabel('Another setting').selectOption('Scenario of B, as text');
+  const text = view(page).getByRole('textbox', { name: 'Scenario of B' });
+  await text.fill((await text.inputValue()).replace('nodes = 3', 'nodes = 4'));
+  await view(page).getByRole('button', { name: 'Compare', exact: true }).click();
+  await expect(view(page)).toContainText('The edited scenario (4 servers)');
+  await expect(view(page)).toContainText('both have a paused leader');
 });
 
 test('a changed setting keeps the former run, and leads to a comparison with it', async ({

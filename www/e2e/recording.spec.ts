@@ -280,10 +280,10 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
 
   await command(page, 'Show Summary');
   await summary(page).getByRole('button', { name: 'What if…' }).click();
-  const compared = page.getByRole('region', { name: 'Comparison of two settings' });
+  const compared = page.getByRole('region', { name: 'Comparison of A and B' });
   await compared.getByLabel('Election timeout in B').fill('2s');
   await page.keyboard.press('Enter');
-  await expect(compared.getByRole('heading', { level: 2 })).toHaveText(/2s to 4s.*clients wait/);
+  await expect(compared.getByRole('heading', { level: 2 })).toHaveText(/2s to 4s.* s instead of /);
   const longest = compared.getByRole('listitem', { name: 'Longest wait' });
   await expect(longest.locator('[data-line]')).toHaveText([/Real.* ms/s, /A.* ms/s, /B.* s/s]);
   await accessible(page);

@@ -44,8 +44,8 @@ pub use checks::{
     HistoryView, KeyView, LabeledHistory, OperationView, RequestLabel,
 };
 pub use compare::{
-    CompareField, CompareReport, CompareSetup, CompareSubject, MeasureLine, MeasureRow, Measured,
-    RunDot, RunOutcome,
+    CompareField, CompareQuestion, CompareReport, CompareSetup, CompareSubject, MeasureLine,
+    MeasureRow, Measured, RunDot, RunOutcome,
 };
 pub use decision::{DecisionView, QuotedLine};
 pub use diagram::{ArrowsView, BandRole, BandView, CutSpanView, MarksView, WindowView};

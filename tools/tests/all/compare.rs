@@ -20,7 +20,7 @@ fn compare(file: &str, options: &[&str]) -> (String, Option<i32>) {
 fn a_scenario_has_the_same_result_with_any_number_of_threads_and_a_link() {
     let with = |jobs| {
         let options = ["--set", "raft.election_timeout=1s", "--jobs", jobs];
-        compare("scenarios/story-crash.toml", &options)
+        compare("released/0.4.0/scenarios/story-crash.toml", &options)
     };
     let (text, code) = with("1");
     assert_eq!(with("3"), (text.clone(), Some(0)), "{code:?}");
@@ -95,6 +95,16 @@ fn an_incident_stands_beside_its_simulation() {
         The simulation begins with an empty cache, and has syncs of about 951 µs and the network of a quiet data center.
         Commands take no time, but a long one delays all servers as it did.
     "#]].assert_eq(&compare("recordings/level-2.flotilla", &options).0);
+}
+
+#[test]
+fn another_file_can_be_b_and_an_idle_change_is_named() {
+    let other = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/released/0.4.0/scenarios/story-crash.toml");
+    let options = ["--with", other, "--both", "nodes=5", "--set", "raft.pre_vote=true"];
+    let (text, code) = compare("released/0.4.0/scenarios/story-write.toml", &options);
+    for says in ["B  \"The leader crashes\"", "both have 5 servers", "Elections. B has more", "warning: raft.pre_vote=true changes nothing"] {
+        assert!(code == Some(0) && text.contains(says), "{text}");
+    }
 }
 
 #[test]

@@ -155,10 +155,11 @@ export const COMMANDS: readonly Command[] = [
   panelCommand('settings', 'Settings', Sliders, { key: ',', keywords: 'configure reset all' }),
   {
     id: 'compare-settings',
-    name: 'Compare two settings',
+    name: 'Compare two variants',
     icon: Scale,
-    tip: 'Runs the same load and faults with another setting, 20 seeds each',
-    keywords: 'what if experiment seeds side by side timeout',
+    tip: 'Runs other settings, servers, reads or faults beside these, 20 seeds each',
+    keywords:
+      'what if experiment seeds side by side timeout two settings question benchmark throughput',
     run: ({ compare }) => compare.open(),
   },
   panelCommand('branches', 'Branches', GitBranch, {

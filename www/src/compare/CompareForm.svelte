@@ -1,24 +1,26 @@
 <script lang="ts">
+import X from '@lucide/svelte/icons/x';
 import { getPage } from '../app/page.svelte';
-import type { CompareSubject } from '../core/core';
-import { settingName } from '../drawing/words';
+import type { CompareField, CompareSubject } from '../core/core';
+import { capitalize, settingName } from '../drawing/words';
 import { phone } from '../ui/phone';
+import { BOTH, TEXT } from './compare.svelte';
 
-/** The settings of B. Each field begins with the value of A. */
+/** The values of A and B. B has the value of A until it gets its own. */
 let { subject }: { subject: CompareSubject } = $props();
-const base = $props.id();
 const { compare, incidents, session } = getPage();
 
+const SWITCH: Readonly<Record<string, string>> = { true: 'On', false: 'Off' };
 const shown = $derived(
-  Object.keys(compare.drafts).flatMap(
-    (path) => subject.fields.find((it) => it.path === path) ?? [],
-  ),
+  compare.paths.flatMap((path) => subject.fields.find((it) => it.path === path) ?? []),
 );
-const others = $derived(subject.fields.filter(({ path }) => !(path in compare.drafts)));
-const tableOf = (path: string): string => path.split('.')[0] ?? '';
+const others = $derived(subject.fields.filter(({ path }) => !compare.paths.includes(path)));
+const groupOf = (path: string): string => /^(.*?)\./.exec(path)?.[1] ?? 'general';
 const all = $derived(session.shown.recording ? (incidents.summary?.incidents ?? []) : []);
+/** A of an incident has the recorded settings. */
+const isIncident = $derived(subject.toml == null);
 /** The field that the reader is likely to type into. On a phone, its keyboard would cover the view. */
-let wanted = $state(phone.current ? undefined : Object.keys(compare.drafts)[0]);
+let wanted = $derived(phone.current ? undefined : compare.focused);
 
 function submit(event: SubmitEvent): void {
   event.preventDefault();
@@ -27,10 +29,59 @@ function submit(event: SubmitEvent): void {
 
 function add({ currentTarget }: { currentTarget: HTMLSelectElement }): void {
   wanted = currentTarget.value;
-  compare.drafts[wanted] = undefined;
+  compare.paths.push(wanted);
   currentTarget.value = '';
 }
+
+function label({ choices, labels }: CompareField, choice: string): string {
+  return capitalize(labels[choices.indexOf(choice)] ?? '') || (SWITCH[choice] ?? choice);
+}
 </script>
+
+{#snippet control(field: CompareField, side: 'A' | 'B')}
+  {@const key = side === 'A' ? BOTH + field.path : field.path}
+  {@const ofA = compare.drafts[BOTH + field.path] ?? field.value}
+  {@const value = compare.drafts[key] ?? ofA}
+  {#if field.choices.length > 0}
+    <select
+      aria-label="{field.name} in {side}"
+      class:differs={value !== ofA}
+      disabled={isIncident && side === 'A'}
+      {value}
+      onchange={({ currentTarget }) => (compare.drafts[key] = currentTarget.value)}
+    >
+      {#each new Set([...field.choices, field.value, value]) as choice (choice)}
+        <option value={choice}>{label(field, choice)}</option>
+      {/each}
+    </select>
+  {:else}
+    <input
+      aria-label="{field.name} in {side}"
+      class:differs={value !== ofA}
+      disabled={isIncident && side === 'A'}
+      spellcheck="false"
+      autocomplete="off"
+      {value}
+      oninput={({ currentTarget }) => (compare.drafts[key] = currentTarget.value)}
+      {@attach (input) => {
+        if (key !== wanted) return;
+        input.focus();
+        input.select();
+      }}
+    >
+  {/if}
+{/snippet}
+
+{#snippet remove(path: string, name: string)}
+  <button
+    class="bare soft"
+    type="button"
+    aria-label="Remove {name}"
+    onclick={() => compare.remove(path)}
+  >
+    <X />
+  </button>
+{/snippet}
 
 <form onsubmit={submit}>
   {#if all.length > 1}
@@ -46,66 +97,96 @@ function add({ currentTarget }: { currentTarget: HTMLSelectElement }): void {
       </select>
     </label>
   {/if}
-  {#each shown as { path, name, about, value, choices } (path)}
-    <label class="labeled" for="{base}-{path}">
-      <span data-tip="{about} In A it is {value}.">{name} in B</span>
-      {#if choices.length > 0}
-        <select
-          id="{base}-{path}"
-          value={compare.drafts[path] ?? value}
-          onchange={({ currentTarget }) => (compare.drafts[path] = currentTarget.value)}
-        >
-          {#each new Set([value, ...choices]) as choice (choice)}
-            <option value={choice} translate="no">{choice}</option>
-          {/each}
-        </select>
-      {:else}
-        <input
-          id="{base}-{path}"
-          spellcheck="false"
-          autocomplete="off"
-          value={compare.drafts[path] ?? value}
-          oninput={({ currentTarget }) => (compare.drafts[path] = currentTarget.value)}
-          {@attach (field) => {
-            if (path !== wanted) return;
-            field.focus();
-            field.select();
-          }}
-        >
-      {/if}
-    </label>
+  <div class="field">
+    <h3 class="name">Your own question</h3>
+    <b class="soft small" translate="no">A</b>
+    <span class="soft small"><b class="other" translate="no">B</b> is like A, unless changed</span>
+  </div>
+  {#each shown as field (field.path)}
+    <div class="field">
+      <span class="name" data-tip={field.about}>{field.name}</span>
+      {@render control(field, 'A')}
+      {@render control(field, 'B')}
+      {@render remove(field.path, field.name)}
+    </div>
   {/each}
-  <select class="more" aria-label="Another setting" onchange={add}>
-    <option value="">Another setting</option>
-    {#each new Set(others.map(({ path }) => tableOf(path))) as table (table)}
-      <optgroup label={settingName(table)}>
-        {#each others.filter(({ path }) => tableOf(path) === table) as { path, name } (path)}
-          <option value={path}>{name}</option>
-        {/each}
-      </optgroup>
-    {/each}
-  </select>
-  <button class="solid" type="submit">Compare</button>
+  {#if compare.paths.includes(TEXT)}
+    <div class="field">
+      <span class="name">Scenario of B</span>
+      <textarea
+        class="mono"
+        aria-label="Scenario of B"
+        rows="10"
+        spellcheck="false"
+        value={compare.drafts[TEXT] ?? subject.toml}
+        oninput={({ currentTarget }) => (compare.drafts[TEXT] = currentTarget.value)}
+      ></textarea>
+      {@render remove(TEXT, 'the scenario of B')}
+    </div>
+  {/if}
+  <div class="row">
+    <select class="more" aria-label="Another setting" onchange={add}>
+      <option value="">Another setting</option>
+      {#if !isIncident && !compare.paths.includes(TEXT)}
+        <option value={TEXT}>Scenario of B, as text</option>
+      {/if}
+      {#each new Set(others.map(({ path }) => groupOf(path))) as group (group)}
+        <optgroup label={settingName(group)}>
+          {#each others.filter(({ path }) => groupOf(path) === group) as { path, name } (path)}
+            <option value={path}>{name}</option>
+          {/each}
+        </optgroup>
+      {/each}
+    </select>
+    <button class="solid" type="submit">Compare</button>
+  </div>
 </form>
 
 <style>
 form {
-  display: flex;
-  flex: 1 1 480px;
-  flex-wrap: wrap;
-  gap: 8px 12px;
-  align-items: end;
+  display: grid;
+  flex: 0 1 800px;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 6px;
   min-width: 0;
 }
-label {
-  flex: 1 1 150px;
-  grid-template-columns: minmax(0, 1fr);
-  max-width: 240px;
+.field {
+  display: grid;
+  grid-template-columns: 200px repeat(2, minmax(0, 1fr)) var(--target);
+  gap: 2px 8px;
+  align-items: center;
+}
+.name {
+  justify-self: start;
+}
+.other {
+  color: var(--warn);
+}
+.differs {
+  box-shadow: inset 0 0 0 1px var(--warn);
+  color: var(--warn);
+}
+:disabled {
+  box-shadow: none;
+  color: var(--soft);
+}
+textarea {
+  grid-column: span 2;
+  white-space: pre;
 }
 .more {
-  width: 164px;
+  width: 200px;
 }
 .solid {
   min-height: 38px;
+}
+@container (max-width: 620px) {
+  .field {
+    grid-template-columns: repeat(2, minmax(0, 1fr)) var(--target);
+    column-gap: 4px;
+  }
+  .name {
+    grid-column: 1 / -1;
+  }
 }
 </style>

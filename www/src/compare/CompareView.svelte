@@ -1,15 +1,34 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
 import { command } from '../commands/commands';
+import type { MeasureRow } from '../core/core';
 import { errorText } from '../core/error-text';
 import { formatCount } from '../drawing/words';
 import Progress from '../summary/Progress.svelte';
 import CompareForm from './CompareForm.svelte';
 import MeasureChart from './MeasureChart.svelte';
+import Questions from './Questions.svelte';
 
 const page = getPage();
 const { compare, session, scenarios } = page;
 const { setup, report, subject } = $derived(compare);
+const rows = $derived(
+  report?.rows.filter(({ lines }) => lines.some(({ dots }) => dots.length > 0)) ?? [],
+);
+const drawn = $derived(
+  rows.filter((row) => !row.isFolded).toSorted((a, b) => Number(b.differs) - Number(a.differs)),
+);
+const folded = $derived(rows.filter((row) => row.isFolded));
+let isUnfolded = $state(false);
+
+/** `17 ms` if all lines agree, and else `A 17 ms, B 18 ms`. */
+function inShort({ lines }: MeasureRow): string {
+  const known = lines.filter(({ typical }) => typical !== '');
+  const first = lines[0]?.typical ?? '';
+  return known.every(({ typical }) => typical === first)
+    ? first
+    : known.map(({ label, typical }) => `${label} ${typical}`).join(', ');
+}
 
 /** What became of the link to this report. */
 let shared = $derived(report && '');
@@ -18,21 +37,32 @@ async function share(): Promise<void> {
 }
 </script>
 
+{#snippet charts(shown: MeasureRow[])}
+  <ul>
+    {#each shown as row (row.name)}
+      <MeasureChart {row} onwatch={(side, dot) => compare.watch(side, dot)} />
+    {/each}
+  </ul>
+{/snippet}
+
 {#if subject === undefined && compare.refusal !== ''}
   <p class="refused" role="alert">Can't compare this run: {compare.refusal}.</p>
 {:else if subject === undefined}
   <Progress />
 {:else}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-  <section aria-label="Comparison of two settings" aria-busy={compare.isRunning} tabindex="0">
+  <section aria-label="Comparison of A and B" aria-busy={compare.isRunning} tabindex="0">
     <header>
       <h2 class="title" aria-live="polite" data-picture>
-        {report?.headline ?? 'What would another setting change?'}
+        {report?.headline ?? (compare.isEditing ? 'What do you want to compare?' : 'Comparing…')}
       </h2>
       <p class="soft">{report?.about ?? ''} A dot is one run: click it to watch.</p>
     </header>
     {#if report?.mismatch}
       <p class="mismatch">{report.mismatch}</p>
+    {/if}
+    {#if compare.isEditing && subject.toml != null}
+      <Questions {subject} />
     {/if}
     <div class="settings">
       {#if compare.isEditing}
@@ -58,11 +88,28 @@ async function share(): Promise<void> {
     {#if compare.refusal !== ''}
       <p class="bad" role="alert">{compare.refusal}</p>
     {/if}
-    <ul class="rows">
-      {#each report?.rows ?? [] as row (row.name)}
-        <MeasureChart {row} onwatch={(side, dot) => compare.watch(side, dot)} />
-      {/each}
-    </ul>
+    {#if setup?.warnings.length || report?.advice}
+      <p class="mismatch">{setup?.warnings.join(' ') || report?.advice}</p>
+    {/if}
+    {@render charts(drawn)}
+    {#if folded.length > 0}
+      <details bind:open={isUnfolded}>
+        <summary>{formatCount(folded.length, 'more measure')}</summary>
+        {#if isUnfolded}
+          {@render charts(folded)}
+        {/if}
+      </details>
+      {#if !isUnfolded}
+        <dl class="small">
+          {#each folded as row (row.name)}
+            <div>
+              <dt class="soft" data-tip={row.about}>{row.name}</dt>
+              <dd class="num">{inShort(row)}</dd>
+            </div>
+          {/each}
+        </dl>
+      {/if}
+    {/if}
     {#if report?.notes.length}
       <p class="soft small">{report.notes.join(' ')}</p>
     {/if}
@@ -130,6 +177,28 @@ h2 {
 .side.other {
   box-shadow: inset 0 0 0 1px var(--warn);
   color: var(--warn);
+}
+summary {
+  padding-top: 10px;
+  border-top: 1px solid var(--line);
+  font-weight: 600;
+  cursor: pointer;
+}
+[open] summary {
+  padding-bottom: 10px;
+}
+dl {
+  display: grid;
+  grid-template-columns: repeat(auto-fill, minmax(min(320px, 100%), 1fr));
+  gap: 2px 24px;
+  margin: 0;
+}
+dl div {
+  display: grid;
+  grid-template-columns: 150px 1fr;
+}
+dd {
+  margin: 0;
 }
 progress {
   width: 110px;

@@ -1,4 +1,4 @@
-/** The comparison of two settings: what is compared, the runs that workers have made, and the core's report of them. */
+/** The comparison of two variants: what is compared, the runs that workers have made, and the core's report of them. */
 import { untrack } from 'svelte';
 import type { Page } from '../app/page.svelte';
 import type {
@@ -17,11 +17,28 @@ import { withoutProxies } from '../session/command-queue.svelte';
 import { REPLACED } from '../session/replaced';
 import { removeChangesFromAddress } from '../share/link';
 
+/** Before a path, it changes A, and B too unless that has a value of its own. */
+export const BOTH = 'both.';
+/** The path whose value is the scenario file of B. */
+export const TEXT = 'scenario';
+/** The branches that dots have opened. */
+const NAME_OF_RUN = /^[AB], seed \d+/;
+/** Of the branches, the newest ones are offered. */
+const MAX_BRANCHES = 4;
+
+const isOfA = ({ path }: SettingChange): boolean => path.startsWith(BOTH);
+
 export class Compare {
   subject: CompareSubject | undefined = $state.raw();
   /** Of a recording, by its place in the summary. */
   incident = $state(0);
-  /** The fields of the form by their paths, each with what was typed into it. */
+  /** The branch that is the subject. */
+  branch: number | undefined = $state();
+  /** The rows of the form. */
+  paths: string[] = $state([]);
+  /** The row that the form was opened for. */
+  focused: string | undefined = $state();
+  /** What was typed into the form, by the paths of its changes. */
   drafts: Record<string, string | undefined> = $state({});
   isEditing = $state(true);
   /** Why the core refuses the subject or the settings. */
@@ -30,7 +47,6 @@ export class Compare {
   report: CompareReport | undefined = $state.raw();
   isRunning = $state(false);
   #outcomes: RunOutcome[] = $state.raw([]);
-  /** The settings of B. */
   #changes: SettingChange[] = [];
   /** The scenario files of the subject, and of its run that was opened last. With any other, the subject is outdated. */
   #files: string[] = [];
@@ -42,6 +58,11 @@ export class Compare {
   /** B has no runs until it differs. */
   readonly runs: number = $derived((this.setup?.seeds ?? 0) * (this.setup?.hasChange ? 2 : 1));
   readonly done: number = $derived(this.#outcomes.length);
+  readonly branches = $derived.by(() =>
+    this.page.session.branches.list
+      .filter(({ id, name }) => id !== this.branch && !NAME_OF_RUN.test(name))
+      .slice(-MAX_BRANCHES),
+  );
 
   constructor(private readonly page: Page) {
     const { session, scenarios, views } = page;
@@ -50,6 +71,9 @@ export class Compare {
       untrack(() => {
         this.#forget();
         this.incident = 0;
+        // The changes may name servers and faults that another scenario lacks.
+        this.#fillForm([], []);
+        this.#changes = [];
         if (session.shown.opened > 1 && views.shown === 'compare') views.show('cluster');
       });
     });
@@ -74,7 +98,7 @@ export class Compare {
     };
   }
 
-  /** Shows the comparison of the current run. The reader's settings stay from the last one. */
+  /** Shows the comparison of the current run. The reader's changes stay until another scenario is opened. */
   open(): void {
     this.page.panel.close();
     this.page.views.show('compare');
@@ -82,7 +106,7 @@ export class Compare {
 
   openIncident(at: number): void {
     this.incident = at;
-    this.#openAnew({}, []);
+    this.#openAnew([]);
   }
 
   openLink({ from, to }: LinkEnds): void {
@@ -90,19 +114,47 @@ export class Compare {
     const route =
       typeof from === 'number' ? `link.n${ends.join('-n')}` : `connection.${ends.join('-')}`;
     const paths = ['delay', 'bandwidth', 'loss'].map((quality) => `${route}.${quality}`);
-    this.#openAnew(Object.fromEntries(paths.map((path) => [path, undefined])), []);
+    this.#openAnew([], paths);
   }
 
-  /** Compares the current run with these settings. */
+  /** Compares the current run with these changes. */
   openWith(changes: readonly SettingChange[]): void {
-    const drafts = Object.fromEntries(changes.map(({ path, value }) => [path, value]));
-    this.#openAnew(drafts, withoutProxies([...changes]));
+    this.#openAnew(changes);
   }
 
-  #openAnew(drafts: Record<string, string | undefined>, changes: SettingChange[]): void {
-    [this.drafts, this.#changes] = [drafts, changes];
+  /** Compares two branches, by default with the current one. The faults have their meaning on the older one, so that becomes A. */
+  async openBranch(id: number, other = this.#shownBranch() ?? id): Promise<void> {
+    const { branches, queue, feedback } = this.page.session;
+    const older = Math.min(id, other);
+    if (older !== this.#shownBranch()) await branches.show(older);
+    const changes = await queue.ask('changesToBranch', Math.max(id, other));
+    if (changes === REPLACED) return;
+    feedback.clear();
+    this.#openAnew(changes);
+  }
+
+  #shownBranch(): number | undefined {
+    return this.page.session.branches.list.find(({ shown }) => shown)?.id;
+  }
+
+  #openAnew(changes: readonly SettingChange[], paths: string[] = []): void {
+    this.#fillForm(changes, paths);
+    this.#changes = withoutProxies([...changes]);
+    this.focused = paths[0];
     this.open();
     void this.#read();
+  }
+
+  #fillForm(changes: readonly SettingChange[], paths: readonly string[]): void {
+    const changed = changes.map((it) => it.path.slice(isOfA(it) ? BOTH.length : 0));
+    this.paths = [...new Set([...paths, ...changed])];
+    this.drafts = Object.fromEntries(changes.map(({ path, value }) => [path, value]));
+  }
+
+  remove(path: string): void {
+    this.paths = this.paths.filter((other) => other !== path);
+    this.drafts[path] = undefined;
+    this.drafts[BOTH + path] = undefined;
   }
 
   #forget(): void {
@@ -122,13 +174,14 @@ export class Compare {
       // The run is not shown meanwhile, and the places of a recording's incidents must stay.
       if (session.playback.playing) session.playback.togglePlay();
       if (session.shown.recording) await incidents.readSummary();
+      await session.branches.refresh();
       const subject = await session.queue.ask('compareSubject', this.incident);
       if (asked !== this.#asked) return;
       if (subject === REPLACED) return this.#read();
       const isKnown = (path: string): boolean => subject.fields.some((it) => it.path === path);
-      const kept = Object.entries(this.drafts).filter(([path]) => isKnown(path));
-      const offered = subject.offered.map((path) => [path, undefined]);
-      this.drafts = Object.fromEntries(kept.length > 0 ? kept : offered);
+      if (!this.paths.some(isKnown)) this.paths = [...subject.offered, ...this.paths];
+      if (subject.toml == null) this.focused = this.paths[0];
+      this.branch = this.#shownBranch();
       this.subject = subject;
       this.isEditing = this.#changes.length === 0;
       this.#start();
@@ -139,14 +192,35 @@ export class Compare {
 
   /** Compares with what the form has. */
   submit(): void {
-    this.#changes = (this.subject?.fields ?? []).flatMap(({ path, value: given }) => {
-      const value = this.drafts[path]?.trim() ?? given;
-      return value === given ? [] : [{ path, value }];
+    const { fields = [], toml } = this.subject ?? {};
+    const changes = fields.flatMap(({ path, value }) => {
+      const a = this.drafts[BOTH + path]?.trim() ?? value;
+      const b = this.drafts[path]?.trim() ?? a;
+      return [
+        ...(a === value ? [] : [{ path: BOTH + path, value: a }]),
+        ...(b === a ? [] : [{ path, value: b }]),
+      ];
     });
-    this.#outcomes = this.#outcomes.filter(({ side }) => side === 0);
-    [this.setup, this.isEditing] = [undefined, this.#changes.length === 0];
+    const text = this.drafts[TEXT];
+    if (text !== undefined && text !== toml) changes.push({ path: TEXT, value: text });
+    this.#compare(changes);
+    if (this.isEditing) this.refusal = 'Change a value of B, so that it differs from A.';
+  }
+
+  /** The form gets the changes of a named question, so that the reader can go on from them. */
+  ask(changes: SettingChange[]): void {
+    this.#fillForm(changes, this.subject?.offered ?? []);
+    this.#compare(changes);
+  }
+
+  #compare(changes: SettingChange[]): void {
+    // A change of B can give A a workload, so only an incident keeps the runs of A.
+    const keepsA = this.subject?.toml == null;
+    this.#outcomes = this.#outcomes.filter(({ side }) => keepsA && side === 0);
+    [this.setup, this.report] = [undefined, undefined];
+    this.#changes = changes;
+    this.isEditing = changes.every(isOfA);
     this.#start();
-    if (this.isEditing) this.refusal = 'Change a value first, so that B differs from A.';
   }
 
   /** Makes the runs that are missing. */
@@ -198,6 +272,8 @@ export class Compare {
     const show = async (report: Report): Promise<void> => {
       this.#opener?.stop();
       if (!('encodedRun' in report)) throw new Error('error' in report ? report.error : '');
+      // So that Back leads to the comparison.
+      history.pushState(history.state, '');
       views.show('cluster');
       await session.openComparedRun(report.encodedRun, name);
       this.#files = [this.#files[0] ?? '', session.toml()];

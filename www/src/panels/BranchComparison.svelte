@@ -2,7 +2,6 @@
 import { getPage } from '../app/page.svelte';
 import type { BranchComparison, ServerState, SideView } from '../core/core';
 import { formatCount, formatTime } from '../drawing/words';
-import { REPLACED } from '../session/replaced';
 
 /** Two branches side by side: where they split, why, and what came of it. */
 let { comparison }: { comparison: BranchComparison } = $props();
@@ -46,28 +45,21 @@ const sides = $derived([
 ]);
 const failed = ({ violations }: SideView): string =>
   violations.length === 0 ? 'All checks pass' : `${formatCount(violations.length, 'check')} failed`;
-
-/** The faults have their meaning on the older branch, so that one becomes A. */
-async function compareSeeds(id: number): Promise<void> {
-  const { branches, queue } = session;
-  const own = branches.list.find(({ shown }) => shown)?.id ?? id;
-  if (id < own) await branches.show(id);
-  const changes = await queue.ask('settingsOfBranch', Math.max(id, own));
-  if (changes === REPLACED) return;
-  session.feedback.clear();
-  compare.openWith(changes);
-}
 </script>
 
 <section aria-label="Comparison">
   <h2>"{ours.name}" and "{theirs.name}"</h2>
-  {#if session.branches.compared?.settings.length && !session.shown.recording}
-    {@const { id } = session.branches.compared}
+  {#if session.branches.compared && !session.shown.exercise && !session.shown.recording}
+    {@const { id, settings } = session.branches.compared}
+    {#if settings.length > 0}
+      <p>
+        With other settings, an action keeps its time and its server, and may hit another role. A
+        comparison of many runs keeps its meaning.
+      </p>
+    {/if}
     <p>
-      With other settings, an action keeps its time and its server, and may hit another role. A
-      comparison of many runs keeps its meaning.
+      <button class="solid" onclick={() => compare.openBranch(id)}>Compare 20 seeds each</button>
     </p>
-    <p><button class="solid" onclick={() => compareSeeds(id)}>Compare 20 seeds each</button></p>
   {/if}
   {#if split === undefined}
     <p>Both branches are equal.</p>

@@ -1,7 +1,7 @@
 /**
  * A run as the fragment of a link: `#s1=<scenario, deflated, base64url>&t=<µs>&n=<step>`. In a lesson,
  * `&l=<its place as JSON, deflated with the scenario as dictionary, base64url>` follows. In a comparison,
- * `&c=<the settings of B as JSON, deflated, base64url>` does.
+ * `&c=<the changes of A and B as JSON, deflated, base64url>` does.
  * The trace of a user's own Raft is `#r1=<trace, deflated, base64url>&t=<µs>`.
  * The number after `s` or `r` is the version of this format; the scenario has a version of its own.
  */
@@ -24,7 +24,7 @@ interface SharedRun {
   time: number | undefined;
   step: number | undefined;
   lesson: LessonPlace | undefined;
-  /** The settings that it is compared with. */
+  /** What makes A and B of its comparison. */
   changes?: SettingChange[];
 }
 

@@ -1,12 +1,14 @@
-//! The five measures of one run.
+//! The measures of one run.
 
 use super::roles::are_linked;
+use super::tally::Tally;
 use crate::journal::commands::{Command, Commands};
 use crate::model::Measured;
 use crate::summary;
+use flotilla_check::Checker;
 use flotilla_raft::Standing;
 use flotilla_redis::Run;
-use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::internal::{Observer, SimEventKind, Step};
 use flotilla_sim::{ClientEvent, Node, Operation, OperationResult, Place, World};
 use flotilla_types::{Duration, Index, Instant, SmallSet};
 
@@ -24,10 +26,18 @@ pub(crate) struct Measures {
     pub elections: Option<Measured>,
     pub failed: Option<Measured>,
     pub catch_up: Option<Measured>,
+    pub read_wait: Option<Measured>,
+    pub write_wait: Option<Measured>,
+    pub answers: Option<Measured>,
+    pub hit_rate: Option<Measured>,
+    pub outdated_reads: Option<Measured>,
+    pub failed_checks: Option<Measured>,
+    pub messages: Option<Measured>,
+    pub cached: Option<Measured>,
 }
 
 impl Measures {
-    /// As [`Measure::ALL`](super::verdict::Measure::ALL).
+    /// As [`Measure::ALL`](super::measure::Measure::ALL).
     pub fn in_order(&self) -> Vec<Option<Measured>> {
         vec![
             self.longest_wait,
@@ -35,6 +45,14 @@ impl Measures {
             self.elections,
             self.failed,
             self.catch_up,
+            self.read_wait,
+            self.write_wait,
+            self.answers,
+            self.hit_rate,
+            self.outdated_reads,
+            self.failed_checks,
+            self.messages,
+            self.cached,
         ]
     }
 }
@@ -43,6 +61,12 @@ impl Measured {
     pub(crate) fn at(moment: Instant, value: u64) -> Measured {
         let moment = moment.0;
         Measured { value, moment }
+    }
+
+    /// Per second, in thousandths.
+    pub(super) fn rate(count: u64, from: Instant, until: Instant) -> Option<Measured> {
+        let rate = (count * 1_000_000_000).checked_div(until.0.saturating_sub(from.0))?;
+        Some(Measured::at(from, rate))
     }
 }
 
@@ -67,13 +91,27 @@ pub(crate) fn of_commands<'a>(
     let timed = counted
         .iter()
         .filter(|it| !it.blocks && reaches_cluster(it));
-    let mut waits = Vec::from_iter(timed.map(|it| Measured::at(it.sent, it.took(now).0)));
-    waits.sort_by_key(|wait| wait.value);
+    let mut timed = Vec::from_iter(timed.copied());
+    timed.sort_by_key(|it| it.took(now));
+    let wait = |it: &&Command| Measured::at(it.sent, it.took(now).0);
+    let median = |all: &[&Command]| all.get(all.len() / 2).map(wait);
+    let (writes, reads): (Vec<&Command>, Vec<&Command>) = timed.iter().partition(|it| it.writes);
+    let answered = timed
+        .iter()
+        .filter(|it| it.reply.is_some() && !has_failed(it))
+        .count();
+    let from = timed.iter().map(|it| it.sent).min();
+    let until = timed.iter().map(|it| it.ended.unwrap_or(now)).max();
     let failed = Vec::from_iter(counted.iter().filter(|it| has_failed(it)));
     let first = failed.first().copied().or(counted.first());
     Measures {
-        longest_wait: waits.last().copied(),
-        usual_wait: waits.get(waits.len() / 2).copied(),
+        longest_wait: timed.last().map(wait),
+        usual_wait: median(&timed),
+        read_wait: median(&reads),
+        write_wait: median(&writes),
+        answers: from
+            .zip(until)
+            .and_then(|(from, until)| Measured::rate(answered as u64, from, until)),
         failed: first.map(|first| Measured::at(first.sent, failed.len() as u64)),
         ..Measures::default()
     }
@@ -94,6 +132,9 @@ enum Server {
 #[derive(Debug, Default)]
 pub(super) struct Meter {
     commands: Commands,
+    tally: Tally,
+    /// An incident has none, because its first steps are not observed.
+    checker: Option<Checker>,
     /// The first step that it saw, and the elections until then.
     began: Option<(Instant, u64)>,
     elections: Option<Measured>,
@@ -113,6 +154,7 @@ impl Meter {
     /// `world` is the state after the step.
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.follow_commands(world, step);
+        self.tally.observe(step);
         if let Some((_, open)) = &mut self.closed {
             open.retain(|id| self.commands.all[*id].ended.is_none());
             return;
@@ -201,6 +243,25 @@ impl Meter {
         }
     }
 
+    /// For every step of the run, also those that are not measured.
+    pub fn check(&mut self, world: &World, step: &Step) {
+        self.checker.get_or_insert_default().observe(world, step);
+    }
+
+    fn failed_checks(&mut self) -> Option<Measured> {
+        let checker = self.checker.take()?;
+        let names = SmallSet::from_iter(checker.failed().iter().map(|it| it.check.name()));
+        for name in names.iter() {
+            self.remark(format!("the check \"{name}\" failed"));
+        }
+        let first = checker
+            .failed()
+            .iter()
+            .next()
+            .map_or(Instant::ZERO, |it| it.time);
+        Some(Measured::at(first, names.len() as u64))
+    }
+
     pub fn remark(&mut self, remark: String) {
         self.remarks.insert(remark);
     }
@@ -230,11 +291,13 @@ impl Meter {
             self.remark(STILL_BEHIND.into());
         }
         let none = self.began.map(|(time, _)| Measured::at(time, 0));
-        let measures = Measures {
+        let mut measures = Measures {
             elections: self.elections,
             catch_up: self.catch_up.or(none),
             ..of_commands(self.commands.all.iter(), now)
         };
+        measures.failed_checks = self.failed_checks();
+        self.tally.add_to(&mut measures, world);
         (measures, self.remarks.iter().cloned().collect())
     }
 }

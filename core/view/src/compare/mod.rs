@@ -1,16 +1,26 @@
-//! Runs the same load and faults with two settings, on many seeds.
+//! Runs two variants of a scenario on many seeds.
 //!
 //! A [`Subject`] is a scenario or the incident of a recording, in a form that workers can be sent. An [`Experiment`] makes
-//! its runs, one at a time and in any order. `fields.rs` has what can be changed, `plan.rs` and `roles.rs` carry a scenario's
-//! actions over to other seeds, and `meter.rs` measures a run. `verdict.rs` decides whether runs differ, and `report.rs` says it.
+//! its runs, one at a time and in any order. `plan.rs` and `roles.rs` carry a scenario's actions over to other seeds.
+//! `variant.rs` makes A and B from a list of changes: `fields.rs` lists what can be changed, and `size.rs`, `load.rs`,
+//! `faults.rs` and `links.rs` change the plan. `meter.rs` and `tally.rs` take the measures of `measure.rs`. `verdict.rs`
+//! decides whether runs differ, and `report.rs` says it.
 
+mod faults;
 mod fields;
+mod links;
+mod load;
+mod measure;
 mod meter;
 mod plan;
+mod questions;
 mod report;
 mod roles;
+mod size;
+mod tally;
 #[cfg(test)]
 mod tests;
+mod variant;
 mod verdict;
 
 pub(crate) use fields::{ELECTION_TIMEOUT, differences};
@@ -18,17 +28,24 @@ pub(crate) use meter::{Measures, of_commands};
 pub use report::compare_report;
 
 use crate::model::{CompareSetup, CompareSubject, Measured, RunOutcome, SettingChange};
-use fields::Changed;
 use flotilla_sim::internal::{Action, Scenario, TimedAction};
 use flotilla_sim::{Rerun, World};
 use flotilla_types::{ConfigError, Instant, NodeId};
 use meter::Meter;
-use plan::Plan;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::fmt::Display;
+use variant::{Pair, Variant};
 
 const SEEDS: u32 = 20;
+/// The fields that the form of a scenario begins with.
+pub(crate) const OFFERED: [&str; 5] = [
+    load::LOAD,
+    faults::FAULT,
+    fields::NODES,
+    load::READS,
+    ELECTION_TIMEOUT,
+];
 
 /// A scenario that may be larger than a file can be.
 #[derive(Debug, Serialize, Deserialize)]
@@ -53,18 +70,12 @@ pub(crate) struct Incident {
     pub limits: Vec<String>,
 }
 
-#[derive(Debug)]
-enum Source {
-    Scenario([Plan; 2]),
-    Incident(Box<Incident>),
-}
-
 /// The runs of one comparison.
 #[derive(Debug)]
 pub struct Experiment {
     /// Of A and B.
-    settings: [Scenario; 2],
-    source: Source,
+    variants: [Variant; 2],
+    incident: Option<Box<Incident>>,
     setup: CompareSetup,
 }
 
@@ -110,8 +121,11 @@ pub(crate) fn subject(
     offered: &[&str],
 ) -> CompareSubject {
     let is_incident = incident.is_some();
+    let base = Variant::new(scenario.clone(), is_incident);
+    let fields = base.fields();
     CompareSubject {
-        fields: fields::all(scenario, is_incident),
+        questions: questions::of(&base, &fields),
+        fields,
         offered: offered.iter().map(|path| (*path).into()).collect(),
         toml: (!is_incident).then(|| scenario.to_toml()),
         encoded: encode(&Subject {
@@ -121,45 +135,68 @@ pub(crate) fn subject(
     }
 }
 
+/// What makes `from` the scenario `to`, which is called `name`: its settings if nothing else differs, or else its text.
+pub(crate) fn changes_to(from: &Scenario, to: &Scenario, name: &str) -> Vec<SettingChange> {
+    let settings = differences(from, to);
+    if crate::settings::changed(from, &settings).is_ok_and(|it| it == *to) {
+        return settings;
+    }
+    let named = Scenario {
+        name: name.into(),
+        ..to.clone()
+    };
+    vec![variant::change(fields::SCENARIO, &named.to_toml())]
+}
+
 /// Reads what [`Experiment::encoded_run`] has written.
 pub(crate) fn decoded_run(encoded: &str) -> Result<Scenario, ConfigError> {
     decode::<Packed>(encoded)?.unpack()
 }
 
 impl Experiment {
-    /// `subject` is [`CompareSubject::encoded`]. A has its settings, and B those with `changes`. A scenario is simulated once
-    /// for this.
+    /// `subject` is [`CompareSubject::encoded`]. B has all `changes`, and A those whose path begins with `both.`. A path is
+    /// that of a [`CompareField`](crate::CompareField), or `scenario` with the text of another file for B. Each scenario is
+    /// simulated once for this.
     ///
     /// # Errors
     /// A setting is unknown or out of its range.
     pub fn new(subject: &str, changes: &[SettingChange]) -> Result<Experiment, ConfigError> {
         let Subject { scenario, incident } = decode(subject)?;
-        let scenario = scenario.unpack()?;
-        let changed = Changed::new(&scenario, incident.is_some(), changes)?;
+        let base = Variant::new(scenario.unpack()?, incident.is_some());
+        let Pair {
+            variants,
+            sides,
+            shared,
+            warnings,
+        } = Pair::new(&base, changes)?;
         let mut setup = CompareSetup {
-            sides: changed.sides(),
-            has_change: changed.is_other(),
+            sides,
+            shared,
+            warnings,
+            has_change: variants[0] != variants[1],
             seeds: SEEDS,
             incident: None,
             real: Vec::new(),
             notes: Vec::new(),
         };
-        let source = match incident {
-            Some(incident) => {
-                setup.incident = Some(incident.title.clone());
-                (setup.real, setup.notes) = (incident.real.clone(), incident.limits.clone());
-                Source::Incident(incident.into())
+        if let Some(incident) = &incident {
+            setup.incident = Some(incident.title.clone());
+            (setup.real, setup.notes) = (incident.real.clone(), incident.limits.clone());
+        }
+        let plans = variants.iter().filter_map(|it| it.plan.as_ref());
+        for note in plans.flat_map(|plan| {
+            plan.notes()
+                .cloned()
+                .chain(load::note(plan))
+                .chain(faults::note(plan))
+        }) {
+            if !setup.notes.contains(&note) {
+                setup.notes.push(note);
             }
-            None => {
-                let (plan, notes) = Plan::of(&scenario);
-                setup.notes = notes;
-                let other = plan.with_links(&changed.links);
-                Source::Scenario([plan, other])
-            }
-        };
+        }
         Ok(Experiment {
-            settings: [scenario, changed.scenario],
-            source,
+            variants,
+            incident: incident.map(Box::new),
             setup,
         })
     }
@@ -197,14 +234,13 @@ impl Experiment {
         let scenario = Scenario {
             about: format!("Seed {seed} of a comparison. {}.", self.setup.sides[side]),
             seed: seed.into(),
-            actions: Vec::new(),
-            expect: flotilla_sim::Expect::default(),
-            ..self.settings[side].clone()
+            ..self.variants[side].scenario.clone()
         };
         let mut meter = Meter::default();
-        let world = match &self.source {
-            Source::Scenario(plans) => plans[side].play(scenario, &mut meter),
-            Source::Incident(incident) => {
+        let world = match (&self.variants[side].plan, &self.incident) {
+            (Some(plan), _) => plan.play(scenario, &mut meter),
+            (None, incident) => {
+                let incident = incident.as_ref().expect("only an incident has no plan");
                 let leader = NodeId(incident.leader.0.clamp(1, scenario.nodes));
                 let observe = &mut |world: &World, step: &_| meter.observe(world, step);
                 let (world, result) = incident.rerun.observe(scenario, leader, observe);

@@ -2,7 +2,7 @@
 //!
 //! The scenario's own run shows what they mean: how long after the first election each one comes, and who leads then.
 
-use super::fields::{LinkChange, sites};
+use super::links::{LinkChange, Network};
 use super::meter::{Meter, TOO_LONG};
 use super::roles::{Roles, ends_a_fault, servers, working_leader};
 use crate::explain::{actions::label, list, span};
@@ -29,30 +29,38 @@ const ADDED_RATE: u64 = 50;
 /// Of the actions that are left out.
 const MAX_NAMED: usize = 5;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) struct Plan {
     /// Faults from before the first election. They keep their times and their servers.
-    early: Vec<TimedAction>,
+    pub early: Vec<TimedAction>,
     /// `None` if the scenario's own run never has a leader.
     elected: Option<(Instant, NodeId)>,
-    later: Vec<Planned>,
+    pub later: Vec<Planned>,
     /// From the first election to the end.
-    length: Duration,
-    has_sites: bool,
+    pub length: Duration,
+    pub network: Network,
     /// At the start.
-    nodes: u32,
+    pub nodes: u32,
+    /// The name of the fault that has replaced those of the scenario.
+    pub fault: Option<&'static str>,
+    /// A workload has replaced the scenario's requests.
+    pub is_steady: bool,
+    /// Sentences about the actions that are left out.
+    left_out: Vec<String>,
+    /// Sentences about its requests and its length, which a steady workload replaces.
+    load_notes: Vec<String>,
 }
 
-#[derive(Clone, Debug)]
-struct Planned {
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Planned {
     /// Since the first election.
-    after: Duration,
-    action: Action,
+    pub after: Duration,
+    pub action: Action,
     /// In the scenario's own run.
-    leader: Option<NodeId>,
-    was_refused: bool,
+    pub leader: Option<NodeId>,
+    pub was_refused: bool,
     /// It is about a site, so it keeps its servers.
-    is_of_site: bool,
+    pub is_of_site: bool,
 }
 
 /// What the scenario's own run shows.
@@ -61,6 +69,7 @@ struct OwnRun {
     /// For each action until `end`: who led, and whether it was refused.
     actions: Vec<(Option<NodeId>, bool)>,
     end: Instant,
+    network: Network,
 }
 
 fn refusal(step: &Step) -> bool {
@@ -68,11 +77,11 @@ fn refusal(step: &Step) -> bool {
     events.any(|event| matches!(event.kind, SimEventKind::ActionRefused { .. }))
 }
 
-fn is_load(action: &Action) -> bool {
+pub(super) fn is_load(action: &Action) -> bool {
     action.operations() > 0 || matches!(action, Action::Workload(_))
 }
 
-fn is_of_client(action: &Action) -> bool {
+pub(super) fn is_of_client(action: &Action) -> bool {
     is_load(action)
         || matches!(
             action,
@@ -123,8 +132,10 @@ impl OwnRun {
             elected: None,
             actions: Vec::new(),
             end: scenario.end.clamp(soonest, latest),
+            network: Network::default(),
         };
         let mut world = World::of(Arc::new(scenario.clone()));
+        run.network.observe(&world);
         while let Some(time) = world.next_time().filter(|time| *time <= run.end) {
             if world.steps() >= MAX_OWN_STEPS {
                 run.end = world.now();
@@ -137,6 +148,7 @@ impl OwnRun {
             if world.actions_done() > run.actions.len() {
                 run.actions
                     .push((leader, step.as_ref().is_some_and(refusal)));
+                run.network.observe(&world);
             }
             run.elected = run.elected.or_else(|| Some((time, world.leader()?)));
         }
@@ -145,22 +157,32 @@ impl OwnRun {
 }
 
 impl Plan {
-    /// With sentences about what differs from the scenario.
-    pub fn of(scenario: &Scenario) -> (Plan, Vec<String>) {
-        let (own, sites) = (OwnRun::of(scenario), sites(scenario));
+    pub fn of(scenario: &Scenario) -> Plan {
+        let own = OwnRun::of(scenario);
+        // A site can fail before `add_server` gives it another server.
+        let mut sites = own.network.sites.clone();
+        let is_placed = |node: &NodeId| {
+            let mut all = scenario.actions.iter();
+            node.0 <= scenario.nodes || all.any(|it| matches!(&it.action, Action::SetSite { nodes, .. } if nodes.contains(node)))
+        };
+        sites.values_mut().for_each(|site| site.retain(is_placed));
         let zero = own.elected.map_or(Instant::ZERO, |(time, _)| time);
         let mut plan = Plan {
             early: Vec::new(),
             elected: own.elected,
             later: Vec::new(),
             length: own.end.since(zero),
-            has_sites: !sites.is_empty(),
+            network: own.network,
             nodes: scenario.nodes,
+            fault: None,
+            is_steady: false,
+            left_out: Vec::new(),
+            load_notes: Vec::new(),
         };
-        let (mut notes, mut left_out) = (Vec::new(), Vec::new());
+        let mut left_out = Vec::new();
         for (timed, (leader, was_refused)) in scenario.actions.iter().zip(own.actions) {
             if names_a_message(&timed.action) {
-                left_out.push(format!("\"{}\"", label(&timed.action)));
+                left_out.push(label(&timed.action));
             } else if timed.at < zero && !is_of_client(&timed.action) {
                 plan.early.push(timed.clone());
             } else {
@@ -173,28 +195,70 @@ impl Plan {
                 });
             }
         }
-        if !left_out.is_empty() {
-            let more = left_out.split_off(left_out.len().min(MAX_NAMED)).len();
-            left_out.extend((more > 0).then(|| format!("{more} more")));
-            notes.push(format!(
-                "Left out, because each run has other messages: {}.",
-                list(left_out)
-            ));
-        }
+        plan.note_left_out("each run has other messages", &left_out);
         if !plan.later.iter().any(|it| is_load(&it.action)) {
             plan.add_load();
-            notes.push(format!(
+            plan.load_notes.push(format!(
                 "The scenario has no requests, so c1 sends {ADDED_RATE} a second in each run, half of them writes."
             ));
         }
         let last = scenario.actions.last().map_or(Instant::ZERO, |it| it.at);
         if own.end < scenario.end.max(last) {
             let compared = span(own.end.since(Instant::ZERO));
-            notes.push(format!(
+            plan.load_notes.push(format!(
                 "Only the scenario's first {compared} are compared."
             ));
         }
-        (plan, notes)
+        plan
+    }
+
+    pub fn note_left_out(&mut self, reason: &str, labels: &[String]) {
+        let mut named = Vec::from_iter(labels.iter().take(MAX_NAMED).map(|it| format!("\"{it}\"")));
+        let more = labels.len() - named.len();
+        named.extend((more > 0).then(|| format!("{more} more")));
+        if !named.is_empty() {
+            self.left_out
+                .push(format!("Left out, because {reason}: {}.", list(named)));
+        }
+    }
+
+    /// Sentences about what differs from the scenario.
+    pub fn notes(&self) -> impl Iterator<Item = &String> {
+        self.left_out
+            .iter()
+            .chain(self.load_notes.iter().filter(|_| !self.is_steady))
+    }
+
+    pub fn actions(&self) -> impl Iterator<Item = &Action> {
+        let early = self.early.iter().map(|it| &it.action);
+        early.chain(self.later.iter().map(|it| &it.action))
+    }
+
+    pub fn actions_mut(&mut self) -> impl Iterator<Item = &mut Action> {
+        let early = self.early.iter_mut().map(|it| &mut it.action);
+        early.chain(self.later.iter_mut().map(|it| &mut it.action))
+    }
+
+    pub fn retain(&mut self, stays: impl Fn(&Action) -> bool) {
+        self.early.retain(|it| stays(&it.action));
+        self.later.retain(|it| stays(&it.action));
+    }
+
+    /// In `action`, the server `leader` stands for the one that leads then.
+    pub fn add(&mut self, after: Duration, action: Action, leader: Option<NodeId>) {
+        let place = self.later.partition_point(|it| it.after <= after);
+        self.later.insert(
+            place,
+            Planned {
+                after,
+                action,
+                leader,
+                was_refused: false,
+                is_of_site: false,
+            },
+        );
+        let last = self.later.last().map_or(after, |it| it.after);
+        self.length = self.length.max(last + AFTER_LAST_ACTION[0]);
     }
 
     fn add_load(&mut self) {
@@ -215,22 +279,18 @@ impl Plan {
     }
 
     /// A route that no action changes gets the new value as soon as it exists.
-    pub fn with_links(&self, changes: &[LinkChange]) -> Plan {
-        let mut plan = self.clone();
-        for change in changes {
-            let early = plan.early.iter_mut().map(|it| &mut it.action);
-            let mut is_altered = false;
-            for action in early.chain(plan.later.iter_mut().map(|it| &mut it.action)) {
-                is_altered |= change.alter(action);
-            }
-            if !is_altered {
-                plan.add_link(&change.route, change.action());
-            }
+    pub fn change_link(&mut self, change: &LinkChange) {
+        let mut is_altered = false;
+        for action in self.actions_mut() {
+            is_altered |= change.alter(action);
         }
-        plan
+        if !is_altered {
+            self.add_link(&change.route, change.action());
+        }
     }
 
     fn add_link(&mut self, route: &Route, action: Action) {
+        let has_sites = !self.network.sites.is_empty();
         let is_site = |action: &Action| matches!(action, Action::SetSite { .. });
         let (early, later) = match route {
             Route::Link(_, last) => {
@@ -248,11 +308,11 @@ impl Plan {
         if let Some(place) = later {
             let planned = Planned {
                 action,
-                is_of_site: self.has_sites,
+                is_of_site: has_sites,
                 ..self.later[place].clone()
             };
             self.later.insert(place + 1, planned);
-        } else if self.has_sites {
+        } else if has_sites {
             let (place, at) = early.map_or((0, Instant::ZERO), |it| (it + 1, self.early[it].at));
             self.early.insert(place, TimedAction { at, action });
         } else {
@@ -271,14 +331,15 @@ impl Plan {
         let mut run = Run {
             patience: Duration(PATIENCE * scenario.server.raft.election_timeout_max.0),
             world: World::of(Arc::new(scenario)),
-            meter: None,
+            meter,
+            is_measured: false,
         };
         let mut zero = Instant::ZERO;
         if let Some((elected, _)) = self.elected {
             run.until(elected, |_| false);
             zero = run.wait(elected, |world| world.leader().is_some());
         }
-        run.meter = Some(&mut *meter);
+        run.is_measured = true;
         for planned in &self.later {
             let due = zero + planned.after;
             run.until(due, |_| false);
@@ -295,11 +356,14 @@ impl Plan {
         }
         let end = zero + self.length;
         run.until(end, |_| false);
-        let Run { mut world, .. } = run;
+        let Run {
+            mut world, meter, ..
+        } = run;
         meter.close();
         while meter.awaits_answers()
             && let Some(step) = next_step(&mut world, end + LAST_ANSWERS)
         {
+            meter.check(&world, &step);
             meter.observe(&world, &step);
         }
         if world.steps() >= MAX_STEPS {
@@ -328,8 +392,9 @@ impl Planned {
 
 struct Run<'a> {
     world: World,
+    meter: &'a mut Meter,
     /// From the first election on.
-    meter: Option<&'a mut Meter>,
+    is_measured: bool,
     patience: Duration,
 }
 
@@ -342,8 +407,9 @@ fn next_step(world: &mut World, until: Instant) -> Option<Step> {
 impl Run<'_> {
     fn step(&mut self, until: Instant) -> Option<Step> {
         let step = next_step(&mut self.world, until)?;
-        if let Some(meter) = &mut self.meter {
-            meter.observe(&self.world, &step);
+        self.meter.check(&self.world, &step);
+        if self.is_measured {
+            self.meter.observe(&self.world, &step);
         }
         Some(step)
     }
@@ -367,11 +433,9 @@ impl Run<'_> {
         while self.world.actions_done() == done
             && let Some(step) = self.step(Instant(u64::MAX))
         {
-            if let Some(meter) = &mut self.meter
-                && refusal(&step)
-                && !planned.was_refused
-            {
-                meter.remark(format!("\"{}\" was not possible", label(&planned.action)));
+            if refusal(&step) && !planned.was_refused {
+                self.meter
+                    .remark(format!("\"{}\" was not possible", label(&planned.action)));
             }
         }
     }

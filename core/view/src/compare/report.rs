@@ -1,7 +1,8 @@
 //! The result of a comparison in words, and the rows of its chart.
 
 use super::fields::lower;
-use super::verdict::{Measure, Verdict};
+use super::measure::{Measure, Unit};
+use super::verdict::Verdict;
 use crate::model::{CompareReport, CompareSetup, MeasureLine, MeasureRow, RunDot, RunOutcome};
 use flotilla_types::SmallMap;
 use std::cmp::Ordering;
@@ -11,101 +12,62 @@ const LABELS: [&str; 2] = ["A", "B"];
 const MAX_IN_HEADLINE: usize = 44;
 /// An axis has so many equal parts.
 const PARTS: u64 = 4;
-/// What the headline names first.
-const BY_WEIGHT: [Measure; 5] = [
+/// What clients notice. The headline prefers the earlier ones.
+const BY_WEIGHT: [Measure; 9] = [
+    Measure::FailedChecks,
+    Measure::Failed,
+    Measure::OutdatedReads,
+    Measure::WriteWait,
+    Measure::ReadWait,
+    Measure::LongestWait,
+    Measure::HitRate,
+    Measure::Elections,
+    Measure::Answers,
+];
+/// The headline names one of these only if clients notice nothing.
+const LESSER: [Measure; 4] = [
+    Measure::CatchUp,
+    Measure::UsualWait,
+    Measure::Messages,
+    Measure::Cached,
+];
+/// The other measures depend on the machines, and say little about an incident.
+const OF_INCIDENTS: [Measure; 4] = [
     Measure::Failed,
     Measure::LongestWait,
     Measure::Elections,
-    Measure::UsualWait,
     Measure::CatchUp,
 ];
 
-/// With at most one decimal, and none from 10 on.
-fn number(value: f64) -> String {
-    let rounded = match value < 10.0 {
-        true => (value * 10.0).round() / 10.0,
-        false => value.round(),
-    };
-    rounded.to_string()
-}
-
 impl Measure {
-    fn name_and_meaning(self) -> (&'static str, &'static str) {
-        match self {
-            Measure::LongestWait => (
-                "Longest wait of a client",
-                "From sending a command to its answer, for the slowest command of a run.",
-            ),
-            Measure::UsualWait => (
-                "Usual time to answer",
-                "Half of a run's commands were answered within this time.",
-            ),
-            Measure::Elections => ("Elections", "New leaders after the first one."),
-            Measure::Failed => (
-                "Commands that failed",
-                "They got an error, or never got an answer.",
-            ),
-            Measure::CatchUp => (
-                "Time to catch up",
-                "The longest time that a server was behind after it returned or joined.",
-            ),
-        }
-    }
-
-    fn text(self, value: f64) -> String {
-        match value {
-            _ if self.is_count() && value < 1.0 => ((value * 100.0).round() / 100.0).to_string(),
-            _ if self.is_count() || value == 0.0 => number(value),
-            ..999_500.0 => format!("{} ms", number(value / 1e3)),
-            _ => format!("{} s", number(value / 1e6)),
-        }
-    }
-
-    /// `clients wait 3 times as long`.
-    fn claim(self, Verdict { typical, .. }: Verdict) -> String {
-        let [a, b] = typical;
-        let [from, to] = typical.map(|value| self.text(value));
-        let longer = match b / a {
-            ratio if !ratio.is_finite() || b == 0.0 => None,
-            1.95..2.05 => Some("twice as long".into()),
-            ratio @ 2.05.. => Some(format!("{} times as long", number(ratio))),
-            ratio @ 1.0.. => Some(format!("{:.0}% longer", (ratio - 1.0) * 100.0)),
-            _ => None,
-        };
-        let long = longer.unwrap_or_else(|| format!("{to} instead of {from}"));
-        match self {
-            Measure::LongestWait => format!("clients wait {long}"),
-            Measure::UsualWait => format!("a usual answer takes {long}"),
-            Measure::CatchUp => format!("catching up takes {long}"),
-            Measure::Elections if b == 0.0 => "there is no election".into(),
-            Measure::Elections if b > a => "there are more elections".into(),
-            Measure::Elections => "there are fewer elections".into(),
-            Measure::Failed if b == 0.0 => "no command fails".into(),
-            Measure::Failed if b > a => "more commands fail".into(),
-            Measure::Failed => "fewer commands fail".into(),
-        }
-    }
-
     fn verdict_text(self, verdict: Verdict) -> String {
-        let words = match self.is_count() {
-            true => ["B has more", "B has fewer"],
-            false => ["B is longer", "B is shorter"],
+        let (verb, more, less) = match self.unit() {
+            Unit::Micros => ("is", "longer", "shorter"),
+            Unit::Count | Unit::PerSecond => ("has", "more", "fewer"),
+            Unit::Ppm => ("is", "higher", "lower"),
+            Unit::Bytes => ("has", "more", "less"),
         };
-        let (words, seeds) = match verdict.difference() {
-            Ordering::Greater => (words[0], verdict.more),
-            Ordering::Less => (words[1], verdict.less),
+        let (word, seeds) = match verdict.difference() {
+            Ordering::Greater => (more, verdict.more),
+            Ordering::Less => (less, verdict.less),
             Ordering::Equal if verdict.more + verdict.less == 0 => return "The same".into(),
             Ordering::Equal => return "No clear difference".into(),
         };
-        format!("{words} for {seeds} of {} seeds", verdict.pairs)
+        let degree = if verdict.is_large() { "" } else { "slightly " };
+        format!(
+            "B {verb} {degree}{word} for {seeds} of {} seeds",
+            verdict.pairs
+        )
     }
 
     /// The least round length of one part of an axis that has room for `most`.
     fn tick(self, most: u64) -> u64 {
-        let least = match most {
-            _ if self.is_count() => 1,
-            0 => 100_000,
-            _ => 100,
+        let least = match self.unit() {
+            Unit::Ppm => return 1_000_000 / PARTS,
+            Unit::Bytes => return most.div_ceil(PARTS).next_power_of_two(),
+            Unit::Count => 1,
+            Unit::Micros if most == 0 => 100_000,
+            Unit::Micros | Unit::PerSecond => 100,
         };
         let powers = std::iter::successors(Some(least), |it: &u64| it.checked_mul(10));
         let mut round = powers.flat_map(|it| [1, 2, 3, 5].map(|times| it.saturating_mul(times)));
@@ -130,10 +92,17 @@ pub fn compare_report(setup: &CompareSetup, outcomes: &[RunOutcome]) -> CompareR
             Some(title) => format!(
                 "{title}. Its commands and faults are simulated with {seeds} seeds each, so this is an estimate."
             ),
-            None => format!("The same load and faults, {seeds} seeds each."),
+            None if setup.shared.is_empty() => {
+                format!("A and B differ only as shown, and run with {seeds} seeds each.")
+            }
+            None => format!(
+                "A and B both have {}, and run with {seeds} seeds each.",
+                setup.shared
+            ),
         },
         mismatch: comparison.mismatch(),
-        rows: Measure::ALL.map(|measure| comparison.row(measure)).into(),
+        advice: comparison.advice(),
+        rows: Measure::ALL.iter().map(|it| comparison.row(*it)).collect(),
         notes: (setup.notes.iter().cloned().chain(comparison.remarks())).collect(),
     }
 }
@@ -152,14 +121,25 @@ impl Comparison<'_> {
         (!measure.is_like(real.value, &runs)).then_some(values)
     }
 
-    /// The usual time to answer depends on the machines, and says little about an incident.
     fn misses_incident(&self) -> bool {
-        let mut telling = BY_WEIGHT.into_iter().filter(|it| *it != Measure::UsualWait);
-        telling.any(|measure| self.unlike(measure).is_some())
+        OF_INCIDENTS.iter().any(|it| self.unlike(*it).is_some())
+    }
+
+    /// Whether each seed has given A and B the same values.
+    fn is_same(&self) -> bool {
+        let is_same = |it: &Measure| it.runs(self.outcomes, 0) == it.runs(self.outcomes, 1);
+        self.is_done(0) && self.is_done(1) && Measure::ALL.iter().all(is_same)
+    }
+
+    fn advice(&self) -> Option<String> {
+        let advice = "Many settings matter only with a fault, a high load or a full cache. Give that to both A and B.";
+        let is_open = self.setup.has_change && self.setup.incident.is_none();
+        let is_done = self.is_done(0) && self.is_done(1);
+        (is_open && is_done && self.claims().is_none()).then(|| advice.into())
     }
 
     fn mismatch(&self) -> Option<String> {
-        let each = BY_WEIGHT.into_iter().filter_map(|measure| {
+        let each = OF_INCIDENTS.into_iter().filter_map(|measure| {
             let [real, simulated] = self.unlike(measure)?.map(|value| measure.text(value));
             let (name, _) = measure.name_and_meaning();
             Some(format!(
@@ -180,26 +160,90 @@ impl Comparison<'_> {
         let other = &self.setup.sides[1];
         let other = match other.chars().count() {
             ..=MAX_IN_HEADLINE => lower(other),
-            _ => "the settings of B".into(),
+            _ => "the changes of B".into(),
         };
         if self.misses_incident() {
             return "The simulation doesn't match the recording".into();
         } else if !self.is_done(0) || !self.is_done(1) {
             return match self.setup.has_change {
                 true => format!("What changes with {other}?"),
-                false => "What would another setting change?".into(),
+                false => "What do you want to compare?".into(),
             };
         }
-        let claims = |direction| {
-            BY_WEIGHT.into_iter().find_map(|measure| {
-                let verdict = self.verdict(measure)?;
-                (verdict.difference() == direction).then(|| measure.claim(verdict))
-            })
+        match self.claims() {
+            Some(claims) => format!("With {other}, {claims}"),
+            None if self.is_same() => format!("With {other}, every run has the same result"),
+            None => format!("With {other}, these runs show no clear difference"),
+        }
+    }
+
+    /// The most important gain and loss, or else a lesser difference.
+    fn claims(&self) -> Option<String> {
+        let differing = |measure| {
+            Some((
+                measure,
+                self.verdict(measure).filter(|it| it.difference().is_ne())?,
+            ))
         };
-        match (claims(Ordering::Less), claims(Ordering::Greater)) {
-            (Some(better), Some(worse)) => format!("With {other}, {better}, but {worse}"),
-            (Some(claim), None) | (None, Some(claim)) => format!("With {other}, {claim}"),
-            (None, None) => format!("With {other}, these runs show no clear difference"),
+        let claim = |(measure, verdict): (Measure, Verdict)| measure.claim(verdict.typical);
+        let mut noticed = Vec::from_iter(BY_WEIGHT.into_iter().filter_map(differing));
+        // A wait that doubles says more than one that grows by a tenth.
+        noticed.sort_by_key(
+            |(
+                measure,
+                Verdict {
+                    typical: [a, b],
+                    unit,
+                    ..
+                },
+            )| {
+                *measure == Measure::Answers
+                    || (*unit == Unit::Micros && a.max(*b) < 1.5 * a.min(*b))
+            },
+        );
+        let [better, worse] = [true, false].map(|is_better| {
+            let found = noticed.iter().find(|(measure, verdict)| {
+                let is_more_better = matches!(measure, Measure::HitRate | Measure::Answers);
+                verdict.is_large() && (verdict.difference().is_gt() == is_more_better) == is_better
+            });
+            found.copied()
+        });
+        match (better, worse) {
+            // Clients that write the keys that they miss get more answers from a worse cache.
+            (Some(one @ (Measure::HitRate, _)), Some((Measure::Answers, _)))
+            | (Some((Measure::Answers, _)), Some(one @ (Measure::HitRate, _)))
+            | (Some(one), None)
+            | (None, Some(one)) => Some(claim(one)),
+            (Some(better), Some(worse)) => Some(format!("{}, but {}", claim(better), claim(worse))),
+            (None, None) => {
+                let all = noticed
+                    .into_iter()
+                    .chain(LESSER.into_iter().filter_map(differing));
+                let visible = all.filter(|(measure, it)| {
+                    measure.text(it.typical[0]) != measure.text(it.typical[1])
+                });
+                let found = visible
+                    .min_by_key(|(measure, it)| *measure != Measure::CatchUp || !it.is_large())?;
+                Some(match found.0 {
+                    Measure::Messages | Measure::Cached => {
+                        format!("clients notice nothing, but {}", claim(found))
+                    }
+                    _ => claim(found),
+                })
+            }
+        }
+    }
+
+    /// The longest wait always shows, so that there are runs to open. So does a failure, even one of both sides.
+    fn says_something(&self, measure: Measure, most: u64) -> bool {
+        let verdict = self.verdict(measure);
+        match measure {
+            Measure::LongestWait => true,
+            Measure::UsualWait => false,
+            Measure::Failed | Measure::FailedChecks | Measure::OutdatedReads => most > 0,
+            _ if OF_INCIDENTS.contains(&measure) && self.unlike(measure).is_some() => true,
+            Measure::HitRate => verdict.is_some_and(|it| it.difference().is_ne()),
+            _ => verdict.is_some_and(|it| it.is_large()),
         }
     }
 
@@ -224,7 +268,8 @@ impl Comparison<'_> {
             .iter()
             .flat_map(|line| &line.dots)
             .map(|dot| dot.value);
-        let tick = measure.tick(most.max().unwrap_or(0));
+        let most = most.max().unwrap_or(0);
+        let tick = measure.tick(most);
         let (name, about) = measure.name_and_meaning();
         let verdict = self.verdict(measure).filter(|_| !self.misses_incident());
         MeasureRow {
@@ -234,7 +279,8 @@ impl Comparison<'_> {
                 Some(_) => "A is unlike the recording".into(),
                 None => verdict.map_or(String::new(), |it| measure.verdict_text(it)),
             },
-            differs: verdict.is_some_and(|it| it.difference() != Ordering::Equal),
+            differs: verdict.is_some_and(|it| it.is_large()),
+            is_folded: !self.says_something(measure, most),
             scale: tick.saturating_mul(PARTS),
             ticks: Vec::from_iter((0..=PARTS).map(|part| measure.text(part as f64 * tick as f64))),
             lines,

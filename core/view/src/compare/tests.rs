@@ -1,3 +1,6 @@
+mod variants;
+
+use super::measure::Unit;
 use super::verdict::Verdict;
 use super::{Experiment, SEEDS, compare_report, decoded_run};
 use crate::model::{CompareSetup, Measured, RunOutcome};
@@ -67,18 +70,27 @@ fn actions_of(experiment: &Experiment, seed: u32) -> Vec<(Action, Option<NodeId>
 fn a_longer_timeout_costs_at_a_crash_and_only_finished_runs_say_so() {
     let (setup, all) = runs(&experiment(&crash(), &[LONGER]), SEEDS);
     let report = compare_report(&setup, &all);
-    let rows = report.rows.iter().map(|row| {
-        let [a, b] = [0, 1].map(|side| &row.lines[side].typical);
-        format!("{}: {a}, {b}. {}\n", row.name, row.verdict)
-    });
+    let rows = report
+        .rows
+        .iter()
+        .filter(|row| !row.verdict.is_empty())
+        .map(|row| {
+            let [a, b] = [0, 1].map(|side| &row.lines[side].typical);
+            format!("{}: {a}, {b}. {}\n", row.name, row.verdict)
+        });
     let text = format!("{}\n{}", report.headline, String::from_iter(rows));
     expect_test::expect![[r#"
-        With election timeout 500ms to 1s, clients wait twice as long
+        With election timeout 500ms to 1s, the longest wait is 1 s instead of 520 ms
         Longest wait of a client: 520 ms, 1 s. B is longer for 19 of 20 seeds
         Usual time to answer: 17 ms, 17 ms. No clear difference
         Elections: 1, 1. The same
         Commands that failed: 0, 0. The same
         Time to catch up: 39 ms, 30 ms. No clear difference
+        Usual time of a write: 17 ms, 17 ms. No clear difference
+        Answers per second: 21, 20. No clear difference
+        Failed checks: 0, 0. The same
+        Messages per second: 137, 133. No clear difference
+        Data in the cache: 510 bytes, 510 bytes. The same
     "#]]
     .assert_eq(&text);
     let unfinished = compare_report(&setup, &all[1..]);
@@ -91,16 +103,20 @@ fn equal_settings_give_no_claim() {
     let experiment = experiment(&crash(), &[("raft.election_timeout", "150ms")]);
     let (setup, all) = runs(&experiment, 4);
     let report = compare_report(&setup, &all);
-    assert!(report.headline.ends_with("no clear difference"));
-    assert!(report.rows.iter().all(|row| row.verdict == "The same"));
+    assert!(report.headline.ends_with("every run has the same result"));
+    assert!(
+        report.rows[1..]
+            .iter()
+            .all(|row| row.is_folded && !row.differs)
+    );
 }
 
 #[test]
-fn a_claim_needs_enough_seeds_and_a_tenth() {
+fn a_difference_needs_enough_seeds_and_a_large_one_a_tenth() {
     for (more, less, typical, expected) in [
         (17, 3, [100.0, 111.0], Ordering::Greater),
         (16, 4, [100.0, 300.0], Ordering::Equal),
-        (20, 0, [100.0, 109.0], Ordering::Equal),
+        (20, 0, [100.0, 109.0], Ordering::Greater),
         (17, 3, [100.0, 80.0], Ordering::Equal),
         (0, 8, [0.4, 0.0], Ordering::Less),
         (0, 7, [0.35, 0.0], Ordering::Equal),
@@ -111,9 +127,10 @@ fn a_claim_needs_enough_seeds_and_a_tenth() {
             less,
             pairs: 20,
             typical,
-            margin: 0.0,
+            unit: Unit::Micros,
         };
         assert_eq!(verdict.difference(), expected, "{verdict:?}");
+        assert_eq!(verdict.is_large(), expected.is_ne() && typical[1] != 109.0);
     }
 }
 
@@ -253,6 +270,14 @@ fn a_wrong_value_is_refused_with_what_would_be_right() {
         ("link.n1-n2.delay", "2h"),
         ("link.n1-n2.loss", "101"),
         ("link.n1-n2.bandwidth", "8 MB/s"),
+        ("nodes", "10"),
+        ("servers", "5"),
+        ("reads", "fast"),
+        ("fault", "fire"),
+        ("workload.rate", "many"),
+        ("workload.rat", "1"),
+        ("workload.value_bytes", "1mb"),
+        ("scenario", "nodes = 3"),
     ]
     .map(|change| try_experiment(&crash(), &[change]).expect_err("wrong") + "\n");
     expect_test::expect![[r#"
@@ -263,5 +288,13 @@ fn a_wrong_value_is_refused_with_what_would_be_right() {
         link.n1-n2.delay is "2h", but must be a delay of up to an hour, such as 45ms or 40ms to 50ms
         link.n1-n2.loss is "101", but must be 0% to 100%
         link.n1-n2.bandwidth is "8 MB/s", but must be unlimited, or from 1 kbit/s to 1000 Gbit/s, such as 8 Mbit/s
+        nodes is 10, but must be between 1 and 9
+        the setting is "servers", but must be nodes, reads, load, fault, mutants, or a path such as raft.heartbeat_interval
+        reads is "fast", but must be one of quorum, lease, stale, log
+        fault is "fire", but must be one of scenario, none, crash-leader, crash-follower, crash-two, shut-down-leader, isolate-leader, isolate-follower, pause-leader, slow-leader-disk, slow-follower-disk
+        workload.rate is "many", but must be a whole number from 0
+        workload.rat is no setting, but must be a known name, perhaps workload.rate
+        workload.value_bytes is 1048576, but must be between 0 and 65536
+        the scenario of B is wrong (the scenario has no version, so add the line `flotilla = 5`), but must be a scenario file
     "#]].assert_eq(&errors.concat());
 }

@@ -1,27 +1,18 @@
 //! Whether the runs of A and B show a difference, and whether those of A are like the real incident.
 //!
 //! The two runs with one seed are a pair. They show a difference if a two-sided sign test over the pairs gives p ≤ 0.01, and
-//! the typical values are a tenth apart in the same direction. With five measures, that makes a false claim in at most one
-//! comparison of twenty. Equal settings give equal pairs, and so never a claim.
+//! the typical values differ in the same direction. It is a large one if they are a tenth apart, or two points of a percentage.
+//! Equal settings give equal pairs, and so never a claim.
 
+use super::measure::{Measure, Unit};
 use crate::model::{Measured, RunOutcome};
 use std::cmp::Ordering;
 
 const SIGNIFICANCE: f64 = 0.01;
 const LEAST_RATIO: f64 = 1.1;
-/// Smaller differences in catching up come from when the next heartbeat is due. In microseconds.
-const LEAST_CATCH_UP: f64 = 50_000.0;
+const LEAST_PPM: f64 = 20_000.0;
 /// A simulation is like the real incident within this factor.
 const ALIKE_RATIO: f64 = 2.0;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Measure {
-    LongestWait,
-    UsualWait,
-    Elections,
-    Failed,
-    CatchUp,
-}
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Verdict {
@@ -31,23 +22,10 @@ pub(super) struct Verdict {
     pub pairs: u32,
     /// Of A and B.
     pub typical: [f64; 2],
-    /// They must be further apart than this.
-    pub margin: f64,
+    pub unit: Unit,
 }
 
 impl Measure {
-    pub const ALL: [Measure; 5] = [
-        Measure::LongestWait,
-        Measure::UsualWait,
-        Measure::Elections,
-        Measure::Failed,
-        Measure::CatchUp,
-    ];
-
-    pub fn is_count(self) -> bool {
-        matches!(self, Measure::Elections | Measure::Failed)
-    }
-
     pub fn of(self, measured: &[Option<Measured>]) -> Option<Measured> {
         *measured.get(self as usize)?
     }
@@ -61,10 +39,14 @@ impl Measure {
         runs
     }
 
-    /// The median of times. Of counts it is the mean, because most of them are often 0.
+    /// The median. Of counts it is the mean, because most of them are often 0.
     pub fn typical(self, runs: &[(u32, Measured)]) -> Option<f64> {
         let middle = runs.len().checked_sub(1)? / 2..=runs.len() / 2;
-        let runs = if self.is_count() { runs } else { &runs[middle] };
+        let runs = if self.unit() == Unit::Count {
+            runs
+        } else {
+            &runs[middle]
+        };
         let sum: f64 = runs.iter().map(|(_, it)| it.value as f64).sum();
         Some(sum / runs.len() as f64)
     }
@@ -76,10 +58,7 @@ impl Measure {
             less: 0,
             pairs: 0,
             typical: [self.typical(&a)?, self.typical(&b)?],
-            margin: match self {
-                Measure::CatchUp => LEAST_CATCH_UP,
-                _ => 0.0,
-            },
+            unit: self.unit(),
         };
         for (seed, own) in &b {
             if let Some((_, other)) = a.iter().find(|(other, _)| other == seed) {
@@ -101,9 +80,10 @@ impl Measure {
         let slack = match self {
             Measure::Elections => return (typical - real as f64).abs() < 0.5,
             Measure::LongestWait => 50_000.0,
-            Measure::UsualWait => 2_000.0,
+            Measure::UsualWait | Measure::ReadWait | Measure::WriteWait => 2_000.0,
             Measure::Failed => 3.0,
             Measure::CatchUp => 200_000.0,
+            _ => 0.0,
         };
         let (low, high) = (typical.min(real as f64), typical.max(real as f64));
         (least.value..=most.value).contains(&real) || high <= (low * ALIKE_RATIO).max(low + slack)
@@ -126,14 +106,18 @@ impl Verdict {
     pub fn difference(&self) -> Ordering {
         let [a, b] = self.typical;
         let direction = self.more.cmp(&self.less);
-        let is_large = match direction {
-            Ordering::Greater => b > a + self.margin && b >= a * LEAST_RATIO,
-            Ordering::Less => a > b + self.margin && a >= b * LEAST_RATIO,
-            Ordering::Equal => false,
-        };
-        match is_large && sign_test(self.more, self.less) <= SIGNIFICANCE {
+        match b.total_cmp(&a) == direction && sign_test(self.more, self.less) <= SIGNIFICANCE {
             true => direction,
             false => Ordering::Equal,
         }
+    }
+
+    pub fn is_large(&self) -> bool {
+        let [a, b] = self.typical;
+        self.difference().is_ne()
+            && match self.unit {
+                Unit::Ppm => (a - b).abs() >= LEAST_PPM,
+                _ => a.max(b) >= a.min(b) * LEAST_RATIO,
+            }
     }
 }

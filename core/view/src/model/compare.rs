@@ -1,6 +1,6 @@
-//! Two settings side by side: what can be compared, how each run went, and the result.
+//! Two variants side by side: what can be compared, how each run went, and the result.
 
-use super::border;
+use super::{SettingChange, border};
 use serde::{Deserialize, Serialize};
 
 border! {
@@ -14,6 +14,14 @@ border! {
         pub offered: Vec<String>,
         /// The scenario file. An incident of a recording has none.
         pub toml: Option<String>,
+        pub questions: Vec<CompareQuestion>,
+    }
+
+    /// A comparison that is ready to run.
+    #[non_exhaustive]
+    pub struct CompareQuestion {
+        pub text: String,
+        pub changes: Vec<SettingChange>,
     }
 
     #[non_exhaustive]
@@ -26,6 +34,8 @@ border! {
         pub value: String,
         /// Empty unless it accepts only a few words.
         pub choices: Vec<String>,
+        /// The choices in words. Empty if they need none.
+        pub labels: Vec<String>,
     }
 
     /// What is known of a comparison before its runs.
@@ -41,12 +51,18 @@ border! {
         /// How that incident really went, as in `RunOutcome`.
         pub real: Vec<Option<Measured>>,
         pub notes: Vec<String>,
+        /// What A and B both have, unlike the scenario, in words.
+        #[serde(default)]
+        pub shared: String,
+        /// Sentences about changes that are given twice or have no effect.
+        #[serde(default)]
+        pub warnings: Vec<String>,
     }
 
     #[derive(Copy, Deserialize)]
     #[non_exhaustive]
     pub struct Measured {
-        /// Microseconds, or a count.
+        /// Microseconds, a count, bytes, a share in millionths, or a rate per second in thousandths.
         pub value: u64,
         /// When what it measures begins in its run.
         pub moment: u64,
@@ -70,6 +86,8 @@ border! {
         pub about: String,
         /// How the simulation differs from the recording, if it does.
         pub mismatch: Option<String>,
+        /// What to try if the runs show no difference.
+        pub advice: Option<String>,
         pub rows: Vec<MeasureRow>,
         pub notes: Vec<String>,
     }
@@ -82,6 +100,8 @@ border! {
         pub verdict: String,
         /// Whether the runs show a difference.
         pub differs: bool,
+        /// It says too little to be drawn at first.
+        pub is_folded: bool,
         /// The axis goes from 0 to this.
         pub scale: u64,
         /// At equal distances, from 0 to `scale`.
@@ -95,7 +115,7 @@ border! {
         pub label: String,
         /// None for the real incident.
         pub side: Option<usize>,
-        /// The median of times, the mean of counts.
+        /// The mean of counts, and else the median.
         pub typical: String,
         /// By value.
         pub dots: Vec<RunDot>,

@@ -1,7 +1,7 @@
 //! The run as the subject of a comparison, and a run of a comparison as a branch.
 
 use super::Session;
-use crate::compare::{self, ELECTION_TIMEOUT};
+use crate::compare;
 use crate::model::{CompareSubject, SettingChange};
 use flotilla_types::ConfigError;
 
@@ -16,7 +16,7 @@ impl Session {
         let recorded = self.log.summary.subject(&self.timeline, incident);
         Ok(recorded.unwrap_or_else(|| {
             let scenario = self.timeline.world().current_scenario();
-            compare::subject(scenario, None, &[ELECTION_TIMEOUT])
+            compare::subject(scenario, None, &compare::OFFERED)
         }))
     }
 
@@ -28,6 +28,22 @@ impl Session {
         let own = self.timeline.world().current_scenario();
         let other = self.branches.get(id)?.branch.scenario();
         Ok(compare::differences(own, other))
+    }
+
+    /// The changes with which B of an [`Experiment`](crate::Experiment) is a kept branch.
+    ///
+    /// # Errors
+    /// The branch does not exist, or is the current one.
+    pub fn changes_to_branch(&self, id: u32) -> Result<Vec<SettingChange>, ConfigError> {
+        self.check_not_fixed("the branch")?;
+        let own = self.timeline.world().current_scenario();
+        let other = self.branches.get(id)?.branch.scenario();
+        let named = self.branches().into_iter().find(|it| it.id == id);
+        Ok(compare::changes_to(
+            own,
+            other,
+            &named.map_or(other.name.clone(), |it| it.name),
+        ))
     }
 
     /// Like [`Session::open_as_branch`], for what [`Experiment::encoded_run`](crate::Experiment::encoded_run) returns.

@@ -1,0 +1,103 @@
+//! Common faults, which a comparison can have in the place of the scenario's own.
+
+use super::fields::{NONE, SCENARIO};
+use super::plan::{Plan, is_load, is_of_client};
+use crate::explain::span;
+use crate::model::CompareField;
+use flotilla_sim::internal::Action;
+use flotilla_types::{ConfigError, Duration, NodeId};
+
+pub(super) const FAULT: &str = "fault";
+/// After the first request.
+const BEGINS: Duration = Duration::millis(500);
+const LASTS: Duration = Duration::millis(2_500);
+const LEADER: NodeId = NodeId(1);
+const FOLLOWER: NodeId = NodeId(2);
+const SLOWNESS: u32 = 20;
+
+/// The actions that begin and end a fault of a server.
+type Ends = fn(NodeId) -> [Action; 2];
+
+const CRASH: Ends = |node| [Action::crash(node), Action::Restart { node }];
+const SHUT_DOWN: Ends = |node| [Action::ShutDown { node }, Action::Restart { node }];
+const ISOLATE: Ends = |node| [Action::Isolate { node }, Action::Heal {}];
+const PAUSE: Ends = |node| [Action::Pause { node }, Action::Resume { node }];
+const SLOW_DISK: Ends = |node| [SLOWNESS, 1].map(|factor| Action::SlowDisk { node, factor });
+
+#[rustfmt::skip]
+const FAULTS: [(&str, &str, &[NodeId], Ends); 10] = [
+    (NONE, "no fault", &[], CRASH),
+    ("crash-leader", "a crash of the leader", &[LEADER], CRASH),
+    ("crash-follower", "a crash of a follower", &[FOLLOWER], CRASH),
+    ("crash-two", "a crash of two servers", &[LEADER, FOLLOWER], CRASH),
+    ("shut-down-leader", "an orderly restart of the leader", &[LEADER], SHUT_DOWN),
+    ("isolate-leader", "an isolated leader", &[LEADER], ISOLATE),
+    ("isolate-follower", "an isolated follower", &[FOLLOWER], ISOLATE),
+    ("pause-leader", "a paused leader", &[LEADER], PAUSE),
+    ("slow-leader-disk", "a slow disk on the leader", &[LEADER], SLOW_DISK),
+    ("slow-follower-disk", "a slow disk on a follower", &[FOLLOWER], SLOW_DISK),
+];
+
+/// All but requests, and what lays out the cluster.
+pub(super) fn is_fault(action: &Action) -> bool {
+    !is_of_client(action)
+        && !matches!(
+            action,
+            Action::SetLink { .. }
+                | Action::SetConnection { .. }
+                | Action::SetSite { .. }
+                | Action::AddServer { .. }
+                | Action::ConfigureCache { .. }
+        )
+}
+
+pub(super) fn field(plan: &Plan) -> CompareField {
+    let own = plan
+        .actions()
+        .any(is_fault)
+        .then_some((SCENARIO, "the scenario's faults"));
+    let value = plan.fault.unwrap_or(own.map_or(NONE, |it| it.0));
+    let about =
+        format!("It replaces the scenario's faults. A slow disk takes {SLOWNESS} times as long.");
+    CompareField::new(FAULT, "Fault", &about, value)
+        .with_choices(own.into_iter().chain(FAULTS.map(|it| (it.0, it.1))))
+}
+
+pub(super) fn note(plan: &Plan) -> Option<String> {
+    let [begins, lasts] = [BEGINS, LASTS].map(span);
+    let has_fault = plan.fault.is_some_and(|it| it != NONE);
+    has_fault
+        .then(|| format!("The fault begins {begins} after the first request, and lasts {lasts}."))
+}
+
+/// `voters` is their number at the start.
+pub(super) fn replace(plan: &mut Plan, typed: &str, voters: u32) -> Result<(), ConfigError> {
+    let Some((name, _, servers, ends)) = FAULTS.into_iter().find(|it| it.0 == typed) else {
+        let names = FAULTS.map(|it| it.0).join(", ");
+        return Err(ConfigError::unread(
+            FAULT,
+            typed,
+            format!("one of {SCENARIO}, {names}"),
+        ));
+    };
+    if servers.iter().any(|node| node.0 > voters) {
+        return Err(ConfigError::unread(
+            FAULT,
+            typed,
+            "one of the leader, because a single server has no follower",
+        ));
+    }
+    if name == NONE && !plan.actions().any(is_fault) {
+        return Ok(());
+    }
+    plan.fault = Some(name);
+    plan.retain(|action| !is_fault(action));
+    let first = plan.later.iter().find(|it| is_load(&it.action));
+    let begins = first.map_or(Duration::ZERO, |it| it.after) + BEGINS;
+    for node in servers {
+        let [begin, end] = ends(*node);
+        plan.add(begins, begin, Some(LEADER));
+        plan.add(begins + LASTS, end, None);
+    }
+    Ok(())
+}

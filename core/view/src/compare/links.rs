@@ -1,0 +1,262 @@
+//! The delay, bandwidth and loss of a link, or of the connection between two sites.
+
+use super::plan::Plan;
+use crate::model::CompareField;
+use crate::settings;
+use flotilla_sim::World;
+use flotilla_sim::internal::{Action, Bandwidth, LinkLimits, Route, Scenario, Sites};
+use flotilla_types::internal::units;
+use flotilla_types::{ConfigError, NodeId, SettingKind, SmallMap, SmallSet};
+
+const UNLIMITED: &str = "unlimited";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Quality {
+    Delay,
+    Bandwidth,
+    Loss,
+}
+
+/// A new value for one quality of a route, in both directions.
+#[derive(Debug)]
+pub(super) struct LinkChange {
+    pub route: Route,
+    quality: Quality,
+    /// Has only that quality.
+    limits: LinkLimits,
+}
+
+/// What the simulator has made of a scenario's sites and links.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Network {
+    pub sites: Sites,
+    /// Each pair once, the lower one first. Limits that end during the run stay here.
+    pub limits: SmallMap<Route, LinkLimits>,
+    /// The routes that have had limits of their own.
+    limited: SmallSet<Route>,
+}
+
+impl Quality {
+    const ALL: [Quality; 3] = [Quality::Delay, Quality::Bandwidth, Quality::Loss];
+
+    fn name(self) -> &'static str {
+        match self {
+            Quality::Delay => "delay",
+            Quality::Bandwidth => "bandwidth",
+            Quality::Loss => "loss",
+        }
+    }
+
+    fn path(self, route: &Route) -> String {
+        let name = self.name();
+        match route {
+            Route::Link(from, to) => format!("link.{from}-{to}.{name}"),
+            Route::Connection(from, to) => format!("connection.{from}-{to}.{name}"),
+        }
+    }
+
+    fn field(self, route: &Route, limits: &LinkLimits, scenario: &Scenario) -> CompareField {
+        let (path, usual) = (self.path(route), &scenario.network);
+        let ends = match route {
+            Route::Link(from, to) => format!("{from} and {to}"),
+            Route::Connection(from, to) => format!("{from} and {to}"),
+        };
+        let (about, value) = match self {
+            Quality::Delay => (
+                "How long a message takes, such as 45ms or 40ms to 50ms.",
+                (limits.latency.as_ref().unwrap_or(&usual.latency)).to_string(),
+            ),
+            Quality::Bandwidth => (
+                "Such as 8 Mbit/s, or unlimited.",
+                (limits.bandwidth).map_or(UNLIMITED.into(), |it| it.to_string()),
+            ),
+            Quality::Loss => {
+                let ppm = limits.loss_ppm.unwrap_or(usual.loss_ppm).to_string();
+                let value = units::typed(SettingKind::Ppm, &ppm);
+                ("The share of messages that are lost, such as 5%.", value)
+            }
+        };
+        let name = format!("{} between {ends}", settings::capitalized(self.name()));
+        CompareField::new(&path, &name, about, value)
+    }
+
+    /// A number without a unit is in milliseconds, Mbit/s or percent.
+    fn read(self, path: &str, typed: &str) -> Result<LinkLimits, ConfigError> {
+        let (unit, accepted) = match self {
+            Quality::Bandwidth if typed.trim() == UNLIMITED => return Ok(LinkLimits::default()),
+            Quality::Bandwidth => (
+                " Mbit/s",
+                "unlimited, or from 1 kbit/s to 1000 Gbit/s, such as 8 Mbit/s",
+            ),
+            Quality::Delay => (
+                "ms",
+                "a delay of up to an hour, such as 45ms or 40ms to 50ms",
+            ),
+            Quality::Loss => ("%", "0% to 100%"),
+        };
+        let (field, value) = (self.name(), units::with_unit(typed, unit));
+        // The action knows how these values are written, and their limits.
+        let row = serde_json::json!({ "do": "set_link", "from": 1, "to": 2, field: value });
+        let action = serde_json::from_value::<Action>(row).ok();
+        let valid = action.filter(|action| action.validate(2, 0).is_ok());
+        let limits = valid.and_then(|action| Some(action.link_change()?.limits));
+        limits.ok_or_else(|| ConfigError::unread(path, typed, accepted))
+    }
+}
+
+/// What the action gives this route in either direction. `None` also if it makes it a usual one again.
+fn own_limits(action: &Action, route: &Route) -> Option<LinkLimits> {
+    let change = action.link_change()?;
+    let is_own = change.route == *route || change.route.reversed() == *route;
+    (is_own && change.limits != LinkLimits::default()).then_some(change.limits)
+}
+
+impl LinkChange {
+    /// Returns whether the action gives the route limits of its own. Then these have the new value.
+    pub fn alter(&self, action: &mut Action) -> bool {
+        let is_own = own_limits(action, &self.route).is_some();
+        if let Action::SetLink {
+            latency,
+            bandwidth,
+            loss_ppm,
+            ..
+        }
+        | Action::SetConnection {
+            latency,
+            bandwidth,
+            loss_ppm,
+            ..
+        } = action
+            && is_own
+        {
+            match self.quality {
+                Quality::Delay => latency.clone_from(&self.limits.latency),
+                Quality::Bandwidth => *bandwidth = self.limits.bandwidth,
+                Quality::Loss => *loss_ppm = self.limits.loss_ppm,
+            }
+        }
+        is_own
+    }
+
+    /// For a route that no action changes.
+    pub fn action(&self) -> Action {
+        let LinkLimits {
+            latency,
+            bandwidth,
+            loss_ppm,
+        } = self.limits.clone();
+        let one_way = false;
+        match self.route.clone() {
+            Route::Link(from, to) => Action::SetLink {
+                from,
+                to,
+                latency,
+                bandwidth,
+                loss_ppm,
+                one_way,
+            },
+            Route::Connection(from, to) => Action::SetConnection {
+                from,
+                to,
+                latency,
+                bandwidth,
+                loss_ppm,
+                one_way,
+            },
+        }
+    }
+}
+
+impl Network {
+    /// At the start of the scenario's own run, and after each action.
+    pub fn observe(&mut self, world: &World) {
+        let network = world.network();
+        let sites = network.sites();
+        self.sites.clone_from(sites);
+        let connections = sites.keys().flat_map(|from| {
+            let later = sites.keys().filter(move |to| from < *to);
+            later.map(move |to| Route::Connection(from.clone(), to.clone()))
+        });
+        let last = world.nodes().len() as u32;
+        let links = (1..=last).flat_map(|from| {
+            (from + 1..=last).map(move |to| Route::Link(NodeId(from), NodeId(to)))
+        });
+        for route in connections.chain(links) {
+            let mut directions = [route.clone(), route.reversed()].into_iter();
+            let own = directions.find(|it| network.limited_routes().contains_key(it));
+            let limits = match own.as_ref().unwrap_or(&route) {
+                Route::Link(from, to) => network.limits(*from, *to),
+                shared => network
+                    .limited_routes()
+                    .get(shared)
+                    .cloned()
+                    .unwrap_or_default(),
+            };
+            let known = self.limits.get_or_default(route.clone());
+            if own.is_some() {
+                self.limited.insert(route);
+                *known = limits;
+            } else if !self.limited.contains(&route) && limits != LinkLimits::default() {
+                *known = limits;
+            }
+        }
+    }
+
+    fn shares_bandwidth(&self, route: &Route) -> bool {
+        let has = |site: &String, node| self.sites.get(site).is_some_and(|it| it.contains(node));
+        self.limits
+            .iter()
+            .any(|(other, limits)| match (route, other) {
+                (Route::Link(a, b), Route::Connection(from, to)) if limits.bandwidth.is_some() => {
+                    (has(from, a) && has(to, b)) || (has(from, b) && has(to, a))
+                }
+                _ => false,
+            })
+    }
+}
+
+pub(super) fn is_path(path: &str) -> bool {
+    path.starts_with("link.") || path.starts_with("connection.")
+}
+
+pub(super) fn fields(scenario: &Scenario, network: &Network) -> Vec<CompareField> {
+    let routes = network.limits.iter();
+    routes
+        .flat_map(|(route, limits)| Quality::ALL.map(|it| it.field(route, limits, scenario)))
+        .collect()
+}
+
+pub(super) fn set(
+    plan: &mut Plan,
+    scenario: &Scenario,
+    path: &str,
+    value: &str,
+) -> Result<(), ConfigError> {
+    let named = plan.network.limits.keys().find_map(|route| {
+        let is_named = |it: &Quality| it.path(route) == path || it.path(&route.reversed()) == path;
+        Some((route.clone(), Quality::ALL.into_iter().find(is_named)?))
+    });
+    let accepted = "the delay, bandwidth or loss between two servers or sites of the scenario, such as link.n1-n2.delay or connection.east-west.loss";
+    let (route, quality) =
+        named.ok_or_else(|| ConfigError::unread("the setting", path, accepted))?;
+    let mut limits = quality.read(path, value)?;
+    let known = plan.network.limits.get_or_default(route.clone());
+    if quality.field(&route, known, scenario) == quality.field(&route, &limits, scenario) {
+        return Ok(());
+    }
+    match quality {
+        Quality::Delay => known.latency.clone_from(&limits.latency),
+        Quality::Bandwidth => known.bandwidth = limits.bandwidth,
+        Quality::Loss => known.loss_ppm = limits.loss_ppm,
+    }
+    // Only a bandwidth of its own frees a link from that of its sites.
+    if quality == Quality::Bandwidth && plan.network.shares_bandwidth(&route) {
+        limits.bandwidth.get_or_insert(Bandwidth::MAX);
+    }
+    plan.change_link(&LinkChange {
+        route,
+        quality,
+        limits,
+    });
+    Ok(())
+}

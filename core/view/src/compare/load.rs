@@ -1,0 +1,268 @@
+//! Changes of what clients send: a steady workload, the numbers of a workload, and the kind of read.
+
+use super::fields::{NONE, SCENARIO};
+use super::plan::{Plan, is_of_client};
+use crate::explain::span;
+use crate::model::CompareField;
+use flotilla_sim::internal::Action;
+use flotilla_sim::{Operation, ReadPath, Workload};
+use flotilla_types::internal::units;
+use flotilla_types::{ConfigError, Duration, SettingKind};
+use serde_json::Value;
+
+pub(super) const LOAD: &str = "load";
+pub(super) const STEADY: &str = "steady";
+pub(super) const READS: &str = "reads";
+pub(super) const WORKLOAD: &str = "workload.";
+/// Stands for `value_least` and `value_most`.
+const VALUE_BYTES: &str = "value_bytes";
+/// A steady workload lasts at least so long.
+const STEADY_FOR: Duration = Duration::secs(5);
+
+pub(super) fn workload(plan: &Plan) -> Option<&Workload> {
+    plan.actions().find_map(|action| match action {
+        Action::Workload(workload) => Some(workload),
+        _ => None,
+    })
+}
+
+/// The plan's first workload without an end, or else that of a cache in front of a database.
+fn steady(plan: &Plan) -> Workload {
+    let usual = || Workload {
+        reads_percent: 80,
+        read_through: true,
+        ..Workload::new(40, 100)
+    };
+    Workload {
+        client: None,
+        duration: None,
+        ..workload(plan).cloned().unwrap_or_else(usual)
+    }
+}
+
+/// `None` unless the action reads.
+fn read_path(action: &mut Action) -> Option<&mut ReadPath> {
+    match action {
+        Action::Ask { operation, .. } if operation.writes() => None,
+        Action::Workload(Workload {
+            path,
+            reads_percent: 1..,
+            ..
+        })
+        | Action::Read { path, .. }
+        | Action::RunApplication { path, .. }
+        | Action::Ask {
+            operation:
+                Operation::Get { path, .. }
+                | Operation::GetMany { path, .. }
+                | Operation::List { path, .. }
+                | Operation::Redis { path, .. },
+            ..
+        } => Some(path),
+        _ => None,
+    }
+}
+
+pub(super) fn read_paths(plan: &Plan) -> impl Iterator<Item = ReadPath> {
+    plan.actions()
+        .filter_map(|action| read_path(&mut action.clone()).copied())
+}
+
+fn reads_field(plan: &Plan) -> CompareField {
+    let label = |path: &ReadPath| match path {
+        ReadPath::Quorum => "majority reads",
+        ReadPath::Lease => "lease reads",
+        ReadPath::Stale => "stale reads",
+        ReadPath::Log => "reads through the log",
+    };
+    let first = read_paths(plan).next().unwrap_or_default();
+    let mixed = read_paths(plan)
+        .any(|it| it != first)
+        .then_some((SCENARIO, "several kinds of reads"));
+    let about = "The leader asks a majority, or answers alone while its lease lasts. Any server answers a stale read.";
+    CompareField::new(
+        READS,
+        "Kind of read",
+        about,
+        mixed.map_or(first.name(), |it| it.0),
+    )
+    .with_choices(
+        mixed
+            .into_iter()
+            .chain(ReadPath::ALL.iter().map(|it| (it.name(), label(it)))),
+    )
+}
+
+pub(super) fn fields(plan: &Plan) -> [CompareField; 9] {
+    let it = steady(plan);
+    let field = |path, name, about, value: String| {
+        CompareField::new(&format!("{WORKLOAD}{path}"), name, about, value)
+    };
+    let mut sizes = vec![it.value_least, it.value_most];
+    sizes.dedup();
+    let sizes = sizes
+        .iter()
+        .map(|it| units::typed(SettingKind::Bytes, &it.to_string()));
+    let about = "In a steady workload, all clients send requests for the whole run.";
+    [
+        CompareField::new(
+            LOAD,
+            "Load",
+            about,
+            if plan.is_steady { STEADY } else { SCENARIO },
+        )
+        .with_choices([
+            (SCENARIO, "the scenario's requests"),
+            (STEADY, "a steady workload"),
+        ]),
+        reads_field(plan),
+        field(
+            "rate",
+            "Requests per second",
+            "Of each client, at most: it waits for answers, as its window says.",
+            it.rate.to_string(),
+        ),
+        field(
+            "reads_percent",
+            "Share of reads",
+            "The other requests write.",
+            format!("{}%", it.reads_percent),
+        ),
+        field(
+            "keys",
+            "Number of keys",
+            "How many keys the clients choose from.",
+            it.keys.to_string(),
+        ),
+        field(
+            VALUE_BYTES,
+            "Value size",
+            "In bytes, or such as 4kb.",
+            Vec::from_iter(sizes).join(" to "),
+        ),
+        field(
+            "ttl",
+            "Expiry (TTL)",
+            "When written keys expire, such as 2s.",
+            it.ttl.map_or(NONE.into(), |it| it.to_string()),
+        ),
+        field(
+            "distribution",
+            "Popularity of keys",
+            "How clients choose a key.",
+            <&str>::from(it.distribution).into(),
+        )
+        .with_choices([
+            ("zipf", "few popular keys"),
+            ("uniform", "equally popular keys"),
+            ("scan", "keys in order"),
+            ("shifting", "popular keys that change"),
+        ]),
+        field(
+            "read_through",
+            "Missing keys",
+            "Whether a client sets a key that it did not find.",
+            it.read_through.to_string(),
+        )
+        .with_choices([
+            ("true", "a write after each miss"),
+            ("false", "no write after a miss"),
+        ]),
+    ]
+}
+
+pub(super) fn note(plan: &Plan) -> Option<String> {
+    let it = workload(plan).filter(|_| plan.is_steady)?;
+    let misses = if it.read_through {
+        ", and sets the keys that it misses"
+    } else {
+        ""
+    };
+    Some(format!(
+        "For {}, each client sends up to {} requests a second for {} keys, {}% of them reads{misses}.",
+        span(plan.length),
+        it.rate,
+        it.keys,
+        it.reads_percent
+    ))
+}
+
+pub(super) fn replace(plan: &mut Plan, typed: &str) -> Result<(), ConfigError> {
+    if typed != STEADY {
+        return Err(ConfigError::unread(
+            LOAD,
+            typed,
+            format!("{SCENARIO} or {STEADY}"),
+        ));
+    }
+    let workload = steady(plan);
+    plan.retain(|action| !is_of_client(action));
+    (plan.is_steady, plan.length) = (true, STEADY_FOR);
+    plan.add(Duration::ZERO, Action::Workload(workload), None);
+    Ok(())
+}
+
+pub(super) fn set_reads(plan: &mut Plan, typed: &str) -> Result<(), ConfigError> {
+    let names = Vec::from_iter(ReadPath::ALL.iter().map(|it| it.name())).join(", ");
+    let wanted = ReadPath::ALL
+        .iter()
+        .find(|it| it.name().eq_ignore_ascii_case(typed));
+    let wanted =
+        wanted.ok_or_else(|| ConfigError::unread(READS, typed, format!("one of {names}")))?;
+    for path in plan.actions_mut().filter_map(read_path) {
+        *path = *wanted;
+    }
+    Ok(())
+}
+
+/// Changes a field of each workload. The action knows how its values are written, and their limits.
+pub(super) fn set_in_workloads(
+    plan: &mut Plan,
+    name: &str,
+    typed: &str,
+) -> Result<(), ConfigError> {
+    let path = format!("{WORKLOAD}{name}");
+    let known = fields(plan).map(|it| it.path);
+    if !known.contains(&path) {
+        return Err(ConfigError::unknown(
+            &path,
+            &known.each_ref().map(String::as_str),
+        ));
+    }
+    let (least, most) = typed.split_once(" to ").unwrap_or((typed, typed));
+    let texts = match name {
+        VALUE_BYTES => vec![("value_least", least.into()), ("value_most", most.into())],
+        "ttl" if typed == NONE => Vec::new(),
+        "ttl" => vec![(name, units::with_unit(typed, "ms"))],
+        _ => vec![(name, typed.into())],
+    };
+    for action in plan
+        .actions_mut()
+        .filter(|it| matches!(it, Action::Workload(_)))
+    {
+        let Ok(Value::Object(mut row)) = serde_json::to_value(&*action) else {
+            continue;
+        };
+        row.remove(name);
+        for (name, text) in &texts {
+            row.insert(
+                (*name).into(),
+                text.parse().unwrap_or_else(|_| text.as_str().into()),
+            );
+        }
+        *action = serde_json::from_value(row.into()).map_err(|error| {
+            let message = error.to_string();
+            ConfigError::unread(
+                &path,
+                typed,
+                message.rsplit("must be ").next().unwrap_or_default(),
+            )
+        })?;
+        let valid = action.validate(1, u32::MAX);
+        valid.map_err(|error| ConfigError {
+            field: path.clone(),
+            ..error
+        })?;
+    }
+    Ok(())
+}

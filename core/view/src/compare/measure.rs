@@ -1,0 +1,98 @@
+//! What a comparison measures, and the words for it.
+
+use crate::explain::size;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Unit {
+    Micros,
+    Count,
+    Ppm,
+    /// In thousandths.
+    PerSecond,
+    Bytes,
+}
+
+macro_rules! measures {
+    ($($measure:ident $unit:ident $name:literal $about:literal;)*) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub(super) enum Measure { $($measure,)* }
+
+        impl Measure {
+            pub const ALL: &[Measure] = &[$(Measure::$measure,)*];
+
+            pub fn unit(self) -> Unit {
+                match self { $(Measure::$measure => Unit::$unit,)* }
+            }
+
+            pub fn name_and_meaning(self) -> (&'static str, &'static str) {
+                match self { $(Measure::$measure => ($name, $about),)* }
+            }
+        }
+    };
+}
+
+// Programs find a measure by its place, so a new one goes to the end.
+measures! {
+    LongestWait Micros "Longest wait of a client" "From sending a command to its answer, for the slowest command of a run.";
+    UsualWait Micros "Usual time to answer" "Half of a run's commands, reads and writes together, were answered within this time.";
+    Elections Count "Elections" "New leaders after the first one.";
+    Failed Count "Commands that failed" "They got an error, or never got an answer. A command whose retry succeeds has not failed.";
+    CatchUp Micros "Time to catch up" "The longest time that a server was behind after it returned or joined.";
+    ReadWait Micros "Usual time of a read" "Half of a run's reads were answered within this time.";
+    WriteWait Micros "Usual time of a write" "Half of a run's writes were answered within this time.";
+    Answers PerSecond "Answers per second" "Commands that succeeded, from the first request to the last answer. It can't exceed what the clients send.";
+    HitRate Ppm "Hit rate" "The share of reads that found their key, over the whole run. The cache begins empty.";
+    OutdatedReads Count "Outdated reads" "They missed a write of their key that was acknowledged before they were sent. Redis commands are not counted.";
+    FailedChecks Count "Failed checks" "How many of the checks failed, such as that no acknowledged write is lost.";
+    Messages PerSecond "Messages per second" "Between servers, heartbeats included.";
+    Cached Bytes "Data in the cache" "The bytes of keys and values at the end of a run.";
+}
+
+/// With at most one decimal, and none from 10 on.
+fn number(value: f64) -> String {
+    let rounded = match value < 10.0 {
+        true => (value * 10.0).round() / 10.0,
+        false => value.round(),
+    };
+    rounded.to_string()
+}
+
+impl Measure {
+    pub fn text(self, value: f64) -> String {
+        match (self.unit(), value) {
+            (Unit::Ppm, _) => format!("{}%", (value / 1e3).round() / 10.0),
+            (_, 0.0) | (Unit::Count, ..1.0) => ((value * 100.0).round() / 100.0).to_string(),
+            (Unit::Count, _) => number(value),
+            (Unit::PerSecond, _) => number(value / 1e3),
+            (Unit::Bytes, _) => size(value as u64),
+            (Unit::Micros, ..999_500.0) => format!("{} ms", number(value / 1e3)),
+            (Unit::Micros, _) => format!("{} s", number(value / 1e6)),
+        }
+    }
+
+    /// `the longest wait is 1 s instead of 520 ms`, for the typical values of A and B.
+    pub fn claim(self, [a, b]: [f64; 2]) -> String {
+        let values = format!("{} instead of {}", self.text(b), self.text(a));
+        let amount = match b {
+            0.0 => "no",
+            _ if b < a => "fewer",
+            _ if a == 0.0 && self != Measure::Elections => "some",
+            _ => "more",
+        };
+        match self {
+            Measure::LongestWait => format!("the longest wait is {values}"),
+            Measure::UsualWait => format!("a usual answer takes {values}"),
+            Measure::ReadWait => format!("a usual read takes {values}"),
+            Measure::WriteWait => format!("a usual write takes {values}"),
+            Measure::CatchUp => format!("catching up takes {values}"),
+            Measure::Answers => format!("clients get {values} answers a second"),
+            Measure::Messages => format!("servers send {values} messages a second"),
+            Measure::HitRate => format!("the hit rate is {values}"),
+            Measure::Cached => format!("the cache holds {values}"),
+            Measure::Elections => format!("there are {amount} elections"),
+            Measure::Failed => format!("{amount} commands fail"),
+            Measure::FailedChecks => format!("{amount} checks fail"),
+            Measure::OutdatedReads => format!("{amount} reads are outdated"),
+        }
+    }
+}

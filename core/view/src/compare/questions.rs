@@ -1,0 +1,42 @@
+//! The named questions. Each brings the load and the fault without which its runs would show nothing.
+
+use super::variant::{BOTH, Pair, Variant, change};
+use crate::model::{CompareField, CompareQuestion, SettingChange};
+
+/// The question, what A has, and what B has instead.
+#[rustfmt::skip]
+const QUESTIONS: [(&str, &str, &str); 8] = [
+    ("What does a crash of the leader cost?", "fault=none", "fault=crash-leader"),
+    ("Are five servers slower than three?", "nodes=3", "nodes=5"),
+    ("Do five servers survive two crashes?", "fault=crash-two nodes=3", "nodes=5"),
+    ("What does a long election timeout cost?", "fault=crash-leader", "raft.election_timeout=1s"),
+    ("How much faster are lease reads?", "workload.reads_percent=80% reads=quorum", "reads=lease"),
+    ("What if the servers are far apart?", "", "network.latency=40ms"),
+    ("What if the cache is too small?", "workload.reads_percent=80%", "cache.capacity_bytes=2kb"),
+    ("Does LRU find more keys than S3-FIFO?", "workload.reads_percent=80% cache.capacity_bytes=2kb cache.policy=s3-fifo", "cache.policy=lru"),
+];
+
+fn changes(text: &str) -> impl Iterator<Item = SettingChange> {
+    let pairs = text.split(' ').filter_map(|it| it.split_once('='));
+    pairs.map(|(path, value)| change(path, value))
+}
+
+/// Those that can be asked of this scenario.
+pub(super) fn of(base: &Variant, fields: &[CompareField]) -> Vec<CompareQuestion> {
+    let is_new = |it: &SettingChange| {
+        !fields
+            .iter()
+            .any(|own| own.path == it.path && own.value == it.value)
+    };
+    let question = |(text, a, b): (&str, &str, &str)| {
+        let shared = changes("load=steady").chain(changes(a)).filter(is_new);
+        let shared = shared.map(|it| change(&format!("{BOTH}{}", it.path), &it.value));
+        let changes = Vec::from_iter(shared.chain(changes(b)));
+        let [a, b] = Pair::new(base, &changes).ok()?.variants;
+        (a != b).then(|| CompareQuestion {
+            text: text.into(),
+            changes,
+        })
+    };
+    QUESTIONS.into_iter().filter_map(question).collect()
+}

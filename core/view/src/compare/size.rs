@@ -1,0 +1,152 @@
+//! The same plan with another number of servers.
+//!
+//! The sites, or else the sides of the first partition, grow and shrink evenly, so the largest stays the largest. Within each,
+//! the servers that actions name least often are doubled or removed.
+
+use super::fields::NODES;
+use super::plan::{Plan, Planned, is_of_client};
+use super::roles::servers;
+use crate::explain::actions::label;
+use flotilla_sim::internal::{Action, Route, Scenario};
+use flotilla_types::{ConfigError, NodeId};
+use std::cmp::Reverse;
+
+/// For each server of the new cluster, the one of the scenario that it stands for.
+struct Origins(Vec<NodeId>);
+
+impl Origins {
+    fn of(plan: &Plan, count: u32) -> Origins {
+        let mut all = Vec::from_iter((1..=plan.nodes).map(NodeId));
+        let mut groups = Vec::from_iter(plan.network.sites.values().cloned());
+        let partition = plan
+            .actions()
+            .find(|it| matches!(it, Action::Partition { .. }));
+        if groups.is_empty()
+            && let Some(Action::Partition { groups: sides }) = partition
+        {
+            groups.clone_from(sides);
+        }
+        let placed = groups.concat();
+        groups.push(
+            all.iter()
+                .copied()
+                .filter(|it| !placed.contains(it))
+                .collect(),
+        );
+        groups.retain(|group| !group.is_empty());
+        groups.sort_by_key(|group| Reverse(group.len()));
+        let named = Vec::from_iter(plan.actions().flat_map(servers));
+        for group in &mut groups {
+            group.sort_by_cached_key(|node| {
+                let leads = plan.later.iter().any(|it| it.leader == Some(*node));
+                Reverse((named.iter().filter(|it| *it == node).count(), leads))
+            });
+        }
+        let doubled = groups.iter().filter_map(|group| group.last()).cycle();
+        all.extend(doubled.take(count.saturating_sub(plan.nodes) as usize));
+        for _ in count..plan.nodes {
+            let removed = groups
+                .iter_mut()
+                .max_by_key(|it| it.len())
+                .and_then(Vec::pop);
+            all.retain(|node| Some(*node) != removed);
+        }
+        Origins(all)
+    }
+
+    fn standing_for(&self, origins: &[NodeId]) -> Vec<NodeId> {
+        let all = self.0.iter().zip(1..);
+        all.filter(|(it, _)| origins.contains(it))
+            .map(|(_, id)| NodeId(id))
+            .collect()
+    }
+
+    fn first(&self, origin: NodeId) -> Option<NodeId> {
+        self.standing_for(&[origin]).first().copied()
+    }
+
+    /// Empty if its server is gone. The fault of a site also hits the site's new servers.
+    fn carry(&self, former: &Action, is_of_site: bool) -> Vec<Action> {
+        let mut action = former.clone();
+        match (&mut action, &servers(former)[..]) {
+            (Action::SetSite { nodes, .. }, _) => *nodes = self.standing_for(nodes),
+            (Action::Partition { groups }, _) => {
+                *groups = groups.iter().map(|it| self.standing_for(it)).collect();
+            }
+            (_, named @ [_]) if is_of_site => {
+                let hit = |node| {
+                    let mut action = former.clone();
+                    action.servers_mut().into_iter().for_each(|it| *it = node);
+                    action
+                };
+                return self.standing_for(named).into_iter().map(hit).collect();
+            }
+            (action, _) => {
+                for node in action.servers_mut() {
+                    match self.first(*node) {
+                        Some(new) => *node = new,
+                        None if is_of_client(former) => *node = NodeId(1),
+                        None => return Vec::new(),
+                    }
+                }
+            }
+        }
+        vec![action]
+    }
+}
+
+pub(super) fn resize(
+    plan: &mut Plan,
+    scenario: &mut Scenario,
+    count: u32,
+) -> Result<(), ConfigError> {
+    let names_members = |action: &Action| {
+        matches!(
+            action,
+            Action::AddServer { .. }
+                | Action::ChangeMembership { .. }
+                | Action::OrderMembers { .. }
+                | Action::RecreateCluster { .. }
+        )
+    };
+    if count == plan.nodes {
+        return Ok(());
+    } else if scenario.voters.is_some_and(|it| it < plan.nodes) || plan.actions().any(names_members)
+    {
+        let accepted = format!(
+            "{}, because the scenario names its members: compare with an edited text instead",
+            plan.nodes
+        );
+        return Err(ConfigError::new(NODES, count, accepted));
+    }
+    let origins = Origins::of(plan, count);
+    let lost = plan
+        .actions()
+        .filter(|it| origins.carry(it, false).is_empty());
+    let lost = Vec::from_iter(lost.map(label));
+    plan.note_left_out("the smaller cluster lacks that server", &lost);
+    plan.early.retain_mut(|timed| {
+        let carried = origins.carry(&timed.action, false).pop();
+        carried.map(|action| timed.action = action).is_some()
+    });
+    for planned in std::mem::take(&mut plan.later) {
+        let leader = planned.leader.and_then(|it| origins.first(it));
+        for action in origins.carry(&planned.action, planned.is_of_site) {
+            plan.later.push(Planned {
+                action,
+                leader,
+                ..planned
+            });
+        }
+    }
+    for site in scenario.sites.values_mut() {
+        *site = origins.standing_for(site);
+    }
+    scenario.sites.retain(|_, site| !site.is_empty());
+    plan.network.limits.retain(|route, _| match route {
+        Route::Link(from, to) => origins.first(*from).and(origins.first(*to)).is_some(),
+        Route::Connection(..) => true,
+    });
+    (plan.nodes, scenario.nodes, scenario.voters) = (count, count, None);
+    Ok(())
+}

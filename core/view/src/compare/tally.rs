@@ -1,0 +1,82 @@
+//! Counts what reads found, and the messages between servers.
+
+use super::meter::Measures;
+use crate::model::Measured;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Address, Answered, ClientEvent, Operation, OperationResult, Place, World};
+use flotilla_types::Instant;
+use std::collections::BTreeMap;
+
+#[derive(Debug, Default)]
+pub(super) struct Tally {
+    /// The times of the first step and of the last.
+    span: Option<(Instant, Instant)>,
+    hits: u64,
+    misses: u64,
+    messages: u64,
+    /// By key: when each write was acknowledged, and the highest index of those until then.
+    written: BTreeMap<String, Vec<(Instant, u64)>>,
+    outdated: Option<Measured>,
+}
+
+impl Tally {
+    pub fn observe(&mut self, step: &Step) {
+        self.span.get_or_insert((step.time, step.time)).1 = step.time;
+        for event in &step.events {
+            match (event.place, &event.kind) {
+                (_, SimEventKind::Client(ClientEvent::Answered(answer))) => self.on_answer(answer),
+                (
+                    Place::Node(_),
+                    SimEventKind::Sent {
+                        to: Address::Node(_),
+                        ..
+                    },
+                ) => self.messages += 1,
+                _ => {}
+            }
+        }
+    }
+
+    fn on_answer(&mut self, answer: &Answered) {
+        let (hits, misses) = answer.hits_and_misses();
+        self.hits += hits;
+        self.misses += misses;
+        match (&*answer.operation, &answer.result) {
+            (
+                Operation::Put { key, .. }
+                | Operation::Increment { key, .. }
+                | Operation::Append { key, .. }
+                | Operation::Delete { key },
+                OperationResult::Applied { index, .. },
+            ) => {
+                let writes = self.written.entry(key.clone()).or_default();
+                let highest = writes.last().map_or(*index, |it| it.1.max(*index));
+                writes.push((answer.answered_at, highest));
+            }
+            (Operation::Get { key, .. }, OperationResult::Found { index, .. }) => {
+                let mut writes = self.written.get(key).into_iter().flatten();
+                let known = writes.rfind(|(time, _)| *time <= answer.invoked_at);
+                let outdated = self
+                    .outdated
+                    .get_or_insert(Measured::at(answer.invoked_at, 0));
+                if known.is_some_and(|(_, written)| index < written) {
+                    *outdated = Measured::at(answer.invoked_at, outdated.value + 1);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    pub fn add_to(&self, measures: &mut Measures, world: &World) {
+        let Some((first, last)) = self.span else {
+            return;
+        };
+        let hit_ppm = (self.hits * 1_000_000).checked_div(self.hits + self.misses);
+        let running = world.nodes().iter().filter_map(|node| node.replica());
+        let newest = running.max_by_key(|it| it.applied().index);
+        measures.hit_rate = hit_ppm.map(|it| Measured::at(first, it));
+        measures.outdated_reads = self.outdated;
+        measures.messages = Measured::rate(self.messages, first, last);
+        measures.cached = newest.map(|it| Measured::at(last, it.cache().bytes()));
+    }
+}

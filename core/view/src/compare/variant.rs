@@ -1,0 +1,287 @@
+//! One side of a comparison: a scenario with changes, and how it differs from another side in words.
+
+use super::faults::{self, FAULT};
+use super::fields::{self, BUGS, NODES, NONE, SCENARIO};
+use super::load::{self, LOAD, READS, STEADY, WORKLOAD};
+use super::plan::{Plan, is_of_client};
+use super::{links, size};
+use crate::model::{CompareField, SettingChange};
+use crate::settings;
+use flotilla_sim::internal::Scenario;
+use flotilla_sim::{Expect, bounds};
+use flotilla_types::{ConfigError, Mutants, SettingValue, check_range};
+
+/// Before a path, it changes A, and B too unless that has a value of its own.
+pub(super) const BOTH: &str = "both.";
+/// Of the differences that describe a side.
+const MAX_NAMED: usize = 6;
+/// More than there are fields. The work grows with the square of their number.
+const MAX_CHANGES: usize = 400;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Variant {
+    pub scenario: Scenario,
+    /// An incident has none.
+    pub plan: Option<Plan>,
+}
+
+/// A and B.
+pub(super) struct Pair {
+    pub variants: [Variant; 2],
+    pub sides: [String; 2],
+    /// What both have, unlike the scenario.
+    pub shared: String,
+    pub warnings: Vec<String>,
+}
+
+pub(super) fn change(path: &str, value: &str) -> SettingChange {
+    SettingChange {
+        path: path.into(),
+        value: value.into(),
+    }
+}
+
+fn given<'a>(changes: &'a [SettingChange], path: &str) -> Option<&'a str> {
+    let last = changes.iter().rfind(|it| it.path == path);
+    last.map(|it| it.value.trim()).filter(|it| *it != SCENARIO)
+}
+
+fn is_setting(path: &str) -> bool {
+    let is_other = [NODES, BUGS, FAULT, LOAD, READS, SCENARIO].contains(&path);
+    !is_other && !path.starts_with(WORKLOAD) && !links::is_path(path)
+}
+
+impl Variant {
+    pub fn new(scenario: Scenario, is_incident: bool) -> Variant {
+        let plan = (!is_incident).then(|| Plan::of(&scenario));
+        Variant { scenario, plan }
+    }
+
+    pub fn fields(&self) -> Vec<CompareField> {
+        fields::all(&self.scenario, self.plan.as_ref())
+    }
+
+    /// If the text has the faults of this scenario, they keep the meaning that they have here.
+    fn of_text(&self, text: &str) -> Result<Variant, ConfigError> {
+        let scenario = Scenario::parse(text).map_err(|error| {
+            ConfigError::new(
+                "the scenario of B",
+                format!("wrong ({error})"),
+                "a scenario file",
+            )
+        })?;
+        let mut alike = Scenario {
+            actions: scenario.actions.clone(),
+            end: scenario.end,
+            ..self.scenario.clone()
+        };
+        alike.clients.count = scenario.clients.count;
+        let [own, other] = [&self.scenario, &scenario].map(|it| {
+            let faults = it
+                .actions
+                .iter()
+                .map(|it| &it.action)
+                .filter(|it| !is_of_client(it));
+            (Vec::from_iter(faults), &it.sites, it.voters)
+        });
+        if own == other && alike.premature_action().is_none() {
+            let mut plan = Plan::of(&alike);
+            if size::resize(&mut plan, &mut alike, scenario.nodes).is_ok()
+                && alike.sites == scenario.sites
+            {
+                return Ok(Variant {
+                    scenario,
+                    plan: Some(plan),
+                });
+            }
+        }
+        Ok(Variant::new(scenario, false))
+    }
+
+    /// Of two changes with one path, the later one counts.
+    fn with(&self, changes: &[SettingChange]) -> Result<Variant, ConfigError> {
+        let (of_settings, others): (Vec<_>, Vec<_>) =
+            changes.iter().cloned().partition(|it| is_setting(&it.path));
+        let mut scenario = settings::changed(&self.scenario, &of_settings)?;
+        (scenario.actions, scenario.expect) = (Vec::new(), Expect::default());
+        let Some(mut plan) = self.plan.clone() else {
+            return Ok(Variant {
+                scenario,
+                plan: None,
+            });
+        };
+        if let Some(typed) = given(changes, LOAD) {
+            load::replace(&mut plan, typed)?;
+        }
+        for SettingChange { path, value } in &others {
+            if let Some(name) = path.strip_prefix(WORKLOAD) {
+                load::set_in_workloads(&mut plan, name, value.trim())?;
+            } else if links::is_path(path) {
+                links::set(&mut plan, &self.scenario, path, value)?;
+            }
+        }
+        if let Some(typed) = given(changes, READS) {
+            load::set_reads(&mut plan, typed)?;
+        }
+        if let Some(typed) = given(changes, NODES) {
+            let mut count = 0_u32;
+            count.set(NODES, typed)?;
+            check_range(NODES, count, 1, bounds::NODES)?;
+            size::resize(&mut plan, &mut scenario, count)?;
+        }
+        if let Some(typed) = given(changes, FAULT) {
+            faults::replace(&mut plan, typed, scenario.voters.unwrap_or(scenario.nodes))?;
+        }
+        if let Some(typed) = given(changes, BUGS) {
+            let names = typed
+                .split(',')
+                .map(|it| it.trim().to_owned())
+                .filter(|it| it != NONE);
+            scenario.mutants =
+                Mutants::named(&Vec::from_iter(names))?.with_rules(*scenario.mutants.rules())?;
+        }
+        Ok(Variant {
+            scenario,
+            plan: Some(plan),
+        })
+    }
+
+    fn check_path(&self, path: &str) -> Result<(), ConfigError> {
+        if self.plan.is_none() && !fields::is_open_in_incidents(path) {
+            let accepted = "a setting of the servers, their disks or the network";
+            return Err(ConfigError::new(path, "fixed by the recording", accepted));
+        } else if is_setting(path) && !path.contains('.') {
+            let accepted = format!(
+                "{NODES}, {READS}, {LOAD}, {FAULT}, {BUGS}, or a path such as raft.heartbeat_interval"
+            );
+            return Err(ConfigError::unread("the setting", path, accepted));
+        }
+        Ok(())
+    }
+
+    /// Whether the change is about requests that the scenario doesn't have.
+    fn lacks_load_for(&self, change: &SettingChange) -> bool {
+        let plan = self
+            .plan
+            .as_ref()
+            .filter(|plan| load::workload(plan).is_none());
+        plan.is_some_and(|plan| {
+            change.path.starts_with(WORKLOAD)
+                || (change.path == READS && load::read_paths(plan).next().is_none())
+        })
+    }
+
+    /// Its fields whose values `other` doesn't have.
+    fn unlike(&self, other: &Variant) -> Vec<CompareField> {
+        // A link without limits of its own would repeat each change of `[network]`.
+        let same_network = Scenario {
+            network: self.scenario.network.clone(),
+            ..other.scenario.clone()
+        };
+        let mut others = Vec::from_iter(
+            other
+                .plan
+                .iter()
+                .flat_map(|it| links::fields(&same_network, &it.network)),
+        );
+        others.extend(other.fields());
+        let mut own = self.fields();
+        own.retain(|own| {
+            others
+                .iter()
+                .find(|it| it.path == own.path)
+                .is_some_and(|it| it.value != own.value)
+        });
+        own
+    }
+}
+
+fn described(fields: &[CompareField]) -> String {
+    let mut phrases = Vec::from_iter(fields.iter().take(MAX_NAMED).map(CompareField::phrase));
+    phrases.extend(
+        (fields.len() > MAX_NAMED).then(|| format!("and {} more", fields.len() - MAX_NAMED)),
+    );
+    phrases.join(", ")
+}
+
+/// Names each change from `first` on that `result` would be the same without.
+fn idle_changes(
+    base: &Variant,
+    changes: &[SettingChange],
+    first: usize,
+    result: &Variant,
+) -> Vec<String> {
+    let warning = |(place, SettingChange { path, value }): (usize, &SettingChange)| {
+        if changes[place + 1..].iter().any(|later| later.path == *path) {
+            return Some(format!("{path} is given twice, and the last value counts."));
+        }
+        let mut others = changes[..first].to_vec();
+        others.extend(
+            changes[first..]
+                .iter()
+                .filter(|it| it.path != *path)
+                .cloned(),
+        );
+        let is_idle = base.with(&others).is_ok_and(|it| it == *result);
+        is_idle
+            .then(|| format!("{path}={value} changes nothing: the runs are the same without it."))
+    };
+    changes
+        .iter()
+        .enumerate()
+        .skip(first)
+        .filter(|(_, it)| it.path != SCENARIO)
+        .filter_map(warning)
+        .collect()
+}
+
+impl Pair {
+    pub fn new(base: &Variant, changes: &[SettingChange]) -> Result<Pair, ConfigError> {
+        check_range("the number of changes", changes.len(), 0, MAX_CHANGES)?;
+        let (mut of_a, mut own) = (Vec::new(), Vec::new());
+        for SettingChange { path, value } in changes {
+            let shared = path.strip_prefix(BOTH).filter(|it| *it != SCENARIO);
+            let (list, path) = shared.map_or((&mut own, path.as_str()), |path| (&mut of_a, path));
+            base.check_path(path)?;
+            list.push(change(path, value));
+        }
+        if given(&of_a, LOAD).is_none() && of_a.iter().chain(&own).any(|it| base.lacks_load_for(it))
+        {
+            of_a.retain(|it| it.path != LOAD);
+            of_a.push(change(LOAD, STEADY));
+        }
+        let of_b = [&of_a[..], &own].concat();
+        let other = given(&own, SCENARIO)
+            .map(|text| base.of_text(text))
+            .transpose()?;
+        let base_of_b = other.as_ref().unwrap_or(base);
+        let (a, b) = (base.with(&of_a)?, base_of_b.with(&of_b)?);
+        let mut warnings = idle_changes(base, &of_a, 0, &a);
+        warnings.extend(idle_changes(base_of_b, &of_b, of_a.len(), &b));
+        let differing = a.unlike(&b);
+        let mut shared = a.unlike(base);
+        let is_as_it_is = shared.is_empty();
+        shared.retain(|field| !differing.contains(field));
+        let first = match described(&differing) {
+            text if text.is_empty() => "As it is".into(),
+            text if is_as_it_is => format!("As it is: {text}"),
+            text => text,
+        };
+        let name = other.map(|it| match it.scenario.name {
+            name if name == base.scenario.name => "the edited scenario".into(),
+            name => format!("\"{name}\""),
+        });
+        let second = match (name, described(&b.unlike(&a))) {
+            _ if a == b => "The same settings".into(),
+            (name, text) if text.is_empty() => name.unwrap_or_else(|| "the changed actions".into()),
+            (Some(name), text) => format!("{name} ({text})"),
+            (None, text) => text,
+        };
+        Ok(Pair {
+            sides: [first, second].map(|it| settings::capitalized(&it)),
+            shared: described(&shared),
+            variants: [a, b],
+            warnings,
+        })
+    }
+}
