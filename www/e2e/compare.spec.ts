@@ -76,7 +76,7 @@ alone('a named question runs with one click, and the form goes on from it', asyn
   await view(page).getByRole('button', { name: 'Change…' }).click();
   await accessible(page);
   await view(page).getByRole('button', { name: 'Remove Cache capacity' }).click();
-  await view(page).getByLabel('Fault in A').selectOption('A paused leader');
+  await view(page).getByLabel('Fault in A').selectOption('Paused leader');
   await view(page).getByLabel('Another setting').selectOption('Scenario of B, as text');
   const text = view(page).getByRole('textbox', { name: 'Scenario of B' });
   await text.fill((await text.inputValue()).replace('nodes = 3', 'nodes = 4'));

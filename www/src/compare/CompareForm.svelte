@@ -34,7 +34,8 @@ function add({ currentTarget }: { currentTarget: HTMLSelectElement }): void {
 }
 
 function label({ choices, labels }: CompareField, choice: string): string {
-  return capitalize(labels[choices.indexOf(choice)] ?? '') || (SWITCH[choice] ?? choice);
+  const words = labels[choices.indexOf(choice)]?.replace(/\b(an?|the) /g, '');
+  return capitalize(words ?? '') || (SWITCH[choice] ?? choice);
 }
 </script>
 
@@ -100,7 +101,7 @@ function label({ choices, labels }: CompareField, choice: string): string {
   <div class="field">
     <h3 class="name">Your own question</h3>
     <b class="soft small" translate="no">A</b>
-    <span class="soft small"><b class="other" translate="no">B</b> is like A, unless changed</span>
+    <span class="soft small"><b class="other" translate="no">B</b> follows A until changed</span>
   </div>
   {#each shown as field (field.path)}
     <div class="field">
@@ -182,11 +183,15 @@ textarea {
 }
 @container (max-width: 620px) {
   .field {
-    grid-template-columns: repeat(2, minmax(0, 1fr)) var(--target);
-    column-gap: 4px;
+    grid-template-columns: repeat(2, minmax(0, 1fr));
+    gap: 0 4px;
   }
-  .name {
-    grid-column: 1 / -1;
+  .name,
+  .bare {
+    grid-area: 1 / 1 / 2 / -1;
+  }
+  .bare {
+    justify-self: end;
   }
 }
 </style>

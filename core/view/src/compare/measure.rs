@@ -1,7 +1,5 @@
 //! What a comparison measures, and the words for it.
 
-use crate::explain::size;
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unit {
     Micros,
@@ -46,6 +44,7 @@ measures! {
     FailedChecks Count "Failed checks" "How many of the checks failed, such as that no acknowledged write is lost.";
     Messages PerSecond "Messages per second" "Between servers, heartbeats included.";
     Cached Bytes "Data in the cache" "The bytes of keys and values at the end of a run.";
+    Leaderless Micros "Time without a leader" "The longest time in which no running leader reached a majority.";
 }
 
 /// With at most one decimal, and none from 10 on.
@@ -64,7 +63,8 @@ impl Measure {
             (_, 0.0) | (Unit::Count, ..1.0) => ((value * 100.0).round() / 100.0).to_string(),
             (Unit::Count, _) => number(value),
             (Unit::PerSecond, _) => number(value / 1e3),
-            (Unit::Bytes, _) => size(value as u64),
+            (Unit::Bytes, ..1_024.0) => format!("{} B", number(value)),
+            (Unit::Bytes, _) => format!("{} KiB", number(value / 1_024.0)),
             (Unit::Micros, ..999_500.0) => format!("{} ms", number(value / 1e3)),
             (Unit::Micros, _) => format!("{} s", number(value / 1e6)),
         }
@@ -85,6 +85,7 @@ impl Measure {
             Measure::ReadWait => format!("a usual read takes {values}"),
             Measure::WriteWait => format!("a usual write takes {values}"),
             Measure::CatchUp => format!("catching up takes {values}"),
+            Measure::Leaderless => format!("the time without a leader is {values}"),
             Measure::Answers => format!("clients get {values} answers a second"),
             Measure::Messages => format!("servers send {values} messages a second"),
             Measure::HitRate => format!("the hit rate is {values}"),

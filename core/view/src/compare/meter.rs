@@ -2,6 +2,7 @@
 
 use super::roles::are_linked;
 use super::tally::Tally;
+use crate::explain::span;
 use crate::journal::commands::{Command, Commands};
 use crate::model::Measured;
 use crate::summary;
@@ -9,7 +10,7 @@ use flotilla_check::Checker;
 use flotilla_raft::Standing;
 use flotilla_redis::Run;
 use flotilla_sim::internal::{Observer, SimEventKind, Step};
-use flotilla_sim::{ClientEvent, Node, Operation, OperationResult, Place, World};
+use flotilla_sim::{ClientEvent, Node, Operation, OperationResult, Place, RetryReason, World};
 use flotilla_types::{Duration, Index, Instant, SmallSet};
 
 pub(super) const TOO_LONG: &str = "the simulation took too many steps, and was ended early";
@@ -34,6 +35,7 @@ pub(crate) struct Measures {
     pub failed_checks: Option<Measured>,
     pub messages: Option<Measured>,
     pub cached: Option<Measured>,
+    pub leaderless: Option<Measured>,
 }
 
 impl Measures {
@@ -53,6 +55,7 @@ impl Measures {
             self.failed_checks,
             self.messages,
             self.cached,
+            self.leaderless,
         ]
     }
 }
@@ -154,7 +157,7 @@ impl Meter {
     /// `world` is the state after the step.
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.follow_commands(world, step);
-        self.tally.observe(step);
+        self.tally.observe(world, step);
         if let Some((_, open)) = &mut self.closed {
             open.retain(|id| self.commands.all[*id].ended.is_none());
             return;
@@ -188,6 +191,15 @@ impl Meter {
                     if let (Some(id), OperationResult::Refused(_)) = (id, &answer.result) {
                         self.commands.all[id].reply = None;
                     }
+                }
+                ClientEvent::Retried {
+                    why: RetryReason::TimedOut,
+                    ..
+                } if !world.has_connected(client) => {
+                    let timeout = span(world.current_scenario().clients.timeout);
+                    self.remark(format!(
+                        "a client waited for its timeout of {timeout} before it asked again"
+                    ));
                 }
                 _ => {}
             }

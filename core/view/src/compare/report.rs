@@ -13,13 +13,14 @@ const MAX_IN_HEADLINE: usize = 44;
 /// An axis has so many equal parts.
 const PARTS: u64 = 4;
 /// What clients notice. The headline prefers the earlier ones.
-const BY_WEIGHT: [Measure; 9] = [
+const BY_WEIGHT: [Measure; 10] = [
     Measure::FailedChecks,
     Measure::Failed,
     Measure::OutdatedReads,
     Measure::WriteWait,
     Measure::ReadWait,
     Measure::LongestWait,
+    Measure::Leaderless,
     Measure::HitRate,
     Measure::Elections,
     Measure::Answers,
@@ -96,7 +97,7 @@ pub fn compare_report(setup: &CompareSetup, outcomes: &[RunOutcome]) -> CompareR
                 format!("A and B differ only as shown, and run with {seeds} seeds each.")
             }
             None => format!(
-                "A and B both have {}, and run with {seeds} seeds each.",
+                "A and B both have {}. Each runs with {seeds} seeds.",
                 setup.shared
             ),
         },
@@ -129,6 +130,16 @@ impl Comparison<'_> {
     fn is_same(&self) -> bool {
         let is_same = |it: &Measure| it.runs(self.outcomes, 0) == it.runs(self.outcomes, 1);
         self.is_done(0) && self.is_done(1) && Measure::ALL.iter().all(is_same)
+    }
+
+    /// Whether the side with the higher hit rate has also had many more requests to fill its cache.
+    fn is_one_warmer(&self) -> bool {
+        let both = self
+            .verdict(Measure::HitRate)
+            .zip(self.verdict(Measure::Answers));
+        both.is_some_and(|(hits, answers)| {
+            answers.is_large() && hits.difference() == answers.difference()
+        })
     }
 
     fn advice(&self) -> Option<String> {
@@ -187,6 +198,7 @@ impl Comparison<'_> {
         };
         let claim = |(measure, verdict): (Measure, Verdict)| measure.claim(verdict.typical);
         let mut noticed = Vec::from_iter(BY_WEIGHT.into_iter().filter_map(differing));
+        noticed.retain(|(measure, _)| *measure != Measure::HitRate || !self.is_one_warmer());
         // A wait that doubles says more than one that grows by a tenth.
         noticed.sort_by_key(
             |(
@@ -239,7 +251,7 @@ impl Comparison<'_> {
         let verdict = self.verdict(measure);
         match measure {
             Measure::LongestWait => true,
-            Measure::UsualWait => false,
+            Measure::UsualWait | Measure::Cached => false,
             Measure::Failed | Measure::FailedChecks | Measure::OutdatedReads => most > 0,
             _ if OF_INCIDENTS.contains(&measure) && self.unlike(measure).is_some() => true,
             Measure::HitRate => verdict.is_some_and(|it| it.difference().is_ne()),
@@ -272,12 +284,16 @@ impl Comparison<'_> {
         let tick = measure.tick(most);
         let (name, about) = measure.name_and_meaning();
         let verdict = self.verdict(measure).filter(|_| !self.misses_incident());
+        let caveat = match measure {
+            Measure::HitRate if self.is_one_warmer() => ". More answers fill a cache sooner",
+            _ => "",
+        };
         MeasureRow {
             name: name.into(),
             about: about.into(),
             verdict: match self.unlike(measure) {
                 Some(_) => "A is unlike the recording".into(),
-                None => verdict.map_or(String::new(), |it| measure.verdict_text(it)),
+                None => verdict.map_or(String::new(), |it| measure.verdict_text(it) + caveat),
             },
             differs: verdict.is_some_and(|it| it.is_large()),
             is_folded: !self.says_something(measure, most),

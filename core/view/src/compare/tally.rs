@@ -1,6 +1,7 @@
-//! Counts what reads found, and the messages between servers.
+//! Counts what reads found, the messages between servers, and the time without a leader.
 
 use super::meter::Measures;
+use super::roles::working_leader;
 use crate::model::Measured;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Address, Answered, ClientEvent, Operation, OperationResult, Place, World};
@@ -17,10 +18,18 @@ pub(super) struct Tally {
     /// By key: when each write was acknowledged, and the highest index of those until then.
     written: BTreeMap<String, Vec<(Instant, u64)>>,
     outdated: Option<Measured>,
+    leaderless_since: Option<Instant>,
+    leaderless: Option<Measured>,
 }
 
 impl Tally {
-    pub fn observe(&mut self, step: &Step) {
+    pub fn observe(&mut self, world: &World, step: &Step) {
+        let since = self.leaderless_since.unwrap_or(step.time);
+        let lasted = step.time.since(since).0;
+        if self.leaderless.is_none_or(|longest| longest.value < lasted) {
+            self.leaderless = Some(Measured::at(since, lasted));
+        }
+        self.leaderless_since = working_leader(world).is_none().then_some(since);
         self.span.get_or_insert((step.time, step.time)).1 = step.time;
         for event in &step.events {
             match (event.place, &event.kind) {
@@ -76,6 +85,7 @@ impl Tally {
         let newest = running.max_by_key(|it| it.applied().index);
         measures.hit_rate = hit_ppm.map(|it| Measured::at(first, it));
         measures.outdated_reads = self.outdated;
+        measures.leaderless = self.leaderless;
         measures.messages = Measured::rate(self.messages, first, last);
         measures.cached = newest.map(|it| Measured::at(last, it.cache().bytes()));
     }

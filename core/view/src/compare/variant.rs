@@ -5,6 +5,7 @@ use super::fields::{self, BUGS, NODES, NONE, SCENARIO};
 use super::load::{self, LOAD, READS, STEADY, WORKLOAD};
 use super::plan::{Plan, is_of_client};
 use super::{links, size};
+use crate::explain::list;
 use crate::model::{CompareField, SettingChange};
 use crate::settings;
 use flotilla_sim::internal::Scenario;
@@ -199,9 +200,13 @@ impl Variant {
 fn described(fields: &[CompareField]) -> String {
     let mut phrases = Vec::from_iter(fields.iter().take(MAX_NAMED).map(CompareField::phrase));
     phrases.extend(
-        (fields.len() > MAX_NAMED).then(|| format!("and {} more", fields.len() - MAX_NAMED)),
+        (fields.len() > MAX_NAMED).then(|| format!("{} more changes", fields.len() - MAX_NAMED)),
     );
-    phrases.join(", ")
+    if phrases.is_empty() {
+        String::new()
+    } else {
+        list(phrases)
+    }
 }
 
 /// Names each change from `first` on that `result` would be the same without.

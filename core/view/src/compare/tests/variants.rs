@@ -43,7 +43,7 @@ fn each_question_is_answered_from_a_run_without_reads_or_faults() {
     });
     expect_test::expect![[r#"
         What does a crash of the leader cost? With a crash of the leader, the longest wait is 523 ms instead of 41 ms
-        Are five servers slower than three? With 5 servers, servers send 899 instead of 464 messages a second
+        Are five servers slower than three? With 5 servers, a usual read takes 16 ms instead of 15 ms
         Do five servers survive two crashes? With 5 servers, the longest wait is 529 ms instead of 2.8 s, but a usual read takes 18 ms instead of 16 ms
         What does a long election timeout cost? With election timeout 1s to 2s, the longest wait is 2 s instead of 523 ms
         How much faster are lease reads? With lease reads, a usual read takes 5 ms instead of 15 ms
@@ -130,22 +130,24 @@ fn an_unlimited_link_leaves_the_bandwidth_of_its_sites() {
 }
 
 #[test]
-fn an_outdated_read_fails_a_check_unless_it_was_a_stale_read() {
+fn a_stale_read_of_an_isolated_server_is_outdated() {
     let actions = r#"{ at = "600ms", do = "put", client = 1, key = "a", value = "old" }, { at = "1s", do = "isolate", node = 1 },
         { at = "1500ms", do = "put", client = 1, key = "a", value = "new" }, { at = "4s", do = "get", client = 1, key = "a", node = 1 }"#;
-    let file = file(3, actions) + "[raft]\ncheck_quorum = false";
-    for (change, has_failed) in [
-        (("reads", "stale"), false),
-        (("mutants", "reads-without-confirming"), true),
-    ] {
-        let experiment = experiment(&file, &[change]);
-        let outdated = Measure::OutdatedReads.of(&experiment.run(1, 1).measured);
-        assert_eq!(outdated.map(|it| it.value), Some(1));
-        assert_eq!(
-            measured(&experiment, Measure::FailedChecks).map(|it| it > 0),
-            [false, has_failed]
-        );
-    }
+    let experiment = experiment(
+        &file(3, actions),
+        &[("both.reads", "stale"), ("fault", "none")],
+    );
+    assert_eq!(measured(&experiment, Measure::OutdatedReads), [1, 0]);
+}
+
+#[test]
+fn checks_fail_only_with_the_known_bug() {
+    let file = include_str!("../../../../../tests/released/0.4.0/scenarios/lost-lock.toml");
+    let failed = measured(
+        &experiment(file, &[("mutants", "none")]),
+        Measure::FailedChecks,
+    );
+    assert_eq!(failed.map(|it| it > 0), [true, false]);
 }
 
 #[test]
@@ -173,7 +175,7 @@ fn a_change_that_is_given_twice_or_has_no_effect_is_named() {
     let experiment = experiment(&crash(), &changes);
     assert_eq!(
         experiment.setup().sides[1],
-        "Pre-vote off, number of clients 3"
+        "Pre-vote off and number of clients 3"
     );
     expect_test::expect![[r#"
         clients.count is given twice, and the last value counts.
