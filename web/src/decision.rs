@@ -11,6 +11,11 @@ impl Playground {
         to_js(&self.0.decision(event as u64))
     }
 
+    #[wasm_bindgen(unchecked_return_type = "Evidence | undefined")]
+    pub fn evidence(&self, event: f64) -> Result<JsValue, JsError> {
+        to_js(&self.0.evidence(event as u64))
+    }
+
     #[wasm_bindgen(js_name = branchWithBug)]
     pub fn branch_with_bug(&mut self, bug: &str) -> Result<String, JsError> {
         Ok(self.0.branch_with_bug(bug)?)

@@ -65,16 +65,21 @@ pub(crate) const ALL: &[File] = menu![
         "another-life",
         "another-life-believed",
     ],
-    "Failures from practice": [
-        "partial-partition",
+    "Stories": [
+        "story-write",
+        "story-crash",
+        "story-catch-up",
+        "story-reconcile",
+        "story-conflict",
+        "story-read",
         "lost-lock",
         "paused-lock-holder",
+        "partial-partition",
         "slow-disk-elections",
         "hanging-disk",
         "two-data-centers",
         "never-catches-up",
     ],
-    "Stories": ["story-write", "story-crash", "story-catch-up", "story-reconcile"],
     "Everything at once": ["rough-weather"],
 ];
 

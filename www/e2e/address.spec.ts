@@ -51,6 +51,8 @@ test('a story ends with the next one, and the last with Home', async ({ page }) 
   const finish = async (name: string): Promise<void> => {
     await expect(panel(page).locator('[aria-current="step"] p').first()).toBeVisible();
     await page.keyboard.press('End');
+    await settled(page);
+    await panel(page).getByRole('button', { name: 'Next', exact: true }).click();
     await panel(page).getByRole('button', { name, exact: true }).click();
   };
   await open(page, '?scenario=story-write');

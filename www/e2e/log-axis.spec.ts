@@ -47,12 +47,19 @@ test('a bar ends where its snapshot ends, below the entries that the log still h
   expect([bar?.text, bar?.free, cells[0]?.text]).toEqual(['snapshot to 42', cells[0]?.x, '39']);
 });
 
-test('a few entries in a folded part can still be seen', () => {
-  const { cells } = place(
+test('a few entries in a folded part have their label', () => {
+  const { bars, cells } = place(
     { bars: snapshot(100), entries: entries(101, 102) },
     { head: 900, far: 900 },
   );
-  expect(cells.map(({ width }) => width)).toEqual([GAP]);
+  expect([...bars, ...cells].map(({ text }) => text)).toEqual(['to 100', 'to 102']);
+});
+
+test('narrow entries leave their room to commands', () => {
+  const extent = { head: 7, far: 7, focus: undefined, shortestBar: undefined };
+  expect(commandAxis(0, 714, extent, 8)?.older).toBe(2);
+  const axis = commandAxis(0, 714, extent, 8, [1, 2, 5]);
+  expect([0, 1, 2, 3, 7].map((index) => axis?.end(index))).toEqual([0, 28, 56, 199, 656]);
 });
 
 test('the axis holds every index in order, and has a cell for what differs', () => {
@@ -86,11 +93,11 @@ test('a snapshot of another cluster leaves the cells their commands, and shows i
   for (const width of [330, 818]) {
     const axis = commandAxis(0, width, extent, 5);
     if (axis === undefined) throw new Error(`no commands at ${width} px`);
-    const [bar] = placeBars({ bars } as LogRow, [], axis, () => 'color red');
+    const [bar] = placeBars({ bars } as LogRow, [], axis, () => ['17 keys']);
     expect([axis.newest >= 4, bar?.width, bar?.text]).toEqual([
       true,
       width - GAP,
-      'snapshot to 19: color red',
+      'snapshot to 19: 17 keys',
     ]);
   }
 });

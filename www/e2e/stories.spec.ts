@@ -1,6 +1,7 @@
 /** Stories, the caches on the stage, and following a key. What is true at each step is tested in `core/view`. */
 import type { Locator, Page } from '@playwright/test';
 import { arrangeStage } from '../src/drawing/arrangement';
+import { STORY_ORDER } from '../src/stories/catalogue';
 import {
   accessibleInBothThemes,
   cached,
@@ -34,6 +35,7 @@ test('a story from Home asks before it tells, and plays from step to step', asyn
   await openHome(page);
   for (const name of ['Exercises', 'Your own rules'])
     await expect(home(page).getByRole('button', { name, exact: true })).toBeInViewport();
+  await expect(home(page).locator('[aria-label="Watch"] .card')).toHaveCount(STORY_ORDER.length);
   await home(page).getByRole('button', { name: 'A write is replicated' }).click();
   await expect(current(page)).toContainText('Each server has its own cache');
   await button(page, 'Next').click();
@@ -65,6 +67,54 @@ test('Page Down leads through the lost lock and into its "What if"', async ({ pa
   await expect(page.locator('[data-lock]')).toHaveCount(1);
   await page.keyboard.press('PageUp');
   await expect(page.locator('[data-lock]')).toHaveCount(2);
+});
+
+test('what a server compared is drawn for a step and for Why?, and covers nothing', async ({
+  page,
+}) => {
+  await openStory(page, 'story-crash&step=3');
+  const evidence = page.locator('[data-evidence="2"]');
+  await expect(evidence.locator('.compared')).toHaveText(['3', '4']);
+  await expect(page.locator('[data-log="2"] .command')).toHaveText([
+    'SET color red',
+    'SET color blue',
+  ]);
+  const covered = (figure: Element): number => {
+    const a = figure.getBoundingClientRect();
+    return [
+      ...document.querySelectorAll('[data-node] .name, [data-cache], [data-client], [data-log]'),
+    ]
+      .map((one) => one.getBoundingClientRect())
+      .filter((b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom)
+      .length;
+  };
+  for (const width of [390, 1000, 1280]) {
+    await page.setViewportSize({ width, height: 844 });
+    await expect(evidence).toBeInViewport({ ratio: 0.99 });
+    await expect.poll(() => evidence.evaluate(covered)).toBe(0);
+  }
+  await page.getByRole('button', { name: 'Why?' }).click();
+  await expect(page.locator('[data-why]')).toBeVisible();
+  await expect(evidence).toContainText('n3 gets no vote');
+});
+
+test('the "What if" is the last step', async ({ page }) => {
+  await openStory(page, 'story-reconcile&step=6');
+  await button(page, 'Next').click();
+  await expect(current(page)).toHaveAttribute('data-phase', '7');
+  await expect(page.locator('[data-log="3"] .skipped').first()).toBeVisible();
+  await button(page, 'Back').click();
+  await expect(cached(page, 3, 'color')).toHaveText('blue');
+});
+
+test('a phone has the chart of a lag and the answer of a client, but no alerts', async ({
+  page,
+}) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await openStory(page, 'never-catches-up&step=4');
+  await expect(page.locator('[data-lag] g')).toHaveText([/3\d\d committed/, /1\d\d on n3/]);
+  await expect(page.locator('[data-client-line]')).toContainText('OK');
+  await expect(page.locator('[data-status]')).toHaveAttribute('data-status', 'good');
 });
 
 test('on a phone, a question fits its sheet with all its answers', async ({ page }) => {

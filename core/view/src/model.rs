@@ -47,7 +47,7 @@ pub use compare::{
     CompareField, CompareQuestion, CompareReport, CompareSetup, CompareSubject, MeasureLine,
     MeasureRow, Measured, RunDot, RunOutcome,
 };
-pub use decision::{DecisionView, QuotedLine};
+pub use decision::{DecisionView, Evidence, EvidenceCell, EvidenceLook, EvidenceRow, QuotedLine};
 pub use diagram::{ArrowsView, BandRole, BandView, CutSpanView, MarksView, WindowView};
 pub use disk::{
     CrashView, DiskView, FileKind, FileSurvivalView, FileView, ManifestView, NameChangeView,
@@ -89,7 +89,7 @@ pub use stage::{
     StageClient, StageCommit, StageEntry, StageKey, StageSnapshot, StageValue, StageView,
     ValueState,
 };
-pub use story::{StoryRun, StoryStepView, StoryView};
+pub use story::{LagPoint, LagView, StoryRun, StoryStepView, StoryView};
 pub use summary::{
     Affected, EstimatePlan, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList,
     SentQuery, SentRow, SummaryBar, SummaryView, Waits,

@@ -127,7 +127,7 @@ let lessonHeight = $state(0);
 let panelHeight = $state(0);
 /** The part of the stage that a sheet may cover. */
 const sheetPart = $derived(
-  !logsOnStage ? 0.54 : panel.shown === 'story' ? 0.36 : open ? 0.46 : 0.42,
+  !logsOnStage ? 0.54 : panel.shown === 'story' ? 0.3 : open ? 0.46 : 0.42,
 );
 const sheetHeight = $derived(Math.min(sheetPart * height, 400));
 /** An enlarged sheet that is higher covers the cluster. */

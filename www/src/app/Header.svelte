@@ -30,8 +30,8 @@ const status = $derived.by(() => {
     return { says: 'Known bug is on', look: 'bad' };
   }
   if (page.rules.anyInRun) return { says: 'Your rule is on', look: 'warn' };
-  // The steps of a recovery say the same in their order.
-  if (alerts > 0 && page.recovery.view === undefined)
+  // The steps of a recovery or a story say the same in their order.
+  if (alerts > 0 && page.recovery.view === undefined && !page.story.isTold)
     return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)
     return { says: `Searching (${formatCount(search.tally.runs, 'run')})`, look: 'soft' };

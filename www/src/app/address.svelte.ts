@@ -35,7 +35,7 @@ const runOfEntry = (): number | undefined =>
 /** The present address, with `name` in the place of what it names. */
 function addressOf(name: string, fragment: string): string {
   const others = new URLSearchParams(location.search);
-  for (const one of NAMES) others.delete(one);
+  for (const one of [...NAMES, 'step']) others.delete(one);
   const query = [name, others.toString()].filter(Boolean).join('&');
   return `${location.pathname}${query && `?${query}`}${fragment}`;
 }

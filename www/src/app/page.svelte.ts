@@ -23,6 +23,7 @@ import { ThemeChoice } from '../session/theme.svelte';
 import { Zoom } from '../session/zoom.svelte';
 import { Scenarios } from '../share/scenarios.svelte';
 import { RuleSource } from '../source/source.svelte';
+import { Figure } from '../stories/figure.svelte';
 import { Story } from '../stories/story.svelte';
 import { Incidents } from '../summary/incidents.svelte';
 import { Panel, type PanelId } from './panel-state.svelte';
@@ -78,6 +79,7 @@ export class Page {
   readonly tool = new FaultTool(this.session, this.recovery);
   readonly zoom = new Zoom(this.session);
   readonly focus = new Focus(this.session);
+  readonly figure = new Figure(this.session, this.panel, this.focus, this.story);
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
   readonly prompt = new Prompt(this.session);

@@ -75,7 +75,7 @@ export function arrangeStage(
   return plain;
 }
 
-function* plans({ narrow }: StageArea, plain: StageLayout): Generator<Plan> {
+function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Plan> {
   const sizes = SIZES.filter(({ rows }) => rows === 1 || plain.nodes.length <= 5);
   const cards: Clients[] =
     plain.clients.length > MAX_CARDS ? [] : ['corner', narrow ? 'row' : 'column'];
@@ -85,6 +85,7 @@ function* plans({ narrow }: StageArea, plain: StageLayout): Generator<Plan> {
   const smallest = [Math.max(20, readable * 0.8), 20];
   const rounds: [Clients[], number[]][] = [
     [cards, radii],
+    [names && plain.clients.length <= 2 ? ['names'] : [], [...radii, ...smallest]],
     [['small'], radii],
     [['small'], smallest],
     [narrow && plain.clients.length <= 2 ? ['names'] : [], [readable, ...smallest]],
@@ -101,13 +102,20 @@ function* plans({ narrow }: StageArea, plain: StageLayout): Generator<Plan> {
 }
 
 /** What the caption and other texts leave of the stage. */
-function roomOf({ width, height, left, right, top, bottom, narrow }: StageArea): Box {
+export function roomOf({ width, height, left, right, top, bottom, narrow }: StageArea): Box {
   return {
     left: left + 6,
     right: width - right - 6,
     top: narrow && bottom === 0 ? 76 : top + 8,
     bottom: height - bottom - (narrow ? 4 : 60),
   };
+}
+
+/** Empty where the stage has none. */
+export function viewSwitchOf(area: StageArea): Box[] {
+  const room = roomOf(area);
+  const left = room.right - (area.left + area.right > 0 ? 150 : 352);
+  return area.narrow || area.large ? [] : [{ ...room, left, bottom: 56 }];
 }
 
 function placeActors(area: StageArea, plan: Plan, servers: number, clients: number): StageLayout {
@@ -163,16 +171,11 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
   const model = area.model ? [around(stage.model, 50, 30, 60)] : [];
   const notes = noteBoxes(stage, model);
   if (area.notes && notes.length === 0) return undefined;
-  const viewSwitch = {
-    ...room,
-    left: room.right - (area.left + area.right > 0 ? 150 : 352),
-    bottom: 56,
-  };
   const taken = [
     ...nodes.map((at) => around(at, 20, radius + 25 * crownScale(radius), radius + 11)),
     ...notes,
     ...model,
-    ...(area.narrow || area.large ? [] : [viewSwitch]),
+    ...viewSwitchOf(area),
   ];
   const mayCoverLinks = nodes.length > 3 && size === SIZES.at(-1);
   const isFree = (box: Box, distance: number): boolean =>

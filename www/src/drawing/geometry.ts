@@ -24,6 +24,8 @@ export interface StageArea {
   notes?: boolean;
   /** For a projector, servers keep their size on a lower stage. */
   large?: boolean;
+  /** What clients say is written elsewhere, so their names are enough. */
+  names?: boolean;
   /** The model is drawn. */
   model?: boolean;
   /** What the servers leave free around them, for caches and cards. */

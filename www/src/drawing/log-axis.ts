@@ -18,8 +18,7 @@ const LETTER = 6.2;
 
 export interface LogAxis {
   left: number;
-  /** From cell to cell, in pixels. */
-  pitch: number;
+  hasCommands: boolean;
   /** The entries after `older`, up to `newest`, have cells. */
   older: number;
   newest: number;
@@ -70,7 +69,14 @@ export function logAxis(left: number, width: number, extent: Extent): LogAxis {
     if (index <= newest) return left + olderWidth + (index - older) * pitch;
     return cellsEnd + farColumns * pitch * (0.6 + (0.4 * (index - newest)) / (far - newest));
   };
-  return { left, pitch, older, newest, end, breakAt: breaks ? cellsEnd + pitch * 0.3 : undefined };
+  return {
+    left,
+    hasCommands: false,
+    older,
+    newest,
+    end,
+    breakAt: breaks ? cellsEnd + pitch * 0.3 : undefined,
+  };
 }
 
 /** From cell to cell, if they have their commands, in pixels. */
@@ -79,35 +85,47 @@ const OLDER_WIDTH = { entries: 56, withBar: 124 };
 /** For a bar that goes far beyond all entries. */
 const FAR_WIDTH = 16;
 
-/** An axis of a few wide cells, up to the head. Undefined if the entries from `first` on, in which the logs differ, need more. */
+/** From cell to cell, for an entry that shows only its index. */
+const NARROW_PITCH = 28;
+
+/**
+ * An axis of a few wide cells, up to the head, and `narrow` ones between them. Undefined if the entries from `first`
+ * on, in which the logs differ, need more.
+ */
 export function commandAxis(
   left: number,
   width: number,
   extent: Extent,
   first: number,
+  narrow: readonly number[] = [],
 ): LogAxis | undefined {
   const { head, far } = extent;
   const endsBar = extent.shortestBar !== undefined;
   const reserved = endsBar ? OLDER_WIDTH.withBar : OLDER_WIDTH.entries;
   const tail = far > head ? FAR_WIDTH : 0;
   const room = width - reserved - tail;
-  const cells = Math.floor(room / COMMAND_PITCH.least);
-  const older = Math.max(0, head - cells);
-  if (cells < 2 || first <= older || (extent.shortestBar ?? older) < older) return undefined;
-  const pitch = Math.min(COMMAND_PITCH.most, Math.floor(room / cells));
-  const [folded, newest] = [older > 0 ? reserved : 0, older + cells];
+  const { least, most } = COMMAND_PITCH;
+  const narrowIn = (after: number, last: number): number =>
+    narrow.filter((index) => index > after && index <= last).length;
+  const span = (after: number, last: number, pitch: number): number =>
+    (last - after) * pitch - narrowIn(after, last) * (pitch - NARROW_PITCH);
+  let older = head;
+  while (older > 0 && span(older - 1, head, least) <= room) older -= 1;
+  if (room < 2 * least || first <= older || (extent.shortestBar ?? older) < older) return undefined;
+  const newest = head + Math.floor((room - span(older, head, least)) / least);
+  const cells = Math.max(1, newest - older - narrowIn(older, newest));
+  const pitch = Math.min(most, Math.floor((room - span(older, newest, 0)) / cells));
+  const folded = older > 0 ? reserved : 0;
   const end = (index: number): number => {
     if (index > newest) return left + width;
-    return (
-      left +
-      (index < older ? (folded * Math.max(0, index)) / older : folded + (index - older) * pitch)
-    );
+    if (index < older) return left + (folded * Math.max(0, index)) / older;
+    return left + folded + span(older, index, pitch);
   };
   const breakAt = far > newest ? left + width - INDEX_WIDTH - FAR_WIDTH : undefined;
-  return { left, pitch, older, newest, end, breakAt };
+  return { left, hasCommands: true, older, newest, end, breakAt };
 }
 
-export const hasCommands = ({ pitch }: LogAxis): boolean => pitch >= COMMAND_PITCH.least;
+export const isNarrow = ({ width }: Cell): boolean => width < NARROW_PITCH;
 
 export const textWidth = (text: string): number => text.length * LETTER;
 /** The first text that has room. */
@@ -141,6 +159,13 @@ export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
     const look = those.every((one) => one.look === oldest.look) ? oldest.look : 'stored';
     const differs = those.some((one) => one.differs);
     const cell = place({ first, last, term: 0, look, differs });
+    // A few entries after a long snapshot take the room for their label from its bar.
+    if (covered > 0 && first === covered + 1 && last <= axis.older) {
+      const end = axis.end(last) - GAP;
+      const wanted = Math.min(textWidth(`to ${last}`) + 12, (end - axis.left) / 2);
+      cell.width = Math.max(cell.width, wanted);
+      cell.x = end - cell.width;
+    }
     const range = first === last ? `${last}` : `${first} to ${last}`;
     const long = look === 'skipped' ? `${range} skipped` : range;
     return [
@@ -156,7 +181,7 @@ export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
   });
   const after = Math.max(covered, axis.newest) + 1;
   // The line of the commit index would cross the text of a single cell.
-  const split = hasCommands(axis)
+  const split = axis.hasCommands
     ? Math.max(covered, Math.min(row.commit ?? 0, axis.older))
     : covered;
   return [
@@ -183,14 +208,16 @@ export function placeBars(
   row: LogRow,
   cells: readonly Cell[],
   axis: LogAxis,
-  holds?: (bar: BarView) => string | undefined,
+  holds?: (bar: BarView) => readonly string[],
 ): Bar[] {
   return row.bars.map((bar) => {
     const { first, last, label, short, look } = bar;
-    const held = holds?.(bar);
-    const texts = [...(held ? [`${label}: ${held}`, `${short}: ${held}`] : []), label, short];
+    const held = holds?.(bar) ?? [];
+    const texts = [...held.map((text) => `${label}: ${text}`), label, short];
     const x = first <= 1 ? axis.left : axis.end(first - 1);
-    const width = look === 'file' ? textWidth(label) + 20 : widthTo(last, x, axis);
+    const next = cells.find((cell) => cell.first > last)?.x ?? Number.POSITIVE_INFINITY;
+    const covered = Math.min(widthTo(last, x, axis), Math.max(GAP, next - GAP - x));
+    const width = look === 'file' ? textWidth(label) + 20 : covered;
     const free = Math.min(x + width, cells[0]?.x ?? Number.POSITIVE_INFINITY);
     const text =
       look === 'foreign'

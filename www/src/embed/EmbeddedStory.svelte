@@ -31,7 +31,7 @@ function keepFocus({ detail, target }: MouseEvent): void {
 <section aria-label="Steps of the story">
   <header>
     <h1 class="soft">
-      {isWhatIf ? page.title : `${page.title}, step ${story.at + 1} of ${story.steps.length}`}
+      {`${page.title}, step ${story.at + 1} of ${story.titles.length}`}
     </h1>
     {#if session.shown.violations.length > 0}
       <strong class="bad" data-status="bad">Check failed</strong>
@@ -57,7 +57,7 @@ function keepFocus({ detail, target }: MouseEvent): void {
       bind:this={next}
       onclick={() => (isAtEnd ? startAgain() : story.forward())}
     >
-      {isAtEnd ? 'Start again' : whatIf ? 'What if…' : story.asks ? 'Skip' : 'Next'}
+      {isAtEnd ? 'Start again' : story.asks ? 'Skip' : 'Next'}
     </button>
     <span class="push"><FullPageLink /></span>
   </footer>

@@ -1,6 +1,7 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
-import { arrangeStage } from '../drawing/arrangement';
+import { arrangeWith } from '../drawing/figure';
+import type { StageLayout } from '../drawing/geometry';
 import { groupsOf } from '../drawing/sites';
 import Stage from '../stage/Stage.svelte';
 import LogStrip from '../time/LogStrip.svelte';
@@ -20,16 +21,17 @@ const servers = $derived(shown.nodes.length);
 const clients = $derived(shown.clients.length);
 /** As a text, so that only a change makes a new layout. */
 const groups = $derived(JSON.stringify(groupsOf(shown.stage?.network, servers)));
-/** A story speaks of the caches, so the cluster is drawn smaller until they have room. */
-const scale = $derived(
-  SCALES.find((by) => {
+/** A story speaks of the caches and of its figure, so the cluster is drawn smaller until they have room. */
+const scale = $derived.by(() => {
+  const { additions } = page.figure;
+  const layoutAt = (by: number): StageLayout | undefined => {
     const area = { width: width / by, height: height / by, narrow: true, ...inset };
-    return (
-      area.width >= MIN_WIDTH &&
-      arrangeStage(area, servers, clients, JSON.parse(groups)).caches.length > 0
-    );
-  }) ?? 1,
-);
+    if (area.width < MIN_WIDTH) return undefined;
+    const { layout, place } = arrangeWith(additions, area, servers, clients, JSON.parse(groups));
+    return place || !additions.figure ? layout : undefined;
+  };
+  return SCALES.find((by) => layoutAt(by)?.caches.length) ?? SCALES.find(layoutAt) ?? 1;
+});
 </script>
 
 <main aria-label="Cluster" aria-busy={queue.busy > 0}>

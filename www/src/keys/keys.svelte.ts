@@ -31,7 +31,7 @@ export class Keys {
   /** The keys of the caches. The one that is followed comes first, or else the one that a story's step speaks of. */
   readonly shown: readonly StageKey[] = $derived.by(() => {
     const { story } = this;
-    const text = this.followed ? '' : (story.steps[story.at]?.step.text ?? '');
+    const text = this.followed ? '' : (story.current?.step.text ?? '');
     return rankedFor(text, this.session.shown.stage?.keys ?? []);
   });
 

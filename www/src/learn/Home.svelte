@@ -10,7 +10,7 @@ import ExerciseCards from '../exercises/ExerciseCards.svelte';
 import { GROUPS } from '../lessons/catalogue';
 import { RULES } from '../rules/texts';
 import { openExample } from '../share/recordings';
-import { FIRST_STORIES } from '../stories/catalogue';
+import { FIRST_STORIES, STORY_ORDER } from '../stories/catalogue';
 import Words from '../ui/Words.svelte';
 import Picture from './Picture.svelte';
 
@@ -24,6 +24,9 @@ const done = all.filter(({ id }) => isDone(id));
 const next = [...all.filter(({ id }) => !isDone(id)), ...done].slice(0, 4);
 const scenarioGroups = [...new Set(scenarios.builtIn.map((one) => one.group))];
 const firstSentence = (text: string): string => text.split(/(?<=\.)\s/)[0] ?? '';
+const moreStories = STORY_ORDER.slice(FIRST_STORIES.length).flatMap((id) =>
+  scenarios.builtIn.filter((one) => one.id === id),
+);
 let allLessons = $state(false);
 
 const { opened } = session.shown;
@@ -124,6 +127,14 @@ const openedForScenarios = page.allScenarios;
         {#each FIRST_STORIES as { id, name, picture } (id)}
           {@const about = scenarios.builtIn.find((one) => one.id === id)?.about ?? ''}
           {@render card(picture, name, firstSentence(about), () => page.openScenario(id))}
+        {/each}
+      </div>
+      <div class="cards rows more">
+        {#each moreStories as { id, name, about } (id)}
+          <button class="card" onclick={() => page.openScenario(id)}>
+            <b>{name}</b>
+            <span class="about"><Words text={firstSentence(about)} /></span>
+          </button>
         {/each}
       </div>
     </section>
@@ -353,6 +364,9 @@ h3 {
 }
 .rows {
   gap: 4px 20px;
+}
+.more {
+  margin-top: 14px;
 }
 .rows .card {
   width: auto;

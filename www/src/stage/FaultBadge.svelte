@@ -17,9 +17,11 @@ const Icon = $derived({ disk: HardDrive, clock: Clock, messages: Funnel }[part])
 /** A small server has room for the icon alone. */
 const worded = $derived(radius > 40 && part !== 'messages');
 const half = $derived(word.length > 4 ? 22 : 18);
-const x = $derived((part === 'disk' ? -1 : 1) * (radius + (worded ? half - 14 : 2)));
-const corner = $derived(-radius * 0.76);
-const place = $derived(part === 'messages' ? `${corner} ${corner}` : `${x} 0`);
+/** It ends before the cache beside its server begins, and stays above the word for the role. */
+const x = $derived((part === 'disk' ? -1 : 1) * (radius + (worded ? 18 - half : 2)));
+const place = $derived(
+  part === 'messages' ? `${-radius * 0.6} ${-radius * 0.9}` : `${x} ${worded ? -12 : 0}`,
+);
 </script>
 
 <g transform="translate({place})" data-fault-badge="{part} {word}">

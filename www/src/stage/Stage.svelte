@@ -13,7 +13,7 @@ import {
   stageMenu,
 } from '../commands/menus';
 import type { ClientView, LinkEnds, MessageView, PromptState } from '../core/core';
-import { arrangeStage } from '../drawing/arrangement';
+import { arrangeWith } from '../drawing/figure';
 import {
   around,
   CARD,
@@ -45,10 +45,12 @@ import { cutOnRoute, dividingLine, placeGroupLabels } from '../drawing/partition
 import { type Group, groupsOf, siteLines } from '../drawing/sites';
 import Marks from '../learn/Marks.svelte';
 import { Gesture } from '../session/gesture.svelte';
+import StageFigure from '../stories/StageFigure.svelte';
 import PrintedOnStage from '../trace/PrintedOnStage.svelte';
 import { pointIn } from '../ui/scale.svelte';
 import CatchUp from './CatchUp.svelte';
 import Client from './Client.svelte';
+import ClientLines from './ClientLines.svelte';
 import GesturePreview from './GesturePreview.svelte';
 import Holders from './Holders.svelte';
 import KeyLine from './KeyLine.svelte';
@@ -75,7 +77,7 @@ interface Props {
   explains?: boolean;
 }
 let { page, inset, narrow, explains = false }: Props = $props();
-const { session, tool, zoom, panel, lessons, recovery, story, keys } = untrack(() => page);
+const { session, tool, zoom, panel, lessons, recovery, story, keys, figure } = untrack(() => page);
 const { shown } = session;
 const bends = (from: number, to: number): readonly Point[] | undefined =>
   betweenSites.bends(from, to);
@@ -127,11 +129,18 @@ const network = $derived(shown.stage?.network);
 const groupsText = $derived(JSON.stringify(groupsOf(network, serverCount)));
 const groups: readonly Group[] = $derived(JSON.parse(groupsText));
 const hasSites = $derived(groups.length > 0);
-const arranged = $derived(
+const fitted = $derived(
   shown.trace
-    ? layoutStage(area, serverCount, 0)
-    : arrangeStage({ ...area, notes: hasNotes, model: hasModel }, serverCount, clientCount, groups),
+    ? { layout: layoutStage(area, serverCount, 0), place: undefined, clientLines: 0 }
+    : arrangeWith(
+        figure.additions,
+        { ...area, notes: hasNotes, model: hasModel },
+        serverCount,
+        clientCount,
+        groups,
+      ),
 );
+const arranged = $derived(fitted.layout);
 const partition = $derived(network?.sides ?? []);
 /** They are new objects with each frame, and the search for places takes longer than one. */
 const partitionText = $derived(JSON.stringify(partition));
@@ -147,7 +156,8 @@ const { layout, groupLabels } = $derived.by(() => {
   };
   const labels = placeGroupLabels(sides, arranged, room, narrow);
   // A story or a lesson says in its text what each side can do. Elsewhere, the caches give way to the labels.
-  if (story.isShown || lessons.lesson || sides.every(({ isDown }, at) => isDown || labels[at]))
+  const isFixed = story.isShown || lessons.lesson || fitted.place;
+  if (isFixed || sides.every(({ isDown }, at) => isDown || labels[at]))
     return { layout: arranged, groupLabels: labels };
   const plain = layoutStage(area, serverCount, clientCount);
   return { layout: plain, groupLabels: placeGroupLabels(sides, plain, room, narrow) };
@@ -267,6 +277,7 @@ const labels = $derived.by((): ReturnType<typeof readableLabels> => {
     );
   if (labelable.length > (narrow ? MAX_LABELS_ON_PHONES : MAX_LABELS)) return new Map();
   const others = [
+    ...(fitted.place ? [fitted.place.box] : []),
     ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
     ...noteRooms.filter((_, at) => notes[at]),
     ...pipes.flatMap(({ boxes }) => boxes),
@@ -546,7 +557,8 @@ function onkeydown(event: KeyboardEvent): void {
             selected={selected !== undefined && 'node' in selected && selected.node === node.id}
             marked={fault?.id === 'partition'
               ? tool.side.includes(node.id)
-              : story.marks.includes(`n${node.id}`)}
+              : story.marks.includes(`n${node.id}`) ||
+                (figure.evidence?.server === node.id && !fitted.place?.pointer)}
             recovering={recovery.checks(node)}
             showsAlerts={!showsRecovery && !story.isShown}
             tabindex={tabindex(`[data-node="${node.id}"]`)}
@@ -557,20 +569,7 @@ function onkeydown(event: KeyboardEvent): void {
           {/if}
         {/if}
       {/each}
-      {#each shown.stage?.caches ?? [] as cache (cache.server)}
-        {@const at = cache.server - 1}
-        {@const [node, server, room] = [shown.nodes[at], stage.nodes[at], stage.caches[at]]}
-        {#if node && server && room && !recovery.checks(node)}
-          <ServerCache
-            {cache}
-            keys={keys.shown}
-            {room}
-            maxRows={layout.cacheRows}
-            {server}
-            onfollow={keys.follow}
-          />
-        {/if}
-      {/each}
+      <ClientLines clients={shown.stage?.clients.slice(0, fitted.clientLines) ?? []} {stage} />
       {#if stage.caches.length === 0 && !shown.trace && (story.isShown || lessons.key)}
         <KeyLine keys={keys.shown} caches={shown.stage?.caches ?? []} {stage} />
       {/if}
@@ -626,7 +625,8 @@ function onkeydown(event: KeyboardEvent): void {
       {/if}
       {#each manyMessages ? [] : shown.messages as message (message.id)}
         {@const route = routeOf(message)}
-        {#if route}
+        <!-- No story explains the questions by which a leader watches the others. -->
+        {#if route && !(story.isTold && message.kind.startsWith('status'))}
           <Message
             {message}
             nameOf={shown.nameOf}
@@ -635,6 +635,21 @@ function onkeydown(event: KeyboardEvent): void {
             selected={message.id === selectedMessage}
             readable={labels.get(message.id)}
             {stage}
+          />
+        {/if}
+      {/each}
+      <!-- After the messages, so that none covers a value. -->
+      {#each shown.stage?.caches ?? [] as cache (cache.server)}
+        {@const at = cache.server - 1}
+        {@const [node, server, room] = [shown.nodes[at], stage.nodes[at], stage.caches[at]]}
+        {#if node && server && room && !recovery.checks(node)}
+          <ServerCache
+            {cache}
+            keys={keys.shown}
+            {room}
+            maxRows={layout.cacheRows}
+            {server}
+            onfollow={keys.follow}
           />
         {/if}
       {/each}
@@ -667,6 +682,9 @@ function onkeydown(event: KeyboardEvent): void {
         messages={placedMessages}
         marked={[selectedMessage, hovered?.id]}
       />
+    {/if}
+    {#if fitted.place && (figure.evidence || figure.lag)}
+      <StageFigure place={fitted.place} />
     {/if}
     {#if shown.trace && !session.playback.moving}
       <PrintedOnStage {stage} hasRoomBelow={narrow && inset.bottom === 0} />

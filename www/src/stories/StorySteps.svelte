@@ -19,10 +19,8 @@ const order = $derived.by(() => {
     : -1;
 });
 const next = $derived(scenarios.builtIn.find(({ id }) => id === STORY_ORDER[order + 1]));
-/** Small screens have one row for all buttons, and the way back from a "What if" has a long name. */
-const isCrowded = $derived(
-  run === 'whatIf' || ((phone.current || flat.current) && (whatIf || run === 'changed')),
-);
+/** Small screens have one row for all buttons. */
+const isCrowded = $derived((phone.current || flat.current) && run === 'changed');
 
 const repeat = $derived(session.shown.trace?.failure?.repeat);
 
@@ -44,7 +42,7 @@ function done(): void {
     ''}
   label="Steps of the story"
   list={story}
-  backLabel={run === 'whatIf' ? 'Back to the story' : 'Back'}
+  repeatsTitle={story.isTold}
 >
   {#snippet step(place: number)}
     {#if place === story.at}
@@ -62,12 +60,10 @@ function done(): void {
       >
         Back to the story
       </button>
-    {:else if whatIf}
-      <button class="wide quiet" onclick={() => story.openWhatIf()}>{whatIf}</button>
     {/if}
   {/snippet}
   {#snippet forward()}
-    {#if !story.isOver}
+    {#if !story.isOver || whatIf}
       {#if !story.neverComes}
         <button class={story.asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>
           {story.asks ? 'Skip' : 'Next'}

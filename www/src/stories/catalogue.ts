@@ -9,6 +9,8 @@ export const FIRST_STORIES = [
 /** Each ends with the next one. */
 export const STORY_ORDER: readonly string[] = [
   ...FIRST_STORIES.map(({ id }) => id),
+  'story-conflict',
+  'story-read',
   'lost-lock',
   'paused-lock-holder',
   'partial-partition',

@@ -6,6 +6,8 @@ export const SCENARIO_KEYWORDS: Readonly<Record<string, string>> = {
   'story-catch-up':
     'nextIndex matchIndex prevLogIndex prevLogTerm lastApplied commitIndex InstallSnapshot lag',
   'story-reconcile': 'stale snapshot old outdated foreign lastIncludedIndex restore backup',
+  'story-conflict': 'log matching prevLogTerm truncate divergent conflict uncommitted',
+  'story-read': 'ReadIndex linearizable stale read split brain deposed leader partition',
   'two-data-centers': 'data center datacenter region zone site wan geo latency disaster outage',
   'never-catches-up': 'slow follower lagging replica lag bandwidth snapshot loop InstallSnapshot',
   'hanging-disk': 'hung stalled frozen stuck disk fsync gray failure',

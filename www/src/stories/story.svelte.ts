@@ -25,22 +25,39 @@ export class Story implements StepList {
   #stopped: { at: number; time: number } | undefined = $state.raw();
   /** `session.shown.opened` of the run whose story was read last. */
   #opened = 0;
+  /** The step at which the address opens the first story: a number, or `what-if`. */
+  #wanted = new URLSearchParams(location.search).get('step');
 
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
-  readonly titles: readonly string[] = $derived(this.steps.map(({ step }) => step.title));
+  /** Of the whole story, whose last step is its "What if". */
+  readonly titles: readonly string[] = $derived.by(() => {
+    const { earlier = [], run, whatIf } = this.view ?? {};
+    const later = whatIf && run === 'told' ? [whatIf] : [];
+    return [...earlier, ...this.steps.map(({ step }) => step.title), ...later];
+  });
   readonly isShown: boolean = $derived.by(() => this.panel.shown === 'story');
+  /** The steps on the screen were written by an author. The page then leaves out what they don't explain. */
+  readonly isTold: boolean = $derived.by(
+    () =>
+      this.isShown &&
+      this.incident === undefined &&
+      !this.session.shown.trace &&
+      this.view?.run !== 'changed',
+  );
   /** The last step that has happened; -1 before the first. */
   readonly reached: number = $derived.by(() => this.#lastUntil(this.session.shown.time));
-  /** The step that the panel shows. Until it is reached, its text is hidden. */
-  readonly at: number = $derived.by(() => {
+  /** Which of `steps` the panel shows. Until it is reached, its text is hidden. */
+  readonly #place: number = $derived.by(() => {
     const { time } = this.session.shown;
     const { playsTo } = this.session.playback;
     return this.#stopped?.time === time
       ? this.#stopped.at
       : Math.max(0, this.#lastUntil(playsTo ?? time));
   });
-  readonly current: StoryStepView | undefined = $derived(this.steps[this.at]);
-  readonly isReached: boolean = $derived(this.at <= this.reached);
+  /** The same among `titles`. */
+  readonly at: number = $derived((this.view?.earlier?.length ?? 0) + this.#place);
+  readonly current: StoryStepView | undefined = $derived(this.steps[this.#place]);
+  readonly isReached: boolean = $derived(this.#place <= this.reached);
   readonly neverComes: boolean = $derived(this.current !== undefined && this.current.time == null);
   /** The story waits for the answer to the current step's question. */
   readonly asks: boolean = $derived.by(
@@ -49,7 +66,7 @@ export class Story implements StepList {
       !this.isReached &&
       this.session.playback.playsTo === undefined,
   );
-  readonly canGoBack: boolean = $derived(this.at > 0 || this.view?.run === 'whatIf');
+  readonly canGoBack: boolean = $derived(this.at > 0);
   readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
   /** The step whose very moment is shown. */
   readonly #present: StoryStepView | undefined = $derived.by(() =>
@@ -93,6 +110,8 @@ export class Story implements StepList {
     if (this.#opened === session.shown.opened) return;
     this.#opened = session.shown.opened;
     this.answers.clear();
+    const wanted = this.#wanted;
+    this.#wanted = null;
     const hasMoved = session.shown.time > STARTED_AT || session.playback.target !== undefined;
     // The reader has not waited for the story, and looks at something else.
     if (this.view === undefined || (hasMoved && this.panel.shown !== undefined)) return;
@@ -100,7 +119,16 @@ export class Story implements StepList {
     this.panel.open('story');
     // A link has a moment of its own. In a trace, the way there has no `target`.
     if (session.shown.trace && session.hasOwnMoment) return;
-    if (!hasMoved && !this.steps[0]?.step.ask) await this.show(0);
+    if (wanted !== null) await this.#showNamed(wanted);
+    else if (!hasMoved && !this.steps[0]?.step.ask) await this.show(0);
+  }
+
+  async #showNamed(name: string): Promise<void> {
+    const at = name === 'what-if' ? this.steps.length : Number(name) - 1;
+    if (this.steps[at]) return this.show(at);
+    if (this.titles[at]) return this.openWhatIf();
+    await this.show(0);
+    this.session.feedback.notice = `The address names no step of this story. It has steps 1 to ${this.titles.length}.`;
   }
 
   async tell(incident: string, steps: StoryStepView[]): Promise<void> {
@@ -125,11 +153,11 @@ export class Story implements StepList {
   /** On the way to a step, it skips the rest of that way. */
   async forward(): Promise<void> {
     const { session } = this;
-    if (session.playback.playsTo !== undefined) return this.show(this.at);
+    if (session.playback.playsTo !== undefined) return this.show(this.#place);
     const at = this.reached + 1;
     const next = this.steps[at];
     if (next === undefined) return this.view?.run === 'whatIf' ? undefined : this.openWhatIf();
-    if (next.time == null || (next.step.ask && this.at < at)) {
+    if (next.time == null || (next.step.ask && this.#place < at)) {
       if (session.playback.playing) await session.playback.goTo(session.shown.time);
       this.#stopped = { at, time: session.shown.time };
     } else if (prefersReducedMotion.current) await this.show(at);

@@ -4,8 +4,8 @@ import { cutTo } from '../drawing/fit';
 import { termClass } from '../drawing/geometry';
 import {
   GAP,
-  hasCommands,
   INDEX_WIDTH,
+  isNarrow,
   type LogAxis,
   placeBars,
   placeCells,
@@ -29,8 +29,8 @@ interface Props {
   hovered: number | undefined;
   entryText: (index: number) => string;
   carried: ((index: number, term: number) => StageEntry | undefined) | undefined;
-  /** A key with its value in a snapshot: `color red`. */
-  holds: (bar: BarView) => string | undefined;
+  /** What a snapshot has, in ever fewer words. */
+  holds: (bar: BarView) => readonly string[];
   /** What a story talks about. */
   marks: readonly string[];
 }
@@ -123,7 +123,7 @@ const radius = $derived(compact ? 4 : 5);
       onpointerenter={() => (hovered = folded ? undefined : last)}
     >
       <rect class="shape" {x} {width} {height} rx={radius} />
-      {#if entry && hasCommands(axis)}
+      {#if entry && axis.hasCommands && !isNarrow(cell)}
         {@const indent = 11 + 8 * cell.text.length}
         <text class="index" x={x + 6} y={baseline}>{cell.text}</text>
         <text class="command" x={x + indent} y={baseline}>

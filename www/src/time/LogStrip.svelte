@@ -14,7 +14,7 @@ import {
   logAxis,
   textWidth,
 } from '../drawing/log-axis';
-import { roleText } from '../drawing/words';
+import { formatCount, roleText, withoutPadding } from '../drawing/words';
 import Hatch from '../ui/Hatch.svelte';
 import LogRow from './LogRow.svelte';
 
@@ -110,6 +110,15 @@ const extent: Extent = $derived({
   focus: recovery.focus,
   shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
 });
+/** The indexes at which no log has anything that a story speaks of. */
+const housekeeping = $derived.by(() => {
+  const entries = story.isTold ? (session.shown.stage?.entries ?? []) : [];
+  return [...new Set(entries.map(({ index }) => index))].filter(
+    (index) =>
+      !story.marks.includes(`entry ${index}`) &&
+      entries.every((one) => one.index !== index || one.isHousekeeping),
+  );
+});
 /** Once the logs have been too far apart for commands, the cells stay narrow until time stands still. */
 let staysNarrow = false;
 const wideAxis = $derived.by((): LogAxis | undefined => {
@@ -133,7 +142,9 @@ const wideAxis = $derived.by((): LogAxis | undefined => {
     head: Math.max(0, ...own.map(lastOf)),
     shortestBar: ends.length > 0 ? Math.min(...ends) : undefined,
   };
-  const wide = mayBeWide ? commandAxis(left, room, ofOwn, Math.min(...differences)) : undefined;
+  const wide = mayBeWide
+    ? commandAxis(left, room, ofOwn, Math.min(...differences), housekeeping)
+    : undefined;
   staysNarrow = session.playback.playing && wide === undefined && width > 0;
   return wide;
 });
@@ -142,7 +153,7 @@ const axis = $derived(wideAxis ?? logAxis(left, width - left - notesWidth, exten
 const carried = (index: number, term: number): StageEntry | undefined =>
   session.shown.stage?.entries.find((one) => one.index === index && one.term === term);
 
-function heldIn(server: number, { isSnapshot, last, look }: BarView): string | undefined {
+function heldIn(server: number, { isSnapshot, last, look }: BarView): string[] {
   const snapshot = session.shown.stage?.snapshots.find(
     (one) =>
       (one.server === server || !one.isForeign) &&
@@ -151,11 +162,13 @@ function heldIn(server: number, { isSnapshot, last, look }: BarView): string | u
   );
   const held = keys.shown.flatMap(({ key, rank }, at) => {
     const value = snapshot?.values[at];
-    return value == null ? [] : [{ rank, text: `${key.name} ${value}` }];
+    return value == null ? [] : [{ rank, text: `${key.name} = ${withoutPadding(value)}` }];
   });
-  return isSnapshot && look !== 'unusable'
-    ? held.toSorted((a, b) => a.rank - b.rank)[0]?.text
-    : undefined;
+  if (snapshot === undefined || !isSnapshot || look === 'unusable') return [];
+  const [one] = held.toSorted((a, b) => a.rank - b.rank);
+  const all = formatCount(snapshot.keys, 'key');
+  if (one === undefined) return [all];
+  return [snapshot.keys > 1 ? `${all}, among them ${one.text}` : one.text, all];
 }
 
 /** The known leaders, by term. */
@@ -264,6 +277,10 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
         <rect class="unstored" width="22" height="11" rx="3" />
         <text class="soft small explains" x="29" y="10">not stored yet</text>
       </g>
+    {:else if hasNotes && wideAxis && housekeeping.some((index) => index > axis.older)}
+      <text class="soft small" x={width - notesWidth + 24} y="11">
+        Narrow entries are housekeeping.
+      </text>
     {/if}
     {#each width > 0 ? servers : [] as server, at (server.node.id)}
       {@const { node, state, top } = server}

@@ -13,14 +13,15 @@ interface Props {
   onclose?: () => void;
   label: string;
   list: StepList;
-  backLabel?: string;
+  /** The page has the same title, so a small screen leaves this one out. */
+  repeatsTitle?: boolean;
   step: Snippet<[number]>;
   /** A button with the class `wide`, which has a line of its own. */
   offer?: Snippet;
   /** The buttons after Back. */
   forward: Snippet;
 }
-let { title, onclose, label, list, backLabel = 'Back', step, offer, forward }: Props = $props();
+let { title, onclose, label, list, repeatsTitle = false, step, offer, forward }: Props = $props();
 const { titles, at } = $derived(list);
 
 /** Again when its text has come. */
@@ -33,7 +34,7 @@ function reveal(item: HTMLElement): () => void {
 }
 </script>
 
-<div class="steps">
+<div class="steps" class:repeats={repeatsTitle}>
   <PanelHeader {title} {onclose} />
   <PanelBody {label}>
     <ol aria-live="polite">
@@ -66,9 +67,7 @@ function reveal(item: HTMLElement): () => void {
   </PanelBody>
   <footer>
     {@render offer?.()}
-    <button class="quiet" disabled={!list.canGoBack} onclick={() => list.back()}>
-      {backLabel}
-    </button>
+    <button class="quiet" disabled={!list.canGoBack} onclick={() => list.back()}>Back</button>
     {@render forward()}
   </footer>
 </div>
@@ -170,6 +169,21 @@ footer :global(.link:hover:not(:disabled)) {
   }
   .steps > :global(.body) {
     padding-block: 0 8px;
+  }
+  .repeats > :global(header) {
+    position: absolute;
+    right: 0;
+    z-index: 1;
+    padding-left: 0;
+  }
+  .repeats > :global(header .title) {
+    display: none;
+  }
+  .repeats > :global(.body) {
+    margin-top: 20px;
+  }
+  .repeats h3 {
+    padding-right: 26px;
   }
   li > :global(:not(.mark, h3)) {
     grid-column: 1 / 3;

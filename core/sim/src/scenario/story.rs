@@ -22,7 +22,7 @@ const MAX_CHOICES: usize = 6;
 const MAX_MARKS: usize = 9;
 
 /// The kinds of events that a step can wait for, as the event log names them.
-pub(super) const EVENTS: [&str; 26] = [
+pub(super) const EVENTS: [&str; 36] = [
     "asks",
     "answered",
     "retries",
@@ -49,6 +49,16 @@ pub(super) const EVENTS: [&str; 26] = [
     "snapshot-installed",
     "vote-restored",
     "makes-way",
+    "transfer",
+    "vote-granted",
+    "vote-refused",
+    "pre-vote-granted",
+    "pre-vote-refused",
+    "stale-term",
+    "commit-withheld",
+    "read-confirmed",
+    "delivered",
+    "known-bug",
 ];
 
 described! {
@@ -63,6 +73,8 @@ described! {
         pub lock: Option<String> = None,
         /// The text of the scenario that the story tells, if the file has a changed run.
         pub original: Option<String> = None,
+        /// A server such as `n3`. A chart shows over time how far its log is behind.
+        pub lag: Option<String> = None,
     }
 }
 
@@ -136,6 +148,7 @@ impl Story {
         let stage = stage.map_err(wrong_in("story"))?.unwrap_or_default();
         let told = stage.told(scenario).map_err(wrong_in("story"))?;
         let scenario = &told;
+        stage.check_lag(scenario).map_err(wrong_in("story"))?;
         let rows = file.get("steps").and_then(Value::as_array);
         let Some(rows) = rows.filter(|rows| (1..=MAX_STEPS).contains(&rows.len())) else {
             let message =
@@ -192,6 +205,16 @@ impl StoryStage {
                 format!("`original` must be the text of a scenario: {error}"),
             )
         })
+    }
+
+    fn check_lag(&self, scenario: &Scenario) -> Result<(), FieldError> {
+        match &self.lag {
+            Some(name) if !is_numbered(name, "n", scenario.servers()) => {
+                let accepted = format!("a server up to \"n{}\"", scenario.servers());
+                Err(at_field(ConfigError::new("lag", shorten(name), accepted)))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn read(table: &Value) -> Result<StoryStage, FieldError> {

@@ -416,10 +416,7 @@ impl Server<'_> {
 
     /// `n1 and n2: 2 of 3 voters`.
     fn among_voters(&self, servers: &[NodeId]) -> String {
-        let share = |voters: &[NodeId]| {
-            let agreeing = voters.iter().filter(|voter| servers.contains(voter));
-            format!("{} of {}", agreeing.count(), voters.len())
-        };
+        let share = |voters: &[NodeId]| super::share(servers, voters);
         let members = self.raft.membership();
         let all = format!("{}: {} voters", list(servers), share(&members.voters));
         match members.is_joint() {

@@ -1,9 +1,10 @@
 //! Which rule decided an event, for which reason, and with which numbers.
 //!
 //! `reasons.rs` lists the reasons of each rule, `events.rs` finds the one behind an event of Raft, and
-//! `quote.rs` finds its lines in the source.
+//! `quote.rs` finds its lines in the source. `evidence.rs` has what the server compared.
 
 mod events;
+pub(crate) mod evidence;
 mod quote;
 mod reasons;
 #[cfg(test)]
@@ -18,7 +19,7 @@ use flotilla_replica::{OperatorRefusal, StartError};
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Place, World};
 use flotilla_storage::cases::Case;
-use flotilla_types::KnownBug;
+use flotilla_types::{KnownBug, NodeId};
 use reasons::Reason;
 
 /// The name of the table of cases, in the place of a function's.
@@ -93,6 +94,12 @@ pub(crate) fn of_case(case: Case, numbers: String) -> DecisionView {
         is_ignored: false,
         remark: None,
     }
+}
+
+/// `2 of 3`
+fn share(agreeing: &[NodeId], voters: &[NodeId]) -> String {
+    let count = voters.iter().filter(|it| agreeing.contains(it)).count();
+    format!("{count} of {}", voters.len())
 }
 
 impl DecisionView {

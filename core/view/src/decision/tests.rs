@@ -1,7 +1,7 @@
 use super::reasons::ROWS;
 use super::{RECOVERY, of_case, quote_rule};
 use crate::Session;
-use crate::model::{DecisionView, EventView};
+use crate::model::{DecisionView, EventView, Tone};
 use crate::session::views;
 use expect_test::expect;
 use flotilla_types::Instant;
@@ -160,6 +160,28 @@ fn decisions_have_their_reasons_and_numbers() {
 }
 
 #[test]
+fn every_vote_append_and_commit_has_evidence_with_the_same_outcome() {
+    let mut seen = BTreeMap::new();
+    for (text, millis) in [(FIGURE_8, 6_100), (READS_AND_MEMBERS, 1_000)] {
+        let session = played(text, millis);
+        for (event, it) in decisions(&session) {
+            let tone = match (&*it.rule, &*it.reason) {
+                ("append", _) if it.numbers.starts_with("nothing") => continue,
+                ("vote" | "append", "Ok") | (_, "UpTo" | "Confirmed") => Tone::Plain,
+                (_, "LogBehind" | "Missing" | "TermConflict") => Tone::Bad,
+                (_, "ReplaceFrom" | "OlderTerm") => Tone::Warn,
+                _ => continue,
+            };
+            let evidence = session.evidence(event.id).expect(&event.caption);
+            assert_eq!(evidence.tone, tone, "{evidence:?}");
+            assert_eq!(format!("n{}", evidence.server), event.place);
+            seen.insert((it.rule, it.reason), evidence);
+        }
+    }
+    assert_eq!(seen.len(), 9, "{seen:?}");
+}
+
+#[test]
 fn only_the_first_stage_of_a_change_is_decided_by_its_rule() {
     let all = decisions(&played(READS_AND_MEMBERS, 1_300));
     let changes = all.iter().filter(|(_, it)| it.rule == "change");
@@ -243,6 +265,8 @@ actions = [
 fn an_exercise_about_a_rule_shows_none() {
     let text = include_str!("../../../../www/src/exercises/files/repair-the-vote.toml");
     let session = played(text, 500);
-    let (event, _) = decisions(&session).pop().unwrap();
+    let mut all = decisions(&session).into_iter();
+    let (event, _) = all.find(|(_, it)| it.rule == "vote").unwrap();
     assert_eq!(session.decision(event.id), None);
+    assert_eq!(session.evidence(event.id), None);
 }

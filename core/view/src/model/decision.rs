@@ -1,6 +1,6 @@
-//! Which lines of the source decided an event.
+//! Which lines of the source decided an event, and what the server compared.
 
-use super::border;
+use super::{Tone, border};
 use serde::Serialize;
 
 border! {
@@ -18,6 +18,47 @@ border! {
         pub is_ignored: bool,
         /// What else had a part, such as a reader's rule or a former behavior.
         pub remark: Option<String>,
+    }
+
+    #[non_exhaustive]
+    pub struct Evidence {
+        /// The server that has decided.
+        pub server: u32,
+        /// `Whose log is newer?`
+        pub question: String,
+        pub rows: Vec<EvidenceRow>,
+        /// `Mine is. So n3 gets no vote.`
+        pub verdict: String,
+        /// Plain if the server agrees.
+        pub tone: Tone,
+    }
+
+    #[non_exhaustive]
+    pub struct EvidenceRow {
+        pub name: String,
+        /// All rows have the same indexes, in rising order. These may have a gap.
+        pub cells: Vec<EvidenceCell>,
+        pub note: String,
+    }
+
+    #[non_exhaustive]
+    pub struct EvidenceCell {
+        pub index: u64,
+        pub term: u64,
+        pub look: EvidenceLook,
+    }
+
+    #[derive(Copy)]
+    #[non_exhaustive]
+    pub enum EvidenceLook {
+        Compared,
+        /// It comes before the entry that was compared.
+        Earlier,
+        Removed,
+        /// The leader knows of no copy there.
+        Awaited,
+        /// The log has no such entry, or has dropped it.
+        Absent,
     }
 
     #[non_exhaustive]

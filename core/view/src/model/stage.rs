@@ -43,6 +43,8 @@ border! {
         pub is_foreign: bool,
         /// One for each key. None if it lacks the key, or the value is not known.
         pub values: Vec<Option<String>>,
+        /// How many keys it has in all.
+        pub keys: usize,
     }
 
     #[derive(Default)]
@@ -104,6 +106,8 @@ border! {
         pub key: Option<KeyName>,
         /// Whether it names the key that is followed.
         pub is_followed: bool,
+        /// It is about sessions, settings or time, and has no command of a client.
+        pub is_housekeeping: bool,
     }
 
     #[derive(Default)]

@@ -1,6 +1,6 @@
 //! The story of a scenario, on the branch that is shown.
 
-use super::{EventView, border};
+use super::{EventView, Evidence, border};
 use flotilla_sim::StoryStep;
 use serde::Serialize;
 
@@ -12,6 +12,27 @@ border! {
         pub steps: Vec<StoryStepView>,
         /// The title of the "What if".
         pub what_if: Option<String>,
+        /// On the branch of the "What if", the titles of the steps before it.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub earlier: Option<Vec<String>>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub lag: Option<LagView>,
+    }
+
+    /// How far a server's log is behind, up to the last step.
+    #[non_exhaustive]
+    pub struct LagView {
+        pub server: u32,
+        pub points: Vec<LagPoint>,
+    }
+
+    #[non_exhaustive]
+    pub struct LagPoint {
+        pub time: u64,
+        /// The last entry that the cluster has committed.
+        pub committed: u64,
+        /// The last entry that the server has stored.
+        pub stored: u64,
     }
 
     #[derive(Copy)]
@@ -30,5 +51,8 @@ border! {
         /// None if it never comes in this run.
         pub time: Option<u64>,
         pub event: Option<EventView>,
+        /// What a server compared, if the event is a decision.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub evidence: Option<Evidence>,
     }
 }

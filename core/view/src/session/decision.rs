@@ -2,7 +2,7 @@
 
 use super::{Session, event_log, views};
 use crate::decision;
-use crate::model::{DecisionView, EventView};
+use crate::model::{DecisionView, EventView, Evidence};
 use flotilla_types::{ConfigError, Instant, Mutants};
 
 /// The page waits while the effect of a known bug is searched, so the search goes back only so many steps.
@@ -12,7 +12,7 @@ impl Session {
     /// `None` if no rule decided the event, or if the rule would give away the answer to an exercise.
     #[must_use]
     pub fn decision(&self, event: u64) -> Option<DecisionView> {
-        if self.exercise.as_ref().is_some_and(|it| it.hides_rules()) {
+        if self.hides_rules() {
             return None;
         }
         let (number, at) = event_log::event_place(event)?;
@@ -22,6 +22,22 @@ impl Session {
                 found = decision::of(world, step, at);
             });
         found
+    }
+
+    /// What the server compared. `None` if it compared nothing, and in the same exercises.
+    #[must_use]
+    pub fn evidence(&self, event: u64) -> Option<Evidence> {
+        let (number, at) = event_log::event_place(event).filter(|_| !self.hides_rules())?;
+        let mut replay = self.timeline.replay_from(number.checked_sub(1)?);
+        let before = replay.world().clone();
+        let step = replay
+            .next(&self.timeline, number)
+            .filter(|it| it.number == number)?;
+        decision::evidence::of(&before, replay.world(), &step, at)
+    }
+
+    pub(super) fn hides_rules(&self) -> bool {
+        self.exercise.as_ref().is_some_and(|it| it.hides_rules())
     }
 
     /// Continues on a branch that has this known bug too. It differs from the start; otherwise this is

@@ -1,10 +1,13 @@
 //! Finds the moments of a story's steps, and switches between its run and that of its "What if".
 
-use super::{Session, views};
-use crate::model::{EventView, StoryRun, StoryStepView, StoryView};
+mod lag;
+
+use super::{Session, event_log, views};
+use crate::decision::evidence;
+use crate::model::{EventView, Evidence, StoryRun, StoryStepView, StoryView};
 use flotilla_sim::internal::{Scenario, Story, branch_point};
 use flotilla_sim::{StoryStep, World};
-use flotilla_types::{Duration, Instant};
+use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
 
 /// The page waits while the moments are found, so an event that takes more steps counts as one that never comes.
@@ -54,18 +57,34 @@ impl Session {
         };
         let mut world = World::of(Arc::clone(scenario));
         let mut time = Some(Instant::ZERO);
-        let steps = steps.iter().map(|step| {
+        let steps = Vec::from_iter(steps.iter().map(|step| {
+            let start = world.clone();
             let found = time.and_then(|before| moment(&mut world, step, before));
             time = found.as_ref().map(|it| it.0);
+            let event = found.and_then(|it| it.1);
+            let shown = event.as_ref().filter(|_| !self.hides_rules());
             StoryStepView {
                 step: step.clone(),
                 time: time.map(|it| it.0),
-                event: found.and_then(|it| it.1),
+                evidence: shown.and_then(|it| evidence_at(start, it)),
+                event,
             }
+        }));
+        let lag = open.file.stage.lag.as_ref().and_then(|name| {
+            let server = NodeId(name.strip_prefix('n')?.parse().ok()?);
+            let moments = steps.iter().filter_map(|it| it.time).collect();
+            Some(lag::measure(
+                World::of(Arc::clone(scenario)),
+                server,
+                moments,
+            ))
         });
+        let titles = open.file.steps.iter().map(|it| it.title.clone());
         Some(StoryView {
             run,
-            steps: steps.collect(),
+            steps,
+            lag,
+            earlier: (run == StoryRun::WhatIf).then(|| titles.collect()),
             what_if: what_if.map(|it| it.step.title.clone()),
         })
     }
@@ -143,6 +162,17 @@ fn moment(
         }
     }
     None
+}
+
+/// `world` has not reached the event. A copy before each step of the search would cost more than this second run.
+fn evidence_at(mut world: World, event: &EventView) -> Option<Evidence> {
+    let (number, at) = event_log::event_place(event.id)?;
+    while world.steps() + 1 < number {
+        world.take_step()?;
+    }
+    let before = world.clone();
+    let step = world.take_step()?;
+    evidence::of(&before, &world, &step, at)
 }
 
 #[cfg(test)]

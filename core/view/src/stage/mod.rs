@@ -36,7 +36,7 @@ pub(crate) fn command_of(entry: &Entry) -> Option<LogCommand> {
 fn label(command: &LogCommand) -> String {
     match command {
         LogCommand::OpenSession => "open a session".into(),
-        LogCommand::Advance => "time passes".into(),
+        LogCommand::Advance => "timestamp".into(),
         LogCommand::Compare => "compare contents".into(),
         LogCommand::SetParameters(_) => "parameters".into(),
         LogCommand::Found(_) | LogCommand::Restarted(_) => "settings".into(),
@@ -44,6 +44,13 @@ fn label(command: &LogCommand) -> String {
         LogCommand::Apply(apply) => request_label(&apply.operation),
         other => command_text(other),
     }
+}
+
+fn is_housekeeping(command: &LogCommand) -> bool {
+    !matches!(
+        command,
+        LogCommand::Apply(_) | LogCommand::Evict(_) | LogCommand::Configure(_)
+    )
 }
 
 /// The end of a label may be cut off, so a write comes before its condition.
@@ -98,6 +105,7 @@ impl Recent {
                     .next()
                     .map(|it| it.name()),
                 is_followed: followed.is_some_and(|key| carried.any(|it| key.is_in(it))),
+                is_housekeeping: command.as_ref().is_some_and(is_housekeeping),
             }
         };
         self.entries.iter().map(view).collect()
@@ -138,6 +146,7 @@ impl Recent {
             StageSnapshot {
                 server: server.0,
                 last: snapshot.last.0,
+                keys: snapshot.keys,
                 is_foreign: Some(snapshot.time) < self.recreated,
                 values: keys.clone().map(value).collect(),
             }

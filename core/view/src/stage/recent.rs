@@ -58,6 +58,7 @@ pub(super) struct ChangedKey {
 pub(super) struct Snapshot {
     pub last: Index,
     pub time: Instant,
+    pub keys: usize,
     /// Of the keys that had changed last.
     pub values: Vec<(Key, String)>,
 }
@@ -123,6 +124,7 @@ impl Recent {
                 let snapshot = Snapshot {
                     last: covers.index,
                     time: now,
+                    keys: cache.len(),
                     values: self.keys.iter().filter_map(value).collect(),
                 };
                 self.snapshots.insert(replica.id(), Arc::new(snapshot));

@@ -120,6 +120,7 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
             text: text?,
             key: None,
             is_followed: false,
+            is_housekeeping: false,
         })
     });
     let server = |id| StageServer {

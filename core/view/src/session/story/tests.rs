@@ -1,15 +1,17 @@
 use crate::messages::labeled;
 use crate::session::stage::tests::{at, caches, network};
-use crate::{Session, StoryRun};
+use crate::{Evidence, EvidenceLook, Session, StoryRun};
 use core::fmt::Write;
 use flotilla_sim::internal::Action;
 use flotilla_types::{Instant, NodeId};
 
-const STORIES: [&str; 11] = [
+const STORIES: [&str; 13] = [
     "story-write",
     "story-crash",
     "story-catch-up",
     "story-reconcile",
+    "story-conflict",
+    "story-read",
     "lost-lock",
     "paused-lock-holder",
     "partial-partition",
@@ -31,10 +33,38 @@ fn open(text: &str) -> Session {
     Session::parse(text).expect("a scenario")
 }
 
+/// An entry is written as `index/term`.
+fn in_a_line(evidence: &Evidence) -> String {
+    let rows = evidence.rows.iter().map(|row| {
+        let cells = row.cells.iter().map(|it| match it.look {
+            EvidenceLook::Compared => format!(" [{}/{}]", it.index, it.term),
+            EvidenceLook::Earlier => format!(" {}/{}", it.index, it.term),
+            EvidenceLook::Removed => format!(" ~{}/{}~", it.index, it.term),
+            EvidenceLook::Awaited | EvidenceLook::Absent => " -".into(),
+        });
+        format!("{}{} {}", row.name, String::from_iter(cells), row.note)
+    });
+    let rows = Vec::from_iter(rows).join("; ");
+    format!(
+        "n{}: {} {rows}. {}",
+        evidence.server, evidence.question, evidence.verdict
+    )
+}
+
 fn tell(session: &mut Session, text: &mut String) {
-    for step in session.story().expect("a story").steps {
+    let story = session.story().expect("a story");
+    for step in story.steps {
         session.seek(Instant(step.time.expect("every step comes")), u64::MAX);
         let _ = writeln!(text, "{}\n  {}", step.step.title, caches(session));
+        let of_why = step.event.and_then(|it| session.evidence(it.id));
+        assert_eq!(step.evidence, of_why);
+        if let Some(evidence) = &step.evidence {
+            let _ = writeln!(text, "  {}", in_a_line(evidence));
+        }
+        let mut points = story.lag.iter().flat_map(|it| &it.points);
+        if let Some(it) = points.find(|it| Some(it.time) == step.time) {
+            let _ = writeln!(text, "  chart: {} of {}", it.stored, it.committed);
+        }
         for client in session
             .stage()
             .clients
@@ -159,6 +189,7 @@ fn an_error_says_what_is_wrong_and_in_which_line() {
             "original = 'x'\nkeys = [",
             "the text of a scenario",
         ),
+        ("keys = [", "lag = 'c1'\nkeys = [", "a server up to \"n3\""),
         ("on = \"n2\"", "on = \"n4\"", "a server up to \"n3\""),
         (
             "mark = [\"c1\"]",
@@ -171,9 +202,9 @@ fn an_error_says_what_is_wrong_and_in_which_line() {
             "right = \"No\"",
             "one of its `choices`",
         ),
-        ("at = \"1100ms\"", "at = \"9s\"", "`at` is 9s"),
+        ("at = \"1500ms\"", "at = \"9s\"", "`at` is 9s"),
         (
-            "at = \"1100ms\"",
+            "at = \"1500ms\"",
             "settings = { \"clients.count\" = \"2\" }",
             "one of `[raft]`",
         ),

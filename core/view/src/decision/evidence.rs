@@ -1,0 +1,403 @@
+//! What a server compared when it decided, for the card that the page draws beside it.
+//!
+//! The texts are in the first person, like the comments of the rules.
+
+use crate::explain::entries;
+use crate::model::{Evidence, EvidenceCell, EvidenceLook, EvidenceRow, Tone};
+use flotilla_raft::internal::{BugEffect, Event};
+use flotilla_raft::{
+    AppendRefusal, CommitReason, FollowReason, Log, Message, Raft, Role, VoteRefusal,
+};
+use flotilla_replica::internal::Event as ReplicaEvent;
+use flotilla_replica::{Consistency, RequestBody};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Node, Payload, Place, World};
+use flotilla_types::{Index, NodeId, Position, Term};
+
+/// How many entries of each log are drawn.
+const COLUMNS: u64 = 3;
+
+/// For event `at` of a step, from the states around that step. `None` if nothing was compared.
+pub(crate) fn of(before: &World, after: &World, step: &Step, at: usize) -> Option<Evidence> {
+    let event = step.events.get(at)?;
+    let Place::Node(id) = event.place else {
+        return None;
+    };
+    let decider = Decider {
+        id,
+        before,
+        step,
+        old: before
+            .nodes()
+            .iter()
+            .find(|it| it.id() == id)?
+            .replica()?
+            .raft(),
+        new: after.node(id).replica()?.raft(),
+    };
+    match &event.kind {
+        SimEventKind::Delivered { .. } => decider.waiting_read(),
+        SimEventKind::Replica(ReplicaEvent::Raft(event)) => {
+            let decision = super::of(after, step, at)?;
+            if decision.is_by_raft() {
+                return decider.by_rule(event);
+            }
+            let ignored = decider.events().find_map(|it| match it {
+                Event::KnownBug { mutant, effect } => {
+                    (decision.bug.as_deref() == Some(mutant.name())).then_some(effect)
+                }
+                _ => None,
+            });
+            decider.despite_rule(ignored?)
+        }
+        _ => None,
+    }
+}
+
+struct Decider<'a> {
+    id: NodeId,
+    before: &'a World,
+    step: &'a Step,
+    /// The server before and after the step.
+    old: &'a Raft,
+    new: &'a Raft,
+}
+
+impl Decider<'_> {
+    fn by_rule(&self, event: &Event) -> Option<Evidence> {
+        Some(match event {
+            Event::VoteGranted {
+                candidate,
+                candidate_last,
+                ..
+            } => self.vote(*candidate, *candidate_last, "vote"),
+            Event::VoteRefused {
+                candidate,
+                why: VoteRefusal::LogBehind { candidate_last, .. },
+            } => self.vote(*candidate, *candidate_last, "vote"),
+            Event::PreVoteRefused {
+                candidate,
+                why: VoteRefusal::LogBehind { candidate_last, .. },
+            } => self.vote(*candidate, *candidate_last, "pre-vote"),
+            Event::PreVoteGranted { candidate, .. } => {
+                self.vote(*candidate, self.last_of_pre_candidate()?, "pre-vote")
+            }
+            Event::BecameLeader { term, votes, .. } => {
+                self.voters("Who has voted for me?", votes, "no vote").so(
+                    Tone::Plain,
+                    format!("{}. So I lead term {term}.", self.share(votes)),
+                )
+            }
+            Event::BecameFollower {
+                term,
+                why: FollowReason::HigherTerm { from, .. },
+            } => self.terms(*from, *term).so(
+                Tone::Plain,
+                format!("{from}'s. So I am a follower in term {term}."),
+            ),
+            Event::StaleTermRefused { from, term } => self
+                .terms(*from, *term)
+                .so(Tone::Bad, "Mine is. So I reject the message."),
+            Event::AppendRejected { leader, why } => self
+                .append(*leader, asked_for(why))
+                .so(Tone::Bad, "No. So I reject the message."),
+            Event::EntriesAppended {
+                leader: Some(leader),
+                first,
+                last,
+            } => {
+                let previous = first.index.prev().filter(|it| *it > Index::ZERO)?;
+                let verdict = format!("Yes. So I add {}.", entries(first.index, last.index));
+                self.append(*leader, position(self.old.log(), previous)?)
+                    .so(Tone::Plain, verdict)
+            }
+            Event::LogTruncated { first, last, term } if first.term != *term => {
+                self.removal(*first, last.index, *term)?
+            }
+            Event::CommitAdvanced {
+                to,
+                why: CommitReason::Quorum { matched, .. },
+                ..
+            } => self.copies(position(self.new.log(), *to)?, matched),
+            Event::CommitWithheld { entry, term } => {
+                let rows = [
+                    (format!("entry {}", entry.index), entry.term),
+                    ("mine".into(), *term),
+                ];
+                self.card("Is this entry from my term?", rows.map(term_row))
+                    .so(Tone::Warn, "No. So its copies don't commit it.")
+            }
+            Event::ReadsConfirmed { by, .. } => self
+                .read(by)
+                .so(Tone::Plain, format!("{}. So I may answer.", self.share(by))),
+            _ => return None,
+        })
+    }
+
+    fn despite_rule(&self, effect: &BugEffect) -> Option<Evidence> {
+        let (compared, verdict) = match effect {
+            BugEffect::Voted {
+                candidate,
+                despite: VoteRefusal::LogBehind { candidate_last, .. },
+            }
+            | BugEffect::PreVoted {
+                candidate,
+                despite: VoteRefusal::LogBehind { candidate_last, .. },
+            } => (
+                self.vote(*candidate, *candidate_last, "vote"),
+                "Mine is. But I say yes.",
+            ),
+            BugEffect::Appended { leader, despite } => (
+                self.append(*leader, asked_for(despite)),
+                "No. But I accept the message.",
+            ),
+            _ => return None,
+        };
+        Some(compared.so(Tone::Bad, verdict))
+    }
+
+    fn vote(&self, candidate: NodeId, theirs: Position, vote: &str) -> Evidence {
+        let own = self.old.log().last();
+        let logs = self.logs("Whose log is newer?", candidate, theirs, own);
+        if theirs < own {
+            return logs.so(
+                Tone::Bad,
+                format!("Mine is. So {candidate} gets no {vote}."),
+            );
+        }
+        let newer = match theirs == own {
+            true => "Neither".into(),
+            false => format!("{candidate}'s is"),
+        };
+        logs.so(
+            Tone::Plain,
+            format!("{newer}. So {candidate} gets my {vote}."),
+        )
+    }
+
+    fn append(&self, leader: NodeId, previous: Position) -> Evidence {
+        let log = self.old.log();
+        let own = position(log, previous.index).unwrap_or(log.last());
+        let question = format!(
+            "Do I have entry {} of term {}?",
+            previous.index, previous.term
+        );
+        self.logs(&question, leader, previous, own)
+    }
+
+    /// `term` is that of the leader's entry in the place of `first`.
+    fn removal(&self, first: Position, last: Index, term: Term) -> Option<Evidence> {
+        let question = format!("Is my entry {} the leader's?", first.index);
+        let theirs = Position::new(term, first.index);
+        let mut logs = self.logs(&question, self.new.leader()?, theirs, first);
+        logs.rows.last_mut()?.cells.last_mut()?.look = EvidenceLook::Removed;
+        Some(logs.so(
+            Tone::Warn,
+            format!("No. So I remove my {}.", entries(first.index, last)),
+        ))
+    }
+
+    /// Two logs, each up to the entry that was compared.
+    fn logs(&self, question: &str, other: NodeId, theirs: Position, own: Position) -> Evidence {
+        let (low, high) = (theirs.index.min(own.index).0, theirs.index.max(own.index).0);
+        let mut columns = Vec::from_iter(high.saturating_sub(COLUMNS) + 1..=high);
+        if let Some(first) = columns.first_mut().filter(|_| low > 0) {
+            *first = low.min(*first);
+        }
+        let row = |name: String, log: Option<&Log>, end: Position| {
+            let at = |index: &u64| match log.and_then(|it| position(it, Index(*index))) {
+                _ if *index == end.index.0 => cell(end, EvidenceLook::Compared),
+                Some(earlier) if earlier.index < end.index => cell(earlier, EvidenceLook::Earlier),
+                _ => cell(Position::new(Term(0), Index(*index)), EvidenceLook::Absent),
+            };
+            EvidenceRow {
+                name,
+                cells: columns.iter().map(at).collect(),
+                note: match end.index {
+                    Index::ZERO => "empty".into(),
+                    _ => format!("term {}", end.term),
+                },
+            }
+        };
+        // The sender may have changed since. But any log with the same entry has the same ones before it.
+        let running = self.before.nodes().iter().filter_map(Node::replica);
+        let same = running
+            .map(|it| it.raft().log())
+            .find(|log| position(log, theirs.index) == Some(theirs));
+        let rows = [
+            row(other.to_string(), same, theirs),
+            row("mine".into(), Some(self.old.log()), own),
+        ];
+        self.card(question, rows)
+    }
+
+    fn terms(&self, sender: NodeId, theirs: Term) -> Evidence {
+        let rows = [
+            (sender.to_string(), theirs),
+            ("mine".into(), self.old.term()),
+        ];
+        self.card("Whose term is higher?", rows.map(term_row))
+    }
+
+    fn copies(&self, entry: Position, matched: &[(NodeId, Index)]) -> Evidence {
+        let stored = Vec::from_iter(
+            matched
+                .iter()
+                .filter(|it| it.1 >= entry.index)
+                .map(|it| it.0),
+        );
+        let row = |(voter, _): &(NodeId, Index)| {
+            let (look, note) = match stored.contains(voter) {
+                true => (EvidenceLook::Compared, "stored"),
+                false if *voter == self.id => (EvidenceLook::Awaited, "not stored"),
+                false => (EvidenceLook::Awaited, "no answer"),
+            };
+            EvidenceRow {
+                name: self.name(*voter),
+                cells: vec![cell(entry, look)],
+                note: note.into(),
+            }
+        };
+        self.card(
+            &format!("Who has stored entry {}?", entry.index),
+            matched.iter().map(row),
+        )
+        .so(
+            Tone::Plain,
+            format!("{}. So it is committed.", self.share(&stored)),
+        )
+    }
+
+    /// A read that waits for a majority has no event but its arrival.
+    fn waiting_read(&self) -> Option<Evidence> {
+        let (Payload::Request(request), Role::Leader(leader)) = (self.message()?, self.new.role())
+        else {
+            return None;
+        };
+        let asks_majority = matches!(
+            request.body,
+            RequestBody::Read {
+                consistency: Consistency::Quorum,
+                ..
+            }
+        );
+        let has_begun = matches!(self.old.role(), Role::Leader(old) if old.reads != leader.reads);
+        let verdict = format!("{}. So the read waits.", self.share(&[self.id]));
+        (asks_majority && has_begun && self.new.commit() >= leader.first_of_term)
+            .then(|| self.read(&[self.id]).so(Tone::Warn, verdict))
+    }
+
+    fn read(&self, answered: &[NodeId]) -> Evidence {
+        self.voters("Who confirms that I still lead?", answered, "no answer")
+    }
+
+    fn voters(&self, question: &str, agreeing: &[NodeId], otherwise: &str) -> Evidence {
+        let members = self.old.membership();
+        let mut all = Vec::from_iter(members.voters.iter().chain(members.outgoing.iter()));
+        all.sort();
+        all.dedup();
+        let row = |voter: &NodeId| EvidenceRow {
+            name: self.name(*voter),
+            cells: Vec::new(),
+            note: if agreeing.contains(voter) {
+                "yes"
+            } else {
+                otherwise
+            }
+            .into(),
+        };
+        self.card(question, all.into_iter().map(row))
+    }
+
+    /// `2 of 3`, and during a change of members `2 of 3 new, 2 of 3 old`.
+    fn share(&self, agreeing: &[NodeId]) -> String {
+        let members = self.old.membership();
+        let new = super::share(agreeing, &members.voters);
+        match members.is_joint() {
+            true => format!(
+                "{new} new, {} old",
+                super::share(agreeing, &members.outgoing)
+            ),
+            false => new,
+        }
+    }
+
+    fn name(&self, server: NodeId) -> String {
+        match server == self.id {
+            true => "me".into(),
+            false => server.to_string(),
+        }
+    }
+
+    fn card(&self, question: &str, rows: impl IntoIterator<Item = EvidenceRow>) -> Evidence {
+        Evidence {
+            server: self.id.0,
+            question: question.into(),
+            rows: rows.into_iter().collect(),
+            verdict: String::new(),
+            tone: Tone::Plain,
+        }
+    }
+
+    fn events(&self) -> impl Iterator<Item = &Event> {
+        self.step.events.iter().filter_map(|it| match &it.kind {
+            SimEventKind::Replica(ReplicaEvent::Raft(event)) => Some(event),
+            _ => None,
+        })
+    }
+
+    /// What has arrived in this step.
+    fn message(&self) -> Option<&Payload> {
+        self.step.events.iter().find_map(|it| match it.kind {
+            SimEventKind::Delivered { message, .. } => {
+                Some(&self.before.network().get(message)?.payload)
+            }
+            _ => None,
+        })
+    }
+
+    fn last_of_pre_candidate(&self) -> Option<Position> {
+        if let Payload::Peer(envelope) = self.message()?
+            && let Message::PreVoteRequest(request) = &envelope.message
+        {
+            return Some(request.last);
+        }
+        None
+    }
+}
+
+impl Evidence {
+    fn so(self, tone: Tone, verdict: impl Into<String>) -> Evidence {
+        Evidence {
+            tone,
+            verdict: verdict.into(),
+            ..self
+        }
+    }
+}
+
+fn asked_for(why: &AppendRefusal) -> Position {
+    let (AppendRefusal::Missing { previous, .. } | AppendRefusal::TermConflict { previous, .. }) =
+        why;
+    *previous
+}
+
+fn position(log: &Log, index: Index) -> Option<Position> {
+    Some(Position::new(log.term_at(index)?, index))
+}
+
+fn cell(entry: Position, look: EvidenceLook) -> EvidenceCell {
+    EvidenceCell {
+        index: entry.index.0,
+        term: entry.term.0,
+        look,
+    }
+}
+
+fn term_row((name, term): (String, Term)) -> EvidenceRow {
+    EvidenceRow {
+        name,
+        cells: Vec::new(),
+        note: format!("term {term}"),
+    }
+}

@@ -1,0 +1,146 @@
+/**
+ * Finds room on the stage for a figure about one server. It stands near that server if it covers nothing there.
+ * Otherwise the cluster gives up a column at its right, or a strip below it.
+ */
+import type { Evidence, LagView } from '../core/core';
+import { arrangeStage, roomOf, viewSwitchOf } from './arrangement';
+import { widthOf } from './fit';
+import {
+  around,
+  type Box,
+  distanceToBox,
+  overlap,
+  type Point,
+  type StageArea,
+  type StageLayout,
+} from './geometry';
+import { crosses, grow } from './partition';
+import type { Group } from './sites';
+
+/** All in pixels. */
+interface FigureSize {
+  server: number;
+  width: number;
+  height: number;
+  /** Its height as a strip. */
+  strip: number;
+}
+export interface Additions {
+  figure: FigureSize | undefined;
+  /** Clients without cards need a line each, for their commands and answers. */
+  tellsOfClients: boolean;
+}
+export interface FigurePlace {
+  box: Box;
+  isStrip: boolean;
+  /** From the edge of its server to its own edge, if nothing lies between them. */
+  pointer?: readonly [Point, Point] | undefined;
+}
+interface Arranged {
+  layout: StageLayout;
+  place: FigurePlace | undefined;
+  clientLines: number;
+}
+
+export const CLIENT_LINE = 17;
+const MAX_CLIENT_LINES = 2;
+/** More rows of a strip stand in columns. */
+export const STRIP_ROWS = 3;
+const MARGIN = 8;
+const MAX_POINTER = 130;
+/** What the cluster keeps. */
+const MIN_CLUSTER = { width: 400, wide: 760, height: 130 };
+
+export const evidenceSize = ({ server, rows, verdict }: Evidence): FigureSize => ({
+  server,
+  width: Math.max(236, Math.ceil(widthOf(verdict, 13)) + 26),
+  height: 60 + 23 * rows.length,
+  strip: 66,
+});
+export const chartSize = ({ server }: LagView): FigureSize => ({
+  server,
+  width: 280,
+  height: 170,
+  strip: 92,
+});
+
+export function arrangeWith(
+  { figure, tellsOfClients }: Additions,
+  area: StageArea,
+  servers: number,
+  clients: number,
+  groups: readonly Group[],
+): Arranged {
+  const within = (rest: StageArea, place?: FigurePlace): Arranged => {
+    const layout = arrangeStage(rest, servers, clients, groups);
+    if (!tellsOfClients || !rest.narrow || layout.clientSize === 'card')
+      return { layout, place, clientLines: 0 };
+    const clientLines = Math.min(clients, MAX_CLIENT_LINES);
+    const above = { ...rest, names: true, bottom: rest.bottom + clientLines * CLIENT_LINE };
+    return { layout: arrangeStage(above, servers, clients, groups), place, clientLines };
+  };
+  const whole = within(area);
+  if (figure === undefined) return whole;
+  const near = placeNear(figure, area, whole.layout);
+  if (near) return { ...whole, place: near };
+
+  const room = roomOf(area);
+  const wide = room.right - room.left;
+  const hasColumn = wide - figure.width >= (area.narrow ? MIN_CLUSTER.width : MIN_CLUSTER.wide);
+  if (hasColumn && room.bottom - room.top >= figure.height) {
+    const beside = within({ ...area, right: area.right + figure.width + MARGIN });
+    const middle = { x: room.right - figure.width / 2, y: (room.top + room.bottom) / 2 };
+    const place = { box: boxAt(middle, figure), isStrip: false };
+    return { ...beside, place: placeNear(figure, area, beside.layout) ?? place };
+  }
+  const taken = figure.strip + MARGIN;
+  if (room.bottom - room.top - taken < MIN_CLUSTER.height) return whole;
+  const foot = { x: room.left + wide / 2, y: room.bottom };
+  const box = around(foot, Math.min(wide / 2, figure.width), figure.strip, 0);
+  const rest = area.narrow ? { bottom: area.bottom + taken } : { height: area.height - taken };
+  return within({ ...area, ...rest }, { box, isStrip: true });
+}
+
+const boxAt = (middle: Point, { width, height }: FigureSize): Box =>
+  around(middle, width / 2, height / 2, height / 2);
+
+/** The nearest free place from which a straight line leads to the server. */
+function placeNear(size: FigureSize, area: StageArea, stage: StageLayout): FigurePlace | undefined {
+  const { nodes, radius, clientRoom } = stage;
+  const server = nodes[size.server - 1];
+  if (server === undefined) return undefined;
+  const room = { ...roomOf(area), bottom: Math.min(roomOf(area).bottom, stage.bottom) };
+  const cards = [
+    ...stage.caches,
+    ...stage.clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.above)),
+    ...(area.model ? [around(stage.model, 50, 30, 60)] : []),
+  ];
+  const crowns = nodes.map((at) => around(at, 28, radius * 1.4, radius + 12));
+  const taken = [...cards, ...crowns, ...stage.sites, ...viewSwitchOf(area)];
+  const links = nodes.flatMap((one, at) => nodes.slice(at + 1).map((to) => [one, to] as const));
+  const isFree = (box: Box): boolean =>
+    nodes.every((node) => distanceToBox(node, box) > radius + 20 + stage.noteRoom) &&
+    !taken.some((other) => overlap(other, grow(box, MARGIN))) &&
+    !links.some((link) => crosses(link, grow(box, 3 * MARGIN)));
+  let best: FigurePlace | undefined;
+  let shortest = radius + MAX_POINTER;
+  for (let x = room.left + size.width / 2; x <= room.right - size.width / 2; x += MARGIN / 2)
+    for (let y = room.top + size.height / 2; y <= room.bottom - size.height / 2; y += MARGIN / 2) {
+      const box = boxAt({ x, y }, size);
+      const distance = distanceToBox(server, box);
+      if (distance >= shortest || !isFree(box)) continue;
+      const pointer = pointerTo(box, server, radius);
+      if (cards.some((card) => crosses(pointer, card))) continue;
+      [best, shortest] = [{ box, isStrip: false, pointer }, distance];
+    }
+  return best;
+}
+
+/** It ends below the figure, whose corners are round. */
+function pointerTo(box: Box, server: Point, radius: number): readonly [Point, Point] {
+  const { left, right, top, bottom } = grow(box, -MARGIN);
+  const x = Math.max(left, Math.min(right, server.x)) - server.x;
+  const y = Math.max(top, Math.min(bottom, server.y)) - server.y;
+  const along = (part: number): Point => ({ x: server.x + x * part, y: server.y + y * part });
+  return [along((radius + 4) / Math.hypot(x, y)), along(1)];
+}

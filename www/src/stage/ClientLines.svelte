@@ -1,0 +1,43 @@
+<script lang="ts">
+import type { StageClient } from '../core/core';
+import { CLIENT_LINE } from '../drawing/figure';
+import { cutTo } from '../drawing/fit';
+import type { StageLayout } from '../drawing/geometry';
+import { shorten, withoutPadding } from '../drawing/words';
+
+/** Where clients have no room for cards: their commands and answers, in lines below the cluster. */
+let { clients, stage }: { clients: readonly StageClient[]; stage: StageLayout } = $props();
+</script>
+
+{#each clients.filter(({ command }) => command) as { id, command, told, waits, tone }, at (id)}
+  <text
+    x={(stage.left + stage.right) / 2}
+    y={stage.bottom + (at + 1) * CLIENT_LINE - 2}
+    data-client-line={id}
+  >
+    <tspan>c{id}</tspan>
+    {cutTo(withoutPadding(command), 0.6 * (stage.right - stage.left), 13)}:
+    <tspan class={waits ? 'waits' : tone}>{shorten(withoutPadding(told), 14)}</tspan>
+  </text>
+{/each}
+
+<style>
+text {
+  font-size: 13px;
+  fill: var(--ink);
+  text-anchor: middle;
+}
+tspan {
+  font-weight: 600;
+}
+.plain {
+  fill: var(--good);
+}
+.warn,
+.bad {
+  fill: var(--warn);
+}
+.waits {
+  fill: var(--soft);
+}
+</style>
