@@ -35,6 +35,7 @@ $effect(() => {
   <PanelBody label="Error"><p role="alert">{text}</p></PanelBody>
 {/snippet}
 
+<!-- It closes at once: while it faded out, its buttons would act on the state of the run before. -->
 <aside
   class="panel"
   class:floats={shown !== 'home'}
@@ -48,7 +49,6 @@ $effect(() => {
   bind:this={frame}
   bind:clientHeight={height}
   in:fly={{ x: 12, duration: still ? 0 : 180, easing: cubicOut }}
-  out:fly={{ x: 12, duration: still ? 0 : 120 }}
 >
   {#if shown !== 'home'}
     <SheetHandle bind:tall onclose={panel.close} />

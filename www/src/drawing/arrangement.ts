@@ -42,6 +42,12 @@ const SIZES: readonly CacheSize[] = [
 export const cacheHeight = (rows: number, hasTitle: boolean): number =>
   rows * CACHE.row + 2 * CACHE.padding + (hasTitle ? CACHE.title : 0);
 
+/** With fewer keys than it has room for, a cache stays close to its server. */
+export function cacheBox(room: Box, height: number, server: Point): Box {
+  const top = Math.max(room.top, Math.min(room.bottom - height, server.y - height / 2));
+  return { ...room, top, bottom: top + height };
+}
+
 /**
  * Cards stand in the corner that the ring of servers leaves free, or in a column or a row of their own.
  * On the narrowest phones, that corner has their names.
@@ -76,16 +82,21 @@ export function arrangeStage(
 }
 
 function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Plan> {
-  const sizes = SIZES.filter(({ rows }) => rows === 1 || plain.nodes.length <= 5);
+  const sizes = SIZES.filter(({ rows, hasTitle }) =>
+    names ? !hasTitle : rows === 1 || plain.nodes.length <= 5,
+  );
   const cards: Clients[] =
     plain.clients.length > MAX_CARDS ? [] : ['corner', narrow ? 'row' : 'column'];
   // Smaller servers lose their words, so they come last.
   const readable = Math.min(plain.radius, narrow ? 30 : plain.nodes.length > 5 ? 35 : 41);
-  const radii = [0.9, 0.78, 0.66].map((part) => Math.max(readable, plain.radius * part));
+  const radii = (names ? [0.7] : [0.9, 0.78, 0.66]).map((part) =>
+    Math.max(readable, plain.radius * part),
+  );
   const smallest = [Math.max(20, readable * 0.8), 20];
+  const brief = names && plain.clients.length <= 2;
   const rounds: [Clients[], number[]][] = [
-    [cards, radii],
-    [names && plain.clients.length <= 2 ? ['names'] : [], [...radii, ...smallest]],
+    [brief ? ['names'] : cards, radii],
+    [brief ? ['names'] : [], smallest],
     [['small'], radii],
     [['small'], smallest],
     [narrow && plain.clients.length <= 2 ? ['names'] : [], [readable, ...smallest]],

@@ -3,7 +3,7 @@
  * Otherwise the cluster gives up a column at its right, or a strip below it.
  */
 import type { Evidence, LagView } from '../core/core';
-import { arrangeStage, roomOf, viewSwitchOf } from './arrangement';
+import { arrangeStage, CACHE, cacheBox, roomOf, viewSwitchOf } from './arrangement';
 import { widthOf } from './fit';
 import {
   around,
@@ -27,6 +27,8 @@ interface FigureSize {
 }
 export interface Additions {
   figure: FigureSize | undefined;
+  /** How many keys the caches show. */
+  keys: number;
   /** Clients without cards need a line each, for their commands and answers. */
   tellsOfClients: boolean;
 }
@@ -65,7 +67,7 @@ export const chartSize = ({ server }: LagView): FigureSize => ({
 });
 
 export function arrangeWith(
-  { figure, tellsOfClients }: Additions,
+  { figure, keys, tellsOfClients }: Additions,
   area: StageArea,
   servers: number,
   clients: number,
@@ -73,7 +75,8 @@ export function arrangeWith(
 ): Arranged {
   const within = (rest: StageArea, place?: FigurePlace): Arranged => {
     const layout = arrangeStage(rest, servers, clients, groups);
-    if (!tellsOfClients || !rest.narrow || layout.clientSize === 'card')
+    const isLow = rest !== area && isFlat(layout);
+    if (!tellsOfClients || !rest.narrow || (layout.clientSize === 'card' && !isLow))
       return { layout, place, clientLines: 0 };
     const clientLines = Math.min(clients, MAX_CLIENT_LINES);
     const above = { ...rest, names: true, bottom: rest.bottom + clientLines * CLIENT_LINE };
@@ -81,7 +84,7 @@ export function arrangeWith(
   };
   const whole = within(area);
   if (figure === undefined) return whole;
-  const near = placeNear(figure, area, whole.layout);
+  const near = placeNear(figure, area, whole.layout, keys);
   if (near) return { ...whole, place: near };
 
   const room = roomOf(area);
@@ -91,7 +94,7 @@ export function arrangeWith(
     const beside = within({ ...area, right: area.right + figure.width + MARGIN });
     const middle = { x: room.right - figure.width / 2, y: (room.top + room.bottom) / 2 };
     const place = { box: boxAt(middle, figure), isStrip: false };
-    return { ...beside, place: placeNear(figure, area, beside.layout) ?? place };
+    return { ...beside, place: placeNear(figure, area, beside.layout, keys) ?? place };
   }
   const taken = figure.strip + MARGIN;
   if (room.bottom - room.top - taken < MIN_CLUSTER.height) return whole;
@@ -101,17 +104,31 @@ export function arrangeWith(
   return within({ ...area, ...rest }, { box, isStrip: true });
 }
 
+/** Then the messages and the sides of a partition lie on the servers. */
+function isFlat({ nodes, radius }: StageLayout): boolean {
+  const heights = nodes.map(({ y }) => y);
+  return Math.max(...heights) - Math.min(...heights) < 3 * radius;
+}
+
 const boxAt = (middle: Point, { width, height }: FigureSize): Box =>
   around(middle, width / 2, height / 2, height / 2);
 
 /** The nearest free place from which a straight line leads to the server. */
-function placeNear(size: FigureSize, area: StageArea, stage: StageLayout): FigurePlace | undefined {
+function placeNear(
+  size: FigureSize,
+  area: StageArea,
+  stage: StageLayout,
+  keys: number,
+): FigurePlace | undefined {
   const { nodes, radius, clientRoom } = stage;
   const server = nodes[size.server - 1];
   if (server === undefined) return undefined;
   const room = { ...roomOf(area), bottom: Math.min(roomOf(area).bottom, stage.bottom) };
+  const unused = Math.max(0, stage.cacheRows - Math.max(1, keys)) * CACHE.row;
   const cards = [
-    ...stage.caches,
+    ...stage.caches.map((box, at) =>
+      cacheBox(box, box.bottom - box.top - unused, nodes[at] ?? server),
+    ),
     ...stage.clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.above)),
     ...(area.model ? [around(stage.model, 50, 30, 60)] : []),
   ];

@@ -80,7 +80,7 @@ export function logAxis(left: number, width: number, extent: Extent): LogAxis {
 }
 
 /** From cell to cell, if they have their commands, in pixels. */
-const COMMAND_PITCH = { least: 128, most: 190 };
+const COMMAND_PITCH = { least: 128, besideNarrow: 122, most: 190 };
 const OLDER_WIDTH = { entries: 56, withBar: 124 };
 /** For a bar that goes far beyond all entries. */
 const FAR_WIDTH = 16;
@@ -104,7 +104,8 @@ export function commandAxis(
   const reserved = endsBar ? OLDER_WIDTH.withBar : OLDER_WIDTH.entries;
   const tail = far > head ? FAR_WIDTH : 0;
   const room = width - reserved - tail;
-  const { least, most } = COMMAND_PITCH;
+  const { most } = COMMAND_PITCH;
+  const least = narrow.length > 0 ? COMMAND_PITCH.besideNarrow : COMMAND_PITCH.least;
   const narrowIn = (after: number, last: number): number =>
     narrow.filter((index) => index > after && index <= last).length;
   const span = (after: number, last: number, pitch: number): number =>

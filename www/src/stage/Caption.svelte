@@ -58,7 +58,12 @@ let event: EventView | undefined = $state.raw();
 let former: EventView | undefined;
 let shownAt = 0;
 $effect(() => {
-  const next = story.event ?? lessons.present;
+  const isAlert = (one: EventView | undefined): boolean => hasKind(one, 'alert', 'alert-cleared');
+  const present =
+    story.isTold && isAlert(lessons.present)
+      ? shown.history.past.findLast((one) => one.weight !== 'trace' && !isAlert(one))
+      : lessons.present;
+  const next = story.event ?? present;
   const show = (): void => {
     if (next?.id !== event?.id) [former, shownAt] = [event, performance.now()];
     event = next;

@@ -1,6 +1,6 @@
 <script lang="ts">
 import type { KeyName, StageCache, StageKey } from '../core/core';
-import { CACHE, cacheHeight } from '../drawing/arrangement';
+import { CACHE, cacheBox, cacheHeight } from '../drawing/arrangement';
 import { cutTo, widthOf } from '../drawing/fit';
 import type { Box, Point } from '../drawing/geometry';
 import { withoutPadding } from '../drawing/words';
@@ -40,8 +40,7 @@ const rows = $derived(
 );
 const isEarly = $derived(rows.some(({ state }) => state === 'uncommitted'));
 const height = $derived(cacheHeight(Math.max(1, rows.length), hasTitle));
-/** With fewer keys than it has room for, it stays close to its server. */
-const top = $derived(Math.max(room.top, Math.min(room.bottom - height, server.y - height / 2)));
+const { top } = $derived(cacheBox(room, height, server));
 const first = $derived(CACHE.padding + (hasTitle ? CACHE.title : 0));
 const cell = $derived({
   x: CACHE.padding,

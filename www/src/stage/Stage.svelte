@@ -154,7 +154,8 @@ const { layout, groupLabels } = $derived.by(() => {
     top: inset.top + (!narrow ? VIEW_SWITCH_HEIGHT : inset.bottom === 0 ? CAPTION_HEIGHT : 8),
     bottom: height - inset.bottom - (narrow ? 8 : CAPTION_HEIGHT + NOTICE_HEIGHT),
   };
-  const labels = placeGroupLabels(sides, arranged, room, narrow);
+  const caches = fitted.place ? [...arranged.caches, fitted.place.box] : arranged.caches;
+  const labels = placeGroupLabels(sides, { ...arranged, caches }, room, narrow);
   // A story or a lesson says in its text what each side can do. Elsewhere, the caches give way to the labels.
   const isFixed = story.isShown || lessons.lesson || fitted.place;
   if (isFixed || sides.every(({ isDown }, at) => isDown || labels[at]))

@@ -143,6 +143,9 @@ li b {
   grid-template-rows: repeat(var(--rows), auto);
   row-gap: 2px;
 }
+.strip .cell {
+  min-width: 19px;
+}
 .strip li {
   line-height: 17px;
 }

@@ -36,8 +36,10 @@ export class Figure {
   readonly lag: LagView | undefined = $derived.by(() =>
     this.story.isShown && !this.#coming ? this.story.view?.lag : undefined,
   );
+  readonly #keys: number = $derived.by(() => this.session.shown.stage?.keys.length ?? 0);
   readonly additions: Additions = $derived.by(() => ({
     figure: this.#coming ? evidenceSize(this.#coming) : this.lag && chartSize(this.lag),
+    keys: this.#coming || this.lag ? this.#keys : 0,
     tellsOfClients: this.story.isTold,
   }));
 

@@ -202,6 +202,14 @@ const ruler = $derived.by(() => {
   return all.filter(({ x, text }, at) => x + textWidth(text) < (all[at + 1]?.x ?? width));
 });
 
+const LEGEND = 'Narrow entries are housekeeping.';
+/** At the end of the ruler, if that has room. */
+const legendAt = $derived.by(() => {
+  const at = width - (hasNotes ? notesWidth - 24 : textWidth(LEGEND));
+  const isNeeded = wideAxis && housekeeping.some((index) => index > axis.older);
+  return isNeeded && ruler.every(({ x, text }) => x + textWidth(text) < at) ? at : undefined;
+});
+
 /** One line through the rows: committed up to here. */
 const line = $derived.by(() => {
   let path = '';
@@ -277,10 +285,8 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
         <rect class="unstored" width="22" height="11" rx="3" />
         <text class="soft small explains" x="29" y="10">not stored yet</text>
       </g>
-    {:else if hasNotes && wideAxis && housekeeping.some((index) => index > axis.older)}
-      <text class="soft small" x={width - notesWidth + 24} y="11">
-        Narrow entries are housekeeping.
-      </text>
+    {:else if legendAt !== undefined}
+      <text class="soft small" x={legendAt} y="11">{LEGEND}</text>
     {/if}
     {#each width > 0 ? servers : [] as server, at (server.node.id)}
       {@const { node, state, top } = server}
