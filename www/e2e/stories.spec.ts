@@ -99,8 +99,7 @@ test('what a server compared is drawn for a step and for Why?, and covers nothin
 });
 
 test('the "What if" is the last step', async ({ page }) => {
-  await openStory(page, 'story-reconcile&step=6');
-  await button(page, 'Next').click();
+  await openStory(page, 'story-reconcile&step=what-if');
   await expect(current(page)).toHaveAttribute('data-phase', '7');
   await expect(page.locator('[data-log="3"] .skipped').first()).toBeVisible();
   await button(page, 'Back').click();

@@ -184,7 +184,10 @@ export class Address {
   async #openNamed(query: URLSearchParams): Promise<boolean> {
     const [exercise, scenario] = [query.get('exercise'), query.get('scenario')];
     if (exercise !== null) await this.#page.scenarios.openExercise(exercise);
-    else if (scenario !== null) await this.#page.openScenario(scenario);
+    else if (scenario !== null) {
+      await this.#page.openScenario(scenario);
+      await this.#page.story.showNamed(query);
+    }
     return (exercise ?? scenario) !== null;
   }
 

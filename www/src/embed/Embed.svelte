@@ -45,6 +45,7 @@ async function begin(): Promise<void> {
   scenarios.builtIn = await session.queue.library('scenarios');
   await scenarios.startFresh(query.get('scenario') ?? undefined);
   await story.isMissing();
+  await story.showNamed(query);
   tellsStory = page.embedsStory;
   // A link shows its moment.
   if (!tellsStory && location.hash === '' && !playback.playing) playback.togglePlay();

@@ -25,8 +25,6 @@ export class Story implements StepList {
   #stopped: { at: number; time: number } | undefined = $state.raw();
   /** `session.shown.opened` of the run whose story was read last. */
   #opened = 0;
-  /** The step at which the address opens the first story: a number, or `what-if`. */
-  #wanted = new URLSearchParams(location.search).get('step');
 
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
   /** Of the whole story, whose last step is its "What if". */
@@ -110,8 +108,6 @@ export class Story implements StepList {
     if (this.#opened === session.shown.opened) return;
     this.#opened = session.shown.opened;
     this.answers.clear();
-    const wanted = this.#wanted;
-    this.#wanted = null;
     const hasMoved = session.shown.time > STARTED_AT || session.playback.target !== undefined;
     // The reader has not waited for the story, and looks at something else.
     if (this.view === undefined || (hasMoved && this.panel.shown !== undefined)) return;
@@ -119,15 +115,18 @@ export class Story implements StepList {
     this.panel.open('story');
     // A link has a moment of its own. In a trace, the way there has no `target`.
     if (session.shown.trace && session.hasOwnMoment) return;
-    if (wanted !== null) await this.#showNamed(wanted);
-    else if (!hasMoved && !this.steps[0]?.step.ask) await this.show(0);
+    if (!hasMoved && !this.steps[0]?.step.ask) await this.show(0);
   }
 
-  async #showNamed(name: string): Promise<void> {
+  /** Goes to the step that an address names, if any: a number, or `what-if`. */
+  async showNamed(query: URLSearchParams): Promise<void> {
+    const name = query.get('step');
+    if (name === null) return;
+    await this.#read();
+    if (this.view === undefined) return;
     const at = name === 'what-if' ? this.steps.length : Number(name) - 1;
     if (this.steps[at]) return this.show(at);
     if (this.titles[at]) return this.openWhatIf();
-    await this.show(0);
     this.session.feedback.notice = `The address names no step of this story. It has steps 1 to ${this.titles.length}.`;
   }
 
