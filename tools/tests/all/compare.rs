@@ -99,10 +99,25 @@ fn an_incident_stands_beside_its_simulation() {
 
 #[test]
 fn another_file_can_be_b_and_an_idle_change_is_named() {
-    let other = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/released/0.4.0/scenarios/story-crash.toml");
-    let options = ["--with", other, "--both", "nodes=5", "--set", "raft.pre_vote=true"];
+    let other = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../tests/released/0.4.0/scenarios/story-crash.toml"
+    );
+    let options = [
+        "--with",
+        other,
+        "--both",
+        "nodes=5",
+        "--set",
+        "raft.pre_vote=true",
+    ];
     let (text, code) = compare("released/0.4.0/scenarios/story-write.toml", &options);
-    for says in ["B  \"The leader crashes\"", "both have 5 servers", "Elections. B has more", "warning: raft.pre_vote=true changes nothing"] {
+    for says in [
+        "B  \"The leader crashes\"",
+        "both have 5 servers",
+        "Elections. B has more",
+        "warning: raft.pre_vote=true changes nothing",
+    ] {
         assert!(code == Some(0) && text.contains(says), "{text}");
     }
 }

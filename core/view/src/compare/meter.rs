@@ -1,24 +1,20 @@
 //! The measures of one run.
 
-use super::roles::are_linked;
 use super::tally::Tally;
+use crate::catch_up::CatchUps;
 use crate::explain::span;
 use crate::journal::commands::{Command, Commands};
 use crate::model::Measured;
 use crate::summary;
 use flotilla_check::Checker;
-use flotilla_raft::Standing;
 use flotilla_redis::Run;
 use flotilla_sim::internal::{Observer, SimEventKind, Step};
-use flotilla_sim::{ClientEvent, Node, Operation, OperationResult, Place, RetryReason, World};
-use flotilla_types::{Duration, Index, Instant, SmallSet};
+use flotilla_sim::{ClientEvent, Operation, OperationResult, Place, RetryReason, World};
+use flotilla_types::{Instant, SmallSet};
 
 pub(super) const TOO_LONG: &str = "the simulation took too many steps, and was ended early";
 const STILL_BEHIND: &str =
     "a server was still behind at the end, so its time to catch up is longer than shown";
-/// A server catches up in rounds, each to what was applied at its beginning. A round this short is the last
-/// (dissertation, section 4.2.1).
-const LAST_ROUND: Duration = Duration::millis(250);
 
 #[derive(Debug, Default)]
 pub(crate) struct Measures {
@@ -120,18 +116,6 @@ pub(crate) fn of_commands<'a>(
     }
 }
 
-#[derive(Clone, Copy, Debug)]
-enum Server {
-    /// It is down, paused, cut off, or no member.
-    Out,
-    CatchesUp {
-        since: Instant,
-        round_began: Instant,
-        goal: Index,
-    },
-    In,
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Meter {
     commands: Commands,
@@ -141,16 +125,11 @@ pub(super) struct Meter {
     /// The first step that it saw, and the elections until then.
     began: Option<(Instant, u64)>,
     elections: Option<Measured>,
-    servers: Vec<Server>,
-    applied: Index,
+    catch_ups: CatchUps,
     catch_up: Option<Measured>,
     /// After the end: how many commands count, and which of them are open.
     closed: Option<(usize, Vec<usize>)>,
     remarks: SmallSet<String>,
-}
-
-fn applied(node: &Node) -> Option<Index> {
-    node.replica().map(|replica| replica.applied().index)
 }
 
 impl Meter {
@@ -162,14 +141,16 @@ impl Meter {
             open.retain(|id| self.commands.all[*id].ended.is_none());
             return;
         }
-        let is_first = self.began.is_none();
         let (_, before) = *self.began.get_or_insert((step.time, world.elections()));
         let elections = world.elections() - before;
         match &mut self.elections {
             Some(known) if known.value > 0 || elections == 0 => known.value = elections,
             _ => self.elections = Some(Measured::at(step.time, elections)),
         }
-        self.follow_servers(world, is_first);
+        self.catch_ups.observe(world, step);
+        let times =
+            (self.catch_ups.all()).map(|(_, it)| Measured::at(it.began, it.took(step.time).0));
+        self.catch_up = times.chain(self.catch_up).max_by_key(|it| it.value);
     }
 
     fn follow_commands(&mut self, world: &World, step: &Step) {
@@ -205,54 +186,6 @@ impl Meter {
             }
         }
         self.commands.on_step(step);
-    }
-
-    fn follow_servers(&mut self, world: &World, is_first: bool) {
-        let (now, nodes) = (world.now(), world.nodes());
-        let Some(leader) = world.leader().and_then(|id| world.node(id).replica()) else {
-            for (node, server) in nodes.iter().zip(&mut self.servers) {
-                if node.replica().is_none() {
-                    *server = Server::Out;
-                }
-            }
-            return;
-        };
-        self.applied = leader.applied().index;
-        let new = if is_first { Server::In } else { Server::Out };
-        self.servers.resize(nodes.len(), new);
-        for (node, server) in nodes.iter().zip(&mut self.servers) {
-            let takes_part = !node.input_queue().is_paused()
-                && leader.raft().membership().standing(node.id()) != Standing::NonMember
-                && are_linked(world, leader.id(), node.id());
-            let round = |since| Server::CatchesUp {
-                since,
-                round_began: now,
-                goal: self.applied,
-            };
-            let Some(own) = applied(node).filter(|_| takes_part) else {
-                *server = Server::Out;
-                continue;
-            };
-            match *server {
-                Server::Out if own < self.applied => *server = round(now),
-                Server::Out | Server::In => *server = Server::In,
-                Server::CatchesUp {
-                    since,
-                    round_began,
-                    goal,
-                } => {
-                    let took = now.since(since).0;
-                    if self.catch_up.is_none_or(|longest| longest.value < took) {
-                        self.catch_up = Some(Measured::at(since, took));
-                    }
-                    if own >= self.applied || (own >= goal && now <= round_began + LAST_ROUND) {
-                        *server = Server::In;
-                    } else if own >= goal {
-                        *server = round(since);
-                    }
-                }
-            }
-        }
     }
 
     /// For every step of the run, also those that are not measured.
@@ -298,8 +231,7 @@ impl Meter {
         for command in &mut self.commands.all {
             command.ended.get_or_insert(now);
         }
-        let is_behind = |server: &Server| matches!(server, Server::CatchesUp { since, .. } if *since + LAST_ROUND < now);
-        if self.servers.iter().any(is_behind) {
+        if self.catch_ups.all().any(|(_, it)| it.ended.is_none()) {
             self.remark(STILL_BEHIND.into());
         }
         let none = self.began.map(|(time, _)| Measured::at(time, 0));

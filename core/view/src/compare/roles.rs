@@ -3,8 +3,9 @@
 //! Whenever an action comes, the server that leads in this run takes the place of the one that led in the scenario's own run.
 //! An action that changes or ends a lasting fault goes to the servers that have that fault.
 
+use crate::reach::are_linked;
 use flotilla_sim::internal::{Action, LinkLimits};
-use flotilla_sim::{Address, World, bounds};
+use flotilla_sim::{World, bounds};
 use flotilla_types::NodeId;
 
 /// For each server of the scenario, in the order of their ids.
@@ -96,11 +97,6 @@ pub(super) fn working_leader(world: &World) -> Option<NodeId> {
     };
     let has_majority = 2 * voters.iter().filter(is_reached).count() > voters.len();
     (has_majority && !node.input_queue().is_paused()).then_some(leader)
-}
-
-pub(super) fn are_linked(world: &World, one: NodeId, other: NodeId) -> bool {
-    let (network, one, other) = (world.network(), Address::Node(one), Address::Node(other));
-    !network.is_cut(one, other) && !network.is_cut(other, one)
 }
 
 fn unchanged() -> Places {
