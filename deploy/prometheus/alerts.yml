@@ -1,4 +1,4 @@
-# docs/operations.md says what to do about each alert that a server raises.
+# docs/reference/alerts.md says what to do about each alert that a server raises.
 groups:
   - name: flotilla
     rules:

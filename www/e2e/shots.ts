@@ -80,7 +80,7 @@ const STATES: Record<string, (page: Page) => Promise<unknown>> = {
   },
 };
 
-/** What `docs/guide.md` shows. */
+/** What `docs/start/page.md` shows. */
 const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
   why: async (page) => {
     await stepUntil(page, '[data-node="1"][data-state="down"]');

@@ -78,7 +78,7 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
         }
         ensure!(
             broken.is_empty(),
-            "the interface of release {name} is not kept by {}; docs/contributing.md says where new things go",
+            "the interface of release {name} is not kept by {}; docs/contribute/compatibility.md says where new things go",
             broken.join(", ")
         );
         eprintln!("\nAll libraries keep the interface of release {name}.");

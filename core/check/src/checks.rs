@@ -130,7 +130,7 @@ checks! {
         "entries that several servers applied";
     WithinBounds: "Within bounds", "Bounds",
         "A server stays within its configured limits for keys, sessions, log and snapshots.",
-        "docs/storage.md and docs/cache.md",
+        "docs/reference/recovery.md and docs/how/cache.md",
         "measurements of a server";
     [later] RepliesAreRight: "Replies are right", "Replies",
         "A Redis command gets the reply of a single cache, in an order that agrees with real time.",

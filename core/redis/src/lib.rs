@@ -5,7 +5,7 @@
 //! [`read`]. The functions know nothing of versions, eviction, sessions or connections.
 //!
 //! To add a command, add a row to `table.rs`, and its function and test to the file of its family, such as
-//! `strings.rs`. `COMMAND`, `docs/commands.md` and random commands follow from the row.
+//! `strings.rs`. `COMMAND`, `docs/reference/commands.md` and random commands follow from the row.
 
 // Tests apply commands in their stored form.
 #![cfg_attr(test, allow(deprecated))]

@@ -116,7 +116,7 @@ fn name(case: &str) -> &str {
 #[test]
 fn no_command_grows_faster_than_redis_documents() {
     let caches = [SMALL, SMALL * FACTOR].map(filled);
-    let documented = include_str!("../../../docs/commands.md").lines();
+    let documented = include_str!("../../../docs/use/differences.md").lines();
     let documented = String::from_iter(documented.filter(|row| row.starts_with("| cost |")));
     // The other commands get no keyspace.
     let mut missing = Vec::from_iter(

@@ -14,9 +14,9 @@ use std::alloc::System;
 #[global_allocator]
 static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
-/// docs/server.md plans 1.5 times the counted bytes. The rest is for the allocator, and for a snapshot.
+/// docs/operate/memory.md plans 1.5 times the counted bytes. The rest is for the allocator, and for a snapshot.
 const MOST: f64 = 1.2;
-/// A small key takes more if none of the keys that were created just before and after it has stayed. docs/server.md
+/// A small key takes more if none of the keys that were created just before and after it has stayed. docs/operate/memory.md
 /// names this limit.
 const MOST_FOR_SCATTERED_KEYS: f64 = 1.7;
 /// For the keys that left last, which WATCH remembers.

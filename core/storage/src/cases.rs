@@ -1,7 +1,7 @@
 //! All cases that recovery distinguishes.
 //!
 //! [`recover`](super::recover) names one of them for each finding, and the case decides what the
-//! server does. The table in `docs/storage.md`, the page's explanations and the test that reaches
+//! server does. The table in `docs/reference/recovery.md`, the page's explanations and the test that reaches
 //! every case read this table. The page also quotes the rows as they stand in this file.
 
 use serde::Serialize;
@@ -109,48 +109,48 @@ cases! {
         "A note on the disk says that the cluster continues without this incarnation.",
         "The disk is an old copy, or it has lost acknowledged data without a trace. The server \
          keeps what is left, and the leader sends the rest.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     NoteObsolete, "note-obsolete", SetAside,
         "A note on the disk says that an earlier incarnation is superseded.",
         "The server already continues as a later incarnation.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     DiskUnreadable, "disk-unreadable", Refused,
         "The disk fails a read.",
         "The server cannot know what the file contains. Check the file's permissions and the \
          disk. If you replace the disk, keep it until the server has caught up.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     OtherFormat, "other-format", Refused,
         "A segment or a named snapshot has a format that this version cannot read.",
         "The data is intact. Start the version that wrote it.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     OtherServer, "other-server", Refused,
         "A segment belongs to another server of this cluster; or there is no log, and a \
          snapshot does.",
         "If two servers use the same data, both may vote with one memory. Give each server its \
          own disk.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     OtherCluster, "other-cluster", VoteOnHold,
         "A segment belongs to another cluster; or there is no log, and a snapshot does.",
         "The server sets this data aside and deletes nothing. If it had data of its own cluster, \
          the leader sends that again.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     EarlierIncarnation, "earlier-incarnation", SetAside,
         "Before the segments of the newest incarnation, there are segments of an earlier one or \
          of another cluster.",
         "The newest incarnation wrote their intact entries again. A crash came before it set \
          these files aside.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     StraySegment, "stray-segment", VoteOnHold,
         "After the segments of the newest incarnation, there is a segment of an earlier one or \
          of another cluster.",
         "It may have replaced a segment of this log. The leader sends the missing entries again.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
 
     // The log.
     SegmentRead, "segment-read", Used,
         "The server has read a segment of the log.",
         "All of its intact records count. Later records override earlier ones.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     TornTail, "torn-tail", Repaired,
         "The last write is incomplete, and nothing proves that another write began after it.",
         "Mostly, a crash interrupted this write before it was durable, so the server never \
@@ -170,11 +170,11 @@ cases! {
     DamageCovered, "damage-covered", SetAside,
         "A segment is damaged, but a snapshot covers everything in it.",
         "The snapshot and the later segments are complete without it.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     SegmentMissing, "segment-missing", VoteOnHold,
         "A segment between two others is missing, and no snapshot covers it.",
         "The leader sends the missing entries again.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     SegmentMissingCovered, "segment-missing-covered", Used,
         "A segment between two others is missing, but a snapshot covers everything in it.",
         "The server removes covered segments one by one, and a crash can undo any of the removals.",
@@ -221,12 +221,12 @@ cases! {
     IntactPartKept, "intact-part-kept", Repaired,
         "A new incarnation begins, and a snapshot or the beginning of the log is intact.",
         "The new incarnation starts a new log with the intact part, if there is any.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     OldLog, "old-log", SetAside,
         "A new incarnation begins, and there are segments of the old one.",
         "Their intact entries are in the new log. The rest can help a person to find out what \
          happened.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
 
     // Snapshots.
     SnapshotUsed, "snapshot-used", Used,
@@ -236,7 +236,7 @@ cases! {
     SnapshotOfEarlierIncarnation, "snapshot-of-earlier-incarnation", Used,
         "An earlier incarnation of this server wrote the newest snapshot that counts.",
         "A snapshot covers only committed entries, so every incarnation can use it.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     LogReplaced, "log-replaced", Used,
         "A record says that a leader's snapshot replaced the log.",
         "The log lacked the snapshot's last entry, so no earlier record counts.",
@@ -244,40 +244,40 @@ cases! {
     SnapshotAhead, "snapshot-ahead", Repaired,
         "The snapshot covers more than the log contains, and ends in the same or a later term.",
         "The log continues after the snapshot.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     SnapshotTermBehind, "snapshot-term-behind", VoteOnHold,
         "The snapshot covers more than the log contains, ends in an earlier term, and no record \
          says that it replaced the log.",
         "The records contradict each other. The server keeps only the snapshot, because it \
          covers only committed entries.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     SnapshotConflict, "snapshot-conflict", VoteOnHold,
         "Where the snapshot ends, the log has an entry of another term, and no record says that \
          the snapshot replaced the log.",
         "The records contradict each other. The server keeps only the snapshot, because it \
          covers only committed entries.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     SnapshotUnnamed, "snapshot-unnamed", SetAside,
         "The log does not name a snapshot file.",
         "A snapshot counts once the log names it. The crash came before that, or a newer \
          snapshot replaced this one.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     SnapshotUnfinished, "snapshot-unfinished", SetAside,
         "A snapshot file still has its temporary name.",
         "The crash came while the server wrote it.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     SnapshotForeign, "snapshot-foreign", SetAside,
         "Beside this server's log, there is a snapshot of another server or another cluster.",
         "It does not belong to the history of this server.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     SnapshotDamaged, "snapshot-damaged", SetAside,
         "A snapshot that the log names is damaged.",
         "The server uses the one before, if the log reaches back to it.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     SnapshotMissing, "snapshot-missing", Repaired,
         "A snapshot that the log names is missing.",
         "The server uses the one before, if the log reaches back to it.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     Gap, "gap", VoteOnHold,
         "Between the newest usable snapshot and the first entry of the log, entries are missing.",
         "These entries were committed. The leader sends them again.",
@@ -287,14 +287,14 @@ cases! {
     Ready, "ready", Used,
         "The snapshot, the commit index and the log fit together.",
         "The server starts.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
 
     // Since level 2.
     TakenBack, "taken-back", Repaired,
         "A start with another cluster's id set this server's files aside, and it has stored nothing in its own cluster since.",
         "The files are as the server left them, so it continues with them, and its vote counts. \
          It sets the files of the other cluster aside.",
-        "docs/storage.md";
+        "docs/reference/recovery.md";
     Diverged, "diverged", VoteOnHold,
         "A note on the disk says that this server's results differ from those of a majority.",
         "The server sets all its data aside, and the leader sends a snapshot.",

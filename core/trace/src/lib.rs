@@ -1,6 +1,6 @@
 //! A run of any Raft, as a **trace**: a header, and a line of JSON for each step or fault.
 //!
-//! `flotilla-tools test-raft` writes traces, and so can any test harness. `docs/own-raft.md` has the
+//! `flotilla-tools test-raft` writes traces, and so can any test harness. `docs/reference/traces.md` has the
 //! format. This crate knows nothing of Flotilla's own Raft, and never looks inside a message.
 //!
 //! Read `line.rs` (what a line says), `state.rs` (a server after a line), `check.rs` (the checks, and

@@ -63,7 +63,7 @@ macro_rules! known_bugs {
 known_bugs! {
     RecoveryIgnoresIdentity: Storage, "recovery-ignores-identity",
         "A server trusts the newest snapshot on its disk, even one from another cluster, and skips all entries up to its index.",
-        "openraft issue 1892; hashicorp/raft issue 395; docs/storage.md";
+        "openraft issue 1892; hashicorp/raft issue 395; docs/reference/recovery.md";
     VoteNotDurable: Elections, "vote-not-durable",
         "A server votes without storing its vote, and can vote again in the same term after a restart.",
         "Raft paper, figure 2: votedFor is persistent state";
@@ -190,7 +190,7 @@ known_bugs! {
         "Dissertation, section 6.3: linearizable semantics";
     TransactionNotUndone: Cache, "transaction-not-undone",
         "When a Redis command of a transaction fails, a server keeps what the earlier commands wrote, but reports that nothing changed.",
-        "docs/commands.md: a failed command undoes its transaction";
+        "docs/use/differences.md: a failed command undoes its transaction";
     WatchIsBlind: Cache, "watch-is-blind",
         "A server executes a transaction although a key that its client watches has changed.",
         "Redis documentation, Transactions: optimistic locking using check-and-set";
@@ -199,10 +199,10 @@ known_bugs! {
         "Flotilla 0.3.0; Jacobson, Congestion Avoidance and Control, 1988";
     LateTimerRestarts: Elections, "late-timer-restarts",
         "A server restarts its election timer whenever it wakes up late, so throttled servers never elect a leader.",
-        "Flotilla 0.3.0; docs/raft.md: clocks";
+        "Flotilla 0.3.0; docs/how/reads.md: clocks";
     HangingLeaderStays: Replication, "hanging-leader-stays",
         "A leader whose disk hangs keeps its leadership, so writes stop although the other servers are healthy.",
-        "Flotilla 0.3.0; docs/raft.md: a leader without progress";
+        "Flotilla 0.3.0; docs/how/partition.md: a leader without progress";
     RepeatsUnderLoad: Replication, "repeats-under-load",
         "A server sends all writes of its Redis clients at once, and repeats each after a second, so an overloaded cluster replicates mostly copies.",
         "Flotilla 0.4.0; Bronson and others, Metastable Failures in Distributed Systems, 2021";

@@ -27,7 +27,7 @@ sentinel:
 # Any other setting that `flotilla settings` lists, such as `raft.heartbeat_interval: 50ms`.
 settings: {}
 
-# Both fit a maxmemory of 1gb; docs/server.md, "Memory and disk", has the formulas.
+# Both fit a maxmemory of 1gb; docs/operate/memory.md has the formulas.
 # There is no CPU limit, because a throttled leader delays every client.
 resources:
   requests:

@@ -1,4 +1,4 @@
-//! The core's alerts in an operator's words. `docs/operations.md` says what to do about each.
+//! The core's alerts in an operator's words. `docs/reference/alerts.md` says what to do about each.
 
 use super::words::{date, size, span};
 use crate::cluster::note::AlertReport;

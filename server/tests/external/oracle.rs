@@ -1,4 +1,4 @@
-//! A real Redis is the oracle: Flotilla gives its replies, but for the differences that `docs/commands.md` lists.
+//! A real Redis is the oracle: Flotilla gives its replies, but for the differences that `docs/use/differences.md` lists.
 
 mod draw;
 mod pair;

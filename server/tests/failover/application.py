@@ -1,4 +1,4 @@
-"""An application for run.py, configured as in docs/failover.md: LIBRARY DATABASE CA_FILE PASSWORD PORT..."""
+"""An application for run.py, configured as in docs/use/libraries.md: LIBRARY DATABASE CA_FILE PASSWORD PORT..."""
 
 import itertools
 import json

@@ -158,7 +158,7 @@ fn run_jobs(cli: &Cli) -> Result<()> {
     Ok(())
 }
 
-/// Fails beyond the bounds that `docs/server.md` states. These clients need almost none of their own memory.
+/// Fails beyond the bounds that `docs/operate/memory.md` states. These clients need almost none of their own memory.
 fn report(periods: &[Usage]) -> Result<()> {
     println!(
         "The most of any server in each {} minutes:",

@@ -119,7 +119,7 @@ fn an_estimate_keeps_the_kill_and_the_load_and_follows_the_election_timeout() {
     assert!(refusal.field.contains("election_timeout"), "{refusal}");
 }
 
-/// docs/contributing.md says how to record it again.
+/// docs/contribute/changes.md says how to record it again.
 #[test]
 fn the_example_of_home_replays_whole_and_has_a_pop_that_lost_its_reply() {
     let text = summary(Path::new(EXAMPLE), &[]);

@@ -162,7 +162,7 @@ export const lesson: Lesson = {
         'Now every file and every message names its cluster. n3 sees that its data belongs to another one and sets it aside, without deleting anything. It votes again only after it has caught up.',
       ],
       logs: true,
-      source: 'docs/storage.md, recovery',
+      source: 'docs/reference/recovery.md',
       open: { scenario: 'another-life', at: 12_450_000 },
       goals: [
         {
@@ -185,7 +185,7 @@ export const lesson: Lesson = {
         'Bring a server back with data from an old cluster, and watch it recover. Crash n3, start a new cluster without it, then restart it.',
       ],
       logs: true,
-      source: 'docs/storage.md, recovery',
+      source: 'docs/reference/recovery.md',
       open: { scenario: 'lesson-three', at: 600_000 },
       goals: [
         {

@@ -10,7 +10,7 @@ use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The times of `docs/failover.md`, with a margin.
+/// The times of `docs/use/failover.md`, with a margin.
 const NAMES_LEADER: Duration = Duration::millis(300);
 const NAMES_OTHER: Duration = Duration::millis(1_300);
 const SHORTEST_TURN: Duration = Duration::millis(700);

@@ -14,7 +14,7 @@ pub(crate) const NEARLY_FULL_PERCENT: u64 = 90;
 const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
 
 /// For each alert: its numbers, its name, its severity, its title in the page, its cause, and what an operator does
-/// about it. The last two are for `docs/operations.md`.
+/// about it. The last two are for `docs/reference/alerts.md`.
 macro_rules! alerts {
     ($($([$later:ident])? $alert:ident $({ $($fields:tt)* })? $(($inner:ty))?:
         $name:literal, $severity:ident, $title:literal, $cause:literal, $advice:literal;
@@ -78,13 +78,13 @@ alerts! {
         "no-leader", Critical, "no leader",
         "This server has had no leader for `alerts.leaderless`.",
         "If all servers report it, start the missing ones or repair the network. Only if their disks are lost for \
-            good, [rescue](#rescue) the cluster. If only this server reports it, check its network and its \
+            good, [rescue](../operate/backup.md#rescue) the cluster. If only this server reports it, check its network and its \
             certificate.";
     QuorumAtRisk(QuorumCount):
         "quorum-at-risk", Warning, "one failure from stopping",
         "One more failure would stop the cluster. A voter counts as down if the leader has not heard from it within \
             `alerts.follower_silence`, or if it can't store, makes no progress or can't reach the others.",
-        "Bring back or [replace](#members) the missing server, and stop no other.";
+        "Bring back or [replace](../operate/members.md) the missing server, and stop no other.";
     QuorumLost(QuorumCount):
         "quorum-lost", Critical, "no majority",
         "The leader has heard from no majority within `alerts.follower_silence`, and is about to step down.",
@@ -110,8 +110,8 @@ alerts! {
     DiskNearlyFull { usage: DiskUsage, limit: u64 }:
         "disk-nearly-full", Warning, "disk almost full",
         "The file system is fuller than `alerts.disk_percent`. A server stops when it is full.",
-        "Provide [the planned space](server.md#memory-and-disk). Delete nothing in the data directory. [Files \
-            that were set aside](storage.md#files-that-were-set-aside) can move to another disk.";
+        "Provide [the planned space](../operate/memory.md). Delete nothing in the data directory. [Files \
+            that were set aside](../reference/recovery.md#files-that-were-set-aside) can move to another disk.";
     ClockBeyondBound {
         follower: NodeId,
         /// Relative to the leader's clock.
@@ -130,7 +130,7 @@ alerts! {
             time for it.";
     VoteOnHold { incarnation: Incarnation }:
         "vote-on-hold", Warning, "vote on hold",
-        "The server [may have lost data](raft.md#servers-that-lost-data), so it does not vote until it has caught \
+        "The server [may have lost data](../how/snapshots.md), so it does not vote until it has caught \
             up.",
         "Wait, and stop no other server.";
     TooManyVotesOnHold {
@@ -141,7 +141,7 @@ alerts! {
     }:
         "too-many-votes-on-hold", Critical, "too many votes on hold",
         "So many servers have lost data that no leader can be elected.",
-        "Keep and copy every data directory. If the lost disks can't be brought back, [rescue](#rescue) the most \
+        "Keep and copy every data directory. If the lost disks can't be brought back, [rescue](../operate/backup.md#rescue) the most \
             complete one.";
     [later]
     Removed:
@@ -151,7 +151,7 @@ alerts! {
     OtherFounding { server: NodeId }:
         "other-founding", Critical, "another history",
         "A server has the same cluster id, but another history.",
-        "Copy all data directories, and then [choose one history](#two-histories).";
+        "Copy all data directories, and then [choose one history](../operate/troubleshooting.md#two-histories).";
     BootstrapUnsafe { server: NodeId, unlisted: Vec<NodeId> }:
         "bootstrap-unsafe", Warning, "could found a second cluster",
         "A member has `--bootstrap`, and its `servers` lacks other members. After the loss of its disk, it could \
@@ -164,11 +164,11 @@ alerts! {
     CertificateEndsSoon { end: CalendarTime }:
         "certificate-ends-soon", Warning, "certificate ends soon",
         "The server's certificate or its authority ends within {CERTIFICATE_DAYS} days.",
-        "[Renew it](#renew-certificates).";
+        "[Renew it](../operate/security.md#renew-certificates).";
     CertificateEnded { end: CalendarTime }:
         "certificate-ended", Critical, "certificate ended",
         "The certificate has ended. Open connections go on, and new ones fail.",
-        "[Renew it](#renew-certificates), and restart no server before that.";
+        "[Renew it](../operate/security.md#renew-certificates), and restart no server before that.";
     RenewalFailed { why: String }:
         "renewal-failed", Warning, "renewal failed",
         "The files with certificates or passwords can't be used, so the server keeps the former ones.",
@@ -177,20 +177,20 @@ alerts! {
         "queue-evicted", Warning, "queue evicted",
         "The full cache has evicted a list or a stream without an expiry, within the last {EVICTION_MINUTES} \
             minutes.",
-        "If it held jobs, they are lost. Give [queues](queues.md) the policy `noeviction`.";
+        "If it held jobs, they are lost. Give [queues](../use/queues.md) the policy `noeviction`.";
     CacheNearlyFull(CacheBound):
         "cache-nearly-full", Warning, "cache almost full",
         "The policy is `noeviction`, and the cache has reached {NEARLY_FULL_PERCENT}% of [its \
-            bound](#the-bound-of-the-cache).",
+            bound](../operate/memory.md#limit-the-cache).",
         "Raise the setting that the alert names, or let workers drain their queues.";
     DiskStalled { lasting: Duration }:
         "disk-stalled", Warning, "disk stalled",
         "The server's disk has not finished a write for {STALL_SECONDS} seconds.",
-        "Look at the disk and its file system. If [only this disk hangs](raft.md#a-leader-without-progress), the others go on \
-            without the server: repair or [replace](#members) it.";
+        "Look at the disk and its file system. If [only this disk hangs](../operate/monitoring.md#a-leader-without-progress), the others go on \
+            without the server: repair or [replace](../operate/members.md) it.";
     NoProgress { work: Work, lasting: Duration, cause: Option<StallCause> }:
         "no-progress", Critical, "no progress",
-        "Work has waited at this server for {NO_PROGRESS_SECONDS} seconds without [progress](raft.md#a-leader-without-progress), \
+        "Work has waited at this server for {NO_PROGRESS_SECONDS} seconds without [progress](../operate/monitoring.md#a-leader-without-progress), \
             so the server is not ready.",
         "The alert names the cause if it is known. Otherwise look at the network, also at whether it passes large packets.";
     TooFar {

@@ -127,7 +127,7 @@ impl Operation {
 /// [`ConnectionAction`] and its conversions.
 macro_rules! connection_actions {
     ($($case:ident { $($field:ident: $type:ty),+; $($optional:ident: $optional_type:ty),+ })+) => {
-        /// What a client does on its connections. `docs/scenarios.md` describes the fields.
+        /// What a client does on its connections. `docs/reference/actions.md` describes the fields.
         #[derive(Clone, Debug, PartialEq, Eq, Hash, IntoStaticStr, VariantNames)]
         #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
         #[cfg_attr(feature = "typescript", serde(tag = "do", rename_all = "snake_case"))]

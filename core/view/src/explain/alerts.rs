@@ -47,7 +47,10 @@ fn by_setting(explanation: Explanation, kind: AlertKind) -> Explanation {
         None if matches!(kind, AlertKind::VoteOnHold | AlertKind::TooManyVotesOnHold) => {
             explanation.by(rejoin::RULE, rejoin::SOURCE)
         }
-        None => explanation.by(&format!("Alert {}", kind.name()), "docs/operations.md"),
+        None => explanation.by(
+            &format!("Alert {}", kind.name()),
+            "docs/reference/alerts.md",
+        ),
     }
 }
 

@@ -7,7 +7,7 @@ use flotilla_types::{Index, NodeId};
 fn by_rule(explanation: Explanation) -> Explanation {
     explanation.by(
         "Servers compare digests of their contents at the same entry.",
-        "docs/operations.md",
+        "docs/operate/troubleshooting.md",
     )
 }
 

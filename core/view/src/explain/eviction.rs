@@ -8,7 +8,7 @@ use flotilla_replica::AnswerFlaw;
 use flotilla_types::{Duration, Index, NodeId};
 
 const RULE: &str = "The model suggests, the log decides";
-const SOURCE: &str = "docs/cache.md, eviction";
+const SOURCE: &str = "docs/how/cache.md, eviction";
 
 pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explanation {
     let of = |why: fn(RemovalReason) -> bool| -> Vec<&Removed> {
@@ -55,7 +55,7 @@ pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explan
         Some(RemovalReason::Expired) => "Keys expire in log time",
         _ => "Eviction depends on the log alone",
     };
-    detail("removed", caption, Some(reason)).by(rule, "docs/cache.md")
+    detail("removed", caption, Some(reason)).by(rule, "docs/how/cache.md")
 }
 
 /// `key-7`, or `three keys`.

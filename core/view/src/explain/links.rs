@@ -136,7 +136,7 @@ pub(super) fn stalled_closed(place: Place, to: NodeId) -> Explanation {
     detail("link-changed", caption, Some(reason.into()))
 }
 
-const SOURCE: &str = "docs/raft.md, flow control";
+const SOURCE: &str = "docs/how/catch-up.md";
 
 pub(super) fn overtakes(place: Place, message: MessageId) -> Explanation {
     let caption = format!("{place} sends heartbeat {message} over a second connection.");

@@ -5,8 +5,8 @@ use flotilla_replica::{OrderRefusal, StopError};
 use flotilla_sim::Place;
 use flotilla_types::{ClusterId, Duration, Index, Level, NodeId};
 
-const SOURCE: &str = "docs/operations.md";
-const EXPIRY: &str = "docs/server.md, expiry";
+const SOURCE: &str = "docs/operate/README.md";
+const EXPIRY: &str = "docs/how/cache.md";
 const SETTINGS: &str = "The log alone decides a result";
 const CALENDAR: &str = "Log time follows the clocks of a majority";
 const DIGESTS: &str = "Servers compare what they have applied";

@@ -4,7 +4,7 @@ use super::{Explanation, count, detail, list, number, story};
 use flotilla_types::{Address, Incarnation, Index, NodeId};
 
 pub(super) const RULE: &str = "A vote belongs to one incarnation";
-pub(super) const SOURCE: &str = "docs/raft.md, servers that lost data";
+pub(super) const SOURCE: &str = "docs/how/snapshots.md";
 
 /// Why no leader can be elected, and what to do, in one wording for events and alerts.
 pub(super) fn stuck(on_hold: &[NodeId], needed: u64) -> String {

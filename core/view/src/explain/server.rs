@@ -65,7 +65,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
                 Busy::HandingOver { .. } => None,
             },
         )
-        .by("Bounded queues", "docs/raft.md, replication"),
+        .by("Bounded queues", "docs/how/catch-up.md"),
         Event::OperatorRefused { why } => {
             let (what, why) = match why {
                 OperatorRefusal::Transfer(why) => ("hand over leadership", Some(sentence(why))),
@@ -167,7 +167,7 @@ SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. 
         )
         .by(
             "A snapshot counts once the log names it",
-            "docs/storage.md",
+            "docs/reference/recovery.md",
         ),
         Event::SnapshotAbandoned { covers } => story(
             "snapshot-abandoned",
@@ -186,13 +186,13 @@ SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. 
                  has everything that was in them."
             )),
         )
-        .by("Space for files set aside is limited", "docs/storage.md, recovery"),
+        .by("Space for files set aside is limited", "docs/reference/recovery.md"),
         Event::ForeignMessageRefused { from, cluster } => story(
             "foreign",
             format!("{node} rejects a message from {from}: it belongs to another cluster."),
             Some(format!("The message is from cluster {cluster}.")),
         )
-        .by("Every message names its cluster", "docs/raft.md, messages"),
+        .by("Every message names its cluster", "docs/how/snapshots.md"),
         Event::KeysRemoved { index, removed } => eviction::removed(node, *index, removed),
         Event::SessionsExpired { sessions } => eviction::sessions_expired(node, sessions),
         Event::ModelAsked {

@@ -5,7 +5,7 @@ use flotilla_replica::internal::Work;
 use flotilla_types::{Duration, Index, NodeId};
 
 const RULE: &str = "A leader whose disk hangs hands over";
-const SOURCE: &str = "docs/raft.md";
+const SOURCE: &str = "docs/how/partition.md";
 
 const BY_PROGRESS: &str = "A leader without progress makes way";
 

@@ -11,7 +11,7 @@
 {{- include "flotilla.quantityBytes" (regexReplaceAll "K$" $quantity "k") -}}
 {{- end -}}
 
-{{/* Empty if the limit suffices. The formula is in docs/server.md, "Memory and disk". */}}
+{{/* Empty if the limit suffices. The formula is in docs/operate/memory.md. */}}
 {{- define "flotilla.memoryWarning" -}}
 {{- with ((.Values.resources).limits).memory -}}
 {{- $clients := get ($.Values.settings | default dict) "maxmemory-clients" | default "512mb" | include "flotilla.settingBytes" -}}

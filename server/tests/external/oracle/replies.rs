@@ -4,7 +4,7 @@ use flotilla_redis::{Command, Family, Flag, Value};
 
 /// The code in the comments of the list of differences: commands, and words of errors.
 pub fn declared() -> impl Iterator<Item = &'static str> {
-    let page = include_str!("../../../../docs/commands.md");
+    let page = include_str!("../../../../docs/use/differences.md");
     let comments = page.split("<!-- The oracle allows ").skip(1);
     comments
         .filter_map(|rest| rest.split("-->").next())

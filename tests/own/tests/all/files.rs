@@ -95,7 +95,8 @@ fn the_manual_has_every_name_that_can_be_left_out() {
     assert_eq!(names.len(), 15 + 7);
     for name in names {
         assert!(
-            include_str!("../../../../docs/own-raft.md").contains(&format!("| `{name}` |")),
+            include_str!("../../../../docs/reference/test-raft.md")
+                .contains(&format!("| `{name}` |")),
             "{name}"
         );
     }

@@ -65,7 +65,7 @@ fn a_released_program_repeats_its_released_failure() {
 #[test]
 fn the_harness_of_the_manual_prints_a_trace() {
     let folder = Folder::new();
-    let manual = include_str!("../../../../docs/own-raft.md");
+    let manual = include_str!("../../../../docs/reference/traces.md");
     let harness = manual
         .split("```python")
         .nth(1)

@@ -52,7 +52,7 @@ pub fn judge(case: Case, broken: &[usize], seen: &[Seen], during: &Range<Instant
     Outcome { outage, failures }
 }
 
-/// The plan of `docs/server.md`, for a server that may install a snapshot.
+/// The plan of `docs/operate/memory.md`, for a server that may install a snapshot.
 pub fn memory(peak: u64) -> Result<()> {
     let plan = 2 * MAXMEMORY + 200_000_000 + MAXMEMORY_CLIENTS;
     let (used, planned) = (peak >> 20, plan >> 20);

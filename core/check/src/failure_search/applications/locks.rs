@@ -4,7 +4,7 @@ use super::Judged;
 use super::history::{History, Op, Outcome, Reply, Topic};
 use flotilla_types::{Duration, Instant};
 
-/// With the server's settings, as docs/server.md states it under "Expiry": a round trip of at most 200 ms and 60 ms of
+/// With the server's settings, as docs/operate/memory.md states it under "Expiry": a round trip of at most 200 ms and 60 ms of
 /// drift at the leader, and the delay of a message and 10 ms of drift at a follower.
 const TOLERANCE: Duration = Duration::millis(300);
 /// If all clocks are right, and the network takes at most 5 ms.

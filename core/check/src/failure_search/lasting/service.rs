@@ -1,4 +1,4 @@
-//! The clients of a healthy majority get their answers in time. `docs/testing.md` explains the bounds.
+//! The clients of a healthy majority get their answers in time. `docs/contribute/testing.md` explains the bounds.
 
 use super::health::{Health, Link, times};
 use flotilla_replica::ClientId;

@@ -1,6 +1,6 @@
 //! What students get wrong: from figure 2 of the Raft paper, and from Jon Gjengset's Students' Guide to Raft.
 
-/// `docs/own-raft.md` says what each is, and how soon it is found.
+/// `docs/reference/test-raft.md` says what each is, and how soon it is found.
 #[derive(Clone, Copy, PartialEq, Eq, strum::EnumString)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Mistake {
