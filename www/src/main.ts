@@ -1,3 +1,45 @@
+/**
+ * `www` holds only what is on the screen. All that is true of a run comes from `core/view`, which runs in a worker. It
+ * sends one JSON text for each frame, with what has changed, because copying objects would take longer. Long work is
+ * done in parts, between which the page draws, and any other command cancels it.
+ *
+ * | folder | what it has |
+ * |---|---|
+ * | `app` | the frame of the page: the header, the panel, and what is open; `page.svelte.ts` holds all stores |
+ * | `commands` | one table of commands with their names, icons and keys, which the menus, the keyboard and Find anything read |
+ * | `stage`, `time` | the drawing of the cluster, and below it the logs, the timeline and the speed |
+ * | `cards`, `panels`, `views` | what opens at the right, and the other views of the stage |
+ * | `editor` | the scenario as text, in CodeMirror, which is loaded when it opens; the core checks and completes the text |
+ * | `embed` | the small page for a frame in an article |
+ * | `prompt` | a client's prompt: typed lines, completion, and replies as `redis-cli` prints them |
+ * | `session` | the state of what is on the screen; start with `session.svelte.ts` |
+ * | `core`, `engine` | the download of the WebAssembly, and the worker that runs it |
+ * | `drawing` | positions, shapes and words, without components |
+ * | `exercises` | a student's task, the teacher's form, and five exercises; their limits and goals are in `core/view/src/session/exercise.rs` |
+ * | `rules` | the panel for the reader's own rules, which a worker of the failure search tests |
+ * | `source` | the panel that shows a rule, and the titles of the rules |
+ * | `stories`, `keys` | the panels of a story and of a followed key; stories, recoveries and lessons are each a `StepList`, which `ui/Steps.svelte` draws and `app/steps.ts` goes through by keys |
+ * | `lessons`, `learn` | the lessons, each a TypeScript module with its steps and their conditions, and the components that show them |
+ * | `failure-search` | the workers of Find a failure, and the state of their search |
+ * | `compare` | the view Compare, whose runs are made by the same kind of workers |
+ * | `summary`, `recordings` | the summary of a run with its list of commands, and the example recording |
+ * | `trace` | what only a trace has: its file, its checks, a server's card, and what the program printed |
+ * | `share` | links, files, pictures, and the run that the browser saves |
+ * | `offline` | the registration of the service worker |
+ * | `ui`, `style` | small components that several panels use, and the tokens for colors, spacing and type |
+ *
+ * Every component keeps to these rules:
+ *
+ * - State belongs in the stores of `Page`, and not in a module, because tests show the page many times without loading
+ *   it again.
+ * - Code that measures the pointer or an element uses `ui/scale.svelte.ts`, because Present scales the whole page.
+ * - A sentence stays in one text or in inline elements, because a browser translates the parts around a button one by
+ *   one. An element that holds only a key, a value, a command or a reply gets `translate="no"`.
+ * - A command, panel or view is offered for a trace only if its list `OF_TRACES` has it. It then takes the names of
+ *   servers from `shown.nameOf`, and never passes a trace's text through `ui/Prose.svelte`.
+ *
+ * Scripts and tests reach the session as `window.flotilla`, whose names `session/released.ts` lists.
+ */
 import './core/download';
 import './engine/start';
 import './style/tokens.css';

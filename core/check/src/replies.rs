@@ -4,6 +4,11 @@
 //! It judges what the cluster answers. What a connection makes of that, it doesn't see: the checks of applications do.
 //!
 //! `single_cache.rs` knows the right replies, and `contradiction.rs` explains a wrong one.
+//!
+//! The single cache runs the same functions as the servers. So this finds faults of replication, sessions and
+//! transactions, but not a wrong meaning of a command. It compares no stale reads, no reads of times or random members,
+//! no scripts that run as reads, and nothing in a recording. Of a reply that is over 300 entries late, it checks only
+//! the order.
 
 mod contradiction;
 mod single_cache;

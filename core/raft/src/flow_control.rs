@@ -3,6 +3,9 @@
 //! The settings are upper limits. Below them, each follower has a [`Window`]. No timer makes the leader repeat anything,
 //! because a slow link looks like a lossy one to a timer. A link keeps its order, so the answer to a later heartbeat
 //! shows what was lost.
+//!
+//! An entry is never split. While a large one is on its way, the host also sends heartbeats over a second connection.
+//! These name only what the follower has acknowledged, so they may overtake other messages.
 
 use crate::internal::{Event, Output};
 use crate::window::{TimedHeartbeat, Window};

@@ -2,6 +2,10 @@
 //!
 //! A snapshot travels in pieces, and each heartbeat is an empty piece. The follower answers how many bytes it has without a
 //! gap. If that is less than was sent before the heartbeat, the leader continues from there.
+//!
+//! A transfer goes on when the leader takes its next snapshot, because the disk keeps two snapshots and the entries
+//! since the older one. If the leader takes a further one before the follower is past those, the follower begins again
+//! with the newest. So a slow follower never makes the leader's disk exceed its bound.
 
 use crate::flow_control::Link;
 use crate::internal::{Event, Output};

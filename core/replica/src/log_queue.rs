@@ -2,6 +2,9 @@
 //!
 //! One write is in progress at a time. Records that arrive meanwhile form the next write, so one
 //! flush serves many entries (group commit).
+//!
+//! Each write takes the commit index along, which needs no further sync. A commit index that has waited for 750 ms gets
+//! a write of its own: after a restart, a server refuses to give up only the entries that its disk calls committed.
 
 use super::event::Event;
 use super::io::{DiskQueue, Effects, Write, WriteId};

@@ -1,5 +1,9 @@
 //! Three Redis servers and three Sentinels as processes, to compare with.
 //! <https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/>
+//!
+//! Redis runs with `appendfsync always`, and its Sentinels with a quorum of 2 and `down-after-milliseconds 1000`.
+//! Clients don't use `WAIT`, so what Redis loses depends on how far its replicas lag. On one machine they hardly lag,
+//! so this says little about its losses on a real network.
 
 use crate::client::{Client, Reply};
 use crate::cluster::{free_ports, send_signal, wait_for};

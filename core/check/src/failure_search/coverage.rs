@@ -1,4 +1,15 @@
 //! Counts the situations that runs came across. If one never occurs, the search does not test it.
+//!
+//! These commands list the lines that the fixed seeds never execute. Repeat `-p` for each crate of interest.
+//!
+//! ```text
+//! cargo llvm-cov run --no-report --profile play -p flotilla-tools -- sweep --seeds 0..50 --also tests/seeds/failed.txt
+//! cargo llvm-cov report --profile play --show-missing-lines -p flotilla-raft -p flotilla-replica
+//! ```
+//!
+//! They miss RESP3, sharded channels, commands about other connections, the founding of a cluster, invalid input,
+//! former formats, the repair of a server that loses acknowledged entries under one leader, and what only large or long
+//! runs reach. Other tests must cover these.
 
 use flotilla_cache::internal::{LogCommand, RemovalReason};
 use flotilla_cache::{Answer, Execution, Kind, Refusal};

@@ -6,6 +6,12 @@
 //! server. So no server can tell which connections came by Sentinel, and servers tell each other whether any did.
 //!
 //! `substitute.rs` says whom a server without a leader names, and `port.rs` what differs at a port for Sentinel alone.
+//!
+//! When a server follows a new leader, it publishes `+sdown` for the former one, and `+switch-master`. After a second
+//! without a leader it publishes `+sdown`. If the same leader returns, `-sdown` follows, and `+switch-master` if the
+//! server has named another member meanwhile. Those other members are not published, because that would move clients
+//! that have a healthy master. On the clients' port, a pattern gets these messages only if it leaves nothing but the
+//! sign open.
 
 mod port;
 mod substitute;

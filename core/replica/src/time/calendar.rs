@@ -3,6 +3,10 @@
 //! A follower reads its clock at some moment between the leader's question and the answer, so the leader
 //! knows a range for each clock. If its own clock lies within the range of the majority, it is the most
 //! precise one. Otherwise the earliest time of that range counts.
+//!
+//! If a majority was ahead and has been corrected, log time stays ahead, and downtime still counts, less up to 2 s. But
+//! if the clocks have reached log time again during a stop, they may have been behind and corrected, which must expire
+//! no key. That stop counts only as far as they have passed log time.
 
 use super::Time;
 use crate::event::Event;

@@ -6,6 +6,10 @@
 //! answers only stale reads.
 //!
 //! No entry gets its time from here, so a follower's clocks can't let a key expire.
+//!
+//! A measurement lasts for 3 s. Stale reads need only one since the server's start, however slow, so their time may be
+//! late by a whole round trip. Without a leader it falls behind by up to 2% of the time that passes. If a suspension of
+//! the machine stops the monotonic clock, it counts only from the next measurement on.
 
 use super::Time;
 use super::log_clock::LogClock;

@@ -2,6 +2,15 @@
 //!
 //! Read `simulate.rs` for the cache that is measured: it has the policies, model and feedback of a
 //! cluster, without the cluster. Without a trace file, it uses synthetic traces.
+//!
+//! A policy sees only a sample of the reads. This table shows what that costs on the trace `CloudPhysics`. Each column
+//! says how many hits are reported, and each cell has the miss ratios for cache sizes of 20% and 50%.
+//!
+//! | policy | all | 1 of 4 | 1 of 16 | none |
+//! |---|---|---|---|---|
+//! | LRU | .733, .630 | .739, .633 | .740, .633 | .741, .634 |
+//! | S3-FIFO | .659, .508 | .660, .491 | .660, .491 | .661, .491 |
+//! | model scores | .625, .496 | .657, .495 | .661, .498 | .685, .516 |
 
 mod belady;
 mod simulate;

@@ -1,4 +1,7 @@
 //! What the disk can do without a server: writers that append a block to a file, and sync it.
+//!
+//! A writer runs alone and then beside two others, in eight pairs of 0.4 s. Three servers on one disk each sync every
+//! write of a single connection, so the ratio of the two rates is about the most that they can reach of one Redis.
 
 use super::pairs::quartiles;
 use anyhow::Result;

@@ -1,4 +1,8 @@
 //! What the simulator knows: which servers and links are healthy, and since when.
+//!
+//! A *healthy majority* consists of voters that run without pauses, whose disks hang in no part, and whose links to
+//! each other lose nothing and pass messages of any size. Over such a link, a heartbeat behind the largest entry is
+//! answered within `election_timeout_min`.
 
 use flotilla_raft::Membership;
 use flotilla_sim::internal::{Action, Bandwidth, Cause, DiskPart, Scenario, Step};

@@ -1,4 +1,10 @@
-//! The clients of a healthy majority get their answers in time. `docs/contribute/testing.md` explains the bounds.
+//! The clients of a healthy majority get their answers in time.
+//!
+//! An *exchange* is the slowest round trip among the majority and the leader, with one value of each client, a sync,
+//! and the pauses of a throttled leader. An answer may take 6 exchanges, plus `backoff_max` and `election_timeout_max`.
+//!
+//! After a fault of the leader, the wait begins to count later. The cluster gets 10 election timeouts, and 5 s more if
+//! the leader's disk hangs. The client gets its `timeout` and `backoff_max` for each faulty server, and once more.
 
 use super::health::{Health, Link, times};
 use flotilla_replica::ClientId;
