@@ -116,8 +116,11 @@ fn name(case: &str) -> &str {
 #[test]
 fn no_command_grows_faster_than_redis_documents() {
     let caches = [SMALL, SMALL * FACTOR].map(filled);
-    let documented = include_str!("../../../docs/use/differences.md").lines();
-    let documented = String::from_iter(documented.filter(|row| row.starts_with("| cost |")));
+    let documented = include_str!("../../../docs/use/differences.md");
+    let (_, documented) = documented
+        .split_once("time complexity")
+        .expect("it speaks of that");
+    let documented = documented.split("\n\n").nth(1).expect("a list follows");
     // The other commands get no keyspace.
     let mut missing = Vec::from_iter(
         COMMANDS

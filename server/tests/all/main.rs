@@ -18,6 +18,7 @@ mod clients;
 #[path = "../common/mod.rs"]
 mod common;
 mod dev;
+mod documents;
 mod emergencies;
 mod eviction;
 mod examples;
@@ -51,4 +52,5 @@ mod settings;
 mod sockets;
 mod stalls;
 mod tools;
+mod tutorial;
 mod waiting;

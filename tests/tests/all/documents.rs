@@ -1,77 +1,86 @@
 //! What documents say of the code is what the code says.
 
-use expect_test::expect_file;
+#[path = "../common/generated.rs"]
+mod generated;
+
+use flotilla_core::cache::AddedConfig;
+use flotilla_core::check::internal::Check;
 use flotilla_core::redis::{COMMANDS, Command, Family, Run, commands_at, lacking_commands};
 use flotilla_core::replica::internal::AlertKind;
-use flotilla_core::sim::internal::{Action, Scenario};
-use flotilla_core::sim::{Expect, Field, Verb};
+use flotilla_core::sim::internal::{Action, Scenario, editing};
+use flotilla_core::sim::{FieldKind, RunMode};
 use flotilla_core::storage::cases::{self, Row};
+use flotilla_core::trace;
 use flotilla_core::types::internal::Release;
-use flotilla_core::types::{Level, Setting, SettingKind};
-use std::sync::{Mutex, PoisonError};
+use flotilla_core::types::{KnownBug, Level, RuleKind, Setting, SettingKind, Settings};
+use generated::check;
 
-/// Compares the part of a document between two comments with what the code says; `UPDATE_EXPECT=1`
-/// writes it.
-fn check(document: &str, (begin, end): (&str, &str), table: &str) {
-    // Several tests rewrite one document, and must not undo each other's changes.
-    static WRITING: Mutex<()> = Mutex::new(());
-    let _guard = WRITING.lock().unwrap_or_else(PoisonError::into_inner);
-    let path = format!("{}/../{document}", env!("CARGO_MANIFEST_DIR"));
-    let text = std::fs::read_to_string(&path).expect("the document is part of the repository");
-    let (before, rest) = text.split_once(begin).expect("the table has a beginning");
-    let (first_line, _) = rest.split_once('\n').expect("the comment ends its line");
-    let (_, after) = rest.split_once(end).expect("the table has an end");
-    let text = format!("{before}{begin}{first_line}\n\n{table}\n{end}{after}");
-    expect_file![path].assert_eq(&text);
+/// `head` and each row have their cells between ` | `.
+fn table(head: &str, rows: impl IntoIterator<Item = String>) -> String {
+    let rows = String::from_iter(rows.into_iter().map(|row| format!("| {row} |\n")));
+    assert!(!rows.is_empty(), "the table {head:?} has no rows");
+    let line = "---|".repeat(head.split('|').count());
+    format!("| {head} |\n|{line}\n{rows}\n")
+}
+
+/// The sources outside this manual, in brackets.
+fn cited(sources: &str) -> String {
+    let others = Vec::from_iter(sources.split("; ").filter(|it| !it.starts_with("docs/")));
+    match others.is_empty() {
+        true => String::new(),
+        false => format!(" ({})", others.join("; ")),
+    }
 }
 
 #[test]
 fn every_case_of_recovery_is_documented() {
-    let rows: String = cases::all().iter().map(line).collect();
-    let table = format!(
-        "| case | what is found | outcome | why, and what a person can do |\n|---|---|---|---|\n{rows}"
-    );
-    let place = (
-        "<!-- Generated from core/storage/src/cases.rs",
-        "<!-- End of the cases. -->",
-    );
-    check("docs/storage.md", place, &table);
+    let row = |it: &Row| {
+        let why = format!("{}{}", it.explanation, cited(it.source));
+        format!("`{}` | {} | {} | {why}", it.id, it.situation, it.outcome)
+    };
+    let head = "case | what is found | outcome | why, and what you can do";
+    let text = table(head, cases::all().iter().map(row));
+    check("reference/recovery.md", "the cases", &text);
 }
 
 #[test]
 fn every_action_is_documented() {
-    let field = |field: &Field| match field.optional {
-        true => format!("[`{}`]", field.name),
-        false => format!("`{}`", field.name),
-    };
-    let about = |field: &Field| match field.about.as_str() {
-        "" => String::new(),
-        about => format!(" `{}`: {about}", field.name),
-    };
-    let row = |verb: &Verb| {
-        let fields: Vec<String> = verb.fields.iter().map(field).collect();
-        let notes: String = verb.fields.iter().map(about).collect();
-        format!(
-            "| `{}` | {} | {}{notes} |\n",
-            verb.name,
-            fields.join(", "),
-            for_new_cluster(&verb.about)
-        )
-    };
-    let rows: String = Action::all_verbs().iter().map(row).collect();
-    let table = format!("| `do` | fields, [optional] | what happens |\n|---|---|---|\n{rows}");
-    let place = (
-        "<!-- Generated from core/sim/src/scenario",
-        "<!-- End of the actions. -->",
-    );
-    check("docs/scenarios.md", place, &table);
+    let mut text = String::new();
+    for verb in Action::all_verbs() {
+        text += &format!("## `{}`\n\n{}\n\n", verb.name, for_new_cluster(&verb.about));
+        for field in &verb.fields {
+            let name = format!(
+                "`{}`{}",
+                field.name,
+                if field.optional { " (optional)" } else { "" }
+            );
+            text += &item(&name, &value(field.kind), &field.about);
+        }
+        text = format!("{}\n\n", text.trim_end());
+    }
+    check("reference/actions.md", "the actions", &text);
 }
 
-/// Descriptions in the code also serve older levels, of which only `docs/levels.md` speaks.
+/// No example of a text suits every field.
+fn value(kind: FieldKind) -> String {
+    match kind {
+        FieldKind::Text => "a text".into(),
+        FieldKind::Texts => "a list of texts".into(),
+        FieldKind::Count => "a whole number".into(),
+        other => other.example(),
+    }
+}
+
+fn item(name: &str, value: &str, about: &str) -> String {
+    format!("- {name}: {value}. {about}").trim_end().to_owned() + "\n"
+}
+
+/// Descriptions in the code also serve older levels, of which only `docs/reference/levels.md` speaks.
 fn for_new_cluster(about: &str) -> String {
     let changes = [
         (" Needs level 2.", ""),
         (" It needs level 2.", ""),
+        (" It needs level 3.", ""),
         (" It applies from level 2 on.", ""),
         (" More than 65,536 need level 3.", ""),
         (" at level 2.", "."),
@@ -101,18 +110,18 @@ fn every_setting_of_a_scenario_is_documented() {
     };
     let scenario = Scenario::new("Defaults", 1, 3);
     let tables = scenario.tables().map(|(name, table)| {
-        let rows: String = table.settings().iter().map(row).collect();
+        let mut settings = table.settings();
+        if name == "cache" {
+            settings.extend(AddedConfig::default().settings());
+        }
+        let rows: String = settings.iter().map(row).collect();
         format!(
             "## `[{name}]`\n\n| setting | default | range | meaning |\n|---|---|---|---|\n{rows}"
         )
     });
-    let place = (
-        "<!-- Generated from Scenario::tables",
-        "<!-- End of the settings. -->",
-    );
     let text = tables.join("\n");
     assert!(!text.contains("level"), "`for_new_cluster` lacks a phrase");
-    check("docs/scenario-settings.md", place, &text);
+    check("reference/scenario-settings.md", "the settings", &text);
 }
 
 #[test]
@@ -120,7 +129,7 @@ fn every_command_is_documented() {
     let mut text = String::new();
     for family in COMMANDS.chunk_by(|one, next| one.family == next.family) {
         text += &format!(
-            "### {}\n\n| command | what it does | from level |\n|---|---|--:|\n",
+            "## {}\n\n| command | what it does | from level |\n|---|---|--:|\n",
             heading(family[0].family)
         );
         for row in family {
@@ -139,11 +148,7 @@ fn every_command_is_documented() {
         }
         text += "\n";
     }
-    let place = (
-        "<!-- Generated from core/redis/src/table.rs",
-        "<!-- End of the commands. -->",
-    );
-    check("docs/commands.md", place, &text[..text.len() - 1]);
+    check("reference/commands.md", "the commands", &text);
 }
 
 /// The level from which a client can use a command, and the later ones that its options need.
@@ -203,26 +208,73 @@ fn heading(family: Family) -> &'static str {
 fn every_lacking_command_is_documented() {
     let names = lacking_commands().map(|name| format!("`{}`", name.to_uppercase()));
     let text = Vec::from_iter(names).join(", ") + ".\n";
-    let place = (
-        "<!-- Generated from LACKING",
-        "<!-- End of the lacking commands. -->",
-    );
-    check("docs/commands.md", place, &text);
+    check("reference/commands.md", "the lacking commands", &text);
 }
 
 #[test]
-fn every_expectation_is_documented() {
-    let row = |field: &Field| {
-        let value = field.kind.example();
-        format!("| `{}` | {value} | {} |\n", field.name, field.about)
+fn every_field_of_a_scenario_is_documented() {
+    let page = "reference/scenario.md";
+    for table in [
+        "",
+        "expect",
+        "story",
+        "steps",
+        "exercise",
+        "questions",
+        "answer",
+    ] {
+        let fields = editing::fields_of(table).into_iter();
+        let items = fields.map(|(name, kind, about)| match name {
+            "actions" => item("`actions`", "a list of [actions](actions.md)", &about),
+            "own_actions" => item("`own_actions`", "a list of numbers", &about),
+            _ => item(&format!("`{name}`"), &value(kind), &about),
+        });
+        let part = if table.is_empty() { "the top" } else { table };
+        check(page, part, &String::from_iter(items));
+    }
+    let typed = "[[steps]]\nevent = ";
+    let (_, events) = editing::complete(typed, typed.len());
+    let events = Vec::from_iter(events.iter().map(|it| format!("`{}`", it.name)));
+    check(page, "the events", &events.join(", "));
+    let variables = RuleKind::ALL.iter().map(|rule| {
+        let rows = rule
+            .values()
+            .iter()
+            .map(|(name, about)| format!("`{name}` | {about}"));
+        table(&format!("variable of `{}` | meaning", rule.name()), rows)
+    });
+    check(page, "the variables", &String::from_iter(variables));
+}
+
+#[test]
+fn every_check_known_bug_and_mode_is_documented() {
+    let page = "reference/checks.md";
+    let checks =
+        Check::ALL.map(|it| format!("{} | {}{}", it.name(), it.says(), cited(it.source())));
+    check(page, "the checks", &table("check | what must hold", checks));
+    let bug = |it: &KnownBug| {
+        format!(
+            "`{}` | {}{}",
+            it.name(),
+            it.description(),
+            cited(it.source())
+        )
     };
-    let rows: String = Expect::described_fields().iter().map(row).collect();
-    let table = format!("| in `[expect]` | value | what must be true |\n|---|---|---|\n{rows}");
-    let place = (
-        "<!-- Generated from Expect",
-        "<!-- End of the expectations. -->",
-    );
-    check("docs/scenarios.md", place, &table);
+    let bugs = table("known bug | what goes wrong", KnownBug::ALL.iter().map(bug));
+    check(page, "the bugs", &bugs);
+    let mode = |it: &RunMode| format!("`{}` | {}", it.name(), it.description());
+    let modes = table("mode | what happens", RunMode::ALL.iter().map(mode));
+    check(page, "the modes", &modes);
+}
+
+#[test]
+fn every_check_of_a_trace_is_documented() {
+    let rows = trace::internal::Check::ALL.map(|it| {
+        let needs = Vec::from_iter(it.needs().iter().map(|field| field.name()));
+        format!("`{}` | `{}` | {}", it.id(), needs.join("`, `"), it.says())
+    });
+    let text = table("check | needs | what must hold", rows);
+    check("reference/test-raft.md", "the checks", &text);
 }
 
 #[test]
@@ -234,32 +286,24 @@ fn every_alert_is_documented() {
             cause.replace(&format!("`{name}`"), &format!("`{name}` ({value})"))
         };
         let cause = defaults.iter().fold(kind.cause(), with_default);
-        let severity = format!("{:?}", kind.severity()).to_lowercase();
-        format!(
-            "| `{}` | {severity} | {cause} | {} |\n",
-            kind.name(),
-            kind.advice()
-        )
+        let severity = format!("{:?}", kind.severity());
+        let (name, advice) = (kind.name(), kind.advice());
+        format!("## `{name}`\n\n**{severity}.** {cause}\n\n{advice}\n\n")
     };
-    let rows: String = AlertKind::ALL.iter().map(row).collect();
-    let table = format!("| alert | severity | cause | what to do |\n|---|---|---|---|\n{rows}");
-    let place = (
-        "<!-- Generated from AlertKind",
-        "<!-- End of the alerts. -->",
-    );
-    check("docs/operations.md", place, &table);
+    let text: String = AlertKind::ALL.iter().map(row).collect();
+    check("reference/alerts.md", "the alerts", &text);
 }
 
 #[test]
 fn the_manual_and_the_help_name_the_newest_level() {
     let (level, release) = (Level::NEWEST, Release::NEWEST);
-    let operations = include_str!("../../../docs/operations.md");
-    let levels = include_str!("../../../docs/levels.md");
-    let scenarios = include_str!("../../../docs/scenarios.md");
+    let upgrade = include_str!("../../../docs/operate/upgrade.md");
+    let levels = include_str!("../../../docs/reference/levels.md");
+    let scenarios = include_str!("../../../docs/experiment/scenarios.md");
     let setting = flotilla::settings::OWN.iter().find(|row| row.0 == "level");
     let (_, help) = setting.expect("it is a setting");
     for (text, before, expected) in [
-        (operations, "config set level ", format!("{level}\n")),
+        (upgrade, "config set level ", format!("{level}\n")),
         (levels, "the newest level, ", format!("{level},")),
         (levels, &format!("\n| {level} | "), release.to_string()),
         (scenarios, "flotilla = ", level.to_string()),
@@ -281,25 +325,9 @@ fn the_example_of_a_host_is_quoted() {
     // The comment above the code says what the document says.
     let (_, code) = code.split_once("\n\n").expect("code follows the comment");
     let (code, _) = code.split_once("\n#[test]").expect("a test runs it");
-    let place = (
-        "<!-- Quoted from core/replica/examples/three_servers.rs",
-        "<!-- End of three_servers.rs. -->",
+    check(
+        "contribute/host.md",
+        "the example",
+        &format!("```rust\n{code}```\n"),
     );
-    check("docs/host.md", place, &format!("```rust\n{code}```\n"));
-}
-
-fn line(row: &Row) -> String {
-    let Row {
-        id,
-        situation,
-        outcome,
-        explanation,
-        source,
-        ..
-    } = row;
-    let source = match *source {
-        "docs/storage.md" => String::new(),
-        other => format!(" ({other})"),
-    };
-    format!("| {id} | {situation} | {outcome} | {explanation}{source} |\n")
 }

@@ -1,6 +1,7 @@
 //! Runs the program as its users do.
 
 mod compare;
+mod documents;
 mod grade;
 mod inspect;
 mod summary;

@@ -16,11 +16,13 @@ mod comments;
 mod complete;
 mod cursor;
 mod items;
+mod reference;
 #[cfg(test)]
 mod tests;
 
 pub use comments::Comments;
 pub use complete::{Completion, complete};
+pub use reference::fields_of;
 
 /// The part of the text that an error is about, and the error without its place.
 #[must_use]
