@@ -19,6 +19,7 @@ mod command_line;
 #[path = "../common/mod.rs"]
 mod common;
 mod dev;
+mod documents;
 mod emergencies;
 mod eviction;
 mod examples;
@@ -52,4 +53,5 @@ mod settings;
 mod sockets;
 mod stalls;
 mod tools;
+mod tutorial;
 mod waiting;

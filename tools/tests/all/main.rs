@@ -2,6 +2,7 @@
 
 mod command_line;
 mod compare;
+mod documents;
 mod grade;
 mod inspect;
 mod run;
