@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vite';
+import { REPOSITORY } from './manual/address.ts';
 import { site, WORKER_ENTRY, withoutPolicy } from './offline/site.ts';
 
 export default defineConfig({
@@ -9,7 +10,10 @@ export default defineConfig({
   // The site works from any folder of any static file server.
   base: './',
   plugins: [svelte(), withoutPolicy(), site()],
-  define: { CORE_SIZE: statSync(new URL('src/wasm/flotilla_web_bg.wasm', import.meta.url)).size },
+  define: {
+    CORE_SIZE: statSync(new URL('src/wasm/flotilla_web_bg.wasm', import.meta.url)).size,
+    REPOSITORY: JSON.stringify(REPOSITORY),
+  },
   build: {
     outDir: '../dist',
     emptyOutDir: true,

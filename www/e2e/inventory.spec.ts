@@ -30,6 +30,8 @@ const FUNCTIONS: Record<string, string> = {
   'start over': 'Start over',
   dark: 'Theme',
   shortcuts: 'Keys and shapes',
+  docs: 'Manual',
+  github: 'Source code',
   // Time.
   play: 'Play or pause',
   'event back': 'One event back',

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Browser, type Page, test } from '@playwright/test';
 import UPNG from 'upng-js';
+import { HEIGHT } from '../src/share/frame';
 import {
   card,
   command,
@@ -131,6 +132,30 @@ for (const [name, arrive] of Object.entries(GUIDE)) {
     // Panels and views load their code when they are first shown.
     await page.waitForTimeout(300);
     await page.screenshot({ path: `../docs/guide-${name}.png` });
+    await page.close();
+  });
+}
+
+/** On GitHub, a picture stands in for each story of a chapter. It shows this step. */
+const STORIES = {
+  'story-write': 4,
+  'story-crash': 3,
+  'story-conflict': 4,
+  'two-data-centers': 4,
+  'story-catch-up': 3,
+  'story-reconcile': 3,
+  'story-read': 4,
+  'paused-lock-holder': 3,
+};
+
+for (const [id, step] of Object.entries(STORIES)) {
+  test(`docs, chapter with ${id}`, async ({ browser }) => {
+    const viewport = { width: 720, height: HEIGHT.story };
+    const page = await browser.newPage({ viewport, reducedMotion: 'reduce' });
+    await page.goto(`?embed&scenario=${id}&step=${step}`);
+    await page.getByText(`step ${step} of`).waitFor();
+    await settled(page);
+    await page.screenshot({ path: `../docs/how/${id}.png` });
     await page.close();
   });
 }

@@ -17,7 +17,8 @@ export function seal(folder: string): void {
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1))
     .map((path) => path.replaceAll('\\', '/'))
-    .filter((path) => path !== WORKER)
+    // The manual is large, and most visitors of the page never open it.
+    .filter((path) => path !== WORKER && !path.startsWith('docs/'))
     .sort();
   const digest = (content: string | Buffer): string =>
     createHash('sha256').update(content).digest('hex');

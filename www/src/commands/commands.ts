@@ -42,6 +42,7 @@ import Undo from '@lucide/svelte/icons/undo-2';
 import Zap from '@lucide/svelte/icons/zap';
 import ZoomIn from '@lucide/svelte/icons/zoom-in';
 import ZoomOut from '@lucide/svelte/icons/zoom-out';
+import { MANUAL, sourceCode } from '../app/outside';
 import type { Page } from '../app/page.svelte';
 import type { PanelId } from '../app/panel-state.svelte';
 import { VIEWS } from '../app/views.svelte';
@@ -534,6 +535,20 @@ export const COMMANDS: readonly Command[] = [
     run: (page) => page.theme.next(),
   },
   {
+    id: 'manual',
+    name: 'Manual',
+    icon: BookOpen,
+    keywords: 'help docs documentation how it works',
+    run: () => window.open(MANUAL, '_blank', 'noopener'),
+  },
+  {
+    id: 'source-code',
+    name: 'Source code',
+    icon: FileCode,
+    keywords: 'repository github',
+    run: () => window.open(sourceCode(), '_blank', 'noopener'),
+  },
+  {
     id: 'help',
     name: 'Keys and shapes',
     icon: Keyboard,
@@ -584,6 +599,7 @@ const OF_TRACES: readonly string[] = [
   ...['next-on-server', 'previous-on-server', 'skip-idle', 'slower', 'faster', 'fastest'],
   ...['zoom-in', 'zoom-out', 'show-all', 'why', 'events', 'checks', 'messages', 'logs'],
   ...['view-cluster', 'view-sequence', 'next-view', 'present', 'theme', 'help'],
+  ...['manual', 'source-code'],
 ];
 
 /** In a recording, the key of a command that is not offered says what to do instead. */

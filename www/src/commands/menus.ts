@@ -127,7 +127,7 @@ export function moreMenu(page: Page): MenuEntry[] {
     'line',
     ...(small ? [] : items(page, 'present')),
     { ...item(page, 'theme'), name: `Theme: ${page.theme.theme}` },
-    item(page, 'help'),
+    ...items(page, 'help', 'manual', 'source-code'),
     ...(small && page.views.shown === 'sequence'
       ? [{ heading: 'Sequence' }, ...sequenceItems(page)]
       : []),

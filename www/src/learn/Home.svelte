@@ -4,6 +4,7 @@ import Check from '@lucide/svelte/icons/check';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import Play from '@lucide/svelte/icons/play';
 import { onMount } from 'svelte';
+import { MANUAL } from '../app/outside';
 import { getPage } from '../app/page.svelte';
 import { CLUSTER_SIZES } from '../commands/commands';
 import ExerciseCards from '../exercises/ExerciseCards.svelte';
@@ -98,7 +99,7 @@ const openedForScenarios = page.allScenarios;
     <h2 class="headline">See how a cluster agrees.</h2>
     <p class="soft">
       A replicated cache runs in this page: real consensus, storage and recovery, on a simulated
-      network that you control.
+      network that you control. <a href={MANUAL}>The manual</a> explains how it works.
     </p>
     <button class="solid" onclick={panel.clear}>
       <Play /> <span>Continue: {page.title}</span>
@@ -272,6 +273,10 @@ const openedForScenarios = page.allScenarios;
 .intro p {
   max-width: 620px;
   font-size: 17px;
+}
+.intro a {
+  color: var(--ink);
+  text-underline-offset: 3px;
 }
 .intro .solid {
   flex: 0 1 auto;

@@ -1,43 +1,20 @@
-/** Light or dark. */
-export type Theme = 'system' | 'light' | 'dark';
-
-const KEY = 'flotilla.theme';
-const ORDER: Theme[] = ['system', 'light', 'dark'];
+import { nextTheme, showTheme, storedTheme, type Theme, themeNamed } from './theme-setting';
 
 export class ThemeChoice {
-  theme: Theme = $state(stored());
+  theme: Theme = $state(storedTheme());
 
   constructor() {
-    this.#show();
+    showTheme(this.theme);
   }
 
   next(): void {
-    this.theme = ORDER[(ORDER.indexOf(this.theme) + 1) % ORDER.length] ?? 'system';
-    this.#show();
-    try {
-      localStorage.setItem(KEY, this.theme);
-    } catch {
-      // Without storage the choice lasts as long as the page.
-    }
+    this.theme = nextTheme(this.theme);
+    showTheme(this.theme);
   }
 
   /** For a frame, whose article decides. It is not stored, and the reader's choice in the full page doesn't count. */
   showOnce(name: string | null): void {
-    this.theme = ORDER.find((theme) => theme === name) ?? 'system';
-    this.#show();
-  }
-
-  #show(): void {
-    const root = document.documentElement;
-    if (this.theme === 'system') delete root.dataset.theme;
-    else root.dataset.theme = this.theme;
-  }
-}
-
-function stored(): Theme {
-  try {
-    return ORDER.find((theme) => theme === localStorage.getItem(KEY)) ?? 'system';
-  } catch {
-    return 'system';
+    this.theme = themeNamed(name);
+    showTheme(this.theme);
   }
 }

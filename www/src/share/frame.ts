@@ -1,5 +1,5 @@
 /** In pixels. A frame can't change its own size, so a story's has room for its longest step on a phone. */
-const HEIGHT = { story: 640, run: 480 };
+export const HEIGHT = { story: 640, run: 480 };
 const STYLE =
   'box-sizing: border-box; max-width: 1000px; border: 1px solid #8885; border-radius: 12px';
 

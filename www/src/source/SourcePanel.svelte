@@ -1,4 +1,5 @@
 <script lang="ts">
+import { sourceLine } from '../app/outside';
 import { getPage } from '../app/page.svelte';
 import type { QuotedLine } from '../core/core';
 import type { RuleName } from '../rules/texts';
@@ -7,6 +8,7 @@ import PanelHeader from '../ui/PanelHeader.svelte';
 import Words from '../ui/Words.svelte';
 import BugOutcome from './BugOutcome.svelte';
 import { fileOf, RAFT_RULES, RECOVERY, titleOf } from './catalogue';
+import { chapterOf } from './chapters';
 import Listing from './Listing.svelte';
 
 /** The source of a rule, with the lines that decided an event. */
@@ -50,7 +52,10 @@ function write(name: RuleName): void {
       {#if event}
         <p><Words text={event.caption} /></p>
       {/if}
-      <p class="soft small">{origin}</p>
+      <p class="soft small">
+        {origin}
+        <a href={chapterOf(rule)} target="_blank" rel="noopener">Read why in the manual.</a>
+      </p>
     </div>
     {#if decision?.remark}
       <p class="small" data-remark>{decision.remark}</p>
@@ -62,7 +67,13 @@ function write(name: RuleName): void {
         <Listing {lines} {decision} />
       {/key}
       <p class="soft small">
-        <span translate="no">{fileOf(rule).path}:{lines[0]?.number}</span>
+        <a
+          translate="no"
+          href={sourceLine(fileOf(rule).path, lines[0]?.number)}
+          target="_blank"
+          rel="noopener"
+          >{fileOf(rule).path}:{lines[0]?.number}</a
+        >
         ·
         {rule === RECOVERY
           ? 'A row has a case and its outcome, what was found, why that outcome is right, and a source.'
@@ -106,6 +117,10 @@ function write(name: RuleName): void {
 }
 footer {
   padding: 10px 20px 14px;
+}
+a {
+  color: inherit;
+  text-underline-offset: 3px;
 }
 p {
   max-width: none;

@@ -1,0 +1,90 @@
+/** The manual beside the page. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { ROOT } from '../manual/address';
+import { ENTRIES } from '../manual/contents';
+import { RAFT_RULES, RECOVERY } from '../src/source/catalogue';
+import { chapterOf } from '../src/source/chapters';
+import { alone, command, expect, loud, open } from './cluster';
+
+const SITE = pathToFileURL(join(ROOT, 'dist/'));
+
+/** The file behind each parameter of the page's address. */
+const OPENED: Record<string, string> = {
+  scenario: 'tests/scenarios/*.toml',
+  lesson: 'www/src/lessons/*.ts',
+  exercise: 'www/src/exercises/files/*.toml',
+};
+
+function exists(link: URL): boolean {
+  if (link.protocol !== 'file:') return true;
+  if (!existsSync(link)) return false;
+  if (link.pathname !== SITE.pathname) {
+    const anchor = decodeURIComponent(link.hash.slice(1));
+    return anchor === '' || readFileSync(link, 'utf8').includes(` id="${anchor}"`);
+  }
+  return [...link.searchParams].every(([name, id]) =>
+    existsSync(join(ROOT, OPENED[name]?.replace('*', id) ?? '')),
+  );
+}
+
+loud('every link, anchor and picture of the manual exists', () => {
+  const broken = ENTRIES.flatMap(({ file, path }) => {
+    const page = new URL(`docs/${path}`, SITE);
+    const tags = readFileSync(page, 'utf8').replaceAll('&amp;', '&');
+    return [...tags.matchAll(/ (href|src|data-file)="(.*?)"/g)]
+      .filter(([, kind, link = '']) =>
+        kind === 'data-file' ? !existsSync(join(ROOT, link)) : !exists(new URL(link, page)),
+      )
+      .map(([, , link]) => `${file}: ${link}`);
+  });
+  expect(broken).toEqual([]);
+});
+
+loud('the contents list every page, and every rule has a chapter', () => {
+  const unlisted = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
+    .map((name) => `docs/${name.replaceAll('\\', '/')}`)
+    .filter((name) => name.endsWith('.md') && !ENTRIES.some(({ file }) => file === name));
+  expect(unlisted).toEqual(['docs/SUMMARY.md']);
+  const rules = [...Object.keys(RAFT_RULES), RECOVERY];
+  expect(rules.filter((rule) => !exists(new URL(chapterOf(rule), SITE)))).toEqual([]);
+});
+
+loud('the offline cache leaves the manual out', () => {
+  const worker = readFileSync(new URL('sw.js', SITE), 'utf8');
+  expect(worker).toContain('"index.html"');
+  expect(worker).not.toContain('"docs/');
+});
+
+alone(
+  'a rule leads to its chapter, whose story is live and follows the theme',
+  async ({ page }) => {
+    await open(page);
+    await command(page, 'The rule for a vote');
+    const opened = page.context().waitForEvent('page');
+    await page.getByRole('link', { name: 'Read why' }).click();
+    const chapter = await opened;
+    await expect(chapter.getByRole('heading', { name: 'The rule for a vote' })).toBeInViewport();
+    await chapter.locator('iframe').scrollIntoViewIfNeeded();
+    const story = chapter.frameLocator('iframe');
+    await story.getByRole('button', { name: 'Next' }).click();
+    await expect(story.getByText(/step 2 of/i)).toBeVisible();
+    await chapter.getByRole('button', { name: 'Theme' }).dblclick();
+    await expect(story.locator('html')).toHaveAttribute('data-theme', 'dark');
+  },
+);
+
+alone('on a phone, a search leads to a section, and that to what breaks', async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.goto('docs/');
+  await page.getByRole('button', { name: 'Contents and search' }).click();
+  await page.getByRole('searchbox').fill('<qqqq>');
+  await expect(page.getByRole('status')).toHaveText('Nothing found for "<qqqq>".');
+  await page.getByRole('searchbox').fill('a snapshot of another clus');
+  await page.keyboard.press('Enter');
+  await expect(page).toHaveURL(/how\/snapshots.html#a-snapshot-of-another-cluster$/);
+  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+  await page.getByRole('link', { name: 'Watch that happen' }).first().click();
+  await expect(page.getByRole('button', { name: 'Check failed' })).toBeVisible();
+});

@@ -1,0 +1,15 @@
+/** Where the project is published. `cargo xtask address` writes that into the workspace's manifest. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+export const ROOT = join(import.meta.dirname, '../..');
+
+const manifest = readFileSync(join(ROOT, 'Cargo.toml'), 'utf8');
+const setting = (name: string): string =>
+  new RegExp(`^${name} = "(.*)"`, 'm').exec(manifest)?.[1] ?? '';
+
+/** Empty until it is set. */
+export const REPOSITORY = setting('repository');
+
+/** How links to the page begin in Markdown, where a relative one would lead nowhere on GitHub. */
+export const PLAYGROUND = [setting('homepage'), 'http://localhost:7878/'].filter(Boolean);

@@ -1,0 +1,41 @@
+/** What the manual does in the browser: the theme, live stories and search. It can be read without them. */
+import '../src/style/tokens.css';
+import './style.css';
+import { nextTheme, showTheme, storedTheme } from '../src/session/theme-setting.ts';
+import { HEIGHT } from '../src/share/frame.ts';
+import { offerSearch } from './search.ts';
+
+let theme = storedTheme();
+showTheme(theme);
+
+/** On GitHub, a story is a picture inside a link. */
+function embedStories(): void {
+  const links = 'main p > a[href*="../?scenario="]:has(> img)';
+  for (const link of document.querySelectorAll<HTMLAnchorElement>(links)) {
+    const frame = document.createElement('iframe');
+    frame.title = link.querySelector('img')?.alt ?? '';
+    frame.height = `${HEIGHT.story}`;
+    frame.src = `${link.href}&embed&theme=${theme}`;
+    link.replaceWith(frame);
+  }
+}
+
+function offerThemes(button: Element): void {
+  button.textContent = `Theme: ${theme}`;
+  button.addEventListener('click', () => {
+    theme = nextTheme(theme);
+    button.textContent = `Theme: ${theme}`;
+    showTheme(theme);
+    for (const { contentDocument } of document.querySelectorAll('iframe'))
+      if (contentDocument) showTheme(theme, contentDocument);
+  });
+}
+
+document.addEventListener('DOMContentLoaded', () => {
+  const menu = document.querySelector('nav');
+  const button = menu?.querySelector('button');
+  if (!menu || !button) throw new Error('page.njk has no menu');
+  embedStories();
+  offerThemes(button);
+  offerSearch(menu);
+});

@@ -1,0 +1,100 @@
+/** Searches the manual in the browser. Its text is loaded when the reader begins to type. */
+import MiniSearch, { type SearchResult } from 'minisearch';
+
+export interface Section {
+  /** Its address, from the root of the manual. */
+  id: string;
+  /** The page of a section, or the part of a page. */
+  parent: string;
+  heading: string;
+  text: string;
+}
+
+const MAX_RESULTS = 20;
+const root = document.documentElement.dataset.root;
+
+async function load(): Promise<MiniSearch<Section>> {
+  const fields = ['heading', 'parent', 'text'];
+  const index = new MiniSearch<Section>({
+    fields,
+    storeFields: fields,
+    tokenize: (text) => text.split(/[^\p{L}\p{N}]+/u),
+    searchOptions: { boost: { heading: 3 }, prefix: true },
+  });
+  index.addAll(await (await fetch(`${root}search.json`)).json());
+  return index;
+}
+
+function find(index: MiniSearch<Section>, query: string): SearchResult[] {
+  const all = index.search(query, { combineWith: 'AND' });
+  if (all.length === 0) return index.search(query, { fuzzy: 0.2 });
+  // A name such as `no-leader` consists of common words, so sections that have it whole come first.
+  const hasWhole = ({ heading, text }: SearchResult): number =>
+    Number(`${heading} ${text}`.toLowerCase().includes(query));
+  return all.sort((one, other) => hasWhole(other) - hasWhole(one));
+}
+
+function element<Tag extends keyof HTMLElementTagNameMap>(tag: Tag, ...content: (Node | string)[]) {
+  const made = document.createElement(tag);
+  made.append(...content);
+  return made;
+}
+
+/** The words around the first of `terms` that the text has. */
+function excerpt(text: string, terms: string[]): HTMLElement {
+  const lower = text.toLowerCase();
+  const term = terms.find((one) => lower.includes(one)) ?? '';
+  const start = lower.indexOf(term);
+  const end = start + term.length;
+  const before = text.slice(text.lastIndexOf(' ', start - 20) + 1, start);
+  const mark = element('mark', text.slice(start, end));
+  return element(
+    'span',
+    before.length < start ? '…' : '',
+    before,
+    mark,
+    text.slice(end, end + 200),
+  );
+}
+
+function row({ id, parent, heading, text, terms }: SearchResult, query: string): HTMLElement {
+  const found = excerpt(text, [query, ...terms]);
+  const link = element('a', element('small', parent), element('b', heading), found);
+  link.href = root + id;
+  return element('li', link);
+}
+
+export function offerSearch(menu: HTMLElement): void {
+  const field = menu.querySelector('input');
+  const status = menu.querySelector('p');
+  const list = menu.querySelector('ol');
+  if (!field || !status || !list) throw new Error('page.njk has no search');
+  let loading: Promise<MiniSearch<Section>> | undefined;
+
+  const show = async (): Promise<void> => {
+    try {
+      loading ??= load();
+      const index = await loading;
+      const query = field.value.trim().toLowerCase();
+      const found = find(index, query).slice(0, MAX_RESULTS);
+      list.replaceChildren(...found.map((one) => row(one, query)));
+      status.textContent = query && found.length === 0 ? `Nothing found for "${field.value}".` : '';
+    } catch {
+      loading = undefined;
+      status.textContent = "The search didn't load. Check your connection, and type again.";
+    }
+  };
+  field.addEventListener('input', show);
+  field.addEventListener('keydown', ({ key }) => {
+    if (key === 'Enter') void show().then(() => list.querySelector('a')?.click());
+  });
+  // On a phone, the menu would cover a result that is on this very page.
+  list.addEventListener('click', () => menu.togglePopover(false));
+  document.addEventListener('keydown', (event) => {
+    if (event.key !== 'k' || !(event.ctrlKey || event.metaKey)) return;
+    event.preventDefault();
+    if (menu.offsetWidth === 0) menu.showPopover();
+    field.select();
+    field.focus();
+  });
+}

@@ -1,0 +1,83 @@
+/**
+ * Builds the manual: Vite makes its script and styles, and Eleventy its pages. All links are relative, so it works
+ * under any path. It is a build of its own, so that the page loads none of it.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import Eleventy, { type Config } from '@11ty/eleventy';
+import { defineConfig } from 'vite';
+import { REPOSITORY, ROOT } from './address.ts';
+import { ENTRIES, PARTS } from './contents.ts';
+import { markdown, type Place } from './markdown.ts';
+import type { Section } from './search.ts';
+
+const OUTPUT = '../dist/docs';
+
+interface Rendered {
+  data: Place;
+  content: string;
+}
+
+const plain = (html: string): string =>
+  markdown.utils.unescapeAll(html.replaceAll(/<[^>]*>/g, '').replaceAll(/\s+/g, ' ')).trim();
+
+function sections({ data: { entry }, content }: Rendered): Section[] {
+  const all = content.matchAll(/<h(\d) id="(.*?)">(.*?)<\/h\d>(.*?)(?=<h\d id=|$)/gs);
+  return Array.from(all, ([, level, anchor, heading = '', text = '']) => ({
+    id: level === '1' ? entry.path : `${entry.path}#${anchor}`,
+    parent: level === '1' ? entry.part : entry.title,
+    heading: plain(heading),
+    text: plain(text),
+  }));
+}
+
+function config(eleventy: Config): void {
+  eleventy.setLibrary('md', markdown);
+  eleventy.addPassthroughCopy({ '../docs': '.' }, { filter: ['**/*.png', '**/*.svg'] });
+  for (const [at, entry] of ENTRIES.entries()) {
+    eleventy.addTemplate(entry.file, readFileSync(join(ROOT, entry.file), 'utf8'), {
+      layout: 'page.njk',
+      permalink: entry.path,
+      tags: 'pages',
+      // Otherwise braces in an example would be read as a template.
+      templateEngineOverride: 'md',
+      entry,
+      root: '../'.repeat(entry.path.split('/').length - 1),
+      previous: ENTRIES[at - 1],
+      next: ENTRIES[at + 1],
+      parts: PARTS,
+      repository: REPOSITORY,
+    });
+  }
+  const render = ({ collections }: { collections: { pages: Rendered[] } }): string =>
+    JSON.stringify(collections.pages.flatMap(sections));
+  eleventy.addTemplate(
+    'search.11ty.js',
+    { render },
+    { permalink: 'search.json', eleventyImport: { collections: ['pages'] } },
+  );
+}
+
+export default defineConfig({
+  base: './',
+  publicDir: false,
+  plugins: [
+    {
+      name: 'flotilla-manual',
+      async writeBundle() {
+        await new Eleventy('manual', OUTPUT, { quietMode: true, config }).write();
+      },
+    },
+  ],
+  build: {
+    outDir: OUTPUT,
+    emptyOutDir: true,
+    target: 'es2022',
+    cssCodeSplit: false,
+    rolldownOptions: {
+      input: 'manual/main.ts',
+      // Unlike a module, it runs before the first paint, which so has the reader's theme.
+      output: { format: 'iife', entryFileNames: 'main.js', assetFileNames: '[name][extname]' },
+    },
+  },
+});

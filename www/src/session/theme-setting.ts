@@ -1,0 +1,32 @@
+/** Light or dark. The page and the manual share the reader's choice. */
+export type Theme = 'system' | 'light' | 'dark';
+
+const KEY = 'flotilla.theme';
+const ORDER: Theme[] = ['system', 'light', 'dark'];
+
+export const themeNamed = (name: string | null): Theme =>
+  ORDER.find((theme) => theme === name) ?? 'system';
+
+export function storedTheme(): Theme {
+  try {
+    return themeNamed(localStorage.getItem(KEY));
+  } catch {
+    return 'system';
+  }
+}
+
+/** Also stores it. */
+export function nextTheme(theme: Theme): Theme {
+  const next = ORDER[ORDER.indexOf(theme) + 1] ?? 'system';
+  try {
+    localStorage.setItem(KEY, next);
+  } catch {
+    // Without storage the choice lasts as long as the page.
+  }
+  return next;
+}
+
+export function showTheme(theme: Theme, { documentElement: root } = document): void {
+  if (theme === 'system') delete root.dataset.theme;
+  else root.dataset.theme = theme;
+}
