@@ -15,6 +15,7 @@ mod frames;
 mod golden;
 mod lessons;
 mod practice;
+mod quotations;
 mod recorded;
 mod released;
 mod rolling_restart;
