@@ -12,11 +12,15 @@ use std::{env, fs, io};
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 /// What `cargo xtask build` reads of the repository. Cargo needs all members of the workspace.
-const SOURCE: [&str; 10] = [
+const SOURCE: [&str; 14] = [
+    "ARCHITECTURE.md",
+    "CHANGELOG.md",
     "Cargo.toml",
     "Cargo.lock",
     ".cargo",
     "core",
+    "deploy",
+    "docs",
     "server",
     "tests",
     "tools",

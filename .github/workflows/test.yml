@@ -112,6 +112,7 @@ jobs:
             kill -0 $!
             sleep 1
           done
+          curl --silent --show-error --fail --output /dev/null http://127.0.0.1:7878/docs/
       - name: flotilla dev takes a write
         timeout-minutes: 5
         run: |

@@ -115,7 +115,7 @@ pub struct SweepArgs {
     #[arg(long, value_name = "DIR", default_value = "failures")]
     pub out: PathBuf,
     /// The page's address, for the link to the failure
-    #[arg(long, value_name = "URL", default_value = "http://localhost:7878/")]
+    #[arg(long, value_name = "URL", default_value = crate::address::page())]
     pub page: String,
 }
 
@@ -199,7 +199,7 @@ pub struct CompareArgs {
     #[arg(long, value_name = "J")]
     pub jobs: Option<NonZeroUsize>,
     /// The page's address, for the link to the comparison
-    #[arg(long, value_name = "URL", default_value = "http://localhost:7878/")]
+    #[arg(long, value_name = "URL", default_value = crate::address::page())]
     pub page: String,
 }
 

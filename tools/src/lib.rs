@@ -9,6 +9,7 @@
 //!
 //! Print with the macros of `anstream`: those of `std` panic when a pipe is closed, as by `head`.
 
+mod address;
 mod check_history;
 mod cli;
 mod compare;

@@ -1,5 +1,6 @@
 //! `cargo xtask COMMAND`: everything that people and continuous integration run.
 
+mod address;
 mod background;
 mod files;
 mod install;
@@ -41,7 +42,10 @@ Usage: cargo xtask COMMAND
                     external, sweep, wasm-node, wasm-browser, wasm-size, page-check, page-e2e
     --shard I/N     Of the stage page-e2e, only part I of N
   packages        Print the Debian or Ubuntu packages that `test` needs and this machine lacks
-  build           Write the site for publishing to dist/
+  build           Write the page and the manual for publishing to dist/
+  address REPOSITORY
+                  Set where the project is published, such as https://github.com/OWNER/NAME
+    --site ADDRESS  Where its site is (without it: on GitHub Pages)
 
   run FILE        Run a scenario file and print what happens
   sweep           Try random runs until a check fails, then shrink that run
@@ -221,6 +225,15 @@ fn run() -> Result<()> {
             require(&[&NODE])?;
             site::build(sh, "page")
         }),
+        "address" => {
+            let site: Option<String> = args.opt_value_from_str("--site")?;
+            let repository: Option<String> = args.opt_free_from_str()?;
+            match repository {
+                Some(flag) if flag == "-h" || flag == "--help" => Box::new(help),
+                Some(to) => Box::new(move |sh| address::run(sh, &to, site.as_deref())),
+                None => bail!("name the repository, as in https://github.com/OWNER/NAME"),
+            }
+        }
         "fuzz" => {
             let seconds: u32 = args.opt_value_from_str("--seconds")?.unwrap_or(30);
             let target: Option<String> = args.opt_free_from_str()?;
@@ -339,7 +352,13 @@ fn bench(sh: &Shell) -> Result<()> {
 
 fn bless(sh: &Shell) -> Result<()> {
     let tests = ["--test", "all", "--lib"];
-    let modules = ["golden::", "consensus::", "documents::", "mutants::"];
+    let modules = [
+        "golden::",
+        "consensus::",
+        "documents::",
+        "mutants::",
+        "quotations::",
+    ];
     cmd!(sh, "cargo test --locked {tests...} -- {modules...}")
         .env("UPDATE_EXPECT", "1")
         .env("UPDATE_GOLDENFILES", "1")

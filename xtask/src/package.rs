@@ -4,13 +4,15 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
 use crate::running::{Running, ask, ask_redis, free_port};
 use crate::{files, site};
 
 const SERVER: &str = "flotilla";
+/// On crates.io, `flotilla` and `flotilla-raft` belong to other projects. So all packages begin with this instead.
+const PUBLISHED: &str = "flotilla-server";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The build script of the server looks for the page there.
 const PAGE: &str = "server/page";
@@ -18,20 +20,9 @@ const PAGE: &str = "server/page";
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     // Keeps the compiled dependencies for the next run.
     let target = sh.current_dir().join("target/packaged");
-    let names = needed(sh)?;
-    let packages = names.iter().flat_map(|name| ["--package", name]);
-    // `install` compiles the packages, so cargo need not.
-    let flags = ["--locked", "--allow-dirty", "--no-verify", "--target-dir"];
     site::build(sh, "page")?;
-    sh.remove_path(PAGE)?;
-    for file in files::below(&sh.current_dir().join("dist"))? {
-        let content = sh.read_binary_file(format!("dist/{file}"))?;
-        sh.write_file(format!("{PAGE}/{file}"), content)?;
-    }
-    let packaged = cmd!(sh, "cargo package {packages...} {flags...} {target}").run();
-    // Otherwise every later build in this clone would have this page.
-    sh.remove_path(PAGE)?;
-    packaged?;
+    let copy = target.join("source");
+    let names = pack(sh, &copy, &target)?;
     let index = sh.read_file("dist/index.html")?;
 
     let outside = sh.create_temp_dir()?;
@@ -41,16 +32,86 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     try_play(&program, &index)?;
     let (count, folder) = (names.len(), target.join("package"));
     println!(
-        "Installed from the {count} packages in {}, `flotilla dev` answered SET and GET, and `flotilla play` served the page.",
+        "Installed from the {count} packages in {}, `flotilla dev` answered SET and GET, and `flotilla play` served the page and the manual.",
         folder.display()
     );
+    println!(
+        "To upload them to crates.io:\n\n    cargo publish --allow-dirty --manifest-path \"{}\" -p {}",
+        copy.join("Cargo.toml").display(),
+        names.join(" -p ")
+    );
     Ok(())
+}
+
+/// Packs a copy of the workspace, in which the server has the built page. Returns the names of the packages.
+fn pack(sh: &Shell, copy: &Path, target: &Path) -> Result<Vec<String>> {
+    sh.remove_path(copy)?;
+    for (from, to) in [("core", "core"), ("server", "server"), ("dist", PAGE)] {
+        for file in files::below(&sh.current_dir().join(from))? {
+            let content = sh.read_binary_file(format!("{from}/{file}"))?;
+            sh.write_file(copy.join(to).join(file), content)?;
+        }
+    }
+    for file in ["Cargo.lock", "Cargo.toml", "README.md"] {
+        sh.copy_file(file, copy)?;
+    }
+    let _in_copy = sh.push_dir(copy);
+    let members = "[workspace]\nresolver = \"3\"\nmembers = [\"server\"]\n";
+    let workspace = replace_table(&sh.read_file("Cargo.toml")?, "[workspace]", members)?;
+    sh.write_file("Cargo.toml", workspace)?;
+    // The server's tests need the rest of the workspace. Its program would be named after the package.
+    let program = format!("[[bin]]\nname = \"{SERVER}\"\npath = \"src/main.rs\"\n");
+    let server = sh.read_file("server/Cargo.toml")?;
+    let server = replace_table(&server, "[dev-dependencies]", &program)?;
+    sh.write_file("server/Cargo.toml", server)?;
+    for file in files::below(copy)? {
+        if file.ends_with("Cargo.toml") {
+            sh.write_file(&file, renamed(&sh.read_file(&file)?))?;
+        }
+    }
+    // Enters the new names in the lock file. All other versions stay.
+    cmd!(sh, "cargo update --workspace --quiet").run()?;
+
+    let names = needed(sh)?;
+    let packages = names.iter().flat_map(|name| ["--package", name]);
+    // `install` compiles the packages, so cargo need not.
+    let flags = ["--locked", "--allow-dirty", "--no-verify", "--target-dir"];
+    cmd!(sh, "cargo package {packages...} {flags...} {target}").run()?;
+    Ok(names)
+}
+
+/// Gives a manifest's package, and those that the workspace lists, their published names. Libraries keep theirs, so
+/// no source changes.
+fn renamed(manifest: &str) -> String {
+    let published = |name: &str| name.replacen(SERVER, PUBLISHED, 1);
+    let (mut text, mut library) = (String::new(), String::new());
+    for line in manifest.lines() {
+        text += &match line.split_once(" = ") {
+            Some(("name", name)) if name.contains(SERVER) && library.is_empty() => {
+                library = format!("\n[lib]\nname = {}\n", name.replace('-', "_"));
+                published(line)
+            }
+            Some((name, rest)) if name.starts_with(SERVER) && rest.starts_with("{ path") => {
+                line.replacen('{', &format!("{{ package = \"{}\",", published(name)), 1)
+            }
+            _ => line.into(),
+        };
+        text += "\n";
+    }
+    text + &library
+}
+
+fn replace_table(manifest: &str, header: &str, with: &str) -> Result<String> {
+    let parts = manifest.split_once(header);
+    let (before, rest) = parts.with_context(|| format!("a manifest lacks {header}"))?;
+    let after = rest.find("\n[").map_or("", |next| &rest[next..]);
+    Ok(format!("{before}{with}{after}"))
 }
 
 /// The server and the crates of the workspace that it needs.
 fn needed(sh: &Shell) -> Result<Vec<String>> {
     let flags = ["--edges", "normal,build", "--prefix", "none"];
-    let tree = cmd!(sh, "cargo tree --locked --package {SERVER} {flags...}").read()?;
+    let tree = cmd!(sh, "cargo tree --locked --package {PUBLISHED} {flags...}").read()?;
     let names = tree.lines().filter_map(|line| line.split(' ').next());
     let own = names.filter(|name| name.starts_with(SERVER));
     let mut own: Vec<String> = own.map(str::to_owned).collect();
@@ -71,12 +132,12 @@ fn install(sh: &Shell, names: &[String], target: &Path) -> Result<PathBuf> {
             let has_it = sh.path_exists(Path::new(&folder).join(file));
             ensure!(has_it, "the package {name} lacks {file}");
         }
-        if name != SERVER {
+        if name != PUBLISHED {
             config += &format!("{name} = {{ path = \"{folder}\" }}\n");
         }
     }
     sh.write_file(".cargo/config.toml", config)?;
-    let server = format!("{SERVER}-{VERSION}");
+    let server = format!("{PUBLISHED}-{VERSION}");
     // Enters the unpacked crates in the lock file. All other versions stay as they were packaged.
     cmd!(
         sh,
@@ -106,5 +167,6 @@ fn try_play(program: &Path, index: &str) -> Result<()> {
     command.args(["play", "--no-open", "--port", &port.to_string()]);
     let play = Running::start(command)?;
     play.wait_for("The page is at")?;
+    ask(port, "GET /docs/ HTTP/1.0\r\n\r\n", "How it works")?;
     ask(port, "GET / HTTP/1.0\r\n\r\n", index)
 }

@@ -61,7 +61,7 @@ impl Page {
     }
 
     pub fn file<B>(&self, request: &Request<B>) -> Answer {
-        let file = self.0.get(path_of(request));
+        let file = self.0.get(&path_of(request));
         let file = file.filter(|_| request.method() == Method::GET).cloned();
         file.ok_or((StatusCode::NOT_FOUND, "there is no such file".into()))
     }
@@ -77,7 +77,7 @@ pub async fn serve<F: Future<Output = Answer> + Send + 'static>(
         let place = Arc::clone(&places).acquire_owned().await;
         let ((socket, _), answer) = (accept::next(&listener, "a browser").await, answer.clone());
         let service =
-            service_fn(move |request| respond(content_type(path_of(&request)), answer(request)));
+            service_fn(move |request| respond(content_type(&path_of(&request)), answer(request)));
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())
             .serve_connection(TokioIo::new(socket), service);
@@ -101,10 +101,10 @@ async fn respond(
         .body(body.into())
 }
 
-fn path_of<B>(request: &Request<B>) -> &str {
+fn path_of<B>(request: &Request<B>) -> String {
     match request.uri().path() {
-        "/" => "/index.html",
-        path => path,
+        folder if folder.ends_with('/') => format!("{folder}index.html"),
+        file => file.into(),
     }
 }
 
@@ -114,6 +114,8 @@ fn content_type(path: &str) -> &'static str {
         Some("js") => "text/javascript",
         Some("css") => "text/css",
         Some("wasm") => "application/wasm",
+        Some("json") => "application/json",
+        Some("png") => "image/png",
         Some("svg") => "image/svg+xml",
         _ => "application/octet-stream",
     }

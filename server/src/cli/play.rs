@@ -40,7 +40,7 @@ impl Play {
             let listener = listen(self.port).await?;
             let address = format!("http://{}/", listener.local_addr()?);
             print(&format!(
-                "The page is at {address}\nCtrl-C stops serving it.\n"
+                "The page is at {address}\nThe manual is at {address}docs/\nCtrl-C stops serving them.\n"
             ));
             if !self.no_open && open::that_detached(&address).is_err() {
                 print("No browser could be started. Open that address yourself.\n");

@@ -26,7 +26,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// A replicated cache for Redis clients. It keeps every acknowledged write while a majority of its
 /// servers is left.
 #[derive(Parser)]
-#[command(version, max_term_width = 100)]
+#[command(name = "flotilla", version, max_term_width = 100)]
 struct Cli {
     #[command(subcommand)]
     command: Command,

@@ -21,6 +21,8 @@ fn it_serves_the_page_on_a_free_port_and_starts_nothing() -> Result<()> {
     fs::create_dir_all(place.path().join("page/assets"))?;
     fs::write(place.path().join("page/index.html"), "the page")?;
     fs::write(place.path().join("page/assets/core.wasm"), "the core")?;
+    fs::create_dir(place.path().join("page/docs"))?;
+    fs::write(place.path().join("page/docs/index.html"), "the manual")?;
     let play = || {
         let mut command = program();
         command.args(["play", "--no-open", "--page", "page"]);
@@ -42,6 +44,8 @@ fn it_serves_the_page_on_a_free_port_and_starts_nothing() -> Result<()> {
         anyhow::Ok(answer)
     };
     assert!(get("/?embed")?.ends_with("the page"));
+    let manual = get("/docs/")?;
+    assert!(manual.contains("text/html") && manual.ends_with("the manual"));
     let core = get("/assets/core.wasm")?;
     assert!(core.contains("application/wasm") && core.ends_with("the core"));
     assert!(get("/../page/index.html")?.starts_with("HTTP/1.0 404"));

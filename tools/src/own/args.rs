@@ -10,7 +10,7 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]
-#[command(after_help = "Begin with `--new python`. The protocol is in docs/own-raft.md.")]
+#[command(after_help = format!("Begin with `--new python`. The protocol is in {}.", crate::address::protocol()))]
 pub struct TestRaftArgs {
     /// The command that starts one server, like `-- python3 raft.py`
     #[arg(value_name = "PROGRAM", trailing_var_arg = true, required_unless_present_any = ["new", "trace"])]
@@ -46,7 +46,7 @@ pub struct TestRaftArgs {
     #[arg(long, value_name = "DIR", default_value = "failures")]
     pub out: PathBuf,
     /// The page's address, for the link to the failure
-    #[arg(long, value_name = "URL", default_value = "http://localhost:7878/")]
+    #[arg(long, value_name = "URL", default_value = crate::address::page())]
     pub page: String,
 }
 

@@ -219,8 +219,9 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
     let (on, failure) = (trace.checks(), trace.failure());
     ensure!(
         failure.is_some() || !on.is_empty(),
-        "no check can run on {}. Its steps need `apply`, or `term` and `role`: see docs/own-raft.md",
-        path.display()
+        "no check can run on {}. Its steps need `apply`, or `term` and `role`: see {}",
+        path.display(),
+        crate::address::protocol()
     );
     let link = link::trace_link(&args.page, &trace.to_string());
     if args.json {
@@ -350,11 +351,14 @@ fn summary(on: &[Check], fields: Fields, has_failed: bool) -> Value {
 }
 
 fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
-    let serve = "Watch:  serve the page with `flotilla play` or `cargo xtask play`";
+    let serve = match args.page == crate::address::LOCAL_PAGE {
+        true => "Watch:  serve the page with `flotilla play` or `cargo xtask play`, and",
+        false => "Watch: ",
+    };
     match link.filter(|link| link.len() <= MAX_PRINTED_LINK) {
-        Some(link) => format!("{serve}, and open\n{link}"),
-        None if file.as_os_str() == "-" => format!("{serve}, and drop the trace on {}", args.page),
-        None => format!("{serve}, and drop {} on {}", file.display(), args.page),
+        Some(link) => format!("{serve} open\n{link}"),
+        None if file.as_os_str() == "-" => format!("{serve} drop the trace on {}", args.page),
+        None => format!("{serve} drop {} on {}", file.display(), args.page),
     }
 }
 

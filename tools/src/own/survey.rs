@@ -35,7 +35,8 @@ impl Survey {
         }
         ensure!(
             first.failed.is_some() || !survey.checks().is_empty(),
-            "no check can run. Report `apply`, or `term` and `role`, in the answers: see docs/own-raft.md"
+            "no check can run. Report `apply`, or `term` and `role`, in the answers: see {}",
+            crate::address::protocol()
         );
         let (mut applied, mut elected) = (Vec::new(), Vec::new());
         for number in 1..=CALM_RUNS {

@@ -1,0 +1,20 @@
+//! Where printed links lead.
+
+/// It is empty until `cargo xtask address` has set it.
+const SITE: &str = env!("CARGO_PKG_HOMEPAGE");
+/// That of `flotilla play` and `cargo xtask play`.
+pub const LOCAL_PAGE: &str = "http://localhost:7878/";
+
+/// A clone may have changed the core, and then only its own page repeats its runs.
+pub fn page() -> &'static str {
+    match SITE.is_empty() || std::env::var_os("FLOTILLA_XTASK").is_some() {
+        true => LOCAL_PAGE,
+        false => SITE,
+    }
+}
+
+/// The page of the manual about the protocol of `test-raft`.
+pub fn protocol() -> String {
+    let ending = if SITE.is_empty() { "md" } else { "html" };
+    format!("{SITE}docs/reference/test-raft.{ending}")
+}

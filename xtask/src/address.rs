@@ -1,0 +1,160 @@
+//! `cargo xtask address`: says where the project is published.
+//!
+//! Packages, programs, the page and the manual read that from the workspace's manifest. Markdown on GitHub can't, so
+//! its links and commands are rewritten.
+
+use anyhow::{Context, Result, ensure};
+use xshell::Shell;
+
+use crate::files;
+
+/// Where `cargo xtask play` serves the site.
+const LOCAL_SITE: &str = "http://localhost:7878/";
+/// In the README, it keeps the place for the links to the site.
+const MARK: &str = "<!-- address -->";
+
+/// Both are empty until they are set.
+#[derive(Default)]
+struct Address {
+    repository: String,
+    site: String,
+}
+
+pub(crate) fn run(sh: &Shell, repository: &str, site: Option<&str>) -> Result<()> {
+    let new = Address::parse(repository, site)?;
+    let old = Address {
+        repository: env!("CARGO_PKG_REPOSITORY").into(),
+        site: env!("CARGO_PKG_HOMEPAGE").into(),
+    };
+    for file in files::below(&sh.current_dir())? {
+        let is_history = file == "CHANGELOG.md" || file.starts_with("tests/released/");
+        if file == "Cargo.toml" || (file.ends_with(".md") && !is_history) {
+            let text = sh.read_file(&file)?;
+            let rewritten = new.replace(&old, &text);
+            if rewritten != text {
+                sh.write_file(&file, rewritten)?;
+                println!("Changed {file}");
+            }
+        }
+    }
+    println!(
+        "The site will be at {}. Run `cargo xtask bless`, and commit the changes.",
+        new.site
+    );
+    Ok(())
+}
+
+impl Address {
+    fn parse(repository: &str, site: Option<&str>) -> Result<Address> {
+        let repository = checked(repository)?.trim_end_matches(".git");
+        let site = match site {
+            Some(site) => format!("{}/", checked(site)?),
+            None => github_pages(repository).with_context(|| {
+                format!(
+                    "{repository} is not like https://github.com/OWNER/NAME; \
+                     for another host, give the site's address with --site"
+                )
+            })?,
+        };
+        let repository = repository.into();
+        Ok(Address { repository, site })
+    }
+
+    /// Each way in which a file names this address.
+    fn mentions(&self) -> [String; 5] {
+        let Address { repository, site } = self;
+        let install = |folder, package| match repository.is_empty() {
+            true => format!("cargo install --locked --path {folder}"),
+            false => format!("cargo install --locked --git {repository} {package}"),
+        };
+        [
+            format!("\nrepository = \"{repository}\""),
+            format!("\nhomepage = \"{site}\""),
+            // Before the server, whose name is the beginning of theirs.
+            install("tools", "flotilla-tools"),
+            install("server", "flotilla"),
+            format!("]({}", if site.is_empty() { LOCAL_SITE } else { site }),
+        ]
+    }
+
+    fn replace(&self, old: &Address, text: &str) -> String {
+        let site = &self.site;
+        let mut text = text.to_owned();
+        for (from, to) in old.mentions().iter().zip(self.mentions()) {
+            text = text.replace(from, &to);
+        }
+        let links = format!("**[Open the playground]({site})** · [Read the manual]({site}docs/)");
+        text.replace(&format!("\n{MARK}"), &format!("\n{links}"))
+    }
+}
+
+/// Without a slash at its end. It needs no escaping in TOML, Markdown or a shell.
+fn checked(address: &str) -> Result<&str> {
+    let trimmed = address.trim_end_matches('/');
+    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-._~/:".contains(it);
+    ensure!(
+        trimmed.starts_with("https://") && trimmed.chars().all(is_plain),
+        "{address:?} must begin with https://, and have only letters, digits and - . _ ~ / :"
+    );
+    Ok(trimmed)
+}
+
+fn github_pages(repository: &str) -> Option<String> {
+    let path = repository.strip_prefix("https://github.com/")?;
+    let (owner, name) = path.split_once('/')?;
+    if owner.is_empty() || name.is_empty() || name.contains('/') {
+        return None;
+    }
+    let host = format!("{}.github.io", owner.to_lowercase());
+    Some(match name.eq_ignore_ascii_case(&host) {
+        true => format!("https://{host}/"),
+        false => format!("https://{host}/{name}/"),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Address, Result};
+
+    #[test]
+    fn the_site_follows_from_the_repository() {
+        for (repository, site) in [
+            ("https://github.com/A/b.git", Some("https://a.github.io/b/")),
+            (
+                "https://github.com/a/a.github.io/",
+                Some("https://a.github.io/"),
+            ),
+            ("https://github.com/a", None),
+            ("https://github.com/a/b/tree/main", None),
+            ("https://github.com/a/b\"", None),
+            ("https://example.org/a/b", None),
+            ("git@github.com:a/b.git", None),
+        ] {
+            let found = Address::parse(repository, None).map(|it| it.site).ok();
+            assert_eq!(found.as_deref(), site, "{repository}");
+        }
+    }
+
+    #[test]
+    fn a_second_address_replaces_the_first() -> Result<()> {
+        let unset = r#"
+repository = ""
+homepage = ""
+<!-- address -->
+cargo install --locked --path server --features page
+cargo install --locked --path tools
+[Home](http://localhost:7878/?home), served at http://localhost:7878/"#;
+        let expected = r#"
+repository = "https://example.org/b"
+homepage = "https://example.com/"
+**[Open the playground](https://example.com/)** · [Read the manual](https://example.com/docs/)
+cargo install --locked --git https://example.org/b flotilla --features page
+cargo install --locked --git https://example.org/b flotilla-tools
+[Home](https://example.com/?home), served at http://localhost:7878/"#;
+        let first = Address::parse("https://github.com/a/b", None)?;
+        let second = Address::parse("https://example.org/b", Some("https://example.com"))?;
+        let text = first.replace(&Address::default(), unset);
+        assert_eq!(second.replace(&first, &text), expected);
+        Ok(())
+    }
+}
