@@ -38,4 +38,6 @@ document.addEventListener('DOMContentLoaded', () => {
   embedStories();
   offerThemes(button);
   offerSearch(menu);
+  // Without a listener, older versions of Safari on iOS don't close the menu at a tap beside it.
+  document.body.addEventListener('pointerdown', () => undefined);
 });
