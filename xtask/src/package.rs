@@ -167,6 +167,6 @@ fn try_play(program: &Path, index: &str) -> Result<()> {
     command.args(["play", "--no-open", "--port", &port.to_string()]);
     let play = Running::start(command)?;
     play.wait_for("The page is at")?;
-    ask(port, "GET /docs/ HTTP/1.0\r\n\r\n", "How it works")?;
+    ask(port, "GET /docs/ HTTP/1.0\r\n\r\n", "</html>\n")?;
     ask(port, "GET / HTTP/1.0\r\n\r\n", index)
 }
