@@ -1,4 +1,12 @@
 //! What must hold while a fault lasts.
+//!
+//! - Each server of a healthy majority takes small writes and writes of 10 kB within 10 seconds, and is ready at the
+//!   end of the fault.
+//! - A server at which no write has succeeded for 10 seconds is not ready. It also has a critical alert, unless its
+//!   link is only slow.
+//! - If one voter can't store, or two can't reach each other, a server has the alert `quorum-at-risk`.
+//! - After the fault, all servers take writes, are ready, and have no critical alert.
+//! - Memory stays within the plan, and the answers are linearizable.
 
 use super::case::{Case, Fault, Role};
 use super::servers::{MAXMEMORY, MAXMEMORY_CLIENTS};
@@ -52,7 +60,7 @@ pub fn judge(case: Case, broken: &[usize], seen: &[Seen], during: &Range<Instant
     Outcome { outage, failures }
 }
 
-/// The plan of `docs/server.md`, for a server that may install a snapshot.
+/// The plan of `docs/operate/memory.md`, for a server that may install a snapshot.
 pub fn memory(peak: u64) -> Result<()> {
     let plan = 2 * MAXMEMORY + 200_000_000 + MAXMEMORY_CLIENTS;
     let (used, planned) = (peak >> 20, plan >> 20);
