@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from '../manual/address';
 import { ENTRIES } from '../manual/contents';
+import { CODE_MAP, MANUAL } from '../src/app/outside';
 import { RAFT_RULES, RECOVERY } from '../src/source/catalogue';
 import { chapterOf } from '../src/source/chapters';
 import { alone, command, expect, loud, open } from './cluster';
@@ -48,7 +49,13 @@ loud('the contents list every page, and every rule has a chapter', () => {
     .filter((name) => name.endsWith('.md') && !ENTRIES.some(({ file }) => file === name));
   expect(unlisted).toEqual(['docs/SUMMARY.md']);
   const rules = [...Object.keys(RAFT_RULES), RECOVERY];
-  expect(rules.filter((rule) => !exists(new URL(chapterOf(rule), SITE)))).toEqual([]);
+  const links = [MANUAL, CODE_MAP, ...rules.map(chapterOf)];
+  expect(links.filter((link) => !exists(new URL(link, SITE)))).toEqual([]);
+});
+
+loud('indented commands are code, as on GitHub', () => {
+  const page = readFileSync(new URL('docs/start/install.html', SITE), 'utf8');
+  expect(page).toMatch(/<pre[^>]*><code[^>]*>cargo install/);
 });
 
 loud('the offline cache leaves the manual out', () => {

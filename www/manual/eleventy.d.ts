@@ -3,6 +3,7 @@ declare module '@11ty/eleventy' {
   export interface Config {
     addPassthroughCopy(folders: Record<string, string>, options: { filter: string[] }): void;
     addTemplate(name: string, content: string | object, data: object): void;
+    amendLibrary(format: string, change: () => void): void;
     setLibrary(format: string, library: object): void;
   }
 

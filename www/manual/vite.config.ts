@@ -33,6 +33,8 @@ function sections({ data: { entry }, content }: Rendered): Section[] {
 
 function config(eleventy: Config): void {
   eleventy.setLibrary('md', markdown);
+  // Eleventy switches indented code off.
+  eleventy.amendLibrary('md', () => markdown.enable('code'));
   eleventy.addPassthroughCopy({ '../docs': '.' }, { filter: ['**/*.png', '**/*.svg'] });
   for (const [at, entry] of ENTRIES.entries()) {
     eleventy.addTemplate(entry.file, readFileSync(join(ROOT, entry.file), 'utf8'), {
@@ -75,6 +77,7 @@ export default defineConfig({
     target: 'es2022',
     cssCodeSplit: false,
     rolldownOptions: {
+      checks: { bundlerTimings: false },
       input: 'manual/main.ts',
       // Unlike a module, it runs before the first paint, which so has the reader's theme.
       output: { format: 'iife', entryFileNames: 'main.js', assetFileNames: '[name][extname]' },
