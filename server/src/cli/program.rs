@@ -26,7 +26,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// A replicated cache for Redis clients. It keeps every acknowledged write while a majority of its
 /// servers is left.
 #[derive(Parser)]
-#[command(name = "flotilla", version, max_term_width = 100)]
+// On crates.io, the package has another name.
+#[command(name = "flotilla")]
+#[command(version, max_term_width = 100)]
 struct Cli {
     #[command(subcommand)]
     command: Command,

@@ -352,13 +352,13 @@ fn summary(on: &[Check], fields: Fields, has_failed: bool) -> Value {
 
 fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
     let serve = match args.page == crate::address::LOCAL_PAGE {
-        true => "Watch:  serve the page with `flotilla play` or `cargo xtask play`, and",
-        false => "Watch: ",
+        true => "Watch:  serve the page with `flotilla play` or `cargo xtask play`",
+        false => "Watch:  start a browser",
     };
     match link.filter(|link| link.len() <= MAX_PRINTED_LINK) {
-        Some(link) => format!("{serve} open\n{link}"),
-        None if file.as_os_str() == "-" => format!("{serve} drop the trace on {}", args.page),
-        None => format!("{serve} drop {} on {}", file.display(), args.page),
+        Some(link) => format!("{serve}, and open\n{link}"),
+        None if file.as_os_str() == "-" => format!("{serve}, and drop the trace on {}", args.page),
+        None => format!("{serve}, and drop {} on {}", file.display(), args.page),
     }
 }
 
