@@ -29,7 +29,7 @@ fn every_chapter_quotes_the_code_as_it_is() -> std::io::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     for file in fs::read_dir(root.join("docs/how"))? {
         let path = file?.path();
-        if path.extension().is_none_or(|ending| ending != "md") {
+        if path.extension().is_none_or(|ending| ending != "md") || path.ends_with("README.md") {
             continue;
         }
         let text = fs::read_to_string(&path)?;
