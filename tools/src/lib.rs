@@ -9,6 +9,7 @@
 //!
 //! Print with `output.rs`. Colored text uses the macros of `anstream`, and `one_line` for each value from a file.
 
+mod address;
 mod check_history;
 mod cli;
 mod compare;

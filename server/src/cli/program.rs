@@ -28,6 +28,8 @@ use std::process::ExitCode;
 /// A replicated cache for Redis clients. It keeps every acknowledged write while a majority of its
 /// servers is left.
 #[derive(Parser)]
+// On crates.io, the package has another name.
+#[command(name = "flotilla")]
 #[command(version, max_term_width = 100, after_help = usage::other_program())]
 struct Cli {
     #[command(subcommand)]

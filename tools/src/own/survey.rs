@@ -40,7 +40,8 @@ impl Survey {
         }
         ensure!(
             first.failed.is_some() || !survey.checks().is_empty(),
-            "no check can run. Report `apply` in the answers, even while it is empty, or `term` and `role`: see docs/own-raft.md"
+            "no check can run. Report `apply` in the answers, even while it is empty, or `term` and `role`: see {}",
+            crate::address::protocol()
         );
         let (mut applied, mut elected) = (Vec::new(), Vec::new());
         for number in 1..=CALM_RUNS {
