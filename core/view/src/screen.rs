@@ -374,7 +374,7 @@ mod tests {
         {
             world.take_step();
         }
-        let view = super::node(&world.nodes()[0]);
+        let view = super::node(world, &world.nodes()[0]);
         let NodeView {
             term,
             first,

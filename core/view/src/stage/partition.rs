@@ -25,7 +25,7 @@ pub(crate) struct Server {
 
 pub(super) fn of_world(world: &World, now: Instant) -> Vec<StageSide> {
     let server = |node: &Node| Server {
-        view: screen::node(node),
+        view: screen::node(world, node),
         // The pauses of a throttled server end by themselves.
         is_stalled: (node.input_queue().is_paused() && node.throttle().is_none())
             || node.device().hangs_in(DiskPart::Log),

@@ -36,8 +36,8 @@ mod tests {
     use crate::summary::Summary;
     use crate::summary::faults::Kind;
     use flotilla_raft::Membership;
-    use flotilla_sim::nemesis::{FaultyRun, RunMode};
     use flotilla_sim::{Address, Node, World};
+    use flotilla_sim::{FaultyRun, RunMode};
     use flotilla_types::{Mutants, NodeId};
 
     /// Counts heads, from the simulator's servers and links.
