@@ -37,7 +37,8 @@ export class Story implements StepList {
   /** The steps on the screen were written by an author. The page then leaves out what they don't explain. */
   readonly isTold: boolean = $derived.by(
     () =>
-      this.isShown &&
+      this.panel.has('story') &&
+      ['story', 'why', 'source'].includes(this.panel.shown ?? '') &&
       this.incident === undefined &&
       !this.session.shown.trace &&
       this.view?.run !== 'changed',
