@@ -90,7 +90,7 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
   },
   story: async (page) => {
     await open(page, '?scenario=lost-lock');
-    await page.getByText('With NX').waitFor();
+    await page.getByText('SET with NX').waitFor();
     for (const name of ['Next', 'Next', 'Next', 'OK']) {
       await page.getByRole('button', { name, exact: true }).click();
       await settled(page);

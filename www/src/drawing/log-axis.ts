@@ -116,6 +116,8 @@ export function commandAxis(
   const newest = head + Math.floor((room - span(older, head, least)) / least);
   const cells = Math.max(1, newest - older - narrowIn(older, newest));
   const pitch = Math.min(most, Math.floor((room - span(older, newest, 0)) / cells));
+  // Narrow cells may take less room than one cell for them all.
+  if (!endsBar && span(0, older, pitch) <= reserved) older = 0;
   const folded = older > 0 ? reserved : 0;
   const end = (index: number): number => {
     if (index > newest) return left + width;

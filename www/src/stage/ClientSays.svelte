@@ -9,7 +9,7 @@ let { says, word }: { says: StageClient; word: string } = $props();
 
 const INSET = 11;
 const ROOM = CARD.width - 2 * INSET;
-const line = (text: string): string => cutTo(withoutPadding(text), ROOM, 13);
+const line = (text: string): string => cutTo(withoutPadding(text), ROOM + INSET / 2, 13);
 </script>
 
 <g transform="translate({INSET - CARD.width / 2} {-CARD.height / 2})">

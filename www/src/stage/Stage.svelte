@@ -571,7 +571,10 @@ function onkeydown(event: KeyboardEvent): void {
         {/if}
       {/each}
       <ClientLines clients={shown.stage?.clients.slice(0, fitted.clientLines) ?? []} {stage} />
-      {#if stage.caches.length === 0 && !shown.trace && (story.isShown || lessons.key)}
+      {#if stage.caches.length === 0 &&
+        !shown.trace &&
+        !figure.lag &&
+        (story.isShown || lessons.key)}
         <KeyLine keys={keys.shown} caches={shown.stage?.caches ?? []} {stage} />
       {/if}
       {#if conflict && stage.clientSize === 'card'}

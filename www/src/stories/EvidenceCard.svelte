@@ -31,7 +31,7 @@ const isCrowded = $derived(isStrip && evidence.rows.length > STRIP_ROWS);
           {#if at > 0 && cells[at - 1]?.index !== index - 1}
             <span class={look === 'absent' ? look : ''}>…</span>
           {/if}
-          <span class="cell {look} {termClass(term)}">{index}</span>
+          <span class="cell {look} {termClass(term)}">{look === 'awaited' ? '?' : index}</span>
         {/each}
         {#if cells.length === 0}
           <span>{note}</span>
@@ -124,7 +124,7 @@ li b {
 .awaited {
   outline: 1.5px dashed var(--soft);
   background: none;
-  color: transparent;
+  color: var(--soft);
 }
 .absent {
   visibility: hidden;

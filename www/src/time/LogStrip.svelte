@@ -67,17 +67,32 @@ function stateOf(node: NodeView): { text: string; tone: string } {
   return { text: node.role === 'leader' ? text : '', tone: 'plain' };
 }
 
+/** The ruler has the leader's terms. A server that is down names the term of a last entry that differs. */
+function withTerm(row: Row): Row {
+  const { logs, leader } = session.shown;
+  const end = row.entries.at(-1);
+  const theirs = logs?.servers.find(({ id }) => id === leader?.id)?.rows[0]?.entries ?? [];
+  const differs =
+    end?.term &&
+    theirs.some(
+      ({ first, last, term }) => first <= end.last && end.last <= last && term !== end.term,
+    );
+  return differs ? { ...row, note: `${row.note}, ${end.last} is from term ${end.term}` } : row;
+}
+
 const servers = $derived.by(() => {
   let y = RULER;
   return session.shown.nodes.map((node, at) => {
     const state = stateOf(node);
     const top = y;
     const all = recovery.rowsOf(node) ?? session.shown.logs?.servers[at]?.rows ?? [];
-    const rows = all.map((row) => {
+    const rows = all.map((given) => {
+      const row = story.isTold && node.status !== 'up' ? withTerm(given) : given;
       const isOwn = row.kind === 'own';
       const name = isOwn ? state.text : ROW_NAMES[row.kind];
       // Without a column for notes, those that matter stand below their row.
-      const matters = all.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
+      const differs = story.isTold && row.entries.some((one) => one.differs);
+      const matters = differs || all.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
       const below = hasNotes || !matters ? [] : [narrow ? name : '', row.note].filter(Boolean);
       const placed = { row, name, y, below: below.join(': ') };
       y += pitch + (below.length > 0 || row.applied != null ? TEXT_LINE : 0);
@@ -133,6 +148,7 @@ const wideAxis = $derived.by((): LogAxis | undefined => {
     lastOf(row) + 1,
     ...row.entries.filter(({ differs }) => differs).map(({ first }) => first),
   ]);
+  const marked = story.marks.flatMap((mark) => Number(mark.replace('entry ', '')) || []);
   const mayBeWide =
     isPlain && !compact && !recovery.view && !(session.playback.playing && staysNarrow);
   const room = width - left - (hasNotes ? NOTES.short : 0);
@@ -143,7 +159,7 @@ const wideAxis = $derived.by((): LogAxis | undefined => {
     shortestBar: ends.length > 0 ? Math.min(...ends) : undefined,
   };
   const wide = mayBeWide
-    ? commandAxis(left, room, ofOwn, Math.min(...differences), housekeeping)
+    ? commandAxis(left, room, ofOwn, Math.min(...differences, ...marked), housekeeping)
     : undefined;
   staysNarrow = session.playback.playing && wide === undefined && width > 0;
   return wide;

@@ -83,7 +83,7 @@ impl Decider<'_> {
                 self.vote(*candidate, self.last_of_pre_candidate()?, "pre-vote")
             }
             Event::BecameLeader { term, votes, .. } => {
-                self.voters("Who has voted for me?", votes, "no vote").so(
+                self.voters("Who has voted for me?", votes).so(
                     Tone::Plain,
                     format!("{}. So I lead term {term}.", self.share(votes)),
                 )
@@ -288,10 +288,10 @@ impl Decider<'_> {
     }
 
     fn read(&self, answered: &[NodeId]) -> Evidence {
-        self.voters("Who confirms that I still lead?", answered, "no answer")
+        self.voters("Who confirms that I still lead?", answered)
     }
 
-    fn voters(&self, question: &str, agreeing: &[NodeId], otherwise: &str) -> Evidence {
+    fn voters(&self, question: &str, agreeing: &[NodeId]) -> Evidence {
         let members = self.old.membership();
         let mut all = Vec::from_iter(members.voters.iter().chain(members.outgoing.iter()));
         all.sort();
@@ -299,12 +299,13 @@ impl Decider<'_> {
         let row = |voter: &NodeId| EvidenceRow {
             name: self.name(*voter),
             cells: Vec::new(),
-            note: if agreeing.contains(voter) {
-                "yes"
-            } else {
-                otherwise
-            }
-            .into(),
+            note: match self.old.role() {
+                _ if agreeing.contains(voter) => "yes".into(),
+                Role::Candidate(it) if it.votes.iter().any(|(from, _)| from == voter) => {
+                    "no".into()
+                }
+                _ => "no answer".into(),
+            },
         };
         self.card(question, all.into_iter().map(row))
     }

@@ -56,9 +56,19 @@ fn is_housekeeping(command: &LogCommand) -> bool {
 /// The end of a label may be cut off, so a write comes before its condition.
 fn request_label(operation: &Operation) -> String {
     if let Operation::Batch(all) = operation
-        && let [condition @ Operation::Expect { .. }, write] = &all[..]
+        && let [Operation::Expect { key, version }, write] = &all[..]
     {
-        return format!("{}, but {condition}", AsCommand(write));
+        let write = AsCommand(write);
+        let key = Key {
+            database: 0,
+            bytes: key.clone(),
+        }
+        .name()
+        .name;
+        return match version {
+            Some(version) => format!("{write} if {key} v{version}"),
+            None => format!("{write} if no {key}"),
+        };
     }
     AsCommand(operation).to_string()
 }
