@@ -64,7 +64,7 @@ alone('a comparison can be stopped, opens a run by its dot, and has a link', asy
 
 alone('a named question runs with one click, and the form goes on from it', async ({ page }) => {
   await open(page);
-  await scenario(page, 'story-write');
+  await scenario(page, 'leader-crash');
   await command(page, 'Compare two variants');
   await view(page).getByRole('button', { name: 'What if the cache is too small?' }).click();
   await expect(headline(page)).toContainText('With cache capacity 2kb, the hit rate is');

@@ -27,8 +27,8 @@ fn a_scenario_has_the_same_result_with_any_number_of_threads_and_a_link() {
     let (result, link) = text.split_once("http://").expect("it has a link");
     assert!(link.contains("/#s1=") && link.contains("&c="), "{link}");
     expect![[r#"
-        With election timeout 1s to 2s, clients wait 2.3 times as long
-        The same load and faults, 20 seeds each.
+        With election timeout 1s to 2s, the longest wait is 1.2 s instead of 519 ms
+        A and B differ only as shown, and run with 20 seeds each.
 
         A  As it is: election timeout 150ms to 300ms
         B  Election timeout 1s to 2s
@@ -37,21 +37,32 @@ fn a_scenario_has_the_same_result_with_any_number_of_threads_and_a_link() {
            A      519 ms  from 512 ms (seed 13) to 528 ms (seed 20)
            B       1.2 s  from 669 ms (seed 11) to 2.9 s (seed 19)
 
-        Usual time to answer. No clear difference
-           A       37 ms  from 30 ms (seed 7) to 48 ms (seed 2)
-           B       37 ms  from 30 ms (seed 7) to 48 ms (seed 2)
+        Usual time of a read. B is longer for 20 of 20 seeds
+           A      519 ms  from 512 ms (seed 13) to 528 ms (seed 20)
+           B       1.2 s  from 669 ms (seed 11) to 2.9 s (seed 19)
 
-        Elections. The same
-           A           1
-           B           1
+        Answers per second. B has fewer for 20 of 20 seeds
+           A         1.9  from 1.8 (seed 20) to 1.9 (seed 13)
+           B         1.3  from 0.8 (seed 19) to 1.7 (seed 11)
 
-        Commands that failed. The same
-           A           0
-           B           0
+        Messages per second. B has fewer for 20 of 20 seeds
+           A          84  from 82 (seed 19) to 85 (seed 14)
+           B          67  from 41 (seed 19) to 70 (seed 18)
 
-        Time to catch up. No clear difference
-           A       38 ms  from 18 ms (seed 6) to 60 ms (seed 5)
-           B       26 ms  from 0 (seed 1) to 59 ms (seed 11)
+        Time without a leader. B is longer for 20 of 20 seeds
+           A      219 ms  from 170 ms (seed 6) to 478 ms (seed 19)
+           B       1.4 s  from 1.1 s (seed 18) to 2.9 s (seed 19)
+
+        Usual time to answer: A 37 ms, B 37 ms. No clear difference
+        Elections: A 1, B 1. The same
+        Commands that failed: A 0, B 0. The same
+        Time to catch up: A 40 ms, B 26 ms. No clear difference
+        Usual time of a write: A 37 ms, B 37 ms. No clear difference
+        Hit rate: A 100%, B 100%. The same
+        Failed checks: A 0, B 0. The same
+        Data in the cache: A 9 bytes, B 9 bytes. The same
+
+        In 20 runs of A and 20 runs of B, a client waited for its timeout of 500 ms before it asked again.
 
     "#]]
     .assert_eq(result);
@@ -61,7 +72,7 @@ fn a_scenario_has_the_same_result_with_any_number_of_threads_and_a_link() {
 fn an_incident_stands_beside_its_simulation() {
     let options = ["--set", "raft.election_timeout=2s"];
     expect![[r#"
-        With election timeout 2s to 4s, clients wait 22 times as long
+        With election timeout 2s to 4s, the longest wait is 2.5 s instead of 116 ms
         The leader n3 was killed. Its commands and faults are simulated with 20 seeds each, so this is an estimate.
 
         A  As it is: election timeout 100ms to 200ms
@@ -72,24 +83,38 @@ fn an_incident_stands_beside_its_simulation() {
            A      116 ms  from 74 ms (seed 3) to 159 ms (seed 2)
            B       2.5 s  from 2 s (seed 6) to 3.3 s (seed 11)
 
-        Usual time to answer. B is longer for 20 of 20 seeds
-           Real   1.5 ms
-           A      1.7 ms  from 1.7 ms (seed 1) to 1.8 ms (seed 19)
-           B       1.5 s  from 996 ms (seed 6) to 2.3 s (seed 11)
-
-        Elections. The same
-           Real        1
-           A           1
-           B           1
-
-        Commands that failed. The same
-           Real        0
-           A           0
-           B           0
-
-        Time to catch up. No clear difference
+        Time to catch up. B is shorter for 20 of 20 seeds
            A       12 ms  from 5.3 ms (seed 19) to 13 ms (seed 9)
            B      0.3 ms  from 0 (seed 2) to 0.5 ms (seed 12)
+
+        Usual time of a read. B is longer for 20 of 20 seeds
+           Real   1.1 ms
+           A      1.1 ms  from 0.9 ms (seed 15) to 1.7 ms (seed 10)
+           B       1.5 s  from 996 ms (seed 6) to 2.3 s (seed 11)
+
+        Usual time of a write. B is longer for 20 of 20 seeds
+           Real   1.7 ms
+           A      1.9 ms  from 1.8 ms (seed 7) to 1.9 ms (seed 6)
+           B       1.6 s  from 1.1 s (seed 6) to 2.4 s (seed 11)
+
+        Answers per second. B has fewer for 20 of 20 seeds
+           Real       15
+           A          15  from 15 (seed 1) to 15 (seed 15)
+           B         9.7  from 7.7 (seed 11) to 12 (seed 6)
+
+        Messages per second. B has fewer for 20 of 20 seeds
+           A         197  from 194 (seed 5) to 207 (seed 9)
+           B         116  from 112 (seed 16) to 131 (seed 2)
+
+        Time without a leader. B is longer for 20 of 20 seeds
+           A      129 ms  from 87 ms (seed 3) to 172 ms (seed 2)
+           B       2.5 s  from 2 s (seed 6) to 3.3 s (seed 11)
+
+        Usual time to answer: Real 1.5 ms, A 1.7 ms, B 1.5 s. B is longer for 20 of 20 seeds
+        Elections: Real 1, A 1, B 1. The same
+        Commands that failed: Real 0, A 0, B 0. The same
+        Hit rate: A 90%, B 90%. The same
+        Data in the cache: A 119 bytes, B 119 bytes. The same
 
         All rows count the 29 commands of 2 s around the incident.
         The simulation begins with an empty cache, and has syncs of about 951 µs and the network of a quiet data center.

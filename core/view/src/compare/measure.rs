@@ -63,7 +63,7 @@ impl Measure {
             (_, 0.0) | (Unit::Count, ..1.0) => ((value * 100.0).round() / 100.0).to_string(),
             (Unit::Count, _) => number(value),
             (Unit::PerSecond, _) => number(value / 1e3),
-            (Unit::Bytes, ..1_024.0) => format!("{} B", number(value)),
+            (Unit::Bytes, ..1_024.0) => format!("{} bytes", number(value)),
             (Unit::Bytes, _) => format!("{} KiB", number(value / 1_024.0)),
             (Unit::Micros, ..999_500.0) => format!("{} ms", number(value / 1e3)),
             (Unit::Micros, _) => format!("{} s", number(value / 1e6)),

@@ -199,6 +199,14 @@ impl Comparison<'_> {
         let claim = |(measure, verdict): (Measure, Verdict)| measure.claim(verdict.typical);
         let mut noticed = Vec::from_iter(BY_WEIGHT.into_iter().filter_map(differing));
         noticed.retain(|(measure, _)| *measure != Measure::HitRate || !self.is_one_warmer());
+        // In a short run, most commands may fall into one election. Their wait is not a usual one.
+        if let Some(outage) = self.verdict(Measure::Leaderless).filter(Verdict::is_large) {
+            let longer = |it: &Verdict| it.typical[0].max(it.typical[1]);
+            noticed.retain(|(measure, it)| {
+                !matches!(measure, Measure::ReadWait | Measure::WriteWait)
+                    || 2.0 * longer(it) < longer(&outage)
+            });
+        }
         // A wait that doubles says more than one that grows by a tenth.
         noticed.sort_by_key(
             |(
