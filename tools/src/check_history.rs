@@ -31,7 +31,9 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
         ),
     };
     if let Some(doubt) = &history.doubt
-        && !kv::check(&doubt.calls).is_ok_and(|other| other.is_some() == found.is_some())
+        && doubt.calls.as_ref().map_or(found.is_none(), |calls| {
+            !kv::check(calls).is_ok_and(|other| other.is_some() == found.is_some())
+        })
     {
         bail!("the verdict depends on what {name} means: {}", doubt.why);
     }

@@ -2,7 +2,7 @@
 
 use crate::cli::CompareArgs;
 use crate::output::{println, warn};
-use crate::{file, link, pool, summary};
+use crate::{file, link, pool, scenario, summary};
 use anyhow::{Context, Result, ensure};
 use flotilla_core::types::Instant;
 use flotilla_core::view::{
@@ -51,7 +51,11 @@ fn changes(args: &CompareArgs) -> Result<Vec<SettingChange>> {
     });
     let mut changes = Vec::from_iter(shared.chain(args.set.iter().cloned()));
     if let Some(path) = &args.with {
-        let read = || -> Result<String> { file::text(file::bytes(path)?) };
+        let read = || -> Result<String> {
+            let text = file::text(file::bytes(path)?)?;
+            scenario::check(path, &text)?;
+            Ok(text)
+        };
         let value = read().with_context(|| format!("can't read {}", path.display()))?;
         changes.push(SettingChange {
             path: "scenario".into(),

@@ -5,20 +5,33 @@ use flotilla_core::sim::{ScenarioFile, Warning};
 use flotilla_core::view::Session;
 use std::path::Path;
 
+const MAX_STEPS: u64 = 500_000;
+
 pub fn warn(path: &Path, warnings: &[Warning]) {
     for warning in warnings {
         output::warn(&format!("{}: {warning}", path.display()));
     }
 }
 
-/// Runs the file as far as its last action.
-pub fn refusals(file: &ScenarioFile) -> Vec<Warning> {
+/// For a command that does not follow the file's own run.
+pub fn check(path: &Path, text: &str) -> anyhow::Result<()> {
+    let file = ScenarioFile::parse(text)?;
+    warn(path, file.warnings());
+    warn(path, &refusals(&file));
+    Ok(())
+}
+
+/// Runs the file as far as its last action, unless that takes more than about a second.
+fn refusals(file: &ScenarioFile) -> Vec<Warning> {
     let (mut world, mut refusals) = (file.world(), Vec::new());
     while world.actions_done() < file.scenario.actions.len()
         && world.next_time().is_some_and(|next| next <= file.end())
         && let Some(step) = world.take_step()
     {
         refusals.extend(file.refusal(&world, &step));
+        if step.number >= MAX_STEPS {
+            return refusals;
+        }
     }
     refusals.extend(file.unreached(&world));
     refusals

@@ -3,9 +3,9 @@
 use crate::cli::SummaryArgs;
 use crate::file;
 use crate::output::println;
-use crate::scenario::{refusals, warn};
+use crate::scenario;
 use anyhow::{Context, Result};
-use flotilla_core::sim::{Recording, ScenarioFile};
+use flotilla_core::sim::Recording;
 use flotilla_core::types::Instant;
 use flotilla_core::view::{Affected, Phrase, SentQuery, Session};
 use std::path::Path;
@@ -25,9 +25,7 @@ pub fn open(path: &Path) -> Result<Session> {
         return Ok(Session::recorded(Recording::open(&bytes.into())?));
     }
     let text = file::text(bytes)?;
-    let file = ScenarioFile::parse(&text)?;
-    warn(path, file.warnings());
-    warn(path, &refusals(&file));
+    scenario::check(path, &text)?;
     Ok(Session::parse(&text)?)
 }
 

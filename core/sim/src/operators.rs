@@ -5,6 +5,7 @@ use super::step::{Place, SimEventKind};
 use super::world::World;
 use flotilla_cache::internal::later_policy;
 use flotilla_replica::{CacheOverrides, Config};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{CalendarTime, ClusterId, Duration, Instant, NodeId, Settings};
 use std::sync::Arc;
 
@@ -46,12 +47,12 @@ impl World {
     pub(super) fn edit_setting(&mut self, id: NodeId, name: &str, value: &str) {
         let shared = Arc::clone(&self.config);
         let overrides = Arc::new(self.current_scenario().overrides.clone());
-        let has_later_policy = later_policy(&overrides.from_level_three).is_some();
+        let policy_stays = self.has(FormerBehavior::LaterPolicyStays)
+            && later_policy(&overrides.from_level_three).is_some();
         let setup = &mut self.node_mut(id).setup;
         let config = Arc::make_mut(setup.config.get_or_insert(shared));
         let overrides = Arc::make_mut(setup.overrides.get_or_insert(overrides));
-        // A later policy that the scenario itself names stays among the overrides, as released runs need.
-        let is_set = has_later_policy && config.cache.set(name, value).is_ok();
+        let is_set = policy_stays && config.cache.set(name, value).is_ok();
         // A valid scenario has no action for which this fails.
         if is_set || set_cache_setting(&mut config.cache, overrides, name, value).is_ok() {
             let (name, value) = (name.into(), value.into());

@@ -14,6 +14,8 @@ const MAX_BRACES: usize = 16;
 /// With `at`, one of these makes an object a line of a trace.
 const SUBJECTS: [&str; 3] = ["node", "fault", "failed"];
 
+const NO_JSON: &str = "it must be valid JSON in one line, with straight double quotes";
+
 pub enum Found<'a> {
     /// With the logger's prefix.
     Own(&'a str, Object<'a>),
@@ -60,11 +62,40 @@ pub fn find(line: &str) -> Result<Found<'_>, String> {
         rest = end;
     }
     Ok(match resembles_text(&line[rest..]) {
-        true => {
-            Found::Similar("it must be valid JSON in one line, with straight double quotes".into())
-        }
+        true => Found::Similar(NO_JSON.into()),
         false => found,
     })
+}
+
+/// Follows JSON that has each field in a line of its own. Other programs print that too.
+#[derive(Default)]
+pub struct Indented {
+    has_time: bool,
+    has_subject: bool,
+}
+
+impl Indented {
+    /// Whether a line has a field that marks those of a trace. It fails if the object then has all that one needs.
+    pub fn take(&mut self, line: &str) -> Result<bool, String> {
+        let Some((before, _)) = line
+            .split_once("\":")
+            .filter(|(before, _)| !before.contains('{'))
+        else {
+            if !line.starts_with(char::is_whitespace) {
+                *self = Indented::default();
+            }
+            return Ok(false);
+        };
+        match before.rsplit('"').next() {
+            Some("at") => self.has_time = true,
+            Some("do" | "fault" | "failed") => self.has_subject = true,
+            _ => return Ok(false),
+        }
+        match self.has_time && self.has_subject {
+            true => Err(NO_JSON.into()),
+            false => Ok(true),
+        }
+    }
 }
 
 fn is_own(has: impl Fn(&str) -> bool) -> bool {
@@ -122,7 +153,7 @@ fn resembles_text(text: &str) -> bool {
         let field = before.rsplit(['{', ',']).next().unwrap_or_default().trim();
         let is_number = value.trim_start().starts_with(|c: char| c.is_ascii_digit());
         match field.trim_matches(quotes) {
-            "at" if is_number && field == "\"at\"" => return true,
+            "at" if is_number && field == "\"at\"" && before.contains('{') => return true,
             "at" => has_place |= is_number,
             "do" => {
                 says_what = true;

@@ -2,7 +2,7 @@
 
 use crate::answer::{self, RUNNER_FIELDS, SHARED_FIELDS};
 use crate::check::{Check, Field, Fields};
-use crate::find::{Found, find};
+use crate::find::{Found, Indented, find};
 use crate::json::{self, Object, WHOLE, Whole};
 use crate::line::{Event, Fault, FaultKind, Header, Input, Line, Role, Step, Verdict};
 use crate::trace::Trace;
@@ -78,6 +78,7 @@ struct Reader {
     trace: Option<Trace>,
     source: Source,
     terms: Terms,
+    indented: Indented,
     /// Some test runners print all output as comments.
     has_header_in_comment: bool,
 }
@@ -122,13 +123,14 @@ impl Reader {
 
     /// Returns false for other output.
     fn take(&mut self, line: &str, warnings: &mut Warnings) -> Result<bool, String> {
+        let mut doubt = |what| {
+            warnings.doubt(format!("it looks like a line of the trace, but {what}"));
+            Ok(true)
+        };
         let (prefix, object) = match find(line)? {
             Found::Own(prefix, object) => (prefix, object),
-            Found::Similar(what) => {
-                warnings.doubt(format!("it looks like a line of the trace, but {what}"));
-                return Ok(true);
-            }
-            Found::Other => return Ok(false),
+            Found::Similar(what) => return doubt(what),
+            Found::Other => return self.indented.take(line).or_else(doubt),
         };
         warnings.add_all(&object.doubled);
         let is_comment = ["#", "//"].contains(&prefix.trim());

@@ -72,6 +72,8 @@ pub enum FormerBehavior {
     NoPrimaryNames,
     /// A simulated client sends the value of a setting as it is written, so the cluster refuses `64mb`.
     SettingsWithoutUnits,
+    /// If a scenario names a policy of level 3 or later, `edit_setting` can't replace it.
+    LaterPolicyStays,
     /// Simulated clients have no dialogues on long strings.
     NoLongStrings,
     /// A leader makes way only if its log's disk hangs or it is far from all others, and a server's health ignores progress.
@@ -120,6 +122,7 @@ impl Release {
             | FormerBehavior::HoldsRequestsInOrder
             | FormerBehavior::DowntimeLostWhileAhead
             | FormerBehavior::SettingsWithoutUnits
+            | FormerBehavior::LaterPolicyStays
             | FormerBehavior::LateTransfersCount
             | FormerBehavior::NoLongStrings
             | FormerBehavior::StallsByCause

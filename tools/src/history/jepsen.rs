@@ -130,7 +130,9 @@ pub fn doubt(events: &[Event], reading: &Reading) -> Option<Doubt> {
     }
     Some(Doubt {
         why: format!("line {line}: {}", misnamed(&first.written, first.missing)),
-        calls: history(&renamed, reading, Notes::default()).ok()?.calls,
+        calls: history(&renamed, reading, Notes::default())
+            .ok()
+            .map(|it| it.calls),
     })
 }
 

@@ -161,7 +161,10 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
             _ => {}
         }
     }
-    why.map(|why| Doubt { why, calls })
+    why.map(|why| Doubt {
+        why,
+        calls: Some(calls),
+    })
 }
 
 fn as_map(object: Object) -> Result<Value> {

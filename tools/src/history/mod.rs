@@ -41,7 +41,8 @@ pub struct History {
 pub struct Doubt {
     /// The first line that could mean something else, and how to write it clearly.
     pub why: String,
-    pub calls: Vec<Call>,
+    /// `None` if that is no valid history.
+    pub calls: Option<Vec<Call>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

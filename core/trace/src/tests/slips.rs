@@ -223,3 +223,19 @@ fn a_good_verdict_says_what_it_does_not_cover() {
     );
     assert!(trace(&lines).not_covered().is_empty());
 }
+
+#[test]
+fn indented_json_is_in_doubt_only_if_it_is_a_step() {
+    let is_in_doubt = |object: &str| {
+        let lines = object
+            .replace('{', "{\n  ")
+            .replace(',', ",\n  ")
+            .replace('}', "\n}");
+        let copy = Trace::read(&after_a_leader(&lines).text()).unwrap();
+        copy.warnings().first_doubt().is_some()
+    };
+    assert!(is_in_doubt(SECOND));
+    assert!(!is_in_doubt(
+        r#"{"at":1712,"node":"n1"}{"do":"start","random":0.7}"#
+    ));
+}
