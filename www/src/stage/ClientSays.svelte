@@ -9,7 +9,9 @@ let { says, word }: { says: StageClient; word: string } = $props();
 
 const INSET = 11;
 const ROOM = CARD.width - 2 * INSET;
-const line = (text: string): string => cutTo(withoutPadding(text), ROOM + INSET / 2, 13);
+/** Widths are estimated a little too high, so a line may count on a part of the margin. */
+const SLACK = 7;
+const line = (text: string): string => cutTo(withoutPadding(text), ROOM + SLACK, 13);
 </script>
 
 <g transform="translate({INSET - CARD.width / 2} {-CARD.height / 2})">
