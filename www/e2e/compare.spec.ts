@@ -31,6 +31,9 @@ alone('a comparison can be stopped, opens a run by its dot, and has a link', asy
   await field.fill('soon');
   await field.press('Enter');
   await expect(alertOf(page)).toContainText('such as 500ms');
+  await field.fill('75ms');
+  await field.press('Enter');
+  await expect(view(page).getByLabel('Heartbeat interval in B')).toHaveValue('50ms');
 
   const release = await holdBack(page, /worker-[^/]*\.js$/);
   await field.fill('1s');

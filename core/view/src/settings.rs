@@ -100,6 +100,7 @@ pub(crate) fn name(path: &str) -> String {
         "cache.capacity_bytes" => "cache capacity",
         "cache.policy" => "eviction policy",
         "snapshot.entries" => "entries between snapshots",
+        "network.latency" => "network latency (one way)",
         "disk.capacity_bytes" => "disk capacity",
         "clients.count" => "number of clients",
         _ => path.trim_start_matches("raft.").trim_end_matches("_ppm"),

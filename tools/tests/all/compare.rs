@@ -61,6 +61,7 @@ fn a_scenario_has_the_same_result_with_any_number_of_threads_and_a_link() {
         Hit rate: A 100%, B 100%. The same
         Failed checks: A 0, B 0. The same
         Data in the cache: A 9 bytes, B 9 bytes. The same
+        99th percentile: A 519 ms, B 1.2 s. B is longer for 20 of 20 seeds
 
         In 20 runs of A and 20 runs of B, a client waited for its timeout of 500 ms before it asked again.
 
@@ -115,6 +116,7 @@ fn an_incident_stands_beside_its_simulation() {
         Commands that failed: Real 0, A 0, B 0. The same
         Hit rate: A 90%, B 90%. The same
         Data in the cache: A 119 bytes, B 119 bytes. The same
+        99th percentile: Real 135 ms, A 116 ms, B 2.5 s. B is longer for 20 of 20 seeds
 
         All rows count the 29 commands of 2 s around the incident.
         The simulation begins with an empty cache, and has syncs of about 951 µs and the network of a quiet data center.

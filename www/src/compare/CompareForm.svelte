@@ -140,6 +140,7 @@ function label({ choices, labels }: CompareField, choice: string): string {
       {/each}
     </select>
     <button class="solid" type="submit">Compare</button>
+    <button type="button" onclick={() => compare.ask([])}>Reset all</button>
   </div>
 </form>
 

@@ -88,8 +88,8 @@ async function share(): Promise<void> {
     {#if compare.refusal !== ''}
       <p class="bad" role="alert">{compare.refusal}</p>
     {/if}
-    {#if setup?.warnings.length || report?.advice}
-      <p class="mismatch">{setup?.warnings.join(' ') || report?.advice}</p>
+    {#if setup?.warnings?.length || report?.advice}
+      <p class="mismatch">{setup?.warnings?.join(' ') || report?.advice}</p>
     {/if}
     {@render charts(drawn)}
     {#if folded.length > 0}
@@ -112,6 +112,10 @@ async function share(): Promise<void> {
     {/if}
     {#if report?.notes.length}
       <p class="soft small">{report.notes.join(' ')}</p>
+    {/if}
+    {#if !compare.isEditing && !compare.isRunning && subject.toml != null}
+      <h3>Another question</h3>
+      <Questions {subject} />
     {/if}
     {#if session.shown.isReplay}
       <p>

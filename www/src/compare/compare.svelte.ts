@@ -248,12 +248,23 @@ export class Compare {
       this.stop();
       [this.refusal, this.isEditing, this.#changes] = [report.error, true, []];
       this.report = undefined;
+      this.#offerNamedIn(report.error);
       return;
     }
     if ('setup' in report) this.setup ??= report.setup;
     if ('outcome' in report) this.#outcomes = [...this.#outcomes, report.outcome];
     if (this.done >= this.runs) this.stop();
     void this.#readReport();
+  }
+
+  /** A value may be refused because of another setting, which then gets its row. */
+  #offerNamedIn(refusal: string): void {
+    const words = new Set(refusal.match(/\w+[._][\w.]+/g));
+    const table = refusal.split('.')[0];
+    for (const { path } of this.subject?.fields ?? []) {
+      const isNamed = words.has(path) || words.has(path.replace(`${table}.`, ''));
+      if (isNamed && !this.paths.includes(path)) this.paths.push(path);
+    }
   }
 
   async #readReport(): Promise<void> {

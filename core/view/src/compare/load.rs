@@ -79,7 +79,7 @@ fn reads_field(plan: &Plan) -> CompareField {
     let mixed = read_paths(plan)
         .any(|it| it != first)
         .then_some((SCENARIO, "several kinds of reads"));
-    let about = "The leader asks a majority, or answers alone while its lease lasts. Any server answers a stale read.";
+    let about = "The leader asks a majority, or answers alone while its lease lasts. A stale read is answered by the server that the client asks, which is mostly the leader.";
     CompareField::new(
         READS,
         "Kind of read",
@@ -179,7 +179,7 @@ pub(super) fn note(plan: &Plan) -> Option<String> {
         ""
     };
     Some(format!(
-        "For {}, each client sends up to {} requests a second for {} keys, {}% of them reads{misses}.",
+        "For {}, each client sends up to {} requests a second for {} keys, {}% of them reads{misses}. It sends fewer if answers are slow.",
         span(plan.length),
         it.rate,
         it.keys,

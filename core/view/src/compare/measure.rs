@@ -32,12 +32,12 @@ macro_rules! measures {
 // Programs find a measure by its place, so a new one goes to the end.
 measures! {
     LongestWait Micros "Longest wait of a client" "From sending a command to its answer, for the slowest command of a run.";
-    UsualWait Micros "Usual time to answer" "Half of a run's commands, reads and writes together, were answered within this time.";
+    UsualWait Micros "Usual time to answer" "The median: half of a run's commands, reads and writes together, were answered within this time.";
     Elections Count "Elections" "New leaders after the first one.";
     Failed Count "Commands that failed" "They got an error, or never got an answer. A command whose retry succeeds has not failed.";
     CatchUp Micros "Time to catch up" "The longest time that a server was behind after it returned or joined.";
-    ReadWait Micros "Usual time of a read" "Half of a run's reads were answered within this time.";
-    WriteWait Micros "Usual time of a write" "Half of a run's writes were answered within this time.";
+    ReadWait Micros "Usual time of a read" "The median: half of a run's reads were answered within this time.";
+    WriteWait Micros "Usual time of a write" "The median: half of a run's writes were answered within this time.";
     Answers PerSecond "Answers per second" "Commands that succeeded, from the first request to the last answer. It can't exceed what the clients send.";
     HitRate Ppm "Hit rate" "The share of reads that found their key, over the whole run. The cache begins empty.";
     OutdatedReads Count "Outdated reads" "They missed a write of their key that was acknowledged before they were sent. Redis commands are not counted.";
@@ -45,6 +45,7 @@ measures! {
     Messages PerSecond "Messages per second" "Between servers, heartbeats included.";
     Cached Bytes "Data in the cache" "The bytes of keys and values at the end of a run.";
     Leaderless Micros "Time without a leader" "The longest time in which no running leader reached a majority.";
+    SlowWait Micros "99th percentile" "Of a run's commands, 99% were answered within this time.";
 }
 
 /// With at most one decimal, and none from 10 on.
@@ -86,6 +87,7 @@ impl Measure {
             Measure::WriteWait => format!("a usual write takes {values}"),
             Measure::CatchUp => format!("catching up takes {values}"),
             Measure::Leaderless => format!("the time without a leader is {values}"),
+            Measure::SlowWait => format!("the 99th percentile is {values}"),
             Measure::Answers => format!("clients get {values} answers a second"),
             Measure::Messages => format!("servers send {values} messages a second"),
             Measure::HitRate => format!("the hit rate is {values}"),

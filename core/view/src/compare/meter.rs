@@ -32,6 +32,7 @@ pub(crate) struct Measures {
     pub messages: Option<Measured>,
     pub cached: Option<Measured>,
     pub leaderless: Option<Measured>,
+    pub slow_wait: Option<Measured>,
 }
 
 impl Measures {
@@ -52,6 +53,7 @@ impl Measures {
             self.messages,
             self.cached,
             self.leaderless,
+            self.slow_wait,
         ]
     }
 }
@@ -106,6 +108,7 @@ pub(crate) fn of_commands<'a>(
     Measures {
         longest_wait: timed.last().map(wait),
         usual_wait: median(&timed),
+        slow_wait: timed.get(timed.len() * 99 / 100).map(wait),
         read_wait: median(&reads),
         write_wait: median(&writes),
         answers: from

@@ -38,6 +38,7 @@ use std::fmt::Display;
 use variant::{Pair, Variant};
 
 const SEEDS: u32 = 20;
+const LOSS: &str = "Clients lose messages too. Unlike with TCP, only a server or a client sends a lost message again.";
 /// The fields that the form of a scenario begins with.
 pub(crate) const OFFERED: [&str; 5] = [
     load::LOAD,
@@ -182,6 +183,9 @@ impl Experiment {
         if let Some(incident) = &incident {
             setup.incident = Some(incident.title.clone());
             (setup.real, setup.notes) = (incident.real.clone(), incident.limits.clone());
+        }
+        if variants.iter().any(|it| it.scenario.network.loss_ppm > 0) {
+            setup.notes.push(LOSS.into());
         }
         let plans = variants.iter().filter_map(|it| it.plan.as_ref());
         for note in plans.flat_map(|plan| {

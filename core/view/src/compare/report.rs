@@ -25,7 +25,7 @@ const BY_WEIGHT: [Measure; 10] = [
     Measure::Elections,
     Measure::Answers,
 ];
-/// The headline names one of these only if clients notice nothing.
+/// The headline names one of these only if clients see no clear difference.
 const LESSER: [Measure; 4] = [
     Measure::CatchUp,
     Measure::UsualWait,
@@ -41,6 +41,12 @@ const OF_INCIDENTS: [Measure; 4] = [
 ];
 
 impl Measure {
+    /// Whether a difference still shows after rounding.
+    fn is_visible(self, verdict: Verdict) -> bool {
+        let [a, b] = verdict.typical.map(|value| self.text(value));
+        verdict.difference().is_ne() && a != b
+    }
+
     fn verdict_text(self, verdict: Verdict) -> String {
         let (verb, more, less) = match self.unit() {
             Unit::Micros => ("is", "longer", "shorter"),
@@ -207,20 +213,15 @@ impl Comparison<'_> {
                     || 2.0 * longer(it) < longer(&outage)
             });
         }
-        // A wait that doubles says more than one that grows by a tenth.
-        noticed.sort_by_key(
-            |(
-                measure,
-                Verdict {
-                    typical: [a, b],
-                    unit,
-                    ..
-                },
-            )| {
-                *measure == Measure::Answers
-                    || (*unit == Unit::Micros && a.max(*b) < 1.5 * a.min(*b))
-            },
-        );
+        // A wait that doubles says more than one that grows by a tenth, and less than one that grows tenfold.
+        let ratio = |Verdict {
+                         typical: [a, b], ..
+                     }: &Verdict| a.max(*b) / a.min(*b);
+        let longest = differing(Measure::LongestWait).map_or(0.0, |(_, it)| ratio(&it));
+        noticed.sort_by_key(|(measure, it)| {
+            *measure == Measure::Answers
+                || (it.unit == Unit::Micros && ratio(it) < (longest / 5.0).max(1.5))
+        });
         let [better, worse] = [true, false].map(|is_better| {
             let found = noticed.iter().find(|(measure, verdict)| {
                 let is_more_better = matches!(measure, Measure::HitRate | Measure::Answers);
@@ -239,9 +240,7 @@ impl Comparison<'_> {
                 let all = noticed
                     .into_iter()
                     .chain(LESSER.into_iter().filter_map(differing));
-                let visible = all.filter(|(measure, it)| {
-                    measure.text(it.typical[0]) != measure.text(it.typical[1])
-                });
+                let visible = all.filter(|(measure, it)| measure.is_visible(*it));
                 let found = visible
                     .min_by_key(|(measure, it)| *measure != Measure::CatchUp || !it.is_large())?;
                 Some(match found.0 {
@@ -259,10 +258,12 @@ impl Comparison<'_> {
         let verdict = self.verdict(measure);
         match measure {
             Measure::LongestWait => true,
-            Measure::UsualWait | Measure::Cached => false,
+            Measure::UsualWait | Measure::SlowWait | Measure::Cached => false,
             Measure::Failed | Measure::FailedChecks | Measure::OutdatedReads => most > 0,
             _ if OF_INCIDENTS.contains(&measure) && self.unlike(measure).is_some() => true,
-            Measure::HitRate => verdict.is_some_and(|it| it.difference().is_ne()),
+            Measure::HitRate | Measure::ReadWait | Measure::WriteWait => {
+                verdict.is_some_and(|it| measure.is_visible(it))
+            }
             _ => verdict.is_some_and(|it| it.is_large()),
         }
     }
@@ -292,16 +293,33 @@ impl Comparison<'_> {
         let tick = measure.tick(most);
         let (name, about) = measure.name_and_meaning();
         let verdict = self.verdict(measure).filter(|_| !self.misses_incident());
+        let runs_with_any = |side| {
+            measure
+                .runs(self.outcomes, side)
+                .iter()
+                .filter(|(_, it)| it.value > 0)
+                .count()
+        };
         let caveat = match measure {
-            Measure::HitRate if self.is_one_warmer() => ". More answers fill a cache sooner",
-            _ => "",
+            Measure::HitRate if self.is_one_warmer() => ". More answers fill a cache sooner".into(),
+            // A rare failure is no clear difference, and still matters.
+            Measure::Failed | Measure::FailedChecks | Measure::OutdatedReads if most > 0 => {
+                format!(
+                    ". Runs with any: {} of A, {} of B",
+                    runs_with_any(0),
+                    runs_with_any(1)
+                )
+            }
+            _ => String::new(),
         };
         MeasureRow {
             name: name.into(),
             about: about.into(),
             verdict: match self.unlike(measure) {
                 Some(_) => "A is unlike the recording".into(),
-                None => verdict.map_or(String::new(), |it| measure.verdict_text(it) + caveat),
+                None => verdict.map_or(String::new(), |it| {
+                    measure.verdict_text(it) + caveat.as_str()
+                }),
             },
             differs: verdict.is_some_and(|it| it.is_large()),
             is_folded: !self.says_something(measure, most),

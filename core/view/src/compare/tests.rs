@@ -90,8 +90,9 @@ fn a_longer_timeout_costs_at_a_crash_and_only_finished_runs_say_so() {
         Answers per second: 21, 20. No clear difference
         Failed checks: 0, 0. The same
         Messages per second: 137, 133. No clear difference
-        Data in the cache: 510 B, 510 B. The same
+        Data in the cache: 510 bytes, 510 bytes. The same
         Time without a leader: 218 ms, 636 ms. B is longer for 20 of 20 seeds
+        99th percentile: 520 ms, 1 s. B is longer for 19 of 20 seeds
     "#]]
     .assert_eq(&text);
     let unfinished = compare_report(&setup, &all[1..]);

@@ -47,7 +47,7 @@ fn each_question_is_answered_from_a_run_without_reads_or_faults() {
         Do five servers survive two crashes? With 5 servers, the longest wait is 529 ms instead of 2.8 s, but a usual read takes 18 ms instead of 16 ms
         What does a long election timeout cost? With election timeout 1s to 2s, the longest wait is 2 s instead of 523 ms
         How much faster are lease reads? With lease reads, a usual read takes 5 ms instead of 15 ms
-        What if the servers are far apart? With network latency 40ms, a usual write takes 87 ms instead of 16 ms
+        What if the servers are far apart? With network latency (one way) 40ms, a usual write takes 87 ms instead of 16 ms
         What if the cache is too small? With cache capacity 2kb, the hit rate is 60.8% instead of 80.2%
         Does LRU find more keys than S3-FIFO? With eviction policy lru, the hit rate is 55.1% instead of 60.8%
     "#]].assert_eq(&String::from_iter(answers));
@@ -84,6 +84,21 @@ fn a_crash_hits_the_leader_of_another_size_and_of_an_edited_text() {
             assert_eq!(Some(action), leader.map(Action::crash));
         }
     }
+}
+
+#[test]
+fn a_branch_with_other_actions_can_be_b() {
+    let mut session = Session::parse(&crash()).expect("a scenario");
+    session
+        .open_as_branch(&file(3, LOAD), "Edited")
+        .expect("a scenario");
+    let changes = session
+        .changes_to_branch(session.branches()[0].id)
+        .expect("it is kept");
+    let subject = session.compare_subject(0).expect("no exercise");
+    let experiment = Experiment::new(&subject.encoded, &changes).expect("possible");
+    assert!(experiment.setup().sides[1].starts_with("\"Original\""));
+    assert_eq!(measured(&experiment, Measure::Elections), [0, 1]);
 }
 
 #[test]

@@ -196,12 +196,12 @@ fn a_changed_setting_keeps_the_former_run() {
     let (mut session, _) = branched();
     let before = (session.fingerprint(), session.scenario());
     set(&mut session, "network.loss_ppm", "2.5%").expect("possible");
-    assert_eq!(names(&session)[2], "Loss ppm 2.5%");
+    assert_eq!(names(&session)[2], "Network loss 2.5%");
     session.run_until(HEAD, u64::MAX);
     assert!(session.compare(2, u64::MAX).expect("it is kept"));
     let compared = session.branch_comparison().expect("it is done");
     assert_eq!((compared.branched_at, compared.same), (Some(0), false));
-    assert_eq!(compared.theirs.actions[0].sentence, "Loss ppm is 0%.");
+    assert_eq!(compared.theirs.actions[0].sentence, "Network loss is 0%.");
 
     set(&mut session, "network.loss_ppm", "0").expect("as before");
     session.run_until(HEAD, u64::MAX);
