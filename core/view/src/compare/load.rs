@@ -187,6 +187,13 @@ pub(super) fn note(plan: &Plan) -> Option<String> {
     ))
 }
 
+fn configures(request: &Operation) -> bool {
+    matches!(
+        request,
+        Operation::SetSetting { .. } | Operation::RaiseLevel {}
+    )
+}
+
 pub(super) fn replace(plan: &mut Plan, typed: &str) -> Result<(), ConfigError> {
     if typed != STEADY {
         return Err(ConfigError::unread(
@@ -196,7 +203,10 @@ pub(super) fn replace(plan: &mut Plan, typed: &str) -> Result<(), ConfigError> {
         ));
     }
     let workload = steady(plan);
-    plan.retain(|action| !is_of_client(action));
+    plan.retain(|action| match action {
+        Action::Ask { operation, .. } => configures(operation),
+        _ => !is_of_client(action),
+    });
     (plan.is_steady, plan.length) = (true, STEADY_FOR);
     plan.add(Duration::ZERO, Action::Workload(workload), None);
     Ok(())

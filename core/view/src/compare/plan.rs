@@ -34,7 +34,7 @@ pub(super) struct Plan {
     /// Faults from before the first election. They keep their times and their servers.
     pub early: Vec<TimedAction>,
     /// `None` if the scenario's own run never has a leader.
-    elected: Option<(Instant, NodeId)>,
+    pub elected: Option<(Instant, NodeId)>,
     pub later: Vec<Planned>,
     /// From the first election to the end.
     pub length: Duration,

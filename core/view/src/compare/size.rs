@@ -7,12 +7,16 @@ use super::fields::NODES;
 use super::plan::{Plan, Planned, is_of_client};
 use super::roles::servers;
 use crate::explain::actions::label;
-use flotilla_sim::internal::{Action, Route, Scenario};
+use flotilla_sim::internal::{Action, Route, Scenario, TimedAction};
 use flotilla_types::{ConfigError, NodeId};
 use std::cmp::Reverse;
 
-/// For each server of the new cluster, the one of the scenario that it stands for.
-struct Origins(Vec<NodeId>);
+struct Origins {
+    /// For each server of the new cluster, the one of the scenario that it stands for.
+    all: Vec<NodeId>,
+    /// The last server of each is the one that is doubled.
+    groups: Vec<Vec<NodeId>>,
+}
 
 impl Origins {
     fn of(plan: &Plan, count: u32) -> Origins {
@@ -51,11 +55,11 @@ impl Origins {
                 .and_then(Vec::pop);
             all.retain(|node| Some(*node) != removed);
         }
-        Origins(all)
+        Origins { all, groups }
     }
 
     fn standing_for(&self, origins: &[NodeId]) -> Vec<NodeId> {
-        let all = self.0.iter().zip(1..);
+        let all = self.all.iter().zip(1..);
         all.filter(|(it, _)| origins.contains(it))
             .map(|(_, id)| NodeId(id))
             .collect()
@@ -65,21 +69,40 @@ impl Origins {
         self.standing_for(&[origin]).first().copied()
     }
 
+    /// The links that stand for one of the scenario. Doubles of one server are linked as it is to the next of its group.
+    fn links(&self, from: NodeId, to: NodeId) -> Vec<[NodeId; 2]> {
+        let pairs = |from, to| {
+            let ends = self.standing_for(&[to]);
+            let starts = self.standing_for(&[from]).into_iter();
+            Vec::from_iter(starts.flat_map(|from| ends.iter().map(move |to| [from, *to])))
+        };
+        let mut links = pairs(from, to);
+        if self.groups.iter().any(|it| it.ends_with(&[from, to])) {
+            links.extend(pairs(to, to).into_iter().filter(|[a, b]| a < b));
+        } else if self.groups.iter().any(|it| it.ends_with(&[to, from])) {
+            links.extend(pairs(from, from).into_iter().filter(|[a, b]| a > b));
+        }
+        links
+    }
+
     /// Empty if its server is gone. The fault of a site also hits the site's new servers.
     fn carry(&self, former: &Action, is_of_site: bool) -> Vec<Action> {
         let mut action = former.clone();
+        let with = |nodes: &[NodeId]| {
+            let mut action = former.clone();
+            for (named, node) in action.servers_mut().into_iter().zip(nodes) {
+                *named = *node;
+            }
+            action
+        };
         match (&mut action, &servers(former)[..]) {
             (Action::SetSite { nodes, .. }, _) => *nodes = self.standing_for(nodes),
             (Action::Partition { groups }, _) => {
                 *groups = groups.iter().map(|it| self.standing_for(it)).collect();
             }
+            (_, [from, to]) => return self.links(*from, *to).iter().map(|it| with(it)).collect(),
             (_, named @ [_]) if is_of_site => {
-                let hit = |node| {
-                    let mut action = former.clone();
-                    action.servers_mut().into_iter().for_each(|it| *it = node);
-                    action
-                };
-                return self.standing_for(named).into_iter().map(hit).collect();
+                return self.standing_for(named).chunks(1).map(with).collect();
             }
             (action, _) => {
                 for node in action.servers_mut() {
@@ -125,10 +148,14 @@ pub(super) fn resize(
         .filter(|it| origins.carry(it, false).is_empty());
     let lost = Vec::from_iter(lost.map(label));
     plan.note_left_out("the smaller cluster lacks that server", &lost);
-    plan.early.retain_mut(|timed| {
-        let carried = origins.carry(&timed.action, false).pop();
-        carried.map(|action| timed.action = action).is_some()
-    });
+    for TimedAction { at, action } in std::mem::take(&mut plan.early) {
+        let carried = origins.carry(&action, false).into_iter();
+        plan.early
+            .extend(carried.map(|action| TimedAction { at, action }));
+    }
+    if let Some((_, leader)) = &mut plan.elected {
+        *leader = origins.first(*leader).unwrap_or(NodeId(1));
+    }
     for planned in std::mem::take(&mut plan.later) {
         let leader = planned.leader.and_then(|it| origins.first(it));
         for action in origins.carry(&planned.action, planned.is_of_site) {
@@ -139,14 +166,25 @@ pub(super) fn resize(
             });
         }
     }
-    for site in scenario.sites.values_mut() {
-        *site = origins.standing_for(site);
+    for sites in [&mut scenario.sites, &mut plan.network.sites] {
+        sites
+            .values_mut()
+            .for_each(|site| *site = origins.standing_for(site));
+        sites.retain(|_, site| !site.is_empty());
     }
-    scenario.sites.retain(|_, site| !site.is_empty());
-    plan.network.limits.retain(|route, _| match route {
-        Route::Link(from, to) => origins.first(*from).and(origins.first(*to)).is_some(),
-        Route::Connection(..) => true,
-    });
+    for (route, limits) in std::mem::take(&mut plan.network.limits).iter() {
+        let routes = match route {
+            Route::Link(from, to) => origins
+                .links(*from, *to)
+                .into_iter()
+                .map(|[a, b]| Route::Link(a.min(b), a.max(b)))
+                .collect(),
+            Route::Connection(..) => vec![route.clone()],
+        };
+        for route in routes {
+            plan.network.limits.insert(route, limits.clone());
+        }
+    }
     (plan.nodes, scenario.nodes, scenario.voters) = (count, count, None);
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Counts what reads found, the messages between servers, and the time without a leader.
 
 use super::meter::Measures;
-use super::roles::working_leader;
+use super::roles::are_linked;
 use crate::model::Measured;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Address, Answered, ClientEvent, Operation, OperationResult, Place, World};
@@ -22,6 +22,18 @@ pub(super) struct Tally {
     leaderless: Option<Measured>,
 }
 
+/// Whether a leader reaches a quorum. A paused server counts for neither.
+fn has_leader(world: &World) -> bool {
+    let running = |id| {
+        let node = world.nodes().iter().find(|it| it.id() == id)?;
+        node.replica().filter(|_| !node.input_queue().is_paused())
+    };
+    world.leader().and_then(running).is_some_and(|leader| {
+        let voters = leader.raft().membership().quorum();
+        voters.is_quorum(|id| running(id).is_some() && are_linked(world, leader.id(), id))
+    })
+}
+
 impl Tally {
     pub fn observe(&mut self, world: &World, step: &Step) {
         let since = self.leaderless_since.unwrap_or(step.time);
@@ -29,7 +41,7 @@ impl Tally {
         if self.leaderless.is_none_or(|longest| longest.value < lasted) {
             self.leaderless = Some(Measured::at(since, lasted));
         }
-        self.leaderless_since = working_leader(world).is_none().then_some(since);
+        self.leaderless_since = (!has_leader(world)).then_some(since);
         self.span.get_or_insert((step.time, step.time)).1 = step.time;
         for event in &step.events {
             match (event.place, &event.kind) {

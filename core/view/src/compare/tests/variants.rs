@@ -126,6 +126,59 @@ fn sites_and_the_sides_of_a_partition_keep_their_order_of_size() {
 }
 
 #[test]
+fn added_servers_get_the_limits_of_links() {
+    let slow = [(1, 2), (1, 3), (2, 3)].map(|(from, to)| {
+        format!("{{ at = '0s', do = 'set_link', from = {from}, to = {to}, latency = '9ms' }},")
+    });
+    let scenario = scenario_of_b(&experiment(&file(3, &slow.concat()), &[("nodes", "5")]));
+    let routes = scenario
+        .actions
+        .iter()
+        .filter_map(|it| it.action.link_change());
+    assert_eq!(
+        SmallSet::from_iter(routes.map(|it| it.route.reversed().min(it.route))).len(),
+        10
+    );
+}
+
+#[test]
+fn a_link_of_a_smaller_text_has_the_numbers_of_that_text() {
+    for seed in 1..=8 {
+        let [five, two] =
+            [5, 2].map(|nodes| file(nodes, LOAD).replace("seed = 11", &format!("seed = {seed}")));
+        let experiment = experiment(&five, &[("scenario", &two), ("link.n1-n2.delay", "9")]);
+        assert!(matches!(
+            scenario_of_b(&experiment).actions[0].action,
+            Action::SetLink { .. }
+        ));
+    }
+}
+
+#[test]
+fn a_steady_load_keeps_the_settings_that_a_client_changes() {
+    let set = "{ at = '1s', do = 'set_setting', client = 1, name = 'policy', value = 'lru' }";
+    let scenario = scenario_of_b(&experiment(
+        &file(3, &format!("{ONE_WRITE}, {set}")),
+        &[("load", "steady")],
+    ));
+    assert!(
+        scenario
+            .actions
+            .iter()
+            .map(|it| it.action.verb())
+            .eq(["workload", "set_setting"])
+    );
+}
+
+#[test]
+fn a_leader_of_paused_followers_counts_as_none() {
+    let pauses = [2, 3].map(|node| format!("{{ at = '1s', do = 'pause', node = {node} }}, {{ at = '1100ms', do = 'resume', node = {node} }},"));
+    let experiment = experiment(&file(3, &pauses.concat()), &[("fault", "none")]);
+    let millis = measured(&experiment, Measure::Leaderless).map(|it| it.div_ceil(1_000));
+    assert_eq!(millis, [100, 0]);
+}
+
+#[test]
 fn an_unlimited_link_leaves_the_bandwidth_of_its_sites() {
     let slow = r#"{ at = "0s", do = "set_connection", from = "east", to = "west", bandwidth = "1 Mbit/s" }"#;
     let file = file(2, &format!("{slow}, {LOAD}")) + "[sites]\neast = [1]\nwest = [2]";
