@@ -1,8 +1,8 @@
 //! Counts what reads found, the messages between servers, and the time without a leader.
 
 use super::meter::Measures;
-use super::roles::are_linked;
 use crate::model::Measured;
+use crate::reach::are_linked;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Address, Answered, ClientEvent, Operation, OperationResult, Place, World};
 use flotilla_types::Instant;
