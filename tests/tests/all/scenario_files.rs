@@ -50,6 +50,7 @@ fn a_value_that_does_nothing_is_an_error_unless_a_release_accepted_it() {
         "[expect]\nelections = 0",
         "[expect]\nalerts = ['no-leder']",
         "[expect]\nvoters = [1, 2, 2]",
+        "[[actions]]\nat = '+1s'\ndo = 'heal'",
         "do = 'heal'",
         "[[steps]]\ntitle = 'a'\ntext = 'b'\nat = '1s'\ndo = 'heal'",
         "network.latency = { uniform = ['1ms', '2ms', '3ms'] }",
@@ -66,6 +67,7 @@ fn a_value_that_does_nothing_is_an_error_unless_a_release_accepted_it() {
         line 6: `elections = 0` checks nothing: it is a minimum, unlike `elections_at_most`
         line 6: there is no alert `no-leder`. Did you mean `no-leader`?
         line 6: `voters` has 2 twice
+        line 6: `at` counts from the start of the run, so its `+` does nothing
         line 5: `do` does nothing here: an action belongs in `actions`
         line 9: `do` does nothing here: an action belongs in `actions`
         line 5: `latency` has parts that are not read: write it as a text, such as "2ms to 8ms"

@@ -402,7 +402,11 @@ fn check_name(field: &str, name: &str, what: &str, known: &[&str]) -> Result<(),
         return Ok(());
     }
     let similar = similar(name, known.iter().copied());
-    let accepted = similar.map_or(what.into(), |it| format!("{what}, perhaps {it}"));
+    let accepted = match similar {
+        _ if name.contains(',') => format!("{what}: give each name its own quotes"),
+        Some(it) => format!("{what}, perhaps {it}"),
+        None => what.into(),
+    };
     Err(ConfigError::new(field, shorten(name), accepted))
 }
 

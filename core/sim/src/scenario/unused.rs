@@ -136,6 +136,22 @@ impl Findings {
             "does nothing here: an action belongs in `actions`",
         );
         self.repetitions(table, &["voters", "snapshot_installed", "choices"]);
+        self.relative_times(table);
+    }
+
+    fn relative_times(&mut self, table: &Part<'_>) {
+        for moment in ["at", "start", "end"].map(|name| table.get(name)) {
+            if moment
+                .value
+                .and_then(Value::as_str)
+                .is_some_and(|it| it.trim_start().starts_with('+'))
+            {
+                self.mistake(
+                    &moment,
+                    "counts from the start of the run, so its `+` does nothing",
+                );
+            }
+        }
     }
 
     fn repetitions(&mut self, table: &Part<'_>, lists: &[&str]) {
@@ -263,6 +279,7 @@ impl Findings {
                 &row,
                 &["voters", "learners", "nodes", "except", "add", "remove"],
             );
+            self.relative_times(&row);
             self.substitution(&row.get("policy"));
             row.get("keep")
                 .fields()
