@@ -11,7 +11,16 @@ fn a_removed_server_is_not_missed_from_the_majority() {
         (1_500, "'crash', node = 3"),
         (3_500, "'restart', node = 3"),
     ];
-    expect![[""]].assert_eq(&cards(
+    expect![[r#"
+        2 incidents in these 4 seconds
+        n4 crashed (1x)
+          n4 did not start again.
+          No command waited more than 50 ms for it.
+        n3 crashed (1x)
+          n3 started again after 2 s.
+          No command waited more than 50 ms for it.
+    "#]]
+    .assert_eq(&cards(
         &played_by("release = '0.5.0'\nnodes = 4", &actions, "").summary(),
     ));
 }
@@ -24,7 +33,15 @@ fn a_late_request_to_take_over_is_named_as_the_cause_of_its_election() {
         (1_200, "'put', client = 1, key = 'a', value = '2'"),
         (3_000, "'resume', node = 3"),
     ];
-    expect![[""]].assert_eq(&cards(
+    expect![[r#"
+        Clients waited once in these 4 seconds
+        n3 was paused (1x)
+          For 2 s, it handled no message.
+          1 command waited for 562 ms.
+        The leader n1 lost its term (1x)
+          n1 had asked n3 to take over, and had given up waiting. Then n3 followed that old request, and began a new term. There was no leader for 266 ms, and then n2 was elected.
+          No command waited more than 150 ms for it.
+    "#]].assert_eq(&cards(
         &played_by("release = '0.4.0'\nnodes = 3", &actions, "").summary(),
     ));
 }
@@ -40,7 +57,21 @@ fn wrong_clocks_are_told_and_a_restart_of_all_servers_has_one_election() {
     let actions =
         steps.map(|(ms, what)| [1, 2, 3].map(|node| (ms, format!("{what}, node = {node}"))));
     let actions = Vec::from_iter(actions.iter().flatten().map(|(ms, what)| (*ms, &**what)));
-    expect![[""]].assert_eq(&told(&actions, ""));
+    expect![[r#"
+        4 incidents in these 4 seconds
+        n3 crashed (1x)
+          No majority was left. n2 was elected after 1.2 s. n3 started again after 1 s.
+          No command waited more than 50 ms for it.
+        The leader n1 crashed (1x)
+          n1 started again after 1 s.
+          No command waited more than 50 ms for it.
+        n2 crashed (1x)
+          No majority was left. n2 started again after 1 s.
+          No command waited more than 50 ms for it.
+        The calendar clocks of n1, n2 and n3 were wrong (1x)
+          For 1 s, they were 86400 s ahead. Keys expire by the time that a majority's clocks have reached, and that time never goes back.
+          No command waited more than 50 ms for it.
+    "#]].assert_eq(&told(&actions, ""));
 }
 
 #[test]
@@ -54,5 +85,19 @@ fn the_summary_and_the_alert_say_why_no_server_can_win() {
     ];
     let mut session = played_by("release = '0.5.0'\nnodes = 5", &actions, "");
     let alert = session.frame().nodes[4].alerts[0].reason.clone();
-    expect![[""]].assert_eq(&(cards(&session.summary()) + &alert));
+    expect![[r#"
+        4 incidents in these 4 seconds
+        No server could win an election (1x)
+          Until the end, none could get enough votes. Only a server that reaches a majority (n5) can win, but a voter with a newer log (n2, n3 and n4) refuses its vote.
+          No command waited more than 150 ms for it.
+        n5 was cut off (1x)
+          For 400 ms, it had no contact with the others.
+          No command waited more than 150 ms for it.
+        The leader n1 crashed (1x)
+          No other server was elected. n1 did not start again.
+          No command waited more than 150 ms for it.
+        The network was cut (1x)
+          Until the end, some servers could not reach each other.
+          No command waited more than 150 ms for it.
+        Only a server that reaches a majority (n5) can win, but a voter with a newer log (n2, n3 and n4) refuses its vote. Writes sent to n5 wait until it has a leader."#]].assert_eq(&(cards(&session.summary()) + &alert));
 }
