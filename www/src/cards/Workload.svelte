@@ -124,10 +124,10 @@ const queued = $derived(shown.clients.reduce((sum, client) => sum + client.queue
   >
   <p class="soft small">
     The rate is for each client. It waits for its answers, so it sends less if they are slow.
-    <button type="button" class="link" onclick={showWindow}>Send more at once</button>
     {#if busy > 0}
       <br>Not sent yet: <span class="num">{formatCount(queued, 'request')}</span>
     {/if}
+    <button type="button" class="link" onclick={showWindow}>Send more at once</button>
   </p>
   <label class="labeled">
     Kind of read
@@ -201,6 +201,8 @@ form p {
   grid-column: 1 / -1;
 }
 .link {
+  display: flex;
+  min-height: var(--target);
   font-size: inherit;
 }
 .check {
