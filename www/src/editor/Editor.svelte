@@ -133,7 +133,7 @@ function mount(host: HTMLElement, Made: typeof Field): () => void {
       <p class="bad">{editor.refusal}</p>
     {:else if warning}
       <button class="error warning" onclick={() => current && field?.select(warning)}>
-        <Prose text={capitalize(warning.text)} />
+        <Prose text="Warning: {warning.text}" />
       </button>
     {:else if editor.isOfOtherRun}
       <p class="soft">This text was not run yet. It began as another run than the one shown.</p>

@@ -7,6 +7,7 @@ import { promptCaption } from '../prompt/caption';
 import { isOutdated } from '../session/history';
 import { STARTED_AT } from '../session/playback.svelte';
 import { RUN_CLOSED } from '../session/session.svelte';
+import TraceWarning from '../trace/TraceWarning.svelte';
 import { phone, touch } from '../ui/phone';
 import Words from '../ui/Words.svelte';
 import Problem from './Problem.svelte';
@@ -136,8 +137,9 @@ function compare(id: number): void {
 
 {#snippet notice()}
   {#if feedback.notice !== ''}
+    {@const Text = shown.trace && feedback.notice === shown.scenario?.notice ? TraceWarning : Words}
     <div class="notice">
-      <p role="status" data-notice><Words text={feedback.notice} /></p>
+      <p role="status" data-notice><Text text={feedback.notice} /></p>
       {#if left}
         <button class="quiet" onclick={() => void session.branches.show(left.id)}>Go back</button>
         {#if !phone.current}

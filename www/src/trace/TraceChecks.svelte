@@ -6,6 +6,7 @@ import type { TraceView } from '../core/core';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import Prose from '../ui/Prose.svelte';
+import TraceWarning from './TraceWarning.svelte';
 
 /** The checks of a whole trace. They end at its first failure. */
 let { trace }: { trace: TraceView } = $props();
@@ -41,7 +42,7 @@ function show(): void {
     <section class="sentences" aria-label={heading}>
       <h3>{heading}</h3>
       {#each list as sentence, at (at)}
-        <p>{sentence}</p>
+        <p><TraceWarning text={sentence} /></p>
       {/each}
     </section>
   {/each}
