@@ -138,7 +138,7 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   const stage = layoutWithRadius({ ...area, left, spare }, plan.radius, servers, 0);
   const room = roomOf(area);
   if (plan.clients === 'names') {
-    const place = (at: number): Point => ({ x: room.left + 26 + at * 46, y: room.top + 14 });
+    const place = (at: number): Point => ({ x: room.left + 26 + at * 52, y: room.top + 14 });
     return {
       ...stage,
       clients: Array.from({ length: clients }, (_, at) => place(at)),

@@ -21,6 +21,16 @@ export function cutTo(text: string, room: number, size: number): string {
   return `${kept.trimEnd()}…`;
 }
 
+/** Breaks a text into lines at its spaces. */
+export function wrapTo(text: string, room: number, size: number): string[] {
+  const lines: string[] = [];
+  for (const word of text.split(' ')) {
+    const fits = lines.length > 0 && widthOf(`${lines.at(-1)} ${word}`, size) <= room;
+    lines.push(fits ? `${lines.pop()} ${word}` : cutTo(word, room, size));
+  }
+  return lines;
+}
+
 const reversed = (text: string): string => [...text].reverse().join('');
 
 /** Keeps the end, in which names like `127.0.0.1:9001` differ. */

@@ -428,8 +428,9 @@ export function pointOnRoute(route: Route, progress: number): Point {
     : interpolate(from, to, part);
 }
 
-export function directionOnRoute(route: Route, part: number): Point {
-  const { from, to, direction, bend, via } = route;
+export function directionOnRoute(route: Route, progress: number): Point {
+  const { from, to, direction, bend, via, cut = 1 } = route;
+  const part = Math.min(progress, cut);
   if (via) {
     const [a, b] = pieceOf(route, via, part);
     return directionTo(a, b);

@@ -1,33 +1,45 @@
 <script lang="ts">
 import type { StageNetwork } from '../core/core';
-import { cutTo, widthOf } from '../drawing/fit';
-import type { Box, Point } from '../drawing/geometry';
+import { cutTo, widthOf, wrapTo } from '../drawing/fit';
+import { crownScale, type Point, type StageLayout } from '../drawing/geometry';
 import type { Group } from '../drawing/sites';
 
 /** The area of each site, with what it can do in a partition, and the lines between the sites. */
 interface Props {
   groups: readonly Group[];
-  areas: readonly Box[];
+  stage: StageLayout;
   lines: readonly (readonly Point[])[];
   network: StageNetwork | undefined;
   narrow: boolean;
 }
-let { groups, areas, lines, network, narrow }: Props = $props();
+let { groups, stage, lines, network, narrow }: Props = $props();
 
 const [size, inset] = $derived(narrow ? [12, 9] : [14, 18]);
+const lineHeight = $derived(size + (narrow ? 4 : 5));
 
-function title(name: string, labels: readonly string[], room: number): string {
+/** One line if it fits. Otherwise the shortest label stands below the name, if there is room. */
+function title(name: string, labels: readonly string[], width: number, height: number): string[] {
   const titles = labels.map((label) => `${name}: ${label}`);
-  return titles.find((one) => widthOf(one, size) <= room) ?? cutTo(name, room, size);
+  const whole = titles.find((one) => widthOf(one, size) <= width);
+  if (whole) return [whole];
+  const below = labels.slice(-1).flatMap((label) => wrapTo(label, width, size));
+  return [cutTo(name, width, size), ...((below.length + 1) * lineHeight < height ? below : [])];
+}
+
+/** The upper edge of a server with its crown and its cache. */
+function topOf(id: number): number {
+  const crown = (stage.nodes[id - 1]?.y ?? 0) - stage.radius - 25 * crownScale(stage.radius);
+  return Math.min(crown, stage.caches[id - 1]?.top ?? crown);
 }
 </script>
 
 {#each groups as { name, servers }, at (name)}
-  {@const area = areas[at]}
+  {@const area = stage.sites[at]}
   {@const side = network?.sides.find((one) => servers.every((id) => one.servers.includes(id)))}
   {#if area && name !== undefined}
     {@const width = Math.max(0, area.right - area.left)}
     {@const labels = network?.sites.find((site) => site.name === name)?.labels ?? []}
+    {@const above = Math.min(...servers.map(topOf)) - area.top}
     <g
       class="group"
       class:majority={side?.majority && labels.length > 0}
@@ -35,9 +47,9 @@ function title(name: string, labels: readonly string[], room: number): string {
       data-site={name}
     >
       <rect {width} height={Math.max(0, area.bottom - area.top)} rx={narrow ? 14 : 24} />
-      <text x={inset} y={narrow ? 16 : 19} font-size={size}>
-        {title(name, labels, width - inset - 2)}
-      </text>
+      {#each title(name, labels, width - inset - 2, above) as words, row (row)}
+        <text x={inset} y={(row + 1) * lineHeight} font-size={size}>{words}</text>
+      {/each}
     </g>
   {/if}
 {/each}

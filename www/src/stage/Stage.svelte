@@ -501,7 +501,7 @@ function onkeydown(event: KeyboardEvent): void {
         {/each}
       </defs>
       {#if hasSites}
-        <Sites {groups} areas={stage.sites} lines={betweenSites.lines} {network} {narrow} />
+        <Sites {groups} {stage} lines={betweenSites.lines} {network} {narrow} />
       {:else if partition.length > 0}
         <Partitions groups={partition} {stage} line={divider} />
       {/if}

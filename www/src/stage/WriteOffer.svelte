@@ -52,4 +52,13 @@ async function write(id: number): Promise<void> {
   display: flex;
   align-items: center;
 }
+/* A client may stand in the middle. */
+@media (max-width: 699px) {
+  .offer {
+    left: calc(var(--left) + 6px);
+  }
+  .quiet {
+    padding-inline: 8px;
+  }
+}
 </style>
