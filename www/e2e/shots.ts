@@ -117,6 +117,7 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
   partition: async (page) => {
     await scenario(page, 'minority-leader');
     await goTo(page, 4_000_000);
+    await page.getByRole('slider', { name: 'Timeline' }).blur();
   },
   sequence: async (page) => {
     await nextLeader(page);
