@@ -130,6 +130,14 @@ test('no label is cut off at the edge of a phone', () => {
   }
 });
 
+test('at the upper edge, a label stands below its message', () => {
+  const area = { width: 700, height: 400, left: 0, right: 0, top: 0, bottom: 1, narrow: true };
+  const route = { from: { x: 80, y: 22 }, to: { x: 200, y: 22 }, direction: { x: 1, y: 0 } };
+  const message = { id: 1, kind: 'append', label: 'append 4', sentAt: 0, arrivesAt: 100 };
+  const labels = readableLabels([message as MessageView], () => route, 0, layoutStage(area, 3, 0));
+  expect(labels.get(1)?.y).toBeGreaterThan(0);
+});
+
 test('the route of a request passes no other server, and stays on the stage', () => {
   // Beside a panel, a client stands close to a server.
   const area = { width: 1408, height: 628, left: 0, right: 372, top: 0, bottom: 0, narrow: false };

@@ -7,6 +7,7 @@ import {
   drop,
   expect,
   goTo,
+  notice,
   open,
   panel,
   SMALL,
@@ -61,4 +62,14 @@ alone('an error is marked, and its text outlasts a reload', async ({ page }) => 
   await expect(page.locator('.cm-lintRange-error')).toHaveText('restrat');
   await button(page, 'Discard changes').click();
   await expect(field(page)).not.toContainText('restrat');
+});
+
+test('an action after the end is named when its file opens, and marked', async ({ page }) => {
+  const late = '{ at = "70s", do = "crash", node = 1 }';
+  await open(page);
+  await drop(page, 'late.toml', `${SMALL}actions = [${late}]`);
+  await expect(notice(page)).toContainText('Line 7: crash at 70s');
+  await command(page, 'Edit as text');
+  await expect(page.locator('.cm-lintRange-warning')).toHaveText(late);
+  await expect(panel(page).getByRole('status')).toContainText('Warning: crash at 70s');
 });

@@ -120,5 +120,7 @@ test('a trace with a line in doubt opens, and has no verdict', async ({ page }) 
   await open(page, linkTo(`${LINES[0]}\n${LINES[1]}\n{"at":1,"server":"c9","do":"wake"}`));
   await page.getByRole('button', { name: 'No verdict' }).click();
   await expect(panel(page).getByRole('region', { name: 'No verdict' })).toContainText('Line 3');
+  for (const place of [notice(page), panel(page).getByRole('region', { name: 'No verdict' })])
+    await expect(place.locator('code')).toHaveText(['node']);
   await expect(panel(page).getByRole('region', { name: 'Pass' })).toHaveCount(0);
 });

@@ -2,7 +2,14 @@
 
 import type { MessageView, StageNetwork } from '../src/core/core';
 import { arrangeStage } from '../src/drawing/arrangement';
-import { around, distance, distanceToBox, overlap, piecesOf } from '../src/drawing/geometry';
+import {
+  around,
+  directionOnRoute,
+  distance,
+  distanceToBox,
+  overlap,
+  piecesOf,
+} from '../src/drawing/geometry';
 import { onePerPipe, placePipes } from '../src/drawing/links';
 import { crosses } from '../src/drawing/partition';
 import { linksOf } from '../src/drawing/site-lines';
@@ -54,6 +61,19 @@ test('a new server catches up over the connection between two sites, whose card 
   await goTo(page, 1_900_000);
   await expect(page.locator('[data-node]')).toHaveCount(3);
   await expect(page.locator('[data-site]')).toHaveCount(0);
+});
+
+test('on a phone, each of three sites says what it can do', async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await open(page);
+  const cut = '{ at = "0s", do = "partition", groups = [[1, 2], [3]] }';
+  await drop(
+    page,
+    'three.toml',
+    `${SMALL}actions = [${cut}]\n[sites]\nWest = [1]\nNorth = [2]\nEast = [3]`,
+  );
+  await goTo(page, 2_000_000);
+  await expect(page.locator('[data-site]')).toHaveText([/can write/, /can write/, /no majority/]);
 });
 
 test('a disk hangs, a server is throttled, and a crashed one is replaced', async ({ page }) => {
@@ -213,6 +233,17 @@ test('two sites have one line, which crosses no cache and has one label', () => 
   }
   const messages = ['n4', 'n5', 'n2', 'c4'].map((to) => ({ from: 'n1', to }) as MessageView);
   expect(onePerPipe(messages, network).map(({ to }) => to)).toEqual(['n4', 'n2', 'c4']);
+});
+
+test('a message that is lost in a pipe keeps its direction', () => {
+  const route = {
+    from: { x: 0, y: 0 },
+    via: [{ x: 80, y: 0 }],
+    to: { x: 80, y: 60 },
+    direction: { x: 0.8, y: 0.6 },
+    cut: 0.5,
+  };
+  expect(directionOnRoute(route, 0.9)).toEqual({ x: 1, y: 0 });
 });
 
 test("no cache touches a client's card", () => {

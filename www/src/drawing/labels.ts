@@ -145,10 +145,7 @@ export function readableLabels(
       const top = at.y + label.y + 5 - height;
       const box = { left, right: left + width, top, bottom: top + height };
       const isOutside =
-        box.left < stage.left ||
-        box.right > stage.right ||
-        box.top < 0 ||
-        box.bottom > stage.bottom;
+        box.left < stage.left || box.right > stage.right || top < 0 || box.bottom > stage.bottom;
       if (isOutside || !isFree(box)) continue;
       taken.push({ ...box, left: box.left - APART, right: box.right + APART });
       shown.set(message.id, label);
