@@ -27,7 +27,7 @@ const current = (page: Page): Locator => panel(page).locator('[aria-current="ste
 async function openStory(page: Page, id: string): Promise<void> {
   await page.emulateMedia({ reducedMotion: 'reduce' });
   await open(page, `?scenario=${id}`);
-  await expect(current(page).locator('p')).toBeVisible();
+  await expect(current(page).locator('p', { hasNotText: 'Show the rule' })).toBeVisible();
 }
 
 test('a story from Home asks before it tells, and plays from step to step', async ({ page }) => {
