@@ -92,7 +92,7 @@ test('servers show their value, then a lease that ends before the others may vot
   await button(page, 'Next').click();
   await page.keyboard.press('1');
   await page.keyboard.press('i');
-  await expect(page.locator('[data-part="2 3"]')).toContainText("can't elect yet");
+  await expect(page.locator('[data-part="2 3"]')).toContainText('can elect soon');
   const left = async (id: number, words: string): Promise<number> =>
     Number(
       new RegExp(`^${words} for (\\d+) ms$`).exec((await note(page, id).textContent()) ?? '')?.[1],

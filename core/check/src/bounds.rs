@@ -158,6 +158,31 @@ mod tests {
     }
 
     #[test]
+    fn requested_snapshots_wait_for_a_slow_log_since_release_5() {
+        let most_files = |release| {
+            let requests = (10..40)
+                .map(|at| format!("{{ at = '{at}00ms', do = 'take_snapshot', node = 1 }},"));
+            let text = format!(
+                "flotilla = 5\nrelease = '{release}'\nname = 'x'\nseed = 11\nend = '4s'\nnodes = 3
+                actions = [{{ at = '500ms', do = 'workload', rate = 50, keys = 5, reads_percent = 0 }},
+                {{ at = '1s', do = 'hang_disk_part', node = 1, part = 'log' }}, {}]",
+                String::from_iter(requests)
+            );
+            let mut files = 0;
+            each(&text, |_, _, event, found| {
+                if let Event::SnapshotTaken { .. } = event {
+                    files = files.max(found[0].amount);
+                }
+            });
+            files
+        };
+        assert_eq!(
+            ["0.4.0", "0.5.0"].map(|it| most_files(it) > MAX_SNAPSHOTS),
+            [true, false]
+        );
+    }
+
+    #[test]
     fn amounts_are_measured_after_they_change() {
         let (mut bytes, mut sessions, mut trailing, mut files) = (0, 0, 0, 0);
         each(GROWING, |world, node, event, found| {

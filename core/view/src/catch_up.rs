@@ -4,7 +4,7 @@
 //! snapshot. It goes in rounds, as in section 4.2.1 of the dissertation: each ends when the server has applied what was
 //! committed at its start. After a round that is shorter than an election timeout, the server has caught up.
 
-use crate::reach::are_linked;
+use crate::reach::{are_linked, working};
 use flotilla_raft::Standing;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::Replica;
@@ -21,7 +21,7 @@ pub(crate) struct CatchUps(Vec<Server>);
 
 #[derive(Clone, Copy, Debug)]
 struct Server {
-    /// It is down, paused, cut off from the leader, or no member.
+    /// It does not work, is cut off from the leader, or is no member.
     is_out: bool,
     latest: Option<CatchUp>,
 }
@@ -78,11 +78,7 @@ impl CatchUps {
                 leader.raft().membership().standing(node.id()) != Standing::NonMember
                     && are_linked(world, leader.id(), node.id())
             };
-            let queue = node.input_queue();
-            let runs = !queue.is_paused() || queue.is_paused_by_throttle();
-            let own = node
-                .replica()
-                .filter(|_| runs && leader.is_none_or(is_served));
+            let own = working(node).filter(|_| leader.is_none_or(is_served));
             match (own, leader) {
                 (Some(own), Some(leader)) => server.follow(own, leader.raft().commit(), step),
                 (Some(_), None) => {}

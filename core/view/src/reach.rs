@@ -1,13 +1,41 @@
-//! Which servers reach each other, and why those that reach a majority still can't win an election.
+//! Which servers take part and reach each other, and why those that reach a majority still can't win an election.
 
 use crate::explain::list;
 use flotilla_replica::Replica;
+use flotilla_sim::internal::DiskPart;
 use flotilla_sim::{Address, Node, World};
 use flotilla_types::{NodeId, SmallSet};
 
 pub(crate) fn are_linked(world: &World, one: NodeId, other: NodeId) -> bool {
     let (network, one, other) = (world.network(), Address::Node(one), Address::Node(other));
     !network.is_cut(one, other) && !network.is_cut(other, one)
+}
+
+/// `None` if the server is down or paused, or can't write its log. A throttled server is only slow.
+pub(crate) fn working(node: &Node) -> Option<&Replica> {
+    let queue = node.input_queue();
+    let runs = !queue.is_paused() || queue.is_paused_by_throttle();
+    node.replica()
+        .filter(|_| runs && !node.device().hangs_in(DiskPart::Log))
+}
+
+/// The working voters that this server reaches, by the members in its own log.
+fn reached<'w>(world: &'w World, own: &Replica) -> Vec<&'w Replica> {
+    let members = own.raft().membership();
+    let all = world.nodes().iter().filter_map(working);
+    all.filter(|it| members.is_voter(it.id()) && are_linked(world, own.id(), it.id()))
+        .collect()
+}
+
+fn is_majority(own: &Replica, voters: &[&Replica]) -> bool {
+    let quorum = own.raft().membership().quorum();
+    quorum.is_quorum(|node| voters.iter().any(|it| it.id() == node))
+}
+
+/// Whether a working leader reaches a majority.
+pub(crate) fn has_leader(world: &World) -> bool {
+    let leader = world.leader().and_then(|id| working(world.node(id)));
+    leader.is_some_and(|it| is_majority(it, &reached(world, it)))
 }
 
 /// Some servers reach a majority, and each of them is refused by too many voters.
@@ -23,23 +51,12 @@ impl NoWinner {
         if world.leader().is_some() || world.is_replay() {
             return None;
         }
-        let running = world
-            .nodes()
-            .iter()
-            .filter(|it| !it.input_queue().is_paused());
-        let running = Vec::from_iter(running.filter_map(Node::replica));
+        let running = Vec::from_iter(world.nodes().iter().filter_map(working));
         let mut found = NoWinner::default();
         for candidate in &running {
             let (id, raft) = (candidate.id(), candidate.raft());
-            let members = raft.membership();
-            let is_majority = |all: &[&Replica]| {
-                members
-                    .quorum()
-                    .is_quorum(|node| all.iter().any(|it| it.id() == node))
-            };
-            let mut voters = running.clone();
-            voters.retain(|it| members.is_voter(it.id()) && are_linked(world, id, it.id()));
-            if !members.is_voter(id) || !is_majority(&voters) {
+            let mut voters = reached(world, candidate);
+            if !raft.membership().is_voter(id) || !is_majority(candidate, &voters) {
                 continue;
             }
             found.candidates.push(id);
@@ -52,7 +69,7 @@ impl NoWinner {
             for voter in voters.extract_if(.., |it| it.raft().log().last() > raft.log().last()) {
                 found.with_newer_logs.insert(voter.id());
             }
-            if is_majority(&voters) {
+            if is_majority(candidate, &voters) {
                 return None;
             }
         }

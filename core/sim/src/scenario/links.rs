@@ -62,6 +62,35 @@ pub struct LinkChange {
 }
 
 impl Action {
+    /// Gives a route these limits in both directions.
+    #[must_use]
+    pub fn limit(route: Route, limits: LinkLimits) -> Action {
+        let LinkLimits {
+            latency,
+            bandwidth,
+            loss_ppm,
+        } = limits;
+        let one_way = false;
+        match route {
+            Route::Link(from, to) => Action::SetLink {
+                from,
+                to,
+                latency,
+                bandwidth,
+                loss_ppm,
+                one_way,
+            },
+            Route::Connection(from, to) => Action::SetConnection {
+                from,
+                to,
+                latency,
+                bandwidth,
+                loss_ppm,
+                one_way,
+            },
+        }
+    }
+
     /// `None` unless it changes a link, or the connection between two sites.
     #[must_use]
     pub fn link_change(&self) -> Option<LinkChange> {

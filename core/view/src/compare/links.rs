@@ -140,30 +140,7 @@ impl LinkChange {
 
     /// For a route that no action changes.
     pub fn action(&self) -> Action {
-        let LinkLimits {
-            latency,
-            bandwidth,
-            loss_ppm,
-        } = self.limits.clone();
-        let one_way = false;
-        match self.route.clone() {
-            Route::Link(from, to) => Action::SetLink {
-                from,
-                to,
-                latency,
-                bandwidth,
-                loss_ppm,
-                one_way,
-            },
-            Route::Connection(from, to) => Action::SetConnection {
-                from,
-                to,
-                latency,
-                bandwidth,
-                loss_ppm,
-                one_way,
-            },
-        }
+        Action::limit(self.route.clone(), self.limits.clone())
     }
 }
 

@@ -187,11 +187,19 @@ pub(super) fn note(plan: &Plan) -> Option<String> {
     ))
 }
 
+fn is_config_set(line: &str) -> bool {
+    line.split_whitespace()
+        .take(2)
+        .map(str::to_ascii_lowercase)
+        .eq(["config", "set"])
+}
+
 fn configures(request: &Operation) -> bool {
-    matches!(
-        request,
-        Operation::SetSetting { .. } | Operation::RaiseLevel {}
-    )
+    match request {
+        Operation::Redis { command, .. } => is_config_set(command),
+        Operation::SetSetting { .. } | Operation::RaiseLevel {} => true,
+        _ => false,
+    }
 }
 
 pub(super) fn replace(plan: &mut Plan, typed: &str) -> Result<(), ConfigError> {
@@ -203,7 +211,13 @@ pub(super) fn replace(plan: &mut Plan, typed: &str) -> Result<(), ConfigError> {
         ));
     }
     let workload = steady(plan);
+    for action in plan.actions_mut() {
+        if let Action::Send { lines, .. } = action {
+            lines.retain(|it| is_config_set(it));
+        }
+    }
     plan.retain(|action| match action {
+        Action::Send { lines, .. } => !lines.is_empty(),
         Action::Ask { operation, .. } => configures(operation),
         _ => !is_of_client(action),
     });

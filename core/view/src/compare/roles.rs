@@ -87,6 +87,8 @@ pub(super) fn servers(action: &Action) -> Vec<NodeId> {
 }
 
 /// The leader, unless it is paused or reaches no majority. Then it is about to be replaced.
+///
+/// It differs from `reach::has_leader`, because the runs of released comparisons depend on it.
 pub(super) fn working_leader(world: &World) -> Option<NodeId> {
     let leader = world.leader()?;
     let node = world.node(leader);

@@ -2,7 +2,8 @@
 
 use super::meter::Measures;
 use crate::model::Measured;
-use crate::reach::are_linked;
+use crate::reach::has_leader;
+use crate::stage::caches::newest;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Address, Answered, ClientEvent, Operation, OperationResult, Place, World};
 use flotilla_types::Instant;
@@ -20,18 +21,6 @@ pub(super) struct Tally {
     outdated: Option<Measured>,
     leaderless_since: Option<Instant>,
     leaderless: Option<Measured>,
-}
-
-/// Whether a leader reaches a quorum. A paused server counts for neither.
-fn has_leader(world: &World) -> bool {
-    let running = |id| {
-        let node = world.nodes().iter().find(|it| it.id() == id)?;
-        node.replica().filter(|_| !node.input_queue().is_paused())
-    };
-    world.leader().and_then(running).is_some_and(|leader| {
-        let voters = leader.raft().membership().quorum();
-        voters.is_quorum(|id| running(id).is_some() && are_linked(world, leader.id(), id))
-    })
 }
 
 impl Tally {
@@ -93,12 +82,10 @@ impl Tally {
             return;
         };
         let hit_ppm = (self.hits * 1_000_000).checked_div(self.hits + self.misses);
-        let running = world.nodes().iter().filter_map(|node| node.replica());
-        let newest = running.max_by_key(|it| it.applied().index);
         measures.hit_rate = hit_ppm.map(|it| Measured::at(first, it));
         measures.outdated_reads = self.outdated;
         measures.leaderless = self.leaderless;
         measures.messages = Measured::rate(self.messages, first, last);
-        measures.cached = newest.map(|it| Measured::at(last, it.cache().bytes()));
+        measures.cached = newest(world).map(|it| Measured::at(last, it.cache().bytes()));
     }
 }

@@ -8,17 +8,16 @@ mod tests;
 
 use crate::explain::list;
 use crate::model::{CutView, NodeStatus, NodeView, StageSide, StageSite};
-use crate::screen;
+use crate::{reach, screen};
 use flotilla_raft::Standing;
-use flotilla_raft::quorum::majority;
+use flotilla_raft::quorum::Voters;
 use flotilla_replica::RoleKind;
-use flotilla_sim::internal::DiskPart;
 use flotilla_sim::{Node, World};
 use flotilla_types::{Instant, NodeId};
 
 pub(crate) struct Server {
     pub view: NodeView,
-    /// It runs, but stores nothing.
+    /// It stores nothing, even if it runs.
     pub is_stalled: bool,
     pub may_campaign: bool,
 }
@@ -26,9 +25,7 @@ pub(crate) struct Server {
 pub(super) fn of_world(world: &World, now: Instant) -> Vec<StageSide> {
     let server = |node: &Node| Server {
         view: screen::node(world, node),
-        // The pauses of a throttled server end by themselves.
-        is_stalled: (node.input_queue().is_paused() && node.throttle().is_none())
-            || node.device().hangs_in(DiskPart::Log),
+        is_stalled: reach::working(node).is_none(),
         may_campaign: node.replica().is_some_and(|it| it.raft().may_campaign()),
     };
     let is_broken = |from, to| {
@@ -174,7 +171,7 @@ impl<'s> Side<'s> {
         };
         (leader.map(|it| (it, "can write")))
             .or_else(|| Some((elected_at(now.0)?, "can elect a leader")))
-            .or_else(|| Some((elected_at(u64::MAX)?, "can't elect yet")))
+            .or_else(|| Some((elected_at(u64::MAX)?, "can elect soon")))
     }
 
     fn among(&self, voters: &[u32]) -> impl Iterator<Item = &'s Server> {
@@ -186,14 +183,13 @@ impl<'s> Side<'s> {
 
     /// Of the voters in the log of `counter`: during joint consensus, of the old and of the new ones.
     fn has_majority(&self, counter: &NodeView, agrees: impl Fn(&NodeView) -> bool) -> bool {
-        let of = |voters: &[u32]| {
-            let yes = self
-                .among(voters)
-                .filter(|it| it.counts_for(counter) && agrees(&it.view));
-            yes.count() >= majority(voters.len())
-        };
         let members = &counter.membership;
-        of(&members.voters) && (members.outgoing.is_empty() || of(&members.outgoing))
+        let [incoming, outgoing] = &[&members.voters, &members.outgoing]
+            .map(|ids| Vec::from_iter(ids.iter().copied().map(NodeId)));
+        Voters { incoming, outgoing }.is_quorum(|id| {
+            self.among(&[id.0])
+                .any(|it| it.counts_for(counter) && agrees(&it.view))
+        })
     }
 
     fn share(&self, counter: &NodeView) -> String {

@@ -1,10 +1,12 @@
 //! Finds faults and elections in the steps of a run. A simulation announces most faults; a recording shows only
 //! their effects.
 
+mod inferred;
+mod list;
+
 use super::conditions::Condition;
 use super::elections::{Election, Leadership};
-use super::full_cache::Filling;
-use super::links::{Links, Transfer};
+use super::links::Links;
 use super::majority::Cluster;
 use crate::catch_up::CatchUps;
 use crate::journal::End;
@@ -16,78 +18,21 @@ use flotilla_replica::{DiskQueue, Replica};
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Address, Node, Place, World};
 use flotilla_types::{Duration, Index, Instant, NodeId, Term};
+use list::FaultList;
+pub(super) use list::{Fault, Kind};
 use std::sync::Arc;
 
 /// A real server whose timer is so late has not run.
 const LATE: Duration = Duration::millis(80);
-/// Servers are read one after the other, so their recordings end at slightly different times.
-const ENDS_EARLY: Duration = Duration::secs(1);
 const SLOW_SYNC: Duration = Duration::millis(50);
 /// A disk that needs so long for one sync hangs.
 const HUNG_SYNC: Duration = Duration::secs(1);
-/// A server that runs, and that gets none of the messages to it for so long, is cut off.
-const UNHEARD: Duration = Duration::millis(150);
-/// Fewer may never have left a sender that stopped.
-const UNHEARD_MESSAGES: u32 = 4;
 /// Slow syncs and long steps that are closer together are one fault.
 const GAP: Duration = Duration::secs(1);
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Kind {
-    Stopped,
-    ShutDown,
-    RecordingEnds,
-    Paused,
-    /// It took no step, for an unknown reason.
-    StoodStill,
-    CutOff,
-    LongStep,
-    LargeCommand,
-    SlowDisk,
-    HungDisk,
-    SlowServer,
-    Condition(Condition),
-    NoWinner,
-    FullLink,
-    CatchUp,
-    Snapshot,
-    FullCache,
-    /// These three are what no other fault explains.
-    Election,
-    Errors,
-    Waits,
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Fault {
-    pub kind: Kind,
-    pub server: Option<NodeId>,
-    pub led: bool,
-    pub from: Instant,
-    pub until: Option<Instant>,
-    /// Without the effect of this fault on its own server.
-    pub cluster: Cluster,
-    pub no_winner: Option<NoWinner>,
-    /// A catch-up ended because its server was out again.
-    pub was_interrupted: bool,
-    /// Slow syncs, missing entries, bytes of a snapshot, or the microseconds of the step with `suspects`.
-    pub count: u64,
-    /// Of those syncs or steps.
-    pub longest: Duration,
-    pub total: Duration,
-    /// The commands that may have made a step long. Or the large one, or the first one with the error.
-    pub suspects: Vec<usize>,
-    /// How its server ended: at the beginning of a stop, or at the end of another fault.
-    pub end: Option<End>,
-    pub transfer: Option<Transfer>,
-    pub filling: Option<Box<Filling>>,
-    /// A server took the time that it had missed for a jump of its clock.
-    pub seemed_clock_jump: bool,
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Faults {
-    all: Vec<Fault>,
+    all: FaultList,
     pub elections: Vec<Election>,
     pub leader: Option<NodeId>,
     leadership: Leadership,
@@ -123,56 +68,7 @@ struct Server {
     catch_up: Option<usize>,
 }
 
-impl Kind {
-    /// The server takes no part in the cluster.
-    pub fn is_outage(self) -> bool {
-        matches!(
-            self,
-            Kind::Stopped
-                | Kind::ShutDown
-                | Kind::RecordingEnds
-                | Kind::Paused
-                | Kind::StoodStill
-                | Kind::CutOff
-                | Kind::HungDisk
-        )
-    }
-}
-
-impl Fault {
-    pub fn new(kind: Kind, server: Option<NodeId>, from: Instant) -> Fault {
-        Fault {
-            kind,
-            server,
-            led: false,
-            from,
-            until: None,
-            cluster: Cluster::default(),
-            no_winner: None,
-            was_interrupted: false,
-            count: 0,
-            longest: Duration::ZERO,
-            total: Duration::ZERO,
-            suspects: Vec::new(),
-            end: None,
-            transfer: None,
-            filling: None,
-            seemed_clock_jump: false,
-        }
-    }
-
-    pub fn shared_time(&self, from: Instant, until: Instant) -> Duration {
-        let end = self.until.map_or(until, |own| own.min(until));
-        end.since(self.from.max(from))
-    }
-}
-
 impl Server {
-    fn is_late(&self, now: Instant, by: Duration) -> bool {
-        self.due
-            .is_some_and(|due| due.max(self.active_at) + by < now)
-    }
-
     /// What it has waited for until then is not the fault of its disk or its links.
     fn continues_at(&mut self, time: Instant) {
         (self.active_at, self.runs_since, self.unheard_since) = (time, time, None);
@@ -217,10 +113,9 @@ impl Faults {
     fn cluster(&self, world: &World, at: usize) -> Cluster {
         // A simulation knows each cut, and a recording only that a server heard nothing.
         let is_out = |node: &NodeId| {
-            let mut open = (self.all.iter().enumerate())
-                .filter(|(place, it)| *place != at && it.until.is_none());
-            open.any(|(_, it)| {
-                it.server == Some(*node)
+            self.all.open().any(|(place, it)| {
+                place != at
+                    && it.server == Some(*node)
                     && it.kind.is_outage()
                     && (it.kind != Kind::CutOff || world.is_replay())
             })
@@ -235,31 +130,6 @@ impl Faults {
                 .collect(),
             cuts: world.network().cuts().collect(),
         }
-    }
-
-    /// With those that only the end of a recording shows.
-    pub fn found(&self, world: &World, now: Instant) -> Vec<Fault> {
-        let mut all = self.all.clone();
-        for (server, id) in self.servers.iter().zip(1..) {
-            // Saving waits for a server that is in a long step, and has read the others before.
-            let delays_saving = |it: &Fault| {
-                it.kind == Kind::LongStep
-                    && it.from <= server.active_at
-                    && it.until.is_some_and(|end| now <= end + ENDS_EARLY)
-            };
-            if world.is_replay()
-                && server.is_late(now, ENDS_EARLY)
-                && !self.all.iter().any(delays_saving)
-            {
-                all.push(Fault {
-                    led: server.leads,
-                    cluster: self.cluster(world, all.len()),
-                    ..Fault::new(Kind::RecordingEnds, Some(NodeId(id)), server.active_at)
-                });
-            }
-        }
-        all.extend(self.links.found(&all, now));
-        all
     }
 
     pub fn was_recorded(&self, node: NodeId) -> bool {
@@ -280,27 +150,6 @@ impl Faults {
 
     fn server(&mut self, node: NodeId) -> &mut Server {
         &mut self.servers[node.0 as usize - 1]
-    }
-
-    /// Before a step of a recorded server.
-    fn infer_faults(&mut self, node: NodeId, now: Instant) {
-        let server = self.server(node).clone();
-        if server.is_late(now, LATE) {
-            self.begin(Kind::StoodStill, Some(node), server.active_at)
-                .until = Some(now);
-            self.server(node).continues_at(now);
-        } else if let Some(since) = server.unheard_since.filter(|since| {
-            server.misses_others
-                && server.unheard >= UNHEARD_MESSAGES
-                && *since + UNHEARD < server.active_at
-        }) && !self
-            .all
-            .iter()
-            .any(|it| (it.kind, it.server, it.until) == (Kind::CutOff, Some(node), None))
-        {
-            let led = self.leader_at(since) == Some(node);
-            self.begin(Kind::CutOff, Some(node), since).led = led;
-        }
     }
 
     pub fn leader_at(&self, time: Instant) -> Option<NodeId> {
@@ -344,7 +193,7 @@ impl Faults {
                 });
             }
             (self.leader, self.term) = (Some(leader), term);
-            self.end(&[Kind::NoWinner], None, now);
+            self.all.end(&[Kind::NoWinner], None, now);
         }
         if leader.is_some() && applied > self.applied.0 {
             self.applied = (applied, now);
@@ -376,7 +225,7 @@ impl Faults {
         server.syncs_since = None;
         match since {
             _ if std::mem::take(&mut server.disk_hangs) => {
-                self.end(&[Kind::HungDisk], Some(node), now);
+                self.all.end(&[Kind::HungDisk], Some(node), now);
             }
             Some(since) if now.since(since) >= SLOW_SYNC => {
                 self.extend(Kind::SlowDisk, Some(node), since, now).count += 1;
@@ -403,7 +252,7 @@ impl Faults {
             }
             SimEventKind::NotRecorded => self.stop(Kind::RecordingEnds, None, node, now),
             SimEventKind::Started { .. } | SimEventKind::RecordingBegins => {
-                self.end(
+                self.all.end(
                     &[Kind::Stopped, Kind::ShutDown, Kind::RecordingEnds],
                     own,
                     now,
@@ -418,11 +267,11 @@ impl Faults {
                 self.server(node).due = None;
             }
             SimEventKind::Resumed { .. } => {
-                self.end(&[Kind::Paused], own, now);
+                self.all.end(&[Kind::Paused], own, now);
                 self.server(node).continues_at(now);
             }
             SimEventKind::ServerSlowed { factor } => {
-                self.end(&[Kind::SlowServer], own, now);
+                self.all.end(&[Kind::SlowServer], own, now);
                 if *factor > 1 {
                     self.begin(Kind::SlowServer, own, now).longest =
                         Duration::millis((*factor).into());
@@ -445,7 +294,7 @@ impl Faults {
             } if world.is_replay() => {
                 self.server(node).unheard_since = None;
                 if std::mem::take(&mut self.server(node).misses_others) {
-                    self.end(&[Kind::CutOff], own, now);
+                    self.all.end(&[Kind::CutOff], own, now);
                 }
             }
             SimEventKind::WriteIssued { write, .. } if write.queue == DiskQueue::Log => {
@@ -508,11 +357,7 @@ impl Faults {
         match event {
             SimEventKind::NetworkCut { .. } => {
                 let server = nodes.clone().find(|node| cuts(*node) + 1 == nodes.len());
-                match self
-                    .all
-                    .iter_mut()
-                    .find(|it| it.kind == Kind::CutOff && it.until.is_none())
-                {
+                match self.all.find_open(|it| it.kind == Kind::CutOff) {
                     Some(open) => open.server = open.server.filter(|known| Some(*known) == server),
                     None => _ = self.begin(Kind::CutOff, server, now),
                 }
@@ -520,7 +365,7 @@ impl Faults {
             SimEventKind::NetworkHealed { .. } | SimEventKind::NetworkMended { .. }
                 if nodes.clone().all(|node| cuts(node) == 0) =>
             {
-                self.end(&[Kind::CutOff], None, now);
+                self.all.end(&[Kind::CutOff], None, now);
             }
             SimEventKind::ClusterRecreated { .. } => {
                 (self.leader, self.applied) = (None, (Index::ZERO, now))
@@ -554,8 +399,7 @@ impl Faults {
             place.take_if(|at| self.all[*at].from != it.began);
             let at = *place.get_or_insert_with(|| {
                 self.all
-                    .push(Fault::new(Kind::CatchUp, Some(node), it.began));
-                self.all.len() - 1
+                    .add(Fault::new(Kind::CatchUp, Some(node), it.began))
             });
             let fault = &mut self.all[at];
             (fault.until, fault.was_interrupted) = (it.ended, it.was_interrupted);
@@ -568,20 +412,19 @@ impl Faults {
 
     /// When a server asks for votes.
     fn find_no_winner(&mut self, world: &World) {
-        let is_open = |it: &Fault| (it.kind, it.until) == (Kind::NoWinner, None);
         match NoWinner::find(world) {
-            None => self.end(&[Kind::NoWinner], None, world.now()),
-            Some(_) if self.all.iter().any(is_open) => {}
+            None => self.all.end(&[Kind::NoWinner], None, world.now()),
+            Some(_) if self.all.open().any(|(_, it)| it.kind == Kind::NoWinner) => {}
             found => self.begin(Kind::NoWinner, None, world.now()).no_winner = found,
         }
     }
 
     fn set_condition(&mut self, node: NodeId, condition: Condition, now: Instant) {
-        for fault in self.all.iter_mut().filter(|it| it.server == Some(node)) {
-            if matches!(fault.kind, Kind::Condition(it) if condition.replaces(it)) {
-                fault.until.get_or_insert(now);
-            }
-        }
+        let is_replaced = |fault: &Fault| {
+            fault.server == Some(node)
+                && matches!(fault.kind, Kind::Condition(it) if condition.replaces(it))
+        };
+        self.all.end_if(is_replaced, now);
         if condition.is_fault() {
             self.begin(Kind::Condition(condition), Some(node), now)
                 .until = matches!(condition, Condition::Jump(_)).then_some(now);
@@ -589,14 +432,13 @@ impl Faults {
     }
 
     fn stop(&mut self, kind: Kind, end: Option<End>, node: NodeId, now: Instant) {
-        let is_hung =
-            |it: &&mut Fault| (it.kind, it.server, it.until) == (Kind::HungDisk, Some(node), None);
-        if let Some(hung) = self.all.iter_mut().rfind(is_hung)
+        let is_hung = |it: &Fault| (it.kind, it.server) == (Kind::HungDisk, Some(node));
+        if let Some(hung) = self.all.find_open(is_hung)
             && matches!(kind, Kind::Stopped)
         {
             (hung.until, hung.end) = (Some(now), end);
         }
-        self.end(
+        self.all.end(
             &[
                 Kind::Paused,
                 Kind::SlowServer,
@@ -618,26 +460,12 @@ impl Faults {
     }
 
     fn begin(&mut self, kind: Kind, server: Option<NodeId>, from: Instant) -> &mut Fault {
-        let (led, at) = (
-            server.is_some_and(|node| self.server(node).leads),
-            self.all.len(),
-        );
-        self.all.push(Fault {
+        let led = server.is_some_and(|node| self.server(node).leads);
+        let at = self.all.add(Fault {
             led,
             ..Fault::new(kind, server, from)
         });
         &mut self.all[at]
-    }
-
-    /// Without a server, those of all.
-    fn end(&mut self, kinds: &[Kind], server: Option<NodeId>, now: Instant) {
-        for fault in self
-            .all
-            .iter_mut()
-            .filter(|it| kinds.contains(&it.kind) && (server.is_none() || it.server == server))
-        {
-            fault.until.get_or_insert(now);
-        }
     }
 
     /// Continues a recent fault of this kind, or begins one.

@@ -1,7 +1,7 @@
 //! The cluster of a run with episodes. Its servers have the timeouts of real ones, and its links have real speeds. Only
 //! the amounts of data are smaller.
 
-use super::links::{Link, limit};
+use super::links::Link;
 use super::{FAULTS_END, FIRST, Theme, half_broken};
 use crate::latency::Latency;
 use crate::nemesis::{IDLE_WITHIN, pick, shipped};
@@ -137,7 +137,7 @@ fn bandwidths(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) -> Vec<Actio
     };
     routes
         .into_iter()
-        .map(|route| limit(route, limits.clone()))
+        .map(|route| Action::limit(route, limits.clone()))
         .collect()
 }
 

@@ -3,7 +3,6 @@
 //! The seed chooses the fault, so that few seeds have them all. Its server, the distance and the load are drawn.
 
 use super::cluster::pairs;
-use super::links::limit;
 use super::{Episode, FAULTS_END, minority, overload};
 use crate::latency::Latency;
 use crate::nemesis::pick;
@@ -61,7 +60,7 @@ fn servers_of(scenario: &Scenario) -> Vec<NodeId> {
 
 fn all_links(scenario: &Scenario, limits: &LinkLimits) -> Vec<Action> {
     let routes = pairs(&servers_of(scenario), Route::Link).into_iter();
-    routes.map(|it| limit(it, limits.clone())).collect()
+    routes.map(|it| Action::limit(it, limits.clone())).collect()
 }
 
 fn delayed(millis: u64) -> LinkLimits {

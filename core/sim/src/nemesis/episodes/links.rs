@@ -52,36 +52,8 @@ impl Link {
             ),
         };
         for route in routes {
-            episode.act(limit(route, limits.clone()));
+            episode.act(Action::limit(route, limits.clone()));
         }
-    }
-}
-
-/// In both directions.
-pub(super) fn limit(route: Route, limits: LinkLimits) -> Action {
-    let LinkLimits {
-        latency,
-        bandwidth,
-        loss_ppm,
-    } = limits;
-    let one_way = false;
-    match route {
-        Route::Link(from, to) => Action::SetLink {
-            from,
-            to,
-            latency,
-            bandwidth,
-            loss_ppm,
-            one_way,
-        },
-        Route::Connection(from, to) => Action::SetConnection {
-            from,
-            to,
-            latency,
-            bandwidth,
-            loss_ppm,
-            one_way,
-        },
     }
 }
 

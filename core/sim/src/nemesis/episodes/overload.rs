@@ -2,7 +2,6 @@
 
 use super::Episode;
 use super::cluster::pairs;
-use super::links::limit;
 use crate::network::{Bandwidth, LinkLimits, Route};
 use crate::scenario::{Action, Application, ReadPath};
 use flotilla_client::ConnectionsConfig;
@@ -51,7 +50,7 @@ fn limit_links(episode: &mut Episode, bandwidth: Bandwidth) {
         ..LinkLimits::default()
     };
     for route in pairs(&episode.servers(), Route::Link) {
-        episode.act(limit(route, limits.clone()));
+        episode.act(Action::limit(route, limits.clone()));
     }
 }
 

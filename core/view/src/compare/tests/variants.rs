@@ -156,26 +156,37 @@ fn a_link_of_a_smaller_text_has_the_numbers_of_that_text() {
 
 #[test]
 fn a_steady_load_keeps_the_settings_that_a_client_changes() {
-    let set = "{ at = '1s', do = 'set_setting', client = 1, name = 'policy', value = 'lru' }";
+    let set = "{ at = '1s', do = 'set_setting', client = 1, name = 'policy', value = 'lru' },
+        { at = '1s', do = 'send', client = 1, lines = ['SET a b'] },
+        { at = '1s', do = 'send', client = 1, lines = ['SET a b', 'config SET maxmemory 1mb'] }";
     let scenario = scenario_of_b(&experiment(
-        &file(3, &format!("{ONE_WRITE}, {set}")),
+        &newest(&format!("{ONE_WRITE}, {set}")),
         &[("load", "steady")],
     ));
-    assert!(
-        scenario
-            .actions
-            .iter()
-            .map(|it| it.action.verb())
-            .eq(["workload", "set_setting"])
-    );
+    assert!(scenario.actions.iter().map(|it| it.action.verb()).eq([
+        "workload",
+        "set_setting",
+        "send"
+    ]));
+    assert!(matches!(&scenario.actions[2].action, Action::Send { lines, .. } if lines.len() == 1));
 }
 
 #[test]
-fn a_leader_of_paused_followers_counts_as_none() {
-    let pauses = [2, 3].map(|node| format!("{{ at = '1s', do = 'pause', node = {node} }}, {{ at = '1100ms', do = 'resume', node = {node} }},"));
-    let experiment = experiment(&file(3, &pauses.concat()), &[("fault", "none")]);
-    let millis = measured(&experiment, Measure::Leaderless).map(|it| it.div_ceil(1_000));
-    assert_eq!(millis, [100, 0]);
+fn a_leader_counts_only_while_a_majority_works() {
+    for (fault, end, expected) in [
+        ("'pause'", "resume", 100),
+        ("'hang_disk'", "resume_disk", 100),
+        (
+            "'throttle', runs = '10ms', stands = '30ms'",
+            "stop_throttling",
+            0,
+        ),
+    ] {
+        let faults = [2, 3].map(|node| format!("{{ at = '1s', do = {fault}, node = {node} }}, {{ at = '1100ms', do = '{end}', node = {node} }},"));
+        let experiment = experiment(&newest(&faults.concat()), &[("fault", "none")]);
+        let millis = measured(&experiment, Measure::Leaderless).map(|it| it.div_ceil(1_000));
+        assert_eq!(millis, [expected, 0], "{fault}");
+    }
 }
 
 #[test]

@@ -33,7 +33,7 @@ fn a_side_counts_the_voters_that_work() {
     let change = "'change_membership', voters = [1, 4, 5]";
     for (faults, expected) in [
         (&[SPLIT][..], "3 of 5: can write; 2 of 5: no majority"),
-        (&[ISOLATE], "1 of 5: no majority; 4 of 5: can't elect yet"),
+        (&[ISOLATE], "1 of 5: no majority; 4 of 5: can elect soon"),
         (
             &[SPLIT, "'crash', node = 3"],
             "2 of 5 running: no majority; 2 of 5: no majority",
@@ -155,6 +155,6 @@ fn in_random_runs_a_write_succeeds_on_the_sides_that_are_said_to_have_a_majority
     }
     assert_eq!(
         Vec::from_iter(seen).join(", "),
-        "can elect a leader, can write, can't elect yet, no majority, old, running, site, voting"
+        "can elect a leader, can elect soon, can write, no majority, old, running, site, voting"
     );
 }

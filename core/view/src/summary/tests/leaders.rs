@@ -101,3 +101,20 @@ fn the_summary_and_the_alert_say_why_no_server_can_win() {
           No command waited more than 150 ms for it.
         Only a server that reaches a majority (n5) can win, but a voter with a newer log (n2, n3 and n4) refuses its vote. Writes sent to n5 wait until it has a leader."#]].assert_eq(&(cards(&session.summary()) + &alert));
 }
+
+#[test]
+fn each_fault_of_a_running_server_is_told_until_its_own_end() {
+    let actions = [
+        (500, "'drift_clock', node = 2, ppm = -20000"),
+        (600, "'limit_messages', node = 3, to = 2, bytes = 1000"),
+        (700, "'limit_messages', node = 3, to = 1"),
+        (
+            1_000,
+            "'throttle', node = 2, runs = '50ms', stands = '20ms'",
+        ),
+        (1_500, "'drift_clock', node = 2, ppm = 0"),
+        (3_000, "'stop_throttling', node = 2"),
+        (3_500, "'jump_clock', node = 3, back = '30ms'"),
+    ];
+    expect![[r#""#]].assert_eq(&told(&actions, ""));
+}

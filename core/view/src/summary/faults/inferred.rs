@@ -1,0 +1,67 @@
+//! The faults that a recording shows only by their effects.
+
+use super::{Fault, Faults, Kind, LATE, Server};
+use flotilla_sim::World;
+use flotilla_types::{Duration, Instant, NodeId};
+
+/// Servers are read one after the other, so their recordings end at slightly different times.
+const ENDS_EARLY: Duration = Duration::secs(1);
+/// A server that runs, and that gets none of the messages to it for so long, is cut off.
+const UNHEARD: Duration = Duration::millis(150);
+/// Fewer may never have left a sender that stopped.
+const UNHEARD_MESSAGES: u32 = 4;
+
+impl Server {
+    fn is_late(&self, now: Instant, by: Duration) -> bool {
+        self.due
+            .is_some_and(|due| due.max(self.active_at) + by < now)
+    }
+}
+
+impl Faults {
+    /// With those that only the end of a recording shows.
+    pub fn found(&self, world: &World, now: Instant) -> Vec<Fault> {
+        let mut all = self.all.to_vec();
+        for (server, id) in self.servers.iter().zip(1..) {
+            // Saving waits for a server that is in a long step, and has read the others before.
+            let delays_saving = |it: &Fault| {
+                it.kind == Kind::LongStep
+                    && it.from <= server.active_at
+                    && it.until.is_some_and(|end| now <= end + ENDS_EARLY)
+            };
+            if world.is_replay()
+                && server.is_late(now, ENDS_EARLY)
+                && !self.all.iter().any(delays_saving)
+            {
+                all.push(Fault {
+                    led: server.leads,
+                    cluster: self.cluster(world, all.len()),
+                    ..Fault::new(Kind::RecordingEnds, Some(NodeId(id)), server.active_at)
+                });
+            }
+        }
+        all.extend(self.links.found(&all, now));
+        all
+    }
+
+    /// Before a step of a recorded server.
+    pub(super) fn infer_faults(&mut self, node: NodeId, now: Instant) {
+        let server = self.server(node).clone();
+        if server.is_late(now, LATE) {
+            self.begin(Kind::StoodStill, Some(node), server.active_at)
+                .until = Some(now);
+            self.server(node).continues_at(now);
+        } else if let Some(since) = server.unheard_since.filter(|since| {
+            server.misses_others
+                && server.unheard >= UNHEARD_MESSAGES
+                && *since + UNHEARD < server.active_at
+        }) && !self
+            .all
+            .open()
+            .any(|(_, it)| (it.kind, it.server) == (Kind::CutOff, Some(node)))
+        {
+            let led = self.leader_at(since) == Some(node);
+            self.begin(Kind::CutOff, Some(node), since).led = led;
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! A fault, and the list of those that a run has had.
+
+use crate::journal::End;
+use crate::reach::NoWinner;
+use crate::summary::conditions::Condition;
+use crate::summary::full_cache::Filling;
+use crate::summary::links::Transfer;
+use crate::summary::majority::Cluster;
+use flotilla_types::{Duration, Instant, NodeId};
+use std::ops::{Deref, DerefMut};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::summary) enum Kind {
+    Stopped,
+    ShutDown,
+    RecordingEnds,
+    Paused,
+    /// It took no step, for an unknown reason.
+    StoodStill,
+    CutOff,
+    LongStep,
+    LargeCommand,
+    SlowDisk,
+    HungDisk,
+    SlowServer,
+    Condition(Condition),
+    NoWinner,
+    FullLink,
+    CatchUp,
+    Snapshot,
+    FullCache,
+    /// These three are what no other fault explains.
+    Election,
+    Errors,
+    Waits,
+}
+
+#[derive(Clone, Debug)]
+pub(in crate::summary) struct Fault {
+    pub kind: Kind,
+    pub server: Option<NodeId>,
+    pub led: bool,
+    pub from: Instant,
+    pub until: Option<Instant>,
+    /// Without the effect of this fault on its own server.
+    pub cluster: Cluster,
+    pub no_winner: Option<NoWinner>,
+    /// A catch-up ended because its server was out again.
+    pub was_interrupted: bool,
+    /// Slow syncs, missing entries, bytes of a snapshot, or the microseconds of the step with `suspects`.
+    pub count: u64,
+    /// Of those syncs or steps.
+    pub longest: Duration,
+    pub total: Duration,
+    /// The commands that may have made a step long. Or the large one, or the first one with the error.
+    pub suspects: Vec<usize>,
+    /// How its server ended: at the beginning of a stop, or at the end of another fault.
+    pub end: Option<End>,
+    pub transfer: Option<Transfer>,
+    pub filling: Option<Box<Filling>>,
+    /// A server took the time that it had missed for a jump of its clock.
+    pub seemed_clock_jump: bool,
+}
+
+/// A long run has many faults, of which few last at one time. A step looks only at those.
+#[derive(Debug, Default)]
+pub(super) struct FaultList {
+    all: Vec<Fault>,
+    /// The places of those that had not ended when the latest one was added.
+    open: Vec<usize>,
+}
+
+impl Kind {
+    /// The server takes no part in the cluster.
+    pub fn is_outage(self) -> bool {
+        matches!(
+            self,
+            Kind::Stopped
+                | Kind::ShutDown
+                | Kind::RecordingEnds
+                | Kind::Paused
+                | Kind::StoodStill
+                | Kind::CutOff
+                | Kind::HungDisk
+        )
+    }
+}
+
+impl Fault {
+    pub fn new(kind: Kind, server: Option<NodeId>, from: Instant) -> Fault {
+        Fault {
+            kind,
+            server,
+            led: false,
+            from,
+            until: None,
+            cluster: Cluster::default(),
+            no_winner: None,
+            was_interrupted: false,
+            count: 0,
+            longest: Duration::ZERO,
+            total: Duration::ZERO,
+            suspects: Vec::new(),
+            end: None,
+            transfer: None,
+            filling: None,
+            seemed_clock_jump: false,
+        }
+    }
+
+    pub fn shared_time(&self, from: Instant, until: Instant) -> Duration {
+        let end = self.until.map_or(until, |own| own.min(until));
+        end.since(self.from.max(from))
+    }
+}
+
+impl FaultList {
+    /// Returns its place.
+    pub fn add(&mut self, fault: Fault) -> usize {
+        let at = self.all.len();
+        self.all.push(fault);
+        self.open.push(at);
+        self.open.retain(|at| self.all[*at].until.is_none());
+        at
+    }
+
+    /// Those that have not ended, with their places.
+    pub fn open(&self) -> impl Iterator<Item = (usize, &Fault)> {
+        let faults = self.open.iter().map(|at| (*at, &self.all[*at]));
+        faults.filter(|(_, it)| it.until.is_none())
+    }
+
+    pub fn find_open(&mut self, is_it: impl Fn(&Fault) -> bool) -> Option<&mut Fault> {
+        let (at, _) = self.open().find(|(_, it)| is_it(it))?;
+        Some(&mut self.all[at])
+    }
+
+    pub fn end_if(&mut self, ends: impl Fn(&Fault) -> bool, now: Instant) {
+        while let Some(fault) = self.find_open(&ends) {
+            fault.until = Some(now);
+        }
+    }
+
+    /// Without a server, those of all.
+    pub fn end(&mut self, kinds: &[Kind], server: Option<NodeId>, now: Instant) {
+        let ends =
+            |it: &Fault| kinds.contains(&it.kind) && (server.is_none() || it.server == server);
+        self.end_if(ends, now);
+    }
+}
+
+impl Deref for FaultList {
+    type Target = [Fault];
+
+    fn deref(&self) -> &[Fault] {
+        &self.all
+    }
+}
+
+impl DerefMut for FaultList {
+    fn deref_mut(&mut self) -> &mut [Fault] {
+        &mut self.all
+    }
+}
