@@ -7,7 +7,6 @@ use crate::{ConfigError, Duration, SettingKind};
 
 // What each kind looks like, to follow "must be".
 pub const SIZE: &str = "bytes, or a size with kb, mb or gb, such as 64mb";
-pub const RATE: &str = "bits per second with their unit, such as 8 Mbit/s or 8Mbps";
 pub const SHARE: &str = "millionths, or a percentage such as 5%";
 
 const MINUTE: u64 = 60_000_000;

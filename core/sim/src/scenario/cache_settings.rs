@@ -8,7 +8,7 @@ use flotilla_types::{ConfigError, Level, Setting, Settings};
 
 const POLICY: &str = "policy";
 
-/// Leaves `config` and `overrides` as a file with this line would.
+/// The order of the calls does not change that of `overrides`.
 pub(crate) fn set_cache_setting(
     config: &mut Config,
     overrides: &mut CacheOverrides,

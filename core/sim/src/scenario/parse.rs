@@ -8,10 +8,10 @@ use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};
 use super::{exercise, story};
+use flotilla_cache::PolicyKind;
 use flotilla_cache::internal::EvictionPolicy;
-use flotilla_cache::{AddedConfig, PolicyKind};
 use flotilla_types::internal::{Release, units};
-use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet, words};
+use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, SmallSet, words};
 use std::slice;
 
 /// The newest version of the format. The version of a file is the level at which its cluster starts.
@@ -142,57 +142,20 @@ impl Scenario {
             return Ok(());
         };
         let known = known_settings(name, settings);
-        let mut plain = Table::new();
         for (given, value) in table {
+            let wrong = |error: ConfigError| FieldError::new(given, error.to_string());
             // `1.0` may be meant as all, and would be a millionth.
             if matches!(value, Value::Other(_)) && given.ends_with("_ppm") {
                 let error = ConfigError::unread(given, &value.text(), units::SHARE);
-                return Err(FieldError::new(given, error.to_string()));
+                return Err(wrong(error));
             }
-            let meant = plain_settings(&known, given, &text_of(value));
-            for (name, text) in meant.map_err(|error| FieldError::new(given, error.to_string()))? {
-                if name != given && table.get(name).is_some() {
-                    return Err(given_twice(given, name));
+            for (field, text) in plain_settings(&known, given, &text_of(value)).map_err(wrong)? {
+                if field != given && table.get(field).is_some() {
+                    return Err(given_twice(given, field));
                 }
-                plain.insert(name.into(), Value::String(text));
+                self.set_plain(name, field, &text).map_err(wrong)?;
             }
         }
-        match name {
-            "cache" => self.read_cache(&plain),
-            _ => read_settings(settings, &plain),
-        }
-    }
-
-    fn read_cache(&mut self, table: &Table) -> Result<(), FieldError> {
-        let mut added = AddedConfig::default();
-        let names = Vec::from_iter(added.settings().into_iter().map(|setting| setting.name));
-        let part = |is_added: bool| {
-            let part = table
-                .iter()
-                .filter(|(name, _)| names.contains(&name.as_str()) == is_added);
-            part.map(|(name, value)| (name.clone(), value.clone()))
-                .collect()
-        };
-        let mut first: Table = part(false);
-        let policy = first.get("policy").and_then(Value::as_str);
-        let later = policy.and_then(|name| EvictionPolicy::read(Level::NEWEST, name).ok());
-        let later = later.filter(|policy| policy.is_later());
-        if later.is_some() {
-            first.remove("policy");
-        }
-        read_settings(&mut self.server.cache, &first)?;
-        read_settings(&mut added, &part(true))?;
-        if let Err(error) = added.check_ranges() {
-            return Err(FieldError::new(&error.field, error.to_string()));
-        }
-        let changed = added
-            .settings()
-            .into_iter()
-            .filter(|it| it.given != it.default);
-        self.overrides.from_level_three = changed.map(|it| (it.name.into(), it.given)).collect();
-        later
-            .into_iter()
-            .for_each(|policy| self.set_later_policy(policy));
         Ok(())
     }
 
@@ -262,14 +225,6 @@ fn read_release(file: Row<'_>, level: Level) -> Result<Release, FieldError> {
         let message = format!("`release` is \"{given}\", but this build knows {known}: a later one needs a newer Flotilla");
         FieldError::new("release", message)
     })
-}
-
-fn read_settings(settings: &mut dyn Settings, table: &Table) -> Result<(), FieldError> {
-    for (name, value) in table {
-        let set = settings.set(name, &value.text());
-        set.map_err(|error| FieldError::new(name, error.to_string()))?;
-    }
-    Ok(())
 }
 
 /// A setting as one text. Earlier versions wrote delays as tables.

@@ -63,21 +63,27 @@ impl Scenario {
             let settings = known.ok_or_else(|| ConfigError::unknown(path, &names))?;
             let plain = plain_settings(&known_settings(table, settings), name, value);
             for (name, value) in plain.map_err(|e| e.within(table))? {
-                let set = match scenario.table_mut(table).filter(|_| table != "cache") {
-                    Some(settings) => settings.set(name, &value),
-                    None => set_cache_setting(
-                        &mut scenario.server.cache,
-                        &mut scenario.overrides,
-                        name,
-                        &value,
-                    ),
-                };
+                let set = scenario.set_plain(table, name, &value);
                 set.map_err(|e| e.within(table))?;
             }
         }
         scenario.validate()?;
         scenario.check_clients_asked()?;
         Ok(scenario)
+    }
+
+    /// Sets one result of [`plain_settings`].
+    pub(super) fn set_plain(
+        &mut self,
+        table: &str,
+        name: &str,
+        text: &str,
+    ) -> Result<(), ConfigError> {
+        if table == "cache" {
+            return set_cache_setting(&mut self.server.cache, &mut self.overrides, name, text);
+        }
+        let settings = self.table_mut(table).expect("it has that setting");
+        settings.set(name, text)
     }
 
     /// The actions must still be possible with the new number of clients.
