@@ -1,9 +1,9 @@
 //! Sizes, times, rates and shares as people type them, in files, flags and the page's fields.
 //!
 //! Log entries hold the cache's settings as texts, and servers of every release must accept the same ones. So
-//! [`Settings::set`](crate::Settings::set) reads only plain spellings, and [`plain`] translates what was typed.
+//! [`Settings::set`] reads only plain spellings, and [`plain`] translates what was typed.
 
-use crate::{ConfigError, Duration, SettingKind};
+use crate::{ConfigError, Duration, SettingKind, Settings};
 
 // What each kind looks like, to follow "must be".
 pub const SIZE: &str = "bytes, or a size with kb, mb or gb, such as 64mb";
@@ -106,7 +106,7 @@ pub fn with_unit(text: &str, unit: &str) -> String {
     format!("{}{}", text.trim(), if is_bare { unit } else { "" })
 }
 
-/// A typed value of the setting `field` as [`Settings::set`](crate::Settings::set) reads it.
+/// A typed value of the setting `field` as [`Settings::set`] reads it.
 ///
 /// # Errors
 /// It is no size, time or share, although `kind` is one.
@@ -124,6 +124,26 @@ pub fn plain(field: &str, kind: SettingKind, typed: &str) -> Result<String, Conf
         _ => return Ok(text),
     };
     plain.ok_or_else(|| ConfigError::unread(field, typed, accepted))
+}
+
+/// Like [`Settings::set`], whose errors can't change because they are results of log entries.
+///
+/// # Errors
+/// For a number that can't be read, it names the range of the setting instead of that of its type.
+pub fn set(table: &mut dyn Settings, name: &str, text: &str) -> Result<(), ConfigError> {
+    let Err(mut error) = table.set(name, text) else {
+        return Ok(());
+    };
+    if let Some(setting) = table.settings().into_iter().find(|it| it.name == name) {
+        let range = format!("between {} and {}", setting.low, setting.high);
+        match setting.kind {
+            SettingKind::Count => error.accepted = format!("a whole number {range}"),
+            SettingKind::Bytes => error.accepted = format!("{range} {SIZE}"),
+            SettingKind::Ppm => error.accepted = format!("{range} {SHARE}"),
+            _ => {}
+        }
+    }
+    Err(error)
 }
 
 /// The reverse of [`plain`]: `64mb`, `5%`.

@@ -154,6 +154,8 @@ fn units_and_other_names_mean_the_same_as_plain_values() {
     let row = r#"from = 1, to = 2, latency = "1ms", bandwidth = "8 Mbit/s", loss_ppm = 50000"#;
     assert!(written.contains(row), "{written}");
     for (doubtful, says) in [
+        ("alerts.disk_percent = 0.9", "number between 1 and 100"),
+        ("cache.page_keys = -1", "number between 1 and 65536"),
         ("network.loss = 5", "a percentage"),
         ("network.loss_ppm = 1.0", "a percentage"),
         (

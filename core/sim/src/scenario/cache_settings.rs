@@ -4,6 +4,7 @@ use super::model::Scenario;
 use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{AddedConfig, Config};
 use flotilla_replica::CacheOverrides;
+use flotilla_types::internal::units;
 use flotilla_types::{ConfigError, Level, Setting, Settings};
 
 const POLICY: &str = "policy";
@@ -22,12 +23,12 @@ pub(crate) fn set_cache_setting(
         config.policy = policy.nearest();
         policy.is_later().then(|| policy.to_string())
     } else if AddedConfig::has(name) {
-        added.set(name, text)?;
+        units::set(&mut added, name, text)?;
         added.check_ranges()?;
         let mut all = added.settings().into_iter();
         all.find(|it| it.given != it.default).map(|it| it.given)
     } else {
-        return config.set(name, text);
+        return units::set(config, name, text);
     };
     let list = &mut overrides.from_level_three;
     list.retain(|(known, _)| known != name);

@@ -4,6 +4,7 @@
 use super::cache_settings::set_cache_setting;
 use super::model::Scenario;
 use super::spelling::{known_settings, plain_settings};
+use flotilla_types::internal::units;
 use flotilla_types::{ConfigError, Instant, Settings};
 
 const TABLES: usize = 12;
@@ -83,7 +84,7 @@ impl Scenario {
             return set_cache_setting(&mut self.server.cache, &mut self.overrides, name, text);
         }
         let settings = self.table_mut(table).expect("it has that setting");
-        settings.set(name, text)
+        units::set(settings, name, text)
     }
 
     /// The actions must still be possible with the new number of clients.

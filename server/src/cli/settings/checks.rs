@@ -7,6 +7,7 @@ use crate::clients::timeouts::Timeouts;
 use crate::host::folder;
 use crate::security::passwords::{Accepted, Passwords, Right};
 use flotilla_replica::Config;
+use flotilla_types::internal::units;
 use flotilla_types::{ConfigError, Level, NodeId};
 use std::fs;
 use std::path::PathBuf;
@@ -229,9 +230,7 @@ pub(crate) fn set_core(config: &mut Config, name: &str, text: &str) -> Result<()
     let names: Vec<&str> = tables.iter().map(|(name, _)| *name).collect();
     for (known, settings) in tables {
         if known == table && !field.is_empty() {
-            return settings
-                .set(field, text)
-                .map_err(|error| error.within(table));
+            return units::set(settings, field, text).map_err(|error| error.within(table));
         }
     }
     let own = OWN.iter().map(|(name, _)| *name);

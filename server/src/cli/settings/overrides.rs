@@ -4,6 +4,7 @@ use super::{Given, SettingsError};
 use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{AUTO_CAPACITY, AddedConfig, ClusterSettings};
 use flotilla_replica::{CacheOverrides, Config};
+use flotilla_types::internal::units;
 use flotilla_types::{ConfigError, Level, Setting, Settings};
 
 const POLICY: &str = "cache.policy";
@@ -43,6 +44,10 @@ impl Given {
                 continue;
             };
             overrides.in_new_cluster.retain(|(known, _)| *known != name);
+            if AddedConfig::has(&name) {
+                units::set(&mut AddedConfig::default(), &name, &text)
+                    .map_err(|error| SettingsError::new(&source, error.within("cache")))?;
+            }
             if AddedConfig::has(&name) || text.eq_ignore_ascii_case(AUTO_CAPACITY) {
                 self.texts.remove(&path);
                 overrides.from_level_three.push((name, text));

@@ -108,6 +108,9 @@ fn an_error_names_the_setting_its_source_and_what_is_right() {
             "lisen is no setting, but must be a known name, perhaps listen",
         ),
         ("maxmemory", "1xb", "cache.maxmemory"),
+        ("maxmemory", "lots", "or a size with kb"),
+        ("alerts.disk_percent", "0.9", "number between 1 and 100"),
+        ("cache.subscriptions", "-1", "a whole number between"),
         ("model.url", "ftp://host", "an address with http"),
         ("maxmemory-clients", "5", "at least 1mb"),
     ];
