@@ -42,9 +42,21 @@ pub struct Source {
     pub certain_lines: Option<usize>,
     /// Kept only after a doubt.
     text: Option<String>,
+    /// The JSON of the header as `text` has it.
+    header: String,
     /// The lines of other output after the header, and the number of the first.
     pub skipped: u64,
     pub first_skipped: Option<usize>,
+}
+
+impl Source {
+    /// A logger's prefix stays, because it decides whether the other lines are comments.
+    pub fn replace_header(&mut self, json: String) {
+        if let Some(text) = &mut self.text {
+            *text = text.replacen(&self.header, &json, 1);
+        }
+        self.header = json;
+    }
 }
 
 impl Trace {
@@ -137,6 +149,7 @@ impl Reader {
         match (&mut self.trace, object.has("raft_trace")) {
             (None, true) => {
                 self.trace = Some(Trace::new(header(&object)?));
+                self.source.header = line[prefix.len()..].into();
                 self.has_header_in_comment = is_comment;
             }
             (Some(_), true) => return Err("a second trace begins here. Keep one in a file".into()),

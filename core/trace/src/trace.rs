@@ -125,7 +125,11 @@ impl Trace {
 
     /// Switches checks off.
     pub fn omit(&mut self, checks: impl IntoIterator<Item = Check>) {
+        let before = self.header.without.len();
         self.header.without.extend(checks);
+        if self.header.without.len() > before {
+            self.source.replace_header(self.header.to_json());
+        }
     }
 
     pub(crate) fn add_fields(&mut self, fields: Fields) {

@@ -55,7 +55,7 @@ fn millis(micros: u64) -> f64 {
 }
 
 impl Header {
-    fn to_json(&self) -> String {
+    pub(crate) fn to_json(&self) -> String {
         let mut out = Writer::default();
         out.put("raft_trace", 1);
         out.put("nodes", list(&self.nodes, |name| quoted(name)));

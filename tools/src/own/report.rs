@@ -269,7 +269,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
         path.display(),
         crate::address::protocol()
     );
-    let link = link::trace_link(&args.page, &trace.to_string());
+    let link = link::trace_link(&args.page, &trace.text());
     if args.json {
         let mut json = summary(&on, trace.fields(), failure.is_some());
         json["warnings"] = json!([args.warnings(), warnings].concat());
