@@ -333,7 +333,9 @@ pub fn main() -> ExitCode {
     let matches = Cli::command().try_get_matches();
     let matches = matches.unwrap_or_else(|error| usage::with_advice(error).exit());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    usage::unused_flags(&matches).iter().for_each(|it| warn(it));
+    let mut warnings = usage::unused_flags(&matches);
+    warnings.extend(usage::doubled_flags(Cli::command(), std::env::args_os()));
+    warnings.iter().for_each(|it| warn(it));
     let failure = match cli.command {
         Command::Serve {
             until_input_closes: true,
@@ -507,6 +509,23 @@ fn replay(file: &Path) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory as _;
+
+    #[test]
+    fn a_flag_before_and_after_a_command_is_named() {
+        for (line, flag) in [
+            ("member --address a add 4 --address=b", "--address"),
+            ("record --tls-dir a save b --tls-dir c", "--tls-dir"),
+            ("-v member -v add 4 -v", "--verbose"),
+            ("member --address a add 4 --tls-dir b", ""),
+            ("serve -v -v", ""),
+        ] {
+            let words = ["flotilla"].into_iter().chain(line.split(' '));
+            let words = words.map(std::ffi::OsString::from);
+            let warnings = super::usage::doubled_flags(super::Cli::command(), words);
+            let named = warnings.iter().filter_map(|it| it.split(' ').next());
+            assert_eq!(String::from_iter(named), flag, "{line}");
+        }
+    }
 
     #[test]
     fn every_argument_is_described() {

@@ -1,8 +1,10 @@
 //! Advice about a command line: where an unknown command is, and which flags do nothing.
 
-use clap::ArgMatches;
 use clap::error::{ContextKind, ContextValue, Error};
 use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Command};
+use std::collections::BTreeSet;
+use std::ffi::OsString;
 
 /// The commands that only `flotilla-tools` has.
 const TOOLS: [&str; 9] = [
@@ -84,4 +86,33 @@ pub fn unused_flags(matches: &ArgMatches) -> Vec<String> {
         unused(&["tls_dir"], "FLOTILLA_TLS_CLIENTS is false");
     }
     all
+}
+
+/// A warning for each global flag that stands both before and after a command. Clap keeps only the later value.
+pub fn doubled_flags(program: Command, words: impl Iterator<Item = OsString>) -> Vec<String> {
+    let matches = with_local_flags(program, &[])
+        .try_get_matches_from(words)
+        .ok();
+    let (mut seen, mut doubled) = (BTreeSet::new(), BTreeSet::new());
+    let mut next = matches.as_ref();
+    while let Some(flags) = next {
+        for name in flags.ids().map(|id| id.as_str()) {
+            if flags.value_source(name) == Some(ValueSource::CommandLine) && !seen.insert(name) {
+                doubled.insert(name.replace('_', "-"));
+            }
+        }
+        next = flags.subcommand().map(|(_, inner)| inner);
+    }
+    let warning = |name: String| format!("--{name} is given twice, and only the last counts");
+    doubled.into_iter().map(warning).collect()
+}
+
+/// Gives each command its own copy of the global flags.
+fn with_local_flags(command: Command, outer: &[Arg]) -> Command {
+    let command = command.args(outer.iter().cloned());
+    let global = command.get_arguments().filter(|it| it.is_global_set());
+    let global = Vec::from_iter(global.cloned());
+    command
+        .mut_args(|it| it.global(false))
+        .mut_subcommands(|inner| with_local_flags(inner, &global))
 }

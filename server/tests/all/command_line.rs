@@ -11,6 +11,7 @@ fn a_wrong_command_or_an_unused_flag_gets_advice() -> Result<()> {
         ("stop", 2, "Ctrl-C"),
         ("stauts", 2, "'status'"),
         ("inspect absent", 2, "absent"),
+        ("-v settings -v", 0, "--verbose is given twice"),
         ("-v settings", 0, "--verbose has no effect"),
         (
             "export a --backup b --tls-dir c",
