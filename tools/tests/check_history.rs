@@ -612,6 +612,18 @@ fn there_is_no_verdict_if_it_depends_on_a_field_that_may_be_misnamed() {
 }
 
 #[test]
+fn only_a_bad_verdict_stands_if_the_other_reading_is_invalid() {
+    // If `name` is the key, the answer does not fit its request.
+    let history = "{:process 0, :type :invoke, :f :write, :value 1, :name 7}
+        {:process 0, :type :ok, :f :write, :value 1, :name 8}
+        {:process 0, :type :invoke, :f :read, :value nil}
+        {:process 0, :type :ok, :f :read, :value ?}";
+    let doubt = "line 1: it has `name` but no `key`";
+    check(history.replace('?', "1"), UNREADABLE, &[doubt]);
+    check(history.replace('?', "2"), CONTRADICTION, &["field `name`"]);
+}
+
+#[test]
 fn times_may_be_dates_of_one_form() {
     let with = |start: &str| {
         format!(

@@ -72,7 +72,7 @@ pub enum FormerBehavior {
     NoPrimaryNames,
     /// A simulated client sends the value of a setting as it is written, so the cluster refuses `64mb`.
     SettingsWithoutUnits,
-    /// If a scenario names a policy of level 3 or later, `edit_setting` can't replace it.
+    /// If a scenario has the policy `volatile-lru`, `edit_setting` can't change it to `volatile-ttl`.
     LaterPolicyStays,
     /// Simulated clients have no dialogues on long strings.
     NoLongStrings,

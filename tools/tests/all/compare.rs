@@ -150,6 +150,24 @@ fn another_file_can_be_b_and_an_idle_change_is_named() {
 }
 
 #[test]
+fn what_never_happens_in_the_file_of_b_is_named() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let [a, b] = ["a.toml", "b.toml"].map(|name| folder.path().join(name).display().to_string());
+    let head = "flotilla = 5\nname = 'x'\nend = '1ms'\nnodes = 1\n";
+    let actions =
+        "actions = [{ at = '2ms', do = 'heal' }, { at = '500us', do = 'restart', node = 1 }]";
+    std::fs::write(&a, head).expect("writable");
+    std::fs::write(&b, [head, actions].concat()).expect("writable");
+    let (text, code) = compare(&a, &["--with", &b]);
+    for says in [
+        "b.toml: line 5: `heal` at 2ms comes after the run's `end`",
+        "b.toml: line 5: `restart` at 500us is refused",
+    ] {
+        assert!(code == Some(0) && text.contains(says), "{text}");
+    }
+}
+
+#[test]
 fn a_wrong_setting_or_incident_is_refused() {
     for (options, says) in [
         (&["--set", "500ms"][..], "write PATH=VALUE"),
