@@ -52,7 +52,7 @@ fn every_metric_is_documented() -> Result<()> {
     let _running = servers(1, &[&format!("http=:{port}")])?;
     let metrics = wait_for("the metrics of a started server", || {
         let text = get(port, "/metrics").ok()?;
-        text.contains("flotilla_ready 1").then_some(text)
+        text.contains("\nflotilla_ready 1").then_some(text)
     })?;
     let described = |prefix: &'static str| {
         let lines = metrics.lines();

@@ -2,9 +2,10 @@
 
 use crate::common::{ask, three};
 use anyhow::{Result, bail, ensure};
-use flotilla_soak::client::Reply;
+use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{Cluster, wait_for};
 use std::path::Path;
+use std::time::Duration;
 
 fn ensure_error(reply: Reply, code: &str, words: &str) -> Result<()> {
     let Reply::Error(error) = reply else {
@@ -122,15 +123,21 @@ fn a_client_that_is_closed_before_its_reply_is_not_told_that_nothing_happened() 
 
 #[test]
 fn a_reply_that_is_too_large_to_pass_on_names_the_limit() -> Result<()> {
-    let (cluster, _place) = three(&["cache.found_bytes=256mb", "request_timeout=30s"])?;
+    // On a busy machine, building the reply outlasts the usual election timeout, and the follower could become leader.
+    let (cluster, _place) = three(&[
+        "cache.found_bytes=256mb",
+        "request_timeout=100s",
+        "raft.election_timeout_min=3s",
+        "raft.election_timeout_max=4s",
+    ])?;
     let follower = cluster.wait_for_leader()? % 3 + 1;
-    let mut client = cluster.client(follower)?;
+    let mut client = Client::connect(cluster.port(follower), Duration::from_secs(120))?;
     client.ask(&["SET", "k", &"x".repeat(1 << 20)])?;
     let mget = [&["MGET"][..], &["k"; 81]].concat();
     for command in [&["MULTI"][..], &["INCR", "n"], &mget] {
         client.ask(command)?;
     }
     ensure_error(client.ask(&["EXEC"])?, "UNCERTAIN", "at most 83886080")?;
-    assert_eq!(ask(&cluster, follower, "INCR n")?, "2");
+    assert_eq!(client.ask(&["INCR", "n"])?, Reply::Integer(2));
     Ok(())
 }

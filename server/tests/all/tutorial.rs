@@ -10,6 +10,12 @@ const PORTS: [&str; 8] = [
     "7001", "7002", "7003", "7004", "7101", "7102", "7103", "7104",
 ];
 
+/// A busy machine must not cause an election, after which a reader would have to repeat `member replace`.
+const PATIENT: &str = "request_timeout = '30s'
+raft.election_timeout_min = '1s'
+raft.election_timeout_max = '2s'
+";
+
 /// Ends with the test, also if that fails.
 struct Server(Child);
 
@@ -53,7 +59,10 @@ fn the_commands_of_the_tutorial_print_what_it_shows() -> Result<()> {
     };
     let place = tempfile::tempdir()?;
     let settings = blocks("toml").next().context("the page has no settings")?;
-    std::fs::write(place.path().join("cluster.toml"), settings)?;
+    std::fs::write(
+        place.path().join("cluster.toml"),
+        [PATIENT, settings].concat(),
+    )?;
     let unused = format!("127.0.0.1:{}", free_ports(1)[0]);
     let mut servers = Vec::new();
     for step in blocks("console").flat_map(|block| block.split("\n$ ").skip(1)) {
