@@ -154,6 +154,8 @@ fn units_and_other_names_mean_the_same_as_plain_values() {
     let row = r#"from = 1, to = 2, latency = "1ms", bandwidth = "8 Mbit/s", loss_ppm = 50000"#;
     assert!(written.contains(row), "{written}");
     for (doubtful, says) in [
+        ("alerts.disk_percent = 0.9", "number between 1 and 100"),
+        ("cache.page_keys = -1", "number between 1 and 65536"),
         ("network.loss = 5", "a percentage"),
         ("network.loss_ppm = 1.0", "a percentage"),
         (
@@ -186,6 +188,20 @@ fn a_client_may_give_a_setting_with_a_unit_from_release_0_5_on() {
         });
         assert_eq!(limits, [0, 1 << 20], "{action}");
     }
+}
+
+#[test]
+fn an_edited_policy_replaces_volatile_lru_from_release_0_5_on() {
+    let edit = "cache.policy = 'volatile-lru'
+        actions = [{ at = '0ms', do = 'edit_setting', node = 1, name = 'policy', value = 'volatile-ttl' }]";
+    let policies = [4, 5].map(|level| {
+        let file = open(&text(level, edit).replace("nodes = 3", "nodes = 1"));
+        let mut world = file.world();
+        while world.now() < file.end() && world.take_step().is_some() {}
+        let server = world.nodes()[0].replica().expect("it runs");
+        server.cache().settings().policy().name()
+    });
+    assert_eq!(policies, ["volatile-lru", "volatile-ttl"]);
 }
 
 /// What the page ships, and students' answers to it.
