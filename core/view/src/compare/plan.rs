@@ -45,8 +45,8 @@ pub(super) struct Plan {
     pub fault: Option<&'static str>,
     /// A workload has replaced the scenario's requests.
     pub is_steady: bool,
-    /// Sentences about the actions that are left out.
-    left_out: Vec<String>,
+    /// Sentences about the actions that are left out, and about a longer run.
+    notes: Vec<String>,
     /// Sentences about its requests and its length, which a steady workload replaces.
     load_notes: Vec<String>,
 }
@@ -176,7 +176,7 @@ impl Plan {
             nodes: scenario.nodes,
             fault: None,
             is_steady: false,
-            left_out: Vec::new(),
+            notes: Vec::new(),
             load_notes: Vec::new(),
         };
         let mut left_out = Vec::new();
@@ -217,14 +217,26 @@ impl Plan {
         let more = labels.len() - named.len();
         named.extend((more > 0).then(|| format!("{more} more")));
         if !named.is_empty() {
-            self.left_out
+            self.notes
                 .push(format!("Left out, because {reason}: {}.", list(named)));
+        }
+    }
+
+    /// Otherwise the longer run would seem to differ, for example by the hit rate of its fuller cache.
+    pub fn equalize_length(&mut self, other: &mut Plan) {
+        if self.length != other.length {
+            let length = self.length.max(other.length);
+            (self.length, other.length) = (length, length);
+            self.notes.push(format!(
+                "A and B both run for {}, which is the longer of their two times.",
+                span(length)
+            ));
         }
     }
 
     /// Sentences about what differs from the scenario.
     pub fn notes(&self) -> impl Iterator<Item = &String> {
-        self.left_out
+        self.notes
             .iter()
             .chain(self.load_notes.iter().filter(|_| !self.is_steady))
     }

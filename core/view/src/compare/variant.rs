@@ -260,9 +260,12 @@ impl Pair {
             .map(|text| base.of_text(text))
             .transpose()?;
         let base_of_b = other.as_ref().unwrap_or(base);
-        let (a, b) = (base.with(&of_a)?, base_of_b.with(&of_b)?);
+        let (mut a, mut b) = (base.with(&of_a)?, base_of_b.with(&of_b)?);
         let mut warnings = idle_changes(base, &of_a, 0, &a);
         warnings.extend(idle_changes(base_of_b, &of_b, of_a.len(), &b));
+        if let (Some(a), Some(b)) = (&mut a.plan, &mut b.plan) {
+            a.equalize_length(b);
+        }
         let differing = a.unlike(&b);
         let mut shared = a.unlike(base);
         let is_as_it_is = shared.is_empty();

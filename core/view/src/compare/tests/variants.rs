@@ -87,6 +87,15 @@ fn a_crash_hits_the_leader_of_another_size_and_of_an_edited_text() {
 }
 
 #[test]
+fn a_late_action_without_an_effect_changes_no_measure() {
+    let texts = [newest(""), newest("{ at = '3s', do = 'heal' }")];
+    for [a, b] in [[0, 1], [1, 0]] {
+        let experiment = experiment(&texts[a], &[("scenario", &texts[b])]);
+        assert_eq!(experiment.run(0, 1).measured, experiment.run(1, 1).measured);
+    }
+}
+
+#[test]
 fn a_branch_with_other_actions_can_be_b() {
     let mut session = Session::parse(&crash()).expect("a scenario");
     session
