@@ -3,6 +3,9 @@
 //! [`open!`](crate::open) declares the type that working code uses. What follows `[later]` in it was added after release
 //! 0.3.0. In the crate's `released.rs`, [`released!`](crate::released) makes the closed type from the rest, with
 //! conversions in both directions.
+//!
+//! For clippy, each module `released` is deprecated, so that working code can't use it by mistake. Where released bytes
+//! store a new case as an old one, only a file `codec.rs` knows that.
 
 use std::any::Any;
 use std::ops::{Deref, DerefMut};

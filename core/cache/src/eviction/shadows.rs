@@ -3,6 +3,7 @@
 //! A shadow cache has no values. It gets the requests for a sample of the keys, and the same share of the limits, so
 //! it misses about as often as the whole cache would with its parameters (Waldspurger and others, "Cache Modeling and
 //! Optimization using Miniature Simulations", ATC 2017). Only the leader has them, and nothing here is replicated.
+//! So a new leader keeps the cache's parameters, and begins with empty shadow caches.
 
 mod scores;
 mod stored;

@@ -1,7 +1,8 @@
 //! Values that have an allocation of their own, and partial writes of strings.
 //!
-//! A short string stands behind its key, and a partial write copies it. A *long* one stands apart, as a collection
-//! does. So it can move to another key, and it changes in place unless a snapshot or a reply still has it.
+//! A short string stands behind its key, which saves each lookup a cache miss, and a partial write copies it. A *long*
+//! one stands apart, as a collection does. So it can move to another key, and it changes in place unless a
+//! snapshot or a reply still has it.
 
 use crate::Collection;
 use std::sync::Arc;

@@ -11,7 +11,7 @@ use flotilla_cache::{Answer, Found, Operation, Query, Refusal};
 use flotilla_redis::{Error, Value};
 use flotilla_types::{Duration, Index, Level};
 
-/// The most commands that the cluster answers at once.
+/// The most commands that the cluster answers at once. So a longer pipeline of writes takes several entries and syncs.
 const MAX_ASKED: usize = 100;
 /// How often WAIT asks for the number of copies.
 const WAIT_PAUSE: Duration = Duration::millis(10);

@@ -36,8 +36,7 @@
 //! | `installs-old-snapshot` | A follower installs a snapshot that is older than its state | `applied-in-order` | 165 | 5.3 | 7 | 1 |
 //!
 //! A refusal that restarts the timer only delays elections, and no check measures that. An old append response does
-//! harm only if one server leads twice, and the
-//! entry is replaced in between.
+//! harm only if one server leads twice, and the entry is replaced in between.
 //!
 //! These correct programs survive:
 //!
