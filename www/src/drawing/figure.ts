@@ -1,6 +1,6 @@
 /**
  * Finds room on the stage for a figure about one server. It stands near that server if it covers nothing there.
- * Otherwise the cluster gives up a column at its right, or a strip below it.
+ * Otherwise the cluster gives up a column on that server's side, or a strip below it.
  */
 import type { Evidence, LagView } from '../core/core';
 import { arrangeStage, CACHE, cacheBox, roomOf, viewSwitchOf } from './arrangement';
@@ -35,7 +35,7 @@ export interface Additions {
 export interface FigurePlace {
   box: Box;
   isStrip: boolean;
-  /** From the edge of its server to its own edge, if nothing lies between them. */
+  /** From the edge of its server, or of that server's cache, to its own edge, if nothing lies between them. */
   pointer?: readonly [Point, Point] | undefined;
 }
 interface Arranged {
@@ -91,8 +91,14 @@ export function arrangeWith(
   const wide = room.right - room.left;
   const hasColumn = wide - figure.width >= (area.narrow ? MIN_CLUSTER.width : MIN_CLUSTER.wide);
   if (hasColumn && room.bottom - room.top >= figure.height) {
-    const beside = within({ ...area, right: area.right + figure.width + MARGIN });
-    const middle = { x: room.right - figure.width / 2, y: (room.top + room.bottom) / 2 };
+    const { nodes, radius } = whole.layout;
+    const center = nodes.reduce((sum, { x }) => sum + x, 0) / nodes.length;
+    // On a wide stage, the clients' cards would stand between a left column and the servers.
+    const isLeft = area.narrow && (nodes[figure.server - 1]?.x ?? center) < center - radius;
+    const side = isLeft ? 'left' : 'right';
+    const beside = within({ ...area, [side]: area[side] + figure.width + MARGIN });
+    const x = isLeft ? room.left + figure.width / 2 : room.right - figure.width / 2;
+    const middle = { x, y: (room.top + room.bottom) / 2 };
     const place = { box: boxAt(middle, figure), isStrip: false };
     return { ...beside, place: placeNear(figure, area, beside.layout, keys) ?? place };
   }
@@ -140,13 +146,15 @@ function placeNear(
     !taken.some((other) => overlap(other, grow(box, MARGIN))) &&
     !links.some((link) => crosses(link, grow(box, 3 * MARGIN)));
   let best: FigurePlace | undefined;
-  let shortest = radius + MAX_POINTER;
+  let shortest = radius + 2 * MAX_POINTER;
+  const cache = stage.caches.length > 0 ? cards[size.server - 1] : undefined;
   for (let x = room.left + size.width / 2; x <= room.right - size.width / 2; x += MARGIN / 2)
     for (let y = room.top + size.height / 2; y <= room.bottom - size.height / 2; y += MARGIN / 2) {
       const box = boxAt({ x, y }, size);
       const distance = distanceToBox(server, box);
       if (distance >= shortest || !isFree(box)) continue;
-      const pointer = pointerTo(box, server, radius);
+      const pointer = pointerTo(box, server, radius, cache);
+      if (distanceToBox(pointer[0], box) > MAX_POINTER) continue;
       if (cards.some((card) => crosses(pointer, card))) continue;
       [best, shortest] = [{ box, isStrip: false, pointer }, distance];
     }
@@ -154,10 +162,17 @@ function placeNear(
 }
 
 /** It ends below the figure, whose corners are round. */
-function pointerTo(box: Box, server: Point, radius: number): readonly [Point, Point] {
+function pointerTo(
+  box: Box,
+  server: Point,
+  radius: number,
+  cache: Box | undefined,
+): readonly [Point, Point] {
   const { left, right, top, bottom } = grow(box, -MARGIN);
   const x = Math.max(left, Math.min(right, server.x)) - server.x;
   const y = Math.max(top, Math.min(bottom, server.y)) - server.y;
   const along = (part: number): Point => ({ x: server.x + x * part, y: server.y + y * part });
-  return [along((radius + 4) / Math.hypot(x, y)), along(1)];
+  const line = [along((radius + 4) / Math.hypot(x, y)), along(1)] as const;
+  if (y !== 0 || !cache || !crosses(line, cache)) return line;
+  return [{ x: x > 0 ? cache.right + 1 : cache.left - 1, y: server.y }, line[1]];
 }

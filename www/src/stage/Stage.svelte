@@ -305,7 +305,7 @@ $effect(() => {
 });
 // A finger on something drags it; anywhere else it may scroll or zoom.
 $effect(() => {
-  if (drawing === undefined) return undefined;
+  if (!drawing) return undefined;
   const stay = (event: Event): void => {
     if (gesture.pressed) event.preventDefault();
   };
