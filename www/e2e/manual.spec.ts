@@ -95,3 +95,27 @@ alone('on a phone, a search leads to a section, and that to what breaks', async 
   await page.getByRole('link', { name: 'Watch that happen' }).first().click();
   await expect(page.getByRole('button', { name: 'Check failed' })).toBeVisible();
 });
+
+alone('on a phone, a long page lists its sections, and a table of text fits', async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.goto('docs/reference/scenario-settings.html');
+  await page.getByLabel('On this page').getByRole('link', { name: '[storage]' }).click();
+  await expect(page.getByRole('row', { name: /^segment_bytes default:/ })).toBeInViewport({
+    ratio: 1,
+  });
+});
+
+alone(
+  'what a server compared has a line to it, also after the story was hidden',
+  async ({ page }) => {
+    await page.setViewportSize({ width: 718, height: 638 });
+    for (const step of [2, 4]) {
+      await page.goto(`?scenario=story-conflict&embed&step=${step}`);
+      await expect(page.locator('svg[stroke] + [data-figure]')).toBeVisible();
+    }
+    await page.locator('main').evaluate(({ style }) => style.setProperty('display', 'none'));
+    await expect(page.locator('svg[data-picture]')).toHaveCount(0);
+    await page.locator('main').evaluate(({ style }) => style.removeProperty('display'));
+    await expect(page.locator('svg[stroke] + [data-figure]')).toBeVisible();
+  },
+);

@@ -18,6 +18,10 @@ export const markdown = new MarkdownIt({
     highlighter.getLanguage(language) ? highlighter.highlight(code, { language }).value : '',
 });
 
+const MAX_WORD = 28;
+const MANY_SECTIONS = 9;
+
+const { escapeHtml } = markdown.utils;
 const textOf = (tokens: Token[]): string => tokens.map(({ content }) => content).join('');
 const isRelative = (link: string): boolean => !/^([a-z]+:|#)/.test(link);
 const fileAt = (link: string, { entry }: Place): string => posix.join(entry.file, '..', link);
@@ -49,12 +53,47 @@ function adaptLink([open, ...tokens]: Token[], place: Place): void {
   if (!file.includes(text)) open.attrSet('class', 'unnamed');
 }
 
+/** A phone has no room for columns of text, so there each cell stands below the last, with its column's name. */
+function labelCells([table, ...rest]: Token[]): void {
+  const end = rest.findIndex(({ type }) => type === 'table_close');
+  const cells = rest.slice(0, end).filter(({ type }) => /^t[hd]_open$/.test(type));
+  const heads = cells.filter(({ tag }) => tag === 'th');
+  // Columns of numbers are aligned, and are there to be compared.
+  const aligned = heads.filter((head) => head.attrGet('style'));
+  if (2 * aligned.length >= heads.length || heads[0]?.attrGet('style')) return;
+  table?.attrSet('class', 'text');
+  const names = heads.map((head) => textOf(rest[rest.indexOf(head) + 1]?.children ?? []));
+  for (const [at, cell] of cells.entries())
+    cell.attrSet('data-column', names[at % names.length] ?? '');
+}
+
+/** A browser would end a line within `--flag`. Only a word that is too long for a phone may break. */
+markdown.renderer.rules.code_inline = (tokens, at) => {
+  const code = (tokens[at]?.content ?? '').replaceAll(/\S+/g, (word) =>
+    word.length > MAX_WORD ? escapeHtml(word) : `<span>${escapeHtml(word)}</span>`,
+  );
+  return `<code>${code}</code>`;
+};
+
+/** A page with many sections lists them before the first. */
+markdown.renderer.rules.heading_open = (tokens, at, options, _, renderer) => {
+  const tag = renderer.renderToken(tokens, at, options);
+  const sections = tokens.filter(({ tag, nesting }) => tag === 'h2' && nesting === 1);
+  if (sections.length < MANY_SECTIONS || sections[0] !== tokens[at]) return tag;
+  const links = sections.map((one) => {
+    const title = textOf(tokens[tokens.indexOf(one) + 1]?.children ?? []);
+    return `<a href="#${one.attrGet('id')}">${escapeHtml(title)}</a>`;
+  });
+  return `<aside aria-label="On this page">${links.join('')}</aside>${tag}`;
+};
+
 markdown.core.ruler.push('site', ({ tokens, env }) => {
   const place: Place = env;
   const slugger = new Slugger();
   for (const [at, block] of tokens.entries()) {
     if (block.type === 'heading_open')
       block.attrSet('id', slugger.slug(textOf(tokens[at + 1]?.children ?? [])));
+    if (block.type === 'table_open') labelCells(tokens.slice(at));
     // These scroll sideways on a phone, which a keyboard must be able to do too.
     if (['table_open', 'fence', 'code_block'].includes(block.type)) block.attrSet('tabindex', '0');
     block.children?.forEach((token, index, all) => {

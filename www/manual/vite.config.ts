@@ -19,7 +19,9 @@ interface Rendered {
 }
 
 const plain = (html: string): string =>
-  markdown.utils.unescapeAll(html.replaceAll(/<[^>]*>/g, '').replaceAll(/\s+/g, ' ')).trim();
+  markdown.utils
+    .unescapeAll(html.replaceAll(/<aside.*?<\/aside>|<[^>]*>/g, '').replaceAll(/\s+/g, ' '))
+    .trim();
 
 function sections({ data: { entry }, content }: Rendered): Section[] {
   const all = content.matchAll(/<h(\d) id="(.*?)">(.*?)<\/h\d>(.*?)(?=<h\d id=|$)/gs);
