@@ -1,39 +1,16 @@
 <script lang="ts">
 import { untrack } from 'svelte';
 import { cubicInOut } from 'svelte/easing';
-import { on } from 'svelte/events';
 import { prefersReducedMotion, Tween } from 'svelte/motion';
-import type { OpenMenu, Page } from '../app/page.svelte';
-import {
-  clientMenu,
-  linkMenu,
-  type MenuEntry,
-  messageMenu,
-  serverMenu,
-  stageMenu,
-} from '../commands/menus';
-import type { ClientView, LinkEnds, MessageView, PromptState } from '../core/core';
+import type { Page } from '../app/page.svelte';
+import type { ClientView, MessageView, PromptState } from '../core/core';
 import { arrangeWith } from '../drawing/figure';
-import {
-  around,
-  CARD,
-  cardPlace,
-  layoutStage,
-  type Place,
-  type Point,
-  type Route,
-  routeAround,
-  routePath,
-  routeThrough,
-  serverPlace,
-  straightRoute,
-} from '../drawing/geometry';
+import { around, layoutStage, type Point, type Route, routePath } from '../drawing/geometry';
 import { HIT_RADIUS } from '../drawing/kinds';
 import { hasLabel, readableLabels } from '../drawing/labels';
 import {
   isBetweenSites,
   isSameLink,
-  linkName,
   onePerPipe,
   pipeFontSize,
   placePipes,
@@ -41,13 +18,13 @@ import {
 } from '../drawing/links';
 import { nearestMessage, placeMessages } from '../drawing/message-positions';
 import { noteBoxes, placeMajorities } from '../drawing/notes';
-import { cutOnRoute, dividingLine, placeGroupLabels } from '../drawing/partition';
+import { dividingLine, placeGroupLabels } from '../drawing/partition';
+import { routesIn } from '../drawing/routes';
 import { type Group, groupsOf, siteLines } from '../drawing/sites';
 import Marks from '../learn/Marks.svelte';
 import { Gesture } from '../session/gesture.svelte';
 import StageFigure from '../stories/StageFigure.svelte';
 import PrintedOnStage from '../trace/PrintedOnStage.svelte';
-import { pointIn } from '../ui/scale.svelte';
 import CatchUp from './CatchUp.svelte';
 import Client from './Client.svelte';
 import ClientLines from './ClientLines.svelte';
@@ -63,6 +40,7 @@ import Note from './Note.svelte';
 import PartitionLabels from './PartitionLabels.svelte';
 import Partitions from './Partitions.svelte';
 import Pipe from './Pipe.svelte';
+import { pointerHandlers } from './pointer.svelte';
 import RecoveryDisk from './RecoveryDisk.svelte';
 import Server from './Server.svelte';
 import ServerCache from './ServerCache.svelte';
@@ -77,7 +55,7 @@ interface Props {
   explains?: boolean;
 }
 let { page, inset, narrow, explains = false }: Props = $props();
-const { session, tool, zoom, panel, lessons, recovery, story, keys, figure } = untrack(() => page);
+const { session, tool, lessons, recovery, story, keys, figure } = untrack(() => page);
 const { shown } = session;
 const bends = (from: number, to: number): readonly Point[] | undefined =>
   betweenSites.bends(from, to);
@@ -95,8 +73,6 @@ const CAPTION_HEIGHT = 64;
 const VIEW_SWITCH_HEIGHT = 56;
 /** A notice above the caption. */
 const NOTICE_HEIGHT = 34;
-/** How long a finger has to rest to open a menu, in milliseconds. */
-const LONG_PRESS = 500;
 
 let width = $state(0);
 let height = $state(0);
@@ -203,43 +179,9 @@ const cutLinks = $derived(new Set(cutNames.split(',')));
 const betweenSites = $derived(siteLines(groups, stage, (a, b) => cutLinks.has(`n${a}>n${b}`)));
 const divider = $derived(hasSites ? undefined : dividingLine(partition, stage));
 
-function place(address: string): Place | undefined {
-  if (address === 'model') return { at: stage.model, radius: narrow ? 40 : 52 };
-  const isServer = address.startsWith('n');
-  const at = (isServer ? stage.nodes : stage.clients)[Number(address.slice(1)) - 1];
-  if (at === undefined) return undefined;
-  if (isServer) return serverPlace(at, stage.radius, showsNotes ? stage.noteRoom : 0);
-  if (stage.clientSize === 'card') return cardPlace(at, CARD);
-  return { at, radius: stage.clientSize === 'full' ? 34 : 16 };
-}
-
-function findRoute(from: string, to: string): Route | undefined {
-  const [a, b] = [place(from), place(to)];
-  // In a trace, a server can send to itself.
-  if (a === undefined || b === undefined || from === to) return undefined;
-  if (from.startsWith('n') && to.startsWith('n')) {
-    const pipe = bends(Number(from.slice(1)), Number(to.slice(1)));
-    const route = pipe ? routeThrough(a, b, pipe) : straightRoute(a, b);
-    return cutLinks.has(`${from}>${to}`) ? { ...route, cut: cutOnRoute(route, divider) } : route;
-  }
-  const others = stage.nodes.filter((node) => node !== a.at && node !== b.at);
-  const cards =
-    stage.clientSize === 'card' ? stage.clients.filter((at) => at !== a.at && at !== b.at) : [];
-  const boxes = cards.map((at) => around(at, CARD.width / 2, CARD.height / 2, CARD.height / 2));
-  // A client's way must not seem to lead through a pipe.
-  const pipeEnds = betweenSites.lines.flat().map((at) => around(at, 12, 12, 12));
-  return routeAround(a, b, others, stage, [...stage.caches, ...boxes, ...pipeEnds]);
-}
-/** Routes depend only on the layout and on cuts, so each is computed once. */
-const routeBetween = $derived.by(() => {
-  const known = new Map<string, Route | undefined>();
-  void [stage, cutLinks, showsNotes];
-  return ({ from, to }: Pick<MessageView, 'from' | 'to'>): Route | undefined => {
-    const key = `${from}>${to}`;
-    if (!known.has(key)) known.set(key, findRoute(from, to));
-    return known.get(key);
-  };
-});
+const routeBetween = $derived(
+  routesIn({ stage, narrow, showsNotes, cutLinks, divider, betweenSites }),
+);
 
 const forwarded = $derived(new Map(shown.connections?.forwarded.map((one) => [one.id, one])));
 const routeOf = (message: MessageView): Route | undefined =>
@@ -300,131 +242,20 @@ const gestureText = $derived.by(() => {
   return { x: Math.max(half, Math.min(width - half, at.x)), y: Math.max(52, at.y) };
 });
 
-$effect(() => {
-  zoom.dropTime = gesture.drag?.timelineTime;
-});
-// A finger on something drags it; anywhere else it may scroll or zoom.
-$effect(() => {
-  if (drawing === undefined) return undefined;
-  const stay = (event: Event): void => {
-    if (gesture.pressed) event.preventDefault();
-  };
-  return on(drawing, 'touchmove', stay, { passive: false });
-});
-
-const pointOf = (event: MouseEvent): Point => pointIn(drawing, event);
-/** What the pointer is on. */
-function targetOf(event: MouseEvent): {
-  message?: MessageView | undefined;
-  node?: number;
-  client?: number;
-  link?: LinkEnds | undefined;
-} {
-  const target = event.target instanceof Element ? event.target : undefined;
-  const name = (kind: string): string | undefined =>
-    target?.closest(`[data-${kind}]`)?.getAttribute(`data-${kind}`) ?? undefined;
-  const [node, client, message, link, pipe] = ['node', 'client', 'message', 'link', 'pipe'].map(
-    name,
-  );
-  // The messages in a full pipe would leave no place to click it.
-  if (pipe) return { link: pipes[Number(pipe)]?.link.ends };
-  if (message) return { message: shown.messages.find(({ id }) => id === Number(message)) };
-  // Many messages are drawn as one element.
-  const near = nearestMessage(placedMessages, pointOf(event), HIT_RADIUS);
-  if (near) return { message: near };
-  if (node) return { node: Number(node) };
-  if (client) return { client: Number(client) };
-  if (link) {
-    const [from = 0, to = 0] = link.split('-').map(Number);
-    return { link: { from, to } };
-  }
-  return {};
-}
-
-/** The next click only ends a gesture. */
-let ignoreClick = false;
-let longPressTimer = 0;
-let isLongPress = false;
-
-/** On a phone, the menu of a long press may open below the finger. Lifting it must not choose an entry. */
-function ontouchend(event: TouchEvent): void {
-  if (isLongPress && event.cancelable) event.preventDefault();
-}
-
-function onpointerdown(event: PointerEvent): void {
-  ignoreClick = false;
-  isLongPress = false;
-  clearTimeout(longPressTimer);
-  if (!event.isPrimary || event.button !== 0) return;
-  if (event.pointerType === 'touch') {
-    longPressTimer = window.setTimeout(() => {
-      ignoreClick = true;
-      isLongPress = true;
-      gesture.cancel();
-      openMenu(event);
-    }, LONG_PRESS);
-  }
-  if (shown.trace) return;
-  const { message, node, client } = targetOf(event);
-  if (message) {
-    const route = routeOf(message);
-    if (route && fault?.on !== 'message') gesture.press(pointOf(event), { message, route });
-  } else if (node === undefined && client === undefined && !isButton(event)) {
-    gesture.press(pointOf(event));
-  }
-}
-const isButton = (event: Event): boolean =>
-  event.target instanceof Element &&
-  event.target.closest('.way, [data-model], [data-cached]') !== null;
-
-function onpointermove(event: PointerEvent): void {
-  const at = pointOf(event);
-  pointer = event.pointerType === 'mouse' ? at : undefined;
-  const timelineTime = zoom.timeAt(event.clientX, event.clientY);
-  if (!gesture.move(at, stage.nodes, { duplicate: event.altKey, timelineTime })) return;
-  clearTimeout(longPressTimer);
-  ignoreClick = true;
-  drawing?.setPointerCapture(event.pointerId);
-}
-
-function onpointerup(): void {
-  clearTimeout(longPressTimer);
-  if (gesture.stroke && fault?.id === 'cut') tool.cancel();
-  void gesture.release();
-}
-
-function onclick(event: MouseEvent): void {
-  if (ignoreClick) {
-    ignoreClick = false;
-    event.stopPropagation();
-    return;
-  }
-  const { message, link, node, client } = targetOf(event);
-  if (message) {
-    event.stopPropagation();
-    if (!tool.clickMessage(message)) page.openMessage(message.id);
-  } else if (link && !isButton(event)) {
-    session.select({ link });
-  } else if (node === undefined && client === undefined && !isButton(event) && !fault) {
-    panel.clear();
-  }
-}
-
-function openMenu(event: MouseEvent): void {
-  const menu = menuFor(event);
-  if (menu) page.menu = { ...menu, at: { x: event.clientX, y: event.clientY } };
-}
-function menuFor(event: MouseEvent): Omit<OpenMenu, 'at'> | undefined {
-  const { message, node, client, link } = targetOf(event);
-  const server = shown.nodes.find(({ id }) => id === node);
-  const shownClient = shown.clients.find(({ id }) => id === client);
-  const menu = (label: string, entries: readonly MenuEntry[]) => ({ label, entries });
-  if (message) return menu('Message', messageMenu(page, message));
-  if (server) return menu(shown.nameOf(server.id), serverMenu(page, server));
-  if (shownClient) return menu(`c${shownClient.id}`, clientMenu(page, shownClient));
-  if (link) return menu(linkName(link), linkMenu(page, link));
-  return menu('Cluster', stageMenu(page));
-}
+const handlers = pointerHandlers(
+  untrack(() => page),
+  gesture,
+  {
+    element: () => drawing,
+    servers: () => stage.nodes,
+    pipes: () => pipes,
+    manyMessages: () => placedMessages,
+    routeOf,
+  },
+  (at) => {
+    pointer = at;
+  },
+);
 
 function onEscape(event: KeyboardEvent): void {
   if (event.key !== 'Escape' || !gesture.active) return;
@@ -472,21 +303,8 @@ function onkeydown(event: KeyboardEvent): void {
       class:aiming={fault !== undefined}
       class:dragging={gesture.drag !== undefined}
       class:pointing={hovered !== undefined}
-      {onpointerdown}
-      {onpointermove}
-      {onpointerup}
-      {ontouchend}
       {onkeydown}
-      onpointerleave={() => (pointer = undefined)}
-      onpointercancel={() => {
-        clearTimeout(longPressTimer);
-        gesture.cancel();
-      }}
-      onclickcapture={onclick}
-      oncontextmenu={(event) => {
-        event.preventDefault();
-        openMenu(event);
-      }}
+      {...handlers}
     >
       <defs>
         {#each [0, 1, 2, 3, 4, 5, 6, 7] as term (term)}

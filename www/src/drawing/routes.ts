@@ -1,0 +1,67 @@
+/** The ways of messages between the servers, the clients and the model. */
+import type { MessageView } from '../core/core';
+import {
+  around,
+  CARD,
+  cardPlace,
+  type Place,
+  type Route,
+  routeAround,
+  routeThrough,
+  type StageLayout,
+  serverPlace,
+  straightRoute,
+} from './geometry';
+import { cutOnRoute, type dividingLine } from './partition';
+import type { siteLines } from './sites';
+
+interface Drawn {
+  stage: StageLayout;
+  narrow: boolean;
+  showsNotes: boolean;
+  /** Such as `n1>n2`. */
+  cutLinks: ReadonlySet<string>;
+  divider: ReturnType<typeof dividingLine>;
+  betweenSites: ReturnType<typeof siteLines>;
+}
+
+function place(address: string, { stage, narrow, showsNotes }: Drawn): Place | undefined {
+  if (address === 'model') return { at: stage.model, radius: narrow ? 40 : 52 };
+  const isServer = address.startsWith('n');
+  const at = (isServer ? stage.nodes : stage.clients)[Number(address.slice(1)) - 1];
+  if (at === undefined) return undefined;
+  if (isServer) return serverPlace(at, stage.radius, showsNotes ? stage.noteRoom : 0);
+  if (stage.clientSize === 'card') return cardPlace(at, CARD);
+  return { at, radius: stage.clientSize === 'full' ? 34 : 16 };
+}
+
+function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
+  const { stage, cutLinks, divider, betweenSites } = drawn;
+  const [a, b] = [place(from, drawn), place(to, drawn)];
+  // In a trace, a server can send to itself.
+  if (a === undefined || b === undefined || from === to) return undefined;
+  if (from.startsWith('n') && to.startsWith('n')) {
+    const pipe = betweenSites.bends(Number(from.slice(1)), Number(to.slice(1)));
+    const route = pipe ? routeThrough(a, b, pipe) : straightRoute(a, b);
+    return cutLinks.has(`${from}>${to}`) ? { ...route, cut: cutOnRoute(route, divider) } : route;
+  }
+  const others = stage.nodes.filter((node) => node !== a.at && node !== b.at);
+  const cards =
+    stage.clientSize === 'card' ? stage.clients.filter((at) => at !== a.at && at !== b.at) : [];
+  const boxes = cards.map((at) => around(at, CARD.width / 2, CARD.height / 2, CARD.height / 2));
+  // A client's way must not seem to lead through a pipe.
+  const pipeEnds = betweenSites.lines.flat().map((at) => around(at, 12, 12, 12));
+  return routeAround(a, b, others, stage, [...stage.caches, ...boxes, ...pipeEnds]);
+}
+
+/** Routes depend only on the layout and on cuts, so each is computed once. */
+export function routesIn(
+  drawn: Drawn,
+): (ends: Pick<MessageView, 'from' | 'to'>) => Route | undefined {
+  const known = new Map<string, Route | undefined>();
+  return ({ from, to }) => {
+    const key = `${from}>${to}`;
+    if (!known.has(key)) known.set(key, findRoute(from, to, drawn));
+    return known.get(key);
+  };
+}
