@@ -55,6 +55,18 @@ test('a few entries in a folded part have their label', () => {
   expect([...bars, ...cells].map(({ text }) => text)).toEqual(['to 100', 'to 102']);
 });
 
+test('on a phone, folded entries after the commit index say where they begin', () => {
+  const axis = commandAxis(
+    0,
+    330,
+    { head: 9, far: 9, focus: undefined, shortestBar: undefined },
+    10,
+  );
+  const row: Partial<LogRow> = { bars: [], entries: entries(1, 9), commit: 3 };
+  const cells = axis && placeCells(row as LogRow, axis);
+  expect(cells?.map(({ text }) => text)).toEqual(['3', '4–7', '8', '9']);
+});
+
 test('narrow entries leave their room to commands', () => {
   const extent = { head: 7, far: 7, focus: undefined, shortestBar: undefined };
   expect(commandAxis(0, 714, extent, 8)?.older).toBe(2);

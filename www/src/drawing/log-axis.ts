@@ -171,9 +171,8 @@ export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
     }
     const range = first === last ? `${last}` : `${first} to ${last}`;
     const long = look === 'skipped' ? `${range} skipped` : range;
-    return [
-      { ...cell, text: fitting(cell.width, long, range, `to ${last}`, `${last}`), folded: true },
-    ];
+    const texts = [long, range, `to ${last}`, range.replace(' to ', '–'), `${last}`];
+    return [{ ...cell, text: fitting(cell.width, ...texts), folded: true }];
   };
   const single = row.entries.flatMap((one) => {
     const first = Math.max(one.first, axis.older + 1);
