@@ -3,6 +3,7 @@ import type { Page } from '@playwright/test';
 import { FIRST_STORIES } from '../src/stories/catalogue';
 import {
   alone,
+  atStep,
   command,
   drop,
   expect,
@@ -49,7 +50,7 @@ test.describe('on the first visit', () => {
 
 test('a story ends with the next one, and the last with Home', async ({ page }) => {
   const finish = async (name: string): Promise<void> => {
-    await expect(panel(page).locator('[aria-current="step"] p').first()).toBeVisible();
+    await atStep(page, 1);
     await page.keyboard.press('End');
     await settled(page);
     await panel(page).getByRole('button', { name: 'Next', exact: true }).click();
@@ -59,6 +60,8 @@ test('a story ends with the next one, and the last with Home', async ({ page }) 
   await finish('Next story: The leader crashes');
   await isAt(page, '?scenario=story-crash', 'The leader crashes');
   await open(page, '?scenario=never-catches-up');
+  // The run of the last visit opens first.
+  await isAt(page, '?scenario=never-catches-up', 'A follower never catches up');
   await finish('Lessons');
   await expect(home(page)).toBeVisible();
 });
@@ -71,10 +74,10 @@ alone('Back and Forward open each run as it was left', async ({ page }) => {
   await home(page)
     .getByRole('button', { name: /^The leader crashes/ })
     .click();
+  await atStep(page, 1);
   await panel(page).getByRole('button', { name: 'Next', exact: true }).click();
   const step = panel(page).locator('[aria-current="step"]');
-  await expect(step.locator('p')).toBeVisible();
-  await expect(step).toHaveAttribute('data-phase', '2');
+  await atStep(page, 2);
   await command(page, 'Lesson: Electing a leader');
   await isAt(page, '?lesson=election', 'Lesson 2: Electing a leader');
   await command(page, 'Cause a stale read');

@@ -104,6 +104,11 @@ export async function seed(page: Page): Promise<string> {
 /** The panel or card at the right. */
 export const panel = (page: Page) => page.locator('[data-panel]');
 
+/** Waits until a story is at this step, from 1, and shows its text or its question. */
+export async function atStep(page: Page, number: number): Promise<void> {
+  await until(page, `${SETTLED} [aria-current="step"][data-phase="${number}"] p`);
+}
+
 /** Does something by its name in Find anything. */
 export async function command(page: Page, name: string): Promise<void> {
   await page.keyboard.press('Control+k');

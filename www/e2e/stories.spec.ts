@@ -4,6 +4,8 @@ import { arrangeStage } from '../src/drawing/arrangement';
 import { STORY_ORDER } from '../src/stories/catalogue';
 import {
   accessibleInBothThemes,
+  alone,
+  atStep,
   cached,
   card,
   command,
@@ -11,9 +13,11 @@ import {
   goTo,
   home,
   MOTION,
+  notice,
   open,
   openHome,
   panel,
+  play,
   settled,
   test,
 } from './cluster';
@@ -24,10 +28,10 @@ const button = (page: Page, name: string): Locator =>
   panel(page).getByRole('button', { name, exact: true });
 const current = (page: Page): Locator => panel(page).locator('[aria-current="step"]');
 
-async function openStory(page: Page, id: string): Promise<void> {
+async function openStory(page: Page, id: string, step?: number): Promise<void> {
   await page.emulateMedia({ reducedMotion: 'reduce' });
-  await open(page, `?scenario=${id}`);
-  await expect(current(page).locator('p', { hasNotText: 'Show the rule' })).toBeVisible();
+  await open(page, `?scenario=${id}${step ? `&step=${step}` : ''}`);
+  await atStep(page, step ?? 1);
 }
 
 test('a story from Home asks before it tells, and plays from step to step', async ({ page }) => {
@@ -45,6 +49,8 @@ test('a story from Home asks before it tells, and plays from step to step', asyn
   await expect(current(page)).toContainText('The answer is: No, not yet.');
   await expect(page.locator('[data-log="1"] .marked')).toContainText('SET color blue');
   for (const text of ['written entry 6', 'sends OK']) {
+    // While it plays, Next only skips the rest of the way.
+    await expect(play(page, 'Play')).toBeVisible();
     await button(page, 'Next').click();
     await expect(current(page)).toContainText(text);
   }
@@ -72,7 +78,7 @@ test('Page Down leads through the lost lock and into its "What if"', async ({ pa
 test('what a server compared is drawn for a step and for Why?, and covers nothing', async ({
   page,
 }) => {
-  await openStory(page, 'story-crash&step=3');
+  await openStory(page, 'story-crash', 3);
   const evidence = page.locator('[data-evidence="2"]');
   await expect(evidence.locator('.compared')).toHaveText(['3', '4']);
   await expect(page.locator('[data-log="2"] .command')).toHaveText([
@@ -99,18 +105,48 @@ test('what a server compared is drawn for a step and for Why?, and covers nothin
 });
 
 test('the "What if" is the last step', async ({ page }) => {
-  await openStory(page, 'story-reconcile&step=what-if');
-  await expect(current(page)).toHaveAttribute('data-phase', '7');
+  await open(page, '?scenario=story-reconcile&step=what-if');
+  await atStep(page, 7);
   await expect(page.locator('[data-log="3"] .skipped').first()).toBeVisible();
   await button(page, 'Back').click();
+  await atStep(page, 6);
   await expect(cached(page, 3, 'color')).toHaveText('blue');
+});
+
+alone('an address with a step shows no other step first', async ({ page }) => {
+  await page.addInitScript(() => {
+    new MutationObserver(() => {
+      const step = document.querySelector<HTMLElement>('[aria-current="step"]');
+      if (step) document.body.dataset.firstStep ??= step.dataset.phase;
+    }).observe(document, { childList: true, subtree: true });
+  });
+  await openStory(page, 'never-catches-up', 4);
+  expect(await page.locator('body').getAttribute('data-first-step')).toBe('4');
+});
+
+test('an address with an unknown step says so, and shows the first', async ({ page }) => {
+  await open(page, '?scenario=story-write&step=99');
+  await expect(notice(page)).toContainText('names no step');
+  await atStep(page, 1);
+});
+
+alone('Next leads to the second step, however early it is clicked', async ({ page }) => {
+  await page.addInitScript(() => {
+    new MutationObserver((_, observer) => {
+      const next = document.querySelector<HTMLElement>('ol + footer .solid');
+      if (next) observer.disconnect();
+      next?.click();
+    }).observe(document, { childList: true, subtree: true });
+  });
+  await page.goto('./?embed&scenario=story-crash');
+  await expect(page.getByRole('heading', { level: 1 })).toContainText('step 2 of');
 });
 
 test('a phone has the chart of a lag and the answer of a client, but no alerts', async ({
   page,
 }) => {
   await page.setViewportSize({ width: 390, height: 844 });
-  await openStory(page, 'never-catches-up&step=4');
+  await openStory(page, 'never-catches-up', 4);
   await expect(page.locator('[data-lag] g')).toHaveText([/3\d\d committed/, /1\d\d on n3/]);
   await expect(page.locator('[data-client-line]')).toContainText('OK');
   await expect(page.locator('[data-status]')).toHaveAttribute('data-status', 'good');
@@ -120,9 +156,8 @@ test('on a phone, a question fits its sheet with all its answers', async ({ page
   await page.setViewportSize({ width: 390, height: 844 });
   await openStory(page, 'story-reconcile');
   const right = panel(page).getByRole('button', { name: /^No, / });
-  for (const before of ['1', '2']) {
-    await expect(current(page)).toHaveAttribute('data-phase', before);
-    await expect(current(page).locator('p')).toBeVisible();
+  for (const before of [1, 2]) {
+    await atStep(page, before);
     await button(page, 'Next').click();
   }
   await expect(right).toBeVisible();
@@ -136,8 +171,10 @@ test('a phone draws the messages and the key that a step speaks of', async ({ pa
   for (const label of ['do you have 5?', 'my log ends at 3', 'append 4 and 5']) {
     await button(page, 'Next').click();
     await expect(page.locator('[data-message]').getByText(label)).toBeVisible();
+    await settled(page);
   }
   await button(page, 'Next').click();
+  await atStep(page, 5);
   await expect(page.locator('[data-cached="color"] .value')).toHaveText(['blue', 'blue', 'blue']);
   await button(page, 'Next').click();
   await expect(page.locator('[data-cached] .value')).toHaveText(['3', '3']);
@@ -154,6 +191,7 @@ test('a step that the reader has prevented says so, and offers the way back', as
   await expect(page).toHaveURL(/#s1=/);
   await page.reload();
   await expect(current(page)).toContainText('You have changed the run');
+  await settled(page);
   await button(page, 'Next').click();
   await expect(current(page)).toContainText('this step never comes');
   await button(page, 'Back to the story').click();

@@ -184,10 +184,8 @@ export class Address {
   async #openNamed(query: URLSearchParams): Promise<boolean> {
     const [exercise, scenario] = [query.get('exercise'), query.get('scenario')];
     if (exercise !== null) await this.#page.scenarios.openExercise(exercise);
-    else if (scenario !== null) {
-      await this.#page.openScenario(scenario);
-      await this.#page.story.showNamed(query);
-    }
+    else if (scenario !== null)
+      await this.#page.story.showNamed(query, this.#page.openScenario(scenario));
     return (exercise ?? scenario) !== null;
   }
 

@@ -25,6 +25,10 @@ export class Story implements StepList {
   #stopped: { at: number; time: number } | undefined = $state.raw();
   /** `session.shown.opened` of the run whose story was read last. */
   #opened = 0;
+  /** The panel opens only when the step that the address names is reached. */
+  #awaitsNamed = false;
+  /** Resolves when a story that has opened is at its first step. */
+  #begun: Promise<void> | undefined;
 
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
   /** Of the whole story, whose last step is its "What if". */
@@ -113,21 +117,39 @@ export class Story implements StepList {
     // The reader has not waited for the story, and looks at something else.
     if (this.view === undefined || (hasMoved && this.panel.shown !== undefined)) return;
     this.panel.close();
+    if (this.#awaitsNamed) return;
     this.panel.open('story');
     // A link has a moment of its own. In a trace, the way there has no `target`.
     if (session.shown.trace && session.hasOwnMoment) return;
-    if (!hasMoved && !this.steps[0]?.step.ask) await this.show(0);
+    if (!hasMoved) await this.#begin();
   }
 
-  /** Goes to the step that an address names, if any: a number, or `what-if`. */
-  async showNamed(query: URLSearchParams): Promise<void> {
+  async #begin(): Promise<void> {
+    this.#begun = this.steps[0]?.step.ask ? undefined : this.show(0);
+    await this.#begun;
+  }
+
+  /** Goes to the step that an address names, if any: a number, or `what-if`. Its scenario may still be `opening`. */
+  async showNamed(query: URLSearchParams, opening?: Promise<void>): Promise<void> {
     const name = query.get('step');
-    if (name === null) return;
+    if (name === null) return opening;
+    this.#awaitsNamed = true;
+    try {
+      await opening;
+      await this.#goToNamed(name);
+    } finally {
+      this.#awaitsNamed = false;
+    }
+    if (this.view && this.panel.shown === undefined) this.panel.open('story');
+  }
+
+  async #goToNamed(name: string): Promise<void> {
     await this.#read();
     if (this.view === undefined) return;
     const at = name === 'what-if' ? this.steps.length : Number(name) - 1;
     if (this.steps[at]) return this.show(at);
     if (this.titles[at]) return this.openWhatIf();
+    await this.#begin();
     this.session.feedback.notice = `The address names no step of this story. It has steps 1 to ${this.titles.length}.`;
   }
 
@@ -153,6 +175,8 @@ export class Story implements StepList {
   /** On the way to a step, it skips the rest of that way. */
   async forward(): Promise<void> {
     const { session } = this;
+    // The panel already shows the first step, so the reader means the second.
+    if (this.reached < 0) await this.#begun;
     if (session.playback.playsTo !== undefined) return this.show(this.#place);
     const at = this.reached + 1;
     const next = this.steps[at];
@@ -182,7 +206,7 @@ export class Story implements StepList {
   async openWhatIf(): Promise<void> {
     if (!this.view?.whatIf) return;
     await this.#switchRun('openWhatIf');
-    if (!this.steps[0]?.step.ask) await this.show(0);
+    await this.#begin();
   }
 
   async returnToStory(): Promise<void> {
