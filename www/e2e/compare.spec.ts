@@ -20,12 +20,15 @@ const view = (page: Page) => page.getByRole('region', { name: 'Comparison of A a
 const headline = (page: Page) => view(page).getByRole('heading', { level: 2 });
 const dots = (page: Page) =>
   view(page).getByRole('listitem', { name: 'Longest wait' }).getByRole('button');
+/** On a busy machine, all runs may take longer than an assertion waits. */
+const finished = (page: Page) => view(page).and(page.locator('[aria-busy="false"]')).waitFor();
 const LONGER = /^With election timeout 1s to 2s, the longest wait is .* s instead of .* ms$/;
 
 alone('a comparison can be stopped, opens a run by its dot, and has a link', async ({ page }) => {
   await open(page);
   await scenario(page, 'leader-crash');
   await command(page, 'Compare two variants');
+  await finished(page);
   await expect(dots(page)).toHaveCount(20);
   const field = view(page).getByLabel('Election timeout in B');
   await field.fill('soon');
@@ -41,6 +44,7 @@ alone('a comparison can be stopped, opens a run by its dot, and has a link', asy
   await view(page).getByRole('button', { name: 'Stop' }).click();
   await release();
   await view(page).getByRole('button', { name: 'Continue' }).click();
+  await finished(page);
   await expect(headline(page)).toHaveText(LONGER);
   await expect(dots(page)).toHaveCount(40);
   await accessible(page);
@@ -55,6 +59,7 @@ alone('a comparison can be stopped, opens a run by its dot, and has a link', asy
 
   await page.setViewportSize({ width: 390, height: 844 });
   await page.reload();
+  await finished(page);
   await expect(headline(page)).toHaveText(LONGER);
   await expect(dots(page).last()).toHaveAttribute('aria-label', last ?? '');
   await fits(page);
@@ -69,7 +74,10 @@ alone('a named question runs with one click, and the form goes on from it', asyn
   await open(page);
   await scenario(page, 'leader-crash');
   await command(page, 'Compare two variants');
+  // The first report may move the questions.
+  await dots(page).first().waitFor();
   await view(page).getByRole('button', { name: 'What if the cache is too small?' }).click();
+  await finished(page);
   await expect(headline(page)).toContainText('With cache capacity 2kb, the hit rate is');
   const elections = view(page).getByRole('listitem', { name: 'Elections' });
   await expect(elections).toHaveCount(0);

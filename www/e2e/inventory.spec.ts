@@ -118,13 +118,11 @@ test('every function is found by a few words', async ({ page }) => {
   await stepUntil(page, '[data-state="leader"]');
   await page.keyboard.press('Control+k');
   const field = page.getByRole('combobox', { name: 'Find anything' });
-  const missing: string[] = [];
+  const found = () => page.getByRole('option').locator('.grow').allTextContents();
   for (const [words, name] of Object.entries(FUNCTIONS)) {
     await field.fill(words);
-    const found = await page.getByRole('option').locator('.grow').allTextContents();
-    if (!found.includes(name)) missing.push(`"${words}" finds ${found.join(', ') || 'nothing'}`);
+    await expect.poll(found, { message: words }).toContain(name);
   }
-  expect(missing).toEqual([]);
 });
 
 const shows = (id: string) => (page: Page) =>

@@ -50,6 +50,7 @@ test('a server is removed, and its number is never used again', async ({ page })
 test('a leader shuts down', async ({ page }) => {
   const changes = page.getByRole('status', { name: 'Changes in progress' });
   await card(page, first, 'More');
+  await expect(page.getByRole('menu')).toBeInViewport();
   await accessible(page, 'a menu that scrolls');
   await choose(page, 'Shut down');
   await expect(changes).toContainText(`Shutting down: n${first}`);

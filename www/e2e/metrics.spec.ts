@@ -50,9 +50,10 @@ test('ten charts fit the stage, and show the numbers of the moment shown', async
   await goTo(page, 300_000);
   await expect(number(page, 'hits')).toHaveText('–');
   await goTo(page, 2_900_000);
-  const overall = await number(page, 'hits').textContent();
   await command(page, 'c1: Workload');
-  await expect(page.locator('[data-hits]')).toContainText(`now, ${overall} of`);
+  // The card is drawn with the moment, but the charts ask for their numbers afterwards.
+  const inCard = (await page.locator('[data-hits]').textContent()) ?? '';
+  await expect(number(page, 'hits')).toHaveText(/now, (\d+%) of/.exec(inCard)?.[1] ?? inCard);
 });
 
 test('the line in the charts is the position of the timeline, and can be dragged', async ({

@@ -118,9 +118,11 @@ test('a link opens its moment, and the page offers only what works for a trace',
 
 test('a trace with a line in doubt opens, and has no verdict', async ({ page }) => {
   await open(page, linkTo(`${LINES[0]}\n${LINES[1]}\n{"at":1,"server":"c9","do":"wake"}`));
+  // First, because a notice goes away by itself.
+  await expect(notice(page).locator('code')).toHaveText(['node']);
   await page.getByRole('button', { name: 'No verdict' }).click();
-  await expect(panel(page).getByRole('region', { name: 'No verdict' })).toContainText('Line 3');
-  for (const place of [notice(page), panel(page).getByRole('region', { name: 'No verdict' })])
-    await expect(place.locator('code')).toHaveText(['node']);
+  const doubts = panel(page).getByRole('region', { name: 'No verdict' });
+  await expect(doubts).toContainText('Line 3');
+  await expect(doubts.locator('code')).toHaveText(['node']);
   await expect(panel(page).getByRole('region', { name: 'Pass' })).toHaveCount(0);
 });
