@@ -102,7 +102,7 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
             let stop = if remove.is_empty() {
                 ""
             } else {
-                " What was removed can be stopped."
+                " You can stop each removed server."
             };
             drop(progress);
             print(&format!("The members are {}.{stop}\n", voters.join(", ")));

@@ -177,8 +177,13 @@ impl Remote {
         );
         let how = if config.is_some() { " with TLS" } else { "" };
         let runtime = crate::runtime()?;
-        let socket =
-            runtime.block_on(async { timeout(PATIENCE, tls::connect(&address, config)).await? });
+        let socket = runtime
+            .block_on(async { timeout(PATIENCE, tls::connect(&address, config)).await })
+            .map_err(|_| {
+                anyhow!(
+                    "can't connect to {address}: it doesn't answer, so it may be paused or cut off"
+                )
+            })?;
         Ok(Remote {
             socket: socket.with_context(|| format!("can't connect to {address}{how}"))?,
             address,

@@ -53,9 +53,7 @@ pub fn text(alert: &Alert) -> String {
         } => format!(
             "the clocks of {follower} and the leader drift apart by more than {bound_ppm} ppm"
         ),
-        Alert::ClockJumped { .. } => {
-            "the clock has jumped, or the server was not run for a moment".into()
-        }
+        Alert::ClockJumped { .. } => "the clock has jumped, or the server was paused".into(),
         Alert::VoteOnHold { .. } => {
             "this server may have lost data, so it does not vote until it has caught up".into()
         }

@@ -42,7 +42,11 @@ impl Text {
     }
 
     fn ready(&mut self, is_ready: bool) {
-        self.one("ready", "1 if /readyz says so", u8::from(is_ready));
+        self.one(
+            "ready",
+            "1 while /readyz says that the server is ready",
+            u8::from(is_ready),
+        );
     }
 
     fn describe(&mut self, name: &str, help: &str, kind: &str) {
@@ -211,7 +215,11 @@ pub fn text(
             "Reads that found their key",
             keys.hits,
         ),
-        ("keyspace_misses_total", "Reads that did not", keys.misses),
+        (
+            "keyspace_misses_total",
+            "Reads that did not find their key",
+            keys.misses,
+        ),
         (
             "evicted_keys_total",
             "Keys that made room for others",
@@ -235,17 +243,17 @@ pub fn text(
         ),
         (
             "maxmemory_bytes",
-            "0 means no limit",
+            "The setting maxmemory; 0 means no limit",
             replica.cache().config().maxmemory,
         ),
         (
             "resident_memory_bytes",
-            "Of the process; 0 except on Linux",
+            "The memory of the process; 0 except on Linux",
             process::resident_bytes().map_or(0, |(now, _)| now),
         ),
         (
             "disk_used_bytes",
-            "Of the file system with the server's folder",
+            "The used space of the file system with the server's folder",
             report.disk_used_bytes,
         ),
         (

@@ -138,10 +138,10 @@ pub fn write(dir: &Path, hosts: &[String], days: u32) -> Result<String> {
         .try_for_each(Unfinished::finish)?;
 
     let mut text = format!(
-        "{} has a certificate for {days} days, of {} authority. It ends on {}.\nCopy ca.crt, tls.crt and tls.key to \
+        "{} has a certificate for {days} days, signed by {} authority. It ends on {}.\nCopy ca.crt, tls.crt and tls.key to \
          each server's `tls.dir`, and give ca.crt to clients. Keep ca.key to renew.\n",
         dir.display(),
-        authority.new_key.map_or("its former", |_| "a new"),
+        authority.new_key.map_or("its existing", |_| "a new"),
         date(new.end)
     );
     dropped.retain(|name| !new.names().contains(name) && new.serves(name).is_err());

@@ -9,12 +9,21 @@ use crate::common::{output, program, servers};
 use crate::monitoring::get;
 use anyhow::Result;
 use flotilla_soak::cluster::{free_ports, wait_for};
+use flotilla_types::SettingKind;
+use flotilla_types::internal::units;
 use generated::check;
 
 #[test]
 fn the_help_is_in_the_reference() {
     let help = help::of(env!("CARGO_BIN_EXE_flotilla"), &["flotilla"]);
     check("reference/flotilla.md", "the help", &help);
+}
+
+fn with_units(sizes: &str) -> String {
+    let words = sizes
+        .split(' ')
+        .map(|it| units::typed(SettingKind::Bytes, it));
+    Vec::from_iter(words).join(" ")
 }
 
 /// `flotilla settings` prints paragraphs of TOML. The last line of each names a table or a setting.
@@ -37,6 +46,10 @@ fn every_setting_is_documented() -> Result<()> {
             [about, range, setting] => {
                 let (name, default) = setting.split_once(" = ").expect("it has a default");
                 let default = default.trim_matches('"');
+                let [default, range] = match range.strip_suffix(" bytes") {
+                    Some(range) => [default, range].map(with_units),
+                    None => [default, range].map(String::from),
+                };
                 format!("| `{table}.{name}` | `{default}` | {range} | {about} |\n")
             }
             _ => panic!("this is neither a table nor a setting: {paragraph}"),

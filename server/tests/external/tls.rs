@@ -68,7 +68,7 @@ fn tls_admits_only_the_clusters_authority_and_is_renewed_without_a_restart() -> 
     ["ca.crt", "ca.key"]
         .iter()
         .try_for_each(|name| fs::copy(own.join(name), forged.join(name)).map(drop))?;
-    ensure!(certs(&forged)?.contains("its former authority"));
+    ensure!(certs(&forged)?.contains("its existing authority"));
     wait_for("n3 to join", || {
         cli(3, &["STRLEN", "large"])
             .ok()

@@ -11,7 +11,7 @@ use flotilla_core::sim::internal::{Action, Scenario, editing};
 use flotilla_core::sim::{FieldKind, RunMode};
 use flotilla_core::storage::cases::{self, Row};
 use flotilla_core::trace;
-use flotilla_core::types::internal::Release;
+use flotilla_core::types::internal::{Release, units};
 use flotilla_core::types::{KnownBug, Level, RuleKind, Setting, SettingKind, Settings};
 use generated::check;
 
@@ -95,15 +95,20 @@ fn for_new_cluster(about: &str) -> String {
 #[test]
 fn every_setting_of_a_scenario_is_documented() {
     let row = |setting: &Setting| {
+        let typed = |plain: &str| match setting.kind {
+            SettingKind::Bytes => units::typed(setting.kind, plain),
+            _ => plain.into(),
+        };
         let accepted = match setting.kind {
             SettingKind::Switch => "`true`, `false`".into(),
             SettingKind::Choice => format!("`{}`", setting.choices.join("`, `")),
+            SettingKind::Bytes => format!("{} to {}", typed(&setting.low), typed(&setting.high)),
             _ => format!("{} to {} {}", setting.low, setting.high, setting.unit),
         };
         format!(
             "| `{}` | `{}` | {} | {} |\n",
             setting.name,
-            setting.given,
+            typed(&setting.given),
             accepted.trim_end(),
             for_new_cluster(&setting.about)
         )

@@ -36,7 +36,7 @@ $effect(() => {
   const between = events.filter(({ id }) => id > lastSpoken && id < until).length;
   const skipped = playback.playing && between > 0;
   spokenAt = performance.now();
-  spoken = skipped ? `${text}, after ${formatCount(between, 'other event')}` : text;
+  spoken = skipped ? `After ${formatCount(between, 'other event')}: ${text}` : text;
   lastSpoken = until;
 });
 </script>

@@ -47,7 +47,7 @@ export function pointerHandlers(
   // A finger on something drags it; anywhere else it may scroll or zoom.
   $effect(() => {
     const drawing = drawn.element();
-    if (drawing === undefined) return undefined;
+    if (!drawing) return undefined;
     const stay = (event: Event): void => {
       if (gesture.pressed) event.preventDefault();
     };

@@ -4,9 +4,6 @@
 //! with the right entries and other results than a majority can be repaired: it sets its data aside and
 //! takes that majority's snapshot. In all other cases a person must decide, so the server stops.
 //!
-//! A majority that has lost data may use the number of a term a second time. Raft then takes different entries for the
-//! same, and only these digests show the difference.
-//!
 //! It doesn't know how digests and verdicts travel (`status/`), and neither proposes an entry nor takes a snapshot
 //! itself. Start with [`Comparison::judge`]. `digests.rs` finds the verdicts. `contents.rs` adds digests of what the
 //! caches contain, which are judged in the same way.

@@ -83,7 +83,7 @@ alerts! {
     QuorumAtRisk(QuorumCount):
         "quorum-at-risk", Warning, "one failure from stopping",
         "One more failure would stop the cluster. A voter counts as down if the leader has not heard from it within \
-            `alerts.follower_silence`, or if it can't store, makes no progress or can't reach the others.",
+            `alerts.follower_silence`, or if it can't write to its disk, makes no progress or can't reach the others.",
         "Bring back or [replace](../operate/members.md) the missing server, and stop no other.";
     QuorumLost(QuorumCount):
         "quorum-lost", Critical, "no majority",
@@ -92,7 +92,7 @@ alerts! {
     FollowerSilent { follower: NodeId, silence: Duration, limit: Duration }:
         "follower-silent", Warning, "follower silent",
         "The leader has not heard from a follower for `alerts.follower_silence`.",
-        "Read that server's output. Start it, or replace it.";
+        "Read that server's output. Start or replace it. If its process exists, check the network, and resume or restart it.";
     FollowerBehind {
         follower: NodeId,
         /// How many entries it lacks.
@@ -155,12 +155,12 @@ alerts! {
     BootstrapUnsafe { server: NodeId, unlisted: Vec<NodeId> }:
         "bootstrap-unsafe", Warning, "could found a second cluster",
         "A member has `--bootstrap`, and its `servers` lacks other members. After the loss of its disk, it could \
-            found a second cluster.",
+            start a second cluster.",
         "Restart it with all members in `servers`, or without `--bootstrap`.";
     WallClockDiffers { server: NodeId, by: Duration, is_ahead: bool }:
         "wall-clock-differs", Warning, "wall clock differs",
         "A member's wall clock is more than a second from the time by which keys expire. The leader reports it.",
-        "Compare the clocks of all servers, and set the wrong one.";
+        "Compare the clocks of all servers, and correct the one that is wrong.";
     CertificateEndsSoon { end: CalendarTime }:
         "certificate-ends-soon", Warning, "certificate ends soon",
         "The server's certificate or its authority ends within {CERTIFICATE_DAYS} days.",

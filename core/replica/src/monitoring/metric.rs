@@ -50,8 +50,8 @@ macro_rules! metrics {
 }
 
 metrics! { Metrics;
-    TERM: "Term", "", "", |of| Value::Number(of.term.0);
-    ROLE: "Role", "", "", |of| Value::Word(of.role.name());
+    TERM: "Term", "", "the number of the latest election that it knows of", |of| Value::Number(of.term.0);
+    ROLE: "Role", "", "follower, pre-candidate, candidate or leader", |of| Value::Word(of.role.name());
     STANDING: "Member as", "", "according to its own log", |of| Value::Word(standing(of.standing));
     LEADER: "Leader", "", "according to what it has heard recently", |of| match of.leader {
         Some(leader) => Value::Text(leader.to_string()),
@@ -60,7 +60,7 @@ metrics! { Metrics;
     ELECTIONS_STARTED: "Elections started", "", "since it started", |of| Value::Number(of.elections_started);
     ELECTIONS_WON: "Elections won", "", "since it started", |of| Value::Number(of.elections_won);
     LEADERS_SEEN: "Leaders seen", "", "one for each term, since it started", |of| Value::Number(of.leaders_seen);
-    WITHOUT_LEADER: "Without a leader", "ms", "", |of| of.leaderless_for.map_or(Value::None, Value::Span);
+    WITHOUT_LEADER: "Without a leader", "ms", "how long it has known of none", |of| of.leaderless_for.map_or(Value::None, Value::Span);
     LEASE_LEFT: "Lease left", "ms", "how long it may answer reads alone", |of| {
         of.lease_left.map_or(Value::None, Value::Span)
     };
@@ -76,18 +76,18 @@ metrics! { Metrics;
         Value::Number(of.log_entries)
     };
     LOG_BYTES: "Log in memory", "bytes", "the data of its newest entries", |of| Value::Number(of.log_bytes);
-    UNCOMMITTED: "Not committed yet", "bytes", "", |of| Value::maybe(of.uncommitted_bytes);
+    UNCOMMITTED: "Not committed yet", "bytes", "the data of a leader's entries that wait for a majority", |of| Value::maybe(of.uncommitted_bytes);
     PROPOSALS: "Writes waiting", "", "to be committed and applied", |of| {
         Value::maybe(of.uncommitted_bytes.map(|_| of.proposals))
     };
     READS: "Reads waiting", "", "to be confirmed and answered", |of| Value::Number(of.reads);
-    RECEIVING: "Snapshot received", "bytes", "", |of| Value::part(of.receiving);
+    RECEIVING: "Snapshot received", "bytes", "the part that has arrived from the leader", |of| Value::part(of.receiving);
 
     CACHE_KEYS: "Keys", "", "in its cache", |of| Value::Number(of.cache_keys);
     CACHE_BYTES: "Cache size", "bytes", "all keys and values", |of| Value::Number(of.cache_bytes);
     SESSIONS: "Sessions", "", "clients whose answers it remembers", |of| Value::Number(of.sessions);
 
-    WAL_BYTES: "Write-ahead log", "bytes", "", |of| Value::Number(of.wal_bytes);
+    WAL_BYTES: "Write-ahead log", "bytes", "the size of the log's files", |of| Value::Number(of.wal_bytes);
     WAL_SEGMENTS: "Segments", "", "files of the write-ahead log", |of| Value::Number(of.wal_segments);
     LOG_WRITES: "Log writes", "", "not stored yet", |of| Value::Number(of.log_writes);
     LOG_RECORDS: "Records waiting", "", "for the write in progress", |of| Value::Number(of.log_records);
@@ -96,16 +96,16 @@ metrics! { Metrics;
 
 metrics! { FollowerMetrics;
     MATCHED: "Has stored", "", "up to this entry", |of| Value::maybe(of.matched.map(|at| at.0));
-    BEHIND: "Behind", "entries", "", |of| Value::maybe(of.lag);
-    HEARD: "Last heard", "ms ago", "", |of| Value::Span(of.silence);
-    APPENDS: "Appends in flight", "", "", |of| Value::Number(of.inflight_appends);
-    APPEND_BYTES: "Bytes in flight", "bytes", "", |of| Value::Number(of.inflight_bytes);
+    BEHIND: "Behind", "entries", "the leader's entries that it has not confirmed", |of| Value::maybe(of.lag);
+    HEARD: "Last heard", "ms ago", "the time since its last message to the leader", |of| Value::Span(of.silence);
+    APPENDS: "Appends in flight", "", "sent to it, and not answered yet", |of| Value::Number(of.inflight_appends);
+    APPEND_BYTES: "Bytes in flight", "bytes", "the data of its unanswered appends", |of| Value::Number(of.inflight_bytes);
     CLOCK_RATE: "Clock rate", "ppm", "how much faster than the leader's clock it runs", |of| {
         of.clock_rate.map_or(Value::None, |rate| {
             Value::Text(format!("{} to {}", rate.low_ppm, rate.high_ppm))
         })
     };
-    SENDING: "Snapshot", "bytes", "", |of| Value::part(of.sending);
+    SENDING: "Snapshot", "bytes", "how far the transfer to it has come", |of| Value::part(of.sending);
 }
 
 pub const GROUPS: [(&str, &[Metric<Metrics>]); 4] = [

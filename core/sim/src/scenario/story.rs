@@ -83,20 +83,25 @@ described! {
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
     #[non_exhaustive]
     pub struct StoryStep {
+        /// The heading of the step.
         pub title: String,
         /// Its moment, or from when on its event counts. It never comes before the step before it.
         pub at: Option<TimeSpan> = None,
+        /// The kind of event at which it pauses.
         pub event: Option<String> = None,
         /// The server or client of the event.
         pub on: Option<String> = None,
         /// From the event to the moment shown.
         pub wait: TimeSpan = Duration::ZERO,
+        /// What it explains.
         pub text: String,
         /// Servers, clients and entries: `n1`, `c1`, `entry 4`.
         pub mark: Vec<String> = Vec::new(),
         /// It is asked before the step is shown.
         pub ask: Option<String> = None,
+        /// The possible answers to `ask`.
         pub choices: Vec<String> = Vec::new(),
+        /// The correct choice.
         pub right: Option<String> = None,
     }
 }
