@@ -263,7 +263,9 @@ impl Faults {
                 self.server(node).syncs_since = write.map(|_| now);
             }
             SimEventKind::Paused => {
-                self.begin(Kind::Paused, own, now);
+                if !world.node(node).input_queue().is_paused_by_throttle() {
+                    self.begin(Kind::Paused, own, now);
+                }
                 self.server(node).due = None;
             }
             SimEventKind::Resumed { .. } => {

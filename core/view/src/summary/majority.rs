@@ -44,7 +44,9 @@ mod tests {
     fn has_majority(world: &World, members: &Membership, works: impl Fn(&Node) -> bool) -> bool {
         let runs = |id: NodeId| {
             let node = world.node(id);
-            node.replica().is_some() && !node.input_queue().is_paused() && works(node)
+            let queue = node.input_queue();
+            let is_paused = queue.is_paused() && !queue.is_paused_by_throttle();
+            node.replica().is_some() && !is_paused && works(node)
         };
         let passes = |from, to| {
             !world

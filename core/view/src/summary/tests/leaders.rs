@@ -116,5 +116,32 @@ fn each_fault_of_a_running_server_is_told_until_its_own_end() {
         (3_000, "'stop_throttling', node = 2"),
         (3_500, "'jump_clock', node = 3, back = '30ms'"),
     ];
+    expect![[r#"
+        4 incidents in these 4 seconds
+        The clock of n2 ran slow (1x)
+          For 1 s, it lost 20 ms in each second.
+          No command waited more than 50 ms for it.
+        Large messages stalled between n3 and n2 (1x)
+          Until the end, no message above 1,000 bytes got through.
+          No command waited more than 50 ms for it.
+        n2 was throttled (1x)
+          For 2 s, it stood still again and again, for 20 ms each time.
+          No command waited more than 50 ms for it.
+        The clock of n3 jumped (1x)
+          The jump was 30 ms back.
+          No command waited more than 50 ms for it.
+    "#]]
+    .assert_eq(&told(&actions, ""));
+}
+
+#[test]
+fn a_throttled_leader_explains_its_election_and_the_waits() {
+    let actions = [
+        (
+            1_000,
+            "'throttle', node = 1, runs = '50ms', stands = '600ms'",
+        ),
+        (1_100, "'put', client = 1, key = 'a', value = '2'"),
+    ];
     expect![[r#""#]].assert_eq(&told(&actions, ""));
 }
