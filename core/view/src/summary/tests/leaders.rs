@@ -143,5 +143,10 @@ fn a_throttled_leader_explains_its_election_and_the_waits() {
         ),
         (1_100, "'put', client = 1, key = 'a', value = '2'"),
     ];
-    expect![[r#""#]].assert_eq(&told(&actions, ""));
+    expect![[r#"
+        Clients waited once in these 4 seconds
+        n1 was throttled (1x)
+          Until the end, it stood still again and again, for 600 ms each time. n3 was elected after 250 ms.
+          1 command waited for 537 ms.
+    "#]].assert_eq(&told(&actions, ""));
 }
