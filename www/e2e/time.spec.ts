@@ -92,6 +92,17 @@ test('two menus go to the next and the previous event of a kind', async ({ page 
   await expect(notice(page)).toContainText('No failed check until');
 });
 
+test('a click on the name of a mark goes to its moment', async ({ page }) => {
+  await begin(page, SMALL);
+  await stepUntil(page, '[data-state="leader"]');
+  const elected = await time(page);
+  await goTo(page, 900_000);
+  const name = page.locator('[data-rail]').getByText(/elected/);
+  // The area that takes all clicks lies above it.
+  await name.click({ force: true });
+  await expect.poll(() => time(page)).toBe(elected);
+});
+
 test('keys go to messages and to events on a server, in both directions', async ({ page }) => {
   await begin(page);
   await stepUntil(page, '[data-state="leader"]');

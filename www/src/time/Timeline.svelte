@@ -226,7 +226,10 @@ function onpointerup(event: PointerEvent): void {
   else if (clickedActions.length === 0 && drag !== undefined) {
     if (typeof drag === 'object' && 'action' in drag) {
       void session.actions.moveAction(drag.action.id, timeAt(at));
-    } else void session.playback.goTo(timeAt(at));
+    } else {
+      const mark = clicked ? marksAt(event)[0] : undefined;
+      void session.playback.goTo(mark?.time ?? timeAt(at));
+    }
   }
   release();
 }
