@@ -97,7 +97,7 @@ test('a click on the name of a mark goes to its moment', async ({ page }) => {
   await stepUntil(page, '[data-state="leader"]');
   const elected = await time(page);
   await goTo(page, 900_000);
-  const name = page.locator('[data-rail]').getByText(/elected/);
+  const name = page.locator('[data-mark]').getByText(/elected/);
   // The area that takes all clicks lies above it.
   await name.click({ force: true });
   await expect.poll(() => time(page)).toBe(elected);
