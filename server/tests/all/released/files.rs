@@ -12,7 +12,7 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-const RELEASES: [&str; 3] = ["0.2.0", "0.3.0", "0.4.0"];
+const RELEASES: [&str; 4] = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"];
 
 #[test]
 fn every_entry_has_the_same_answer_work_and_digests() -> Result<()> {
@@ -143,6 +143,8 @@ fn the_recordings_have_the_same_effects() -> Result<()> {
         ("0.3.0", "n1.recording", "123 steps"),
         ("0.4.0", "cluster.flotilla", "1287 steps"),
         ("0.4.0", "n1.recording", "269 steps"),
+        ("0.5.0", "cluster.flotilla", "1898 steps"),
+        ("0.5.0", "n1.recording", "134 steps"),
     ] {
         let said = output(program().arg("replay").arg(release(version).join(name)))?;
         ensure!(

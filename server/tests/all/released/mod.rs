@@ -59,6 +59,7 @@ fn no_file_was_edited() -> Result<()> {
         ("0.2.0", 0x3724_fad5),
         ("0.3.0", 0xafe6_1efb),
         ("0.4.0", 0x49b7_868c),
+        ("0.5.0", 0x964d_7111),
     ] {
         let sum = checksum(&release(version), 0)?;
         ensure!(
@@ -71,7 +72,7 @@ fn no_file_was_edited() -> Result<()> {
 
 #[test]
 fn every_setting_gets_its_value() -> Result<()> {
-    for version in ["0.1.0", "0.2.0", "0.3.0", "0.4.0"] {
+    for version in ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"] {
         settings_of(&release(version).join("server.toml")).context(version)?;
     }
     Ok(())

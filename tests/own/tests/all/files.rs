@@ -10,11 +10,13 @@ use std::{fs, io};
 #[test]
 fn each_released_trace_has_the_same_verdict() {
     let folder = Folder::new();
-    for name in ["crash", "every-field", "failure", "harness", "passes"] {
-        let trace = released::path(&format!("traces/{name}.jsonl"));
-        fs::copy(trace, folder.path(name)).expect("it is there");
-        let found = folder.json(&format!("--trace {name}"), &[]);
-        released::compare(&format!("traces/{name}.json"), &found);
+    for version in released::VERSIONS {
+        for name in ["crash", "every-field", "failure", "harness", "passes"] {
+            let trace = released::path(&format!("{version}/traces/{name}.jsonl"));
+            fs::copy(trace, folder.path(name)).expect("it is there");
+            let found = folder.json(&format!("--trace {name}"), &[]);
+            released::compare(&format!("{version}/traces/{name}.json"), &found);
+        }
     }
 }
 

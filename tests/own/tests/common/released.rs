@@ -1,16 +1,27 @@
-//! What release 0.4.0 printed with `--json`.
+//! What the releases printed with `--json`.
 
 use serde_json::Value;
 use std::fs;
 use std::mem::discriminant;
 use std::path::{Path, PathBuf};
 
+pub const VERSIONS: [&str; 2] = ["0.4.0", "0.5.0"];
+
 /// Their values may change: they are words for people, a time, and the way in which a trace is packed.
-const FREE: [&str; 6] = ["sentence", "rule", "source", "story", "seconds", "link"];
+const FREE: [&str; 8] = [
+    "sentence",
+    "rule",
+    "source",
+    "story",
+    "not_covered",
+    "warnings",
+    "seconds",
+    "link",
+];
 
 pub fn path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../released/0.4.0")
+        .join("../released")
         .join(name)
 }
 

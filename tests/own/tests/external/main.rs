@@ -54,12 +54,15 @@ fn the_python_starter_fails_until_it_is_mended() {
 
 #[test]
 fn a_released_program_repeats_its_released_failure() {
-    let folder = Folder::new();
-    for (from, name) in [("test-raft", "raft.py"), ("traces", "failure.jsonl")] {
-        fs::copy(released::path(from).join(name), folder.path(name)).expect("it is there");
+    for version in released::VERSIONS {
+        let folder = Folder::new();
+        for (from, name) in [("test-raft", "raft.py"), ("traces", "failure.jsonl")] {
+            let file = released::path(version).join(from).join(name);
+            fs::copy(file, folder.path(name)).expect("it is there");
+        }
+        let found = folder.json("--again failure.jsonl --runs 1", &["python3", "raft.py"]);
+        released::compare(&format!("{version}/test-raft/again.json"), &found);
     }
-    let found = folder.json("--again failure.jsonl --runs 1", &["python3", "raft.py"]);
-    released::compare("test-raft/again.json", &found);
 }
 
 #[test]
