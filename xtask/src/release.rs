@@ -11,7 +11,7 @@ pub(crate) struct Release {
 }
 
 /// Oldest first.
-pub(crate) const RELEASES: [Release; 4] = [
+pub(crate) const RELEASES: [Release; 5] = [
     Release {
         name: "0.1.0",
         commit: "ef3943701106cf6f17bba79b3d8a5855ace9a0e2",
@@ -31,6 +31,11 @@ pub(crate) const RELEASES: [Release; 4] = [
         name: "0.4.0",
         commit: "03bbce77a945a7d1d7ae2e4f7d874673eb260ae3",
         level: 4,
+    },
+    Release {
+        name: "0.5.0",
+        commit: "7103d35a89684bc6b2b47c6a28f9f797d8f32b95",
+        level: 5,
     },
 ];
 

@@ -247,6 +247,7 @@ mod tests {
             (Level::THREE, 7),
             (Level::FOUR, 8),
             (Level::FIVE, 9),
+            (Level::SIX, 10),
         ] {
             cache.apply_entry(Index(level.number().into()), &founding(level));
             let snapshot = cache.snapshot();
@@ -254,8 +255,8 @@ mod tests {
             let restored = Cache::restore(Config::default(), &snapshot);
             assert_eq!(restored.map(|cache| cache.level()), Ok(level));
         }
-        let newer = [&[10, 0], &cache.snapshot()[2..]].concat();
+        let newer = [&[11, 0], &cache.snapshot()[2..]].concat();
         let restored = Cache::restore(Config::default(), &newer);
-        assert_eq!(restored, Err(RestoreError::Format { given: 10 }));
+        assert_eq!(restored, Err(RestoreError::Format { given: 11 }));
     }
 }

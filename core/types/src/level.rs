@@ -16,10 +16,12 @@ impl Level {
     pub const THREE: Level = Level(3);
     /// The policy `volatile-lru`, and reads that evict nothing. Servers of release 0.3.0 can't be members.
     pub const FOUR: Level = Level(4);
-    /// What release 0.5.0 adds. Servers of release 0.4.0 can't be members.
+    /// Partial writes count as less work. Servers of release 0.4.0 can't be members.
     pub const FIVE: Level = Level(5);
+    /// What release 0.6.0 adds. Servers of release 0.5.0 can't be members.
+    pub const SIX: Level = Level(6);
     /// The highest that this version can use.
-    pub const NEWEST: Level = Level::FIVE;
+    pub const NEWEST: Level = Level::SIX;
 
     /// `None` if this version does not know the level.
     #[must_use]

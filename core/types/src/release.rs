@@ -11,8 +11,9 @@ use core::fmt;
 pub enum Release {
     V0_3,
     V0_4,
-    #[default]
     V0_5,
+    #[default]
+    V0_6,
 }
 
 /// All that a later release does differently. Each is one branch in the code.
@@ -91,8 +92,8 @@ pub enum FormerBehavior {
 }
 
 impl Release {
-    pub const ALL: [Release; 3] = [Release::V0_3, Release::V0_4, Release::V0_5];
-    pub const NEWEST: Release = Release::V0_5;
+    pub const ALL: [Release; 4] = [Release::V0_3, Release::V0_4, Release::V0_5, Release::V0_6];
+    pub const NEWEST: Release = Release::V0_6;
 
     #[must_use]
     #[inline]
@@ -143,6 +144,7 @@ impl Release {
             Release::V0_3 => "0.3.0",
             Release::V0_4 => "0.4.0",
             Release::V0_5 => "0.5.0",
+            Release::V0_6 => "0.6.0",
         }
     }
 
@@ -153,6 +155,7 @@ impl Release {
             Release::V0_3 => Level::THREE,
             Release::V0_4 => Level::FOUR,
             Release::V0_5 => Level::FIVE,
+            Release::V0_6 => Level::SIX,
         }
     }
 
@@ -170,6 +173,7 @@ impl Release {
         match (numbers.next().flatten(), numbers.next().flatten()) {
             (Some(0), Some(..=3)) => Release::V0_3,
             (Some(0), Some(4)) => Release::V0_4,
+            (Some(0), Some(5)) => Release::V0_5,
             _ => Release::NEWEST,
         }
     }
@@ -190,6 +194,10 @@ mod tests {
         let of = ["0.1.0", "0.3.0", "0.3.7", "0.4.0", "0.30.0", "1.0.0"].map(Release::of_version);
         let (old, new) = (Release::V0_3, Release::NEWEST);
         assert_eq!(of, [old, old, old, Release::V0_4, new, new]);
+        assert_eq!(
+            Release::ALL.map(|it| Release::of_version(it.name())),
+            Release::ALL
+        );
         assert_eq!(Release::NEWEST.name(), env!("CARGO_PKG_VERSION"));
     }
 

@@ -22,7 +22,7 @@ use std::sync::Arc;
 /// use flotilla_sim::{ScenarioFile, expectations};
 ///
 /// let text = r#"
-///     flotilla = 5
+///     flotilla = 6
 ///     name = "A disk hangs"
 ///     end = "3s"
 ///     nodes = 3

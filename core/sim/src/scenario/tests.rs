@@ -166,7 +166,7 @@ fn syntax_errors_show_their_place() {
         ],
         &expect![[r#"
             nothing
-                the scenario has no version, so add the line `flotilla = 5`
+                the scenario has no version, so add the line `flotilla = 6`
             a cut file
                 can't read the scenario: line 2, column 16: invalid basic string, expected `"`
                   | name = "cut off
@@ -209,9 +209,9 @@ fn other_versions_are_refused() {
         ],
         &expect![[r#"
             no version
-                the scenario has no version, so add the line `flotilla = 5`
+                the scenario has no version, so add the line `flotilla = 6`
             a later one
-                the scenario has version 99, but this build reads versions 1 to 5: use a newer Flotilla
+                the scenario has version 99, but this build reads versions 1 to 6: use a newer Flotilla
             a text
                 can't read the scenario: line 1, column 1: `flotilla` is "one", but must be a whole number
                   | flotilla = "one"
