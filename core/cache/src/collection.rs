@@ -19,7 +19,7 @@ pub(crate) use tree::Leaves;
 use bytes::Bytes;
 use core::hash::{Hash, Hasher};
 use core::ops::Range;
-use flotilla_types::Fingerprint;
+use flotilla_types::internal::StableHash;
 use item::score_order;
 use packed::Slot;
 use serde::{Deserialize, Serialize};
@@ -188,7 +188,7 @@ impl Collection {
         match self.kind {
             Kind::Stream => StreamId::named(name).milliseconds,
             // It is the cursor of a scan, which JavaScript must be able to hold.
-            _ => Fingerprint::of(name) >> 12,
+            _ => StableHash::default().bytes(name).finish() >> 12,
         }
     }
 

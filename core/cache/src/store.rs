@@ -14,7 +14,8 @@ use super::refusal::Refusal;
 use bytes::{Buf, Bytes};
 use core::hash::{Hash, Hasher};
 use ecow::EcoBytes;
-use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, prefetch};
+use flotilla_types::internal::StableHash;
+use flotilla_types::{LogTime, NumberMap, Set, prefetch};
 use std::sync::Arc;
 use undo::Entries;
 use value::SharedString;
@@ -264,7 +265,7 @@ pub(super) fn entries_after(
 /// Identifies a key where the key itself would be too long.
 #[must_use]
 pub fn key_hash(key: &[u8]) -> u64 {
-    Fingerprint::of(key)
+    StableHash::default().bytes(key).finish()
 }
 
 impl Store {

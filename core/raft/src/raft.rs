@@ -24,10 +24,10 @@ use crate::{
     SnapshotOutcome, SnapshotResponse, Standing, StickinessReason, Timer,
 };
 use bytes::Bytes;
-use flotilla_types::internal::{FormerBehavior, Release};
+use flotilla_types::internal::{FormerBehavior, Release, StableHash};
 use flotilla_types::{
-    Address, Duration, Fingerprint, Incarnation, Index, Instant, Level, Mutants, NodeId, Position,
-    Rng, Term, earlier,
+    Address, Duration, Incarnation, Index, Instant, Level, Mutants, NodeId, Position, Rng, Term,
+    earlier,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -145,7 +145,7 @@ impl Raft {
             heard_incarnations: Vec::new(),
             memberships: Memberships::from_log(membership, &log),
             rng: Rng::new(seed),
-            run: Fingerprint::of(&("run", seed)),
+            run: StableHash::default().text("run").number(seed).finish(),
             term: restored.term,
             vote: restored.vote,
             durability,

@@ -6,7 +6,8 @@ use bytes::Bytes;
 use flotilla_cache::internal::{Applied, Applier, StampedCommand};
 use flotilla_cache::{Found, Keyspace, Operation, RedisCommand};
 use flotilla_redis::keys_of;
-use flotilla_types::{Fingerprint, Index, Instant, Level, LogTime};
+use flotilla_types::internal::StableHash;
+use flotilla_types::{Index, Instant, Level, LogTime};
 
 /// The keys that an operation names.
 pub(super) fn requested_keys(operation: &Operation) -> Vec<Bytes> {
@@ -56,7 +57,10 @@ impl Replica {
         let engine = self.scripts.as_deref();
         // A recording tells the runs of a script apart by their seeds.
         let seed = match self.level() >= Level::THREE {
-            true => Fingerprint::of(&(now, self.shared.applied.index, self.shared.member.node)),
+            true => StableHash::of(now.0)
+                .number(self.shared.applied.index.0)
+                .number(self.shared.member.node.0)
+                .finish(),
             false => now.0,
         };
         let replied = self.shared.cache.read_with_scripts(

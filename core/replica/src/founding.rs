@@ -5,6 +5,7 @@
 //! Once the entry is committed, it binds the server, which then follows no leader of another founding.
 
 use super::error::StopError;
+use flotilla_types::internal::StableHash;
 
 use super::io::{Effects, Envelope};
 use super::replicated_settings::marked;
@@ -13,7 +14,7 @@ use super::term_history::TermHistory;
 use flotilla_cache::internal::known_at;
 use flotilla_cache::{Config, Founding, NamedSettings};
 use flotilla_raft::{CommittedConflict, Entry, Message, Payload, Persist};
-use flotilla_types::{CalendarTime, ClusterId, Fingerprint, Index, Level, NodeId, Position};
+use flotilla_types::{CalendarTime, ClusterId, Index, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
 /// The highest 24 bits of an identity come from the cluster's id, so that a server without data knows
@@ -79,7 +80,8 @@ impl Founded {
         (index, digest): (Index, u64),
         settings: &Config,
     ) -> Founded {
-        let drawn = Foundings::new(Fingerprint::of(&(cluster.0, index.0, digest)), None).drawn;
+        let seed = StableHash::of(cluster.0).number(index.0).number(digest);
+        let drawn = Foundings::new(seed.finish(), None).drawn;
         Founded::new(
             index,
             &Founding::new(
@@ -105,7 +107,8 @@ pub(super) struct Foundings {
 impl Foundings {
     pub(super) fn new(seed: u64, in_log: Option<FoundingEntry>) -> Foundings {
         Foundings {
-            drawn: Fingerprint::of(&(seed, u64::MAX)) & !(OF_CLUSTER | IS_FIRST | BINDS),
+            drawn: StableHash::of(seed).number(u64::MAX).finish()
+                & !(OF_CLUSTER | IS_FIRST | BINDS),
             in_log,
             of_leader: None,
         }
@@ -113,7 +116,7 @@ impl Foundings {
 }
 
 fn part_of(cluster: ClusterId) -> u64 {
-    Fingerprint::of(&cluster.0) & OF_CLUSTER
+    StableHash::of(cluster.0).finish() & OF_CLUSTER
 }
 
 impl Shared {

@@ -10,7 +10,8 @@ use flotilla_cache::Configure;
 use flotilla_raft::MembershipChange;
 use flotilla_replica::internal::Input;
 use flotilla_replica::{ClientId, OperatorCommand};
-use flotilla_types::{Duration, Fingerprint, NodeId};
+use flotilla_types::internal::StableHash;
+use flotilla_types::{Duration, NodeId};
 use std::sync::Arc;
 
 pub(super) fn act(world: &mut World, action: &Action) {
@@ -285,7 +286,11 @@ impl World {
         let began = self.now();
         let seed = self.current_scenario().seed;
         for client in self.clients_named(workload.client) {
-            let stream = Fingerprint::of(&(seed, "workload", client.0, began));
+            let stream = StableHash::of(seed)
+                .text("workload")
+                .number(client.0)
+                .number(began.0)
+                .finish();
             self.with_client(client, |client, now, out| {
                 client.start_workload(now, (workload, stream), out);
             });

@@ -25,8 +25,8 @@ use bytes::Bytes;
 use flotilla_client::ConnectionState;
 use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{ClientId, Response};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Fingerprint, Instant, KnownBug, NodeId, Rng, SmallMap};
+use flotilla_types::internal::{FormerBehavior, StableHash};
+use flotilla_types::{Duration, Instant, KnownBug, NodeId, Rng, SmallMap};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -122,13 +122,10 @@ impl World {
 
     pub(crate) fn act_on_connection(&mut self, client: ClientId, action: &Action) {
         let now = self.now();
-        let rng = Rng::new(Fingerprint::of(&(
-            self.current_scenario().seed,
-            "connections",
-            client,
-        )));
         let release = self.current_scenario().release;
         let seed = self.current_scenario().seed;
+        let stream = StableHash::of(seed).text("connections").number(client.0);
+        let rng = Rng::new(stream.finish());
         let has_reliable_links = self.has_reliable_links();
         let served = self.served.get_or_insert_with(client, || {
             Served::new(client, rng, release, has_reliable_links, seed).into()

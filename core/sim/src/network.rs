@@ -19,9 +19,9 @@ pub use usage::LinkUsage;
 use super::latency::Latency;
 use flotilla_replica::internal::{SLOW_MESSAGE, encoded_size, has_room_behind};
 use flotilla_replica::{ClientId, Envelope, ModelRequest, ModelResponse, Request, Response};
+use flotilla_types::internal::StableHash;
 use flotilla_types::{
-    ConfigError, Duration, Fingerprint, Instant, NodeId, NumberMap, Rng, Settings, SmallMap,
-    SmallSet, settings,
+    ConfigError, Duration, Instant, NodeId, NumberMap, Rng, Settings, SmallMap, SmallSet, settings,
 };
 use limits::Limits;
 use queues::{Queues, Traffic, Unsent};
@@ -96,6 +96,17 @@ pub enum Address {
     Node(NodeId),
     Client(ClientId),
     Model,
+}
+
+impl Address {
+    /// Adds the address to the hash that seeds a link.
+    fn added_to(self, hash: StableHash) -> StableHash {
+        match self {
+            Address::Node(node) => hash.number(0_u8).number(node.0),
+            Address::Client(client) => hash.number(1_u8).number(client.0),
+            Address::Model => hash.number(2_u8),
+        }
+    }
 }
 
 impl core::fmt::Display for Address {
@@ -332,11 +343,11 @@ impl Network {
     ) -> (&InFlight, Duration) {
         self.sent += 1;
         let id = MessageId(self.sent);
-        let seed = self.seed;
+        let stream = to.added_to(from.added_to(StableHash::of(self.seed)));
         let new_link = || Link {
-            rng: Rng::new(Fingerprint::of(&(seed, from, to))),
-            copies: Rng::new(Fingerprint::of(&(seed, from, to, "copies"))),
-            reordering: Rng::new(Fingerprint::of(&(seed, from, to, "disorder"))),
+            rng: Rng::new(stream.finish()),
+            copies: Rng::new(stream.text("copies").finish()),
+            reordering: Rng::new(stream.text("disorder").finish()),
             newest_arrival: Instant::ZERO,
         };
         let link = self.links.get_or_insert_with((from, to), new_link);

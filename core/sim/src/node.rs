@@ -13,7 +13,8 @@ use flotilla_raft::CommittedConflict;
 use flotilla_replica::internal::Inputs;
 use flotilla_replica::{Replica, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
-use flotilla_types::{Fingerprint, Incarnation, Index, Instant, NodeId, Rng};
+use flotilla_types::internal::StableHash;
+use flotilla_types::{Incarnation, Index, Instant, NodeId, Rng};
 use std::sync::Arc;
 
 /// Cloning is cheap: the replica is shared until it changes.
@@ -93,7 +94,14 @@ impl From<StopError> for Failure {
 impl Node {
     /// It is down, and its disk is empty.
     pub(super) fn of(scenario: &Scenario, id: NodeId) -> Node {
-        let stream = |purpose: &str| Rng::new(Fingerprint::of(&(scenario.seed, purpose, id.0)));
+        let stream = |purpose: &str| {
+            Rng::new(
+                StableHash::of(scenario.seed)
+                    .text(purpose)
+                    .number(id.0)
+                    .finish(),
+            )
+        };
         let device = Device::new(
             scenario.disk.clone(),
             stream("disk"),

@@ -8,7 +8,8 @@ use flotilla_replica::internal::Setup;
 use flotilla_replica::internal::{Effects, Event, Inputs};
 use flotilla_replica::{Member, Replica, StartError};
 use flotilla_storage::Identity;
-use flotilla_types::{ClusterId, Fingerprint, Index, Instant, NodeId, Position};
+use flotilla_types::internal::StableHash;
+use flotilla_types::{ClusterId, Index, Instant, NodeId, Position};
 use std::sync::Arc;
 
 /// Recovery is a pure function: given `disk` and `identity`, it returns the same report again.
@@ -62,7 +63,11 @@ impl World {
         node.runs += 1;
         node.inputs = Inputs::default();
         let run = node.runs;
-        let seed = Fingerprint::of(&(seed, "replica", id, run));
+        let seed = StableHash::of(seed)
+            .text("replica")
+            .number(id.0)
+            .number(run)
+            .finish();
         let mut effects = Effects::default();
         let disk = node.device.disk();
         let setup = Setup {

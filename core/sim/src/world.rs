@@ -25,7 +25,7 @@ use super::service::{ModelService, ServiceMode};
 use super::step::{Cause, Place, SimEvent, SimEventKind, Step};
 use flotilla_cache::Execution;
 use flotilla_replica::{ClientId, DiskQueue, Replica};
-use flotilla_types::internal::{Convertible, FormerBehavior};
+use flotilla_types::internal::{Convertible, FormerBehavior, StableHash};
 use flotilla_types::{ClusterId, Fingerprint, Instant, NodeId, Rng, SmallMap};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -99,7 +99,9 @@ impl World {
     #[doc(hidden)]
     pub fn of(scenario: Arc<Scenario>) -> World {
         let seed = scenario.seed;
-        let stream = |purpose: &str, id: u32| Rng::new(Fingerprint::of(&(seed, purpose, id)));
+        let stream = |purpose: &str, id: u32| {
+            Rng::new(StableHash::of(seed).text(purpose).number(id).finish())
+        };
         let clients = (1..=scenario.clients.count).map(|id| {
             let stream = stream("client", id);
             Client::new(ClientId(id), &scenario.clients, scenario.nodes, stream)
@@ -116,7 +118,7 @@ impl World {
                 .collect(),
             network: Network::new(
                 scenario.network.clone(),
-                Fingerprint::of(&(seed, "network")),
+                StableHash::of(seed).text("network").finish(),
             )
             .with_sites(scenario.sites.clone()),
             clients: clients.collect(),
@@ -481,8 +483,8 @@ impl World {
         }
         let seed = self.scenario.seed;
         ClusterId(match self.recreations {
-            0 => Fingerprint::of(&(seed, "cluster")),
-            times => Fingerprint::of(&(seed, "cluster", times)),
+            0 => StableHash::of(seed).text("cluster").finish(),
+            times => StableHash::of(seed).text("cluster").number(times).finish(),
         })
     }
 

@@ -72,9 +72,61 @@ impl Hasher for Fingerprint {
     }
 }
 
+/// Builds a hash that is the same with every compiler, for whatever decides a result or a history.
+///
+/// [`Fingerprint::of`] goes through [`Hash`], and Rust may change the bytes that this trait feeds
+/// to a hasher. These methods spell out the bytes that the releases have used.
+#[derive(Clone, Copy, Debug, Default)]
+#[must_use]
+pub struct StableHash(Fingerprint);
+
+impl StableHash {
+    /// Begins a hash with a number, such as a seed.
+    #[inline]
+    pub fn of(number: impl Into<u64>) -> StableHash {
+        StableHash::default().number(number)
+    }
+
+    #[inline]
+    pub fn number(mut self, number: impl Into<u64>) -> StableHash {
+        self.0.word(number.into());
+        self
+    }
+
+    /// Adds the length, and then the bytes.
+    #[inline]
+    pub fn bytes(mut self, bytes: &[u8]) -> StableHash {
+        self.0.word(bytes.len() as u64);
+        self.0.write(bytes);
+        self
+    }
+
+    /// Adds the text, and ends it with a byte that UTF-8 never has.
+    #[inline]
+    pub fn text(mut self, text: &str) -> StableHash {
+        self.0.write(text.as_bytes());
+        self.number(0xff_u8)
+    }
+
+    #[inline]
+    #[must_use]
+    pub fn finish(self) -> u64 {
+        self.0.finish()
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use super::Fingerprint;
+    use super::{Fingerprint, StableHash};
+
+    /// The number is what `Fingerprint::of` gave for a tuple of these values in release 0.5.0.
+    #[test]
+    fn a_stable_hash_never_changes() {
+        let hash = StableHash::of(7_u8)
+            .text("a replica")
+            .bytes(b"a longer key");
+        assert_eq!(hash.number(u64::MAX).finish(), 4_372_041_809_996_840_588);
+    }
 
     #[test]
     fn values_that_differ_have_digests_that_differ() {

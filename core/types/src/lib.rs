@@ -48,6 +48,7 @@ pub use time::{CalendarTime, Duration, DurationError, Instant, LogTime, earlier}
 pub mod internal {
     pub use crate::collections::remove_and_shrink;
     pub use crate::error::{did_you_mean, similar};
+    pub use crate::fingerprint::StableHash;
     pub use crate::open::{Convert, Convertible, convert_all, field};
     pub use crate::pasted::cause_of_syntax_error;
     pub use crate::release::{FormerBehavior, Release};

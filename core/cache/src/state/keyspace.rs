@@ -19,7 +19,8 @@ use crate::{
 };
 use bytes::Bytes;
 use core::cell::{Cell, RefCell};
-use flotilla_types::{CalendarTime, Fingerprint, Index, Level, LogTime};
+use flotilla_types::internal::StableHash;
+use flotilla_types::{CalendarTime, Index, Level, LogTime};
 
 /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua, or 10 ns.
 /// From level 3 on, it is the default of [`AddedConfig::work_units`]. Charges change only with the level.
@@ -177,7 +178,7 @@ impl<'a> Keyspace<'a> {
     /// The same on all servers that apply this entry.
     #[must_use]
     pub fn random(&self) -> u64 {
-        self.seed.set(Fingerprint::of(&self.seed.get()));
+        self.seed.set(StableHash::of(self.seed.get()).finish());
         self.seed.get()
     }
 
@@ -451,7 +452,10 @@ impl State {
         let interpreter = applying.interpreter.ok_or(Refusal::NoInterpreter)?;
         self.removals.get_or_insert_default();
         let written = self.store.written;
-        let (now, seed) = (self.time, Fingerprint::of(&(applying.index, applying.work)));
+        let now = self.time;
+        let seed = StableHash::of(applying.index.0)
+            .number(applying.work)
+            .finish();
         let mut keyspace = Keyspace::new(
             Access::Write(self, out, applying.index),
             applying.config,

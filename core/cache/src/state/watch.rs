@@ -6,7 +6,8 @@
 use super::State;
 use crate::EntryId;
 use crate::store::Entry;
-use flotilla_types::{Fingerprint, NumberMap};
+use flotilla_types::NumberMap;
+use flotilla_types::internal::StableHash;
 use serde::{Deserialize, Serialize};
 
 /// If more keys came and went since WATCH, an absent key counts as changed.
@@ -29,7 +30,7 @@ pub(crate) struct Removals {
 }
 
 fn digest(database: u8, key: &[u8]) -> u64 {
-    Fingerprint::of(&(database, key))
+    StableHash::of(database).bytes(key).finish()
 }
 
 impl Removals {

@@ -1,7 +1,8 @@
 //! A running workload: the next request, and when it is sent.
 
 use crate::scenario::{Distribution, Gaps, Operation, Workload};
-use flotilla_types::{Duration, Fingerprint, Instant, Rng};
+use flotilla_types::internal::StableHash;
+use flotilla_types::{Duration, Instant, Rng};
 use std::sync::Arc;
 
 /// Cloning is cheap.
@@ -103,7 +104,7 @@ impl RunningWorkload {
             ttl,
             ..
         } = *self.workload;
-        let mut rng = Rng::new(Fingerprint::of(&(self.sizes, key)));
+        let mut rng = Rng::new(StableHash::of(self.sizes).text(key).finish());
         let size = if long_tail {
             // Sizes between half and all of the range are as frequent as those between a quarter
             // and a half.

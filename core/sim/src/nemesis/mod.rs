@@ -38,9 +38,8 @@ use super::step::Step;
 use super::world::World;
 use episodes::Episodes;
 use flotilla_raft::{AppendOutcome, Message};
-use flotilla_types::{
-    Duration, Fingerprint, Instant, Level, Mutants, NodeId, Rng, SmallMap, SmallSet,
-};
+use flotilla_types::internal::StableHash;
+use flotilla_types::{Duration, Instant, Level, Mutants, NodeId, Rng, SmallMap, SmallSet};
 use std::sync::Arc;
 
 /// By then most clusters have a leader.
@@ -121,7 +120,8 @@ impl FaultyRun {
     #[doc(hidden)]
     #[must_use]
     pub fn at_level(mode: RunMode, seed: u64, level: Level, mutants: Mutants) -> FaultyRun {
-        let mut rng = Rng::new(Fingerprint::of(&("nemesis", mode.name(), seed)));
+        let stream = StableHash::default().text("nemesis").text(mode.name());
+        let mut rng = Rng::new(stream.number(seed).finish());
         if let Some((episodes, mut scenario)) = Episodes::draw(mode, seed, level, &mut rng) {
             scenario.mutants = mutants;
             let nemesis = Nemesis {
@@ -172,7 +172,8 @@ impl FaultyRun {
     /// It discards its past, so it leaves no scenario. The same [`Endurance`] gives the same run.
     #[must_use]
     pub fn endurance(endurance: &Endurance) -> FaultyRun {
-        let mut rng = Rng::new(Fingerprint::of(&("endurance", endurance.seed)));
+        let stream = StableHash::default().text("endurance");
+        let mut rng = Rng::new(stream.number(endurance.seed).finish());
         let ends = endurance.ends();
         let nemesis = Nemesis {
             kinds: endurance::fault_kinds(),

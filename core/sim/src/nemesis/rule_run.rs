@@ -14,7 +14,8 @@ use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{RuleAnswer, RuleDecision, RuleQuestion};
 use flotilla_replica::ClientId;
 use flotilla_replica::internal::Event;
-use flotilla_types::{Duration, Fingerprint, Instant, Level, Mutants, NodeId, Rng};
+use flotilla_types::internal::StableHash;
+use flotilla_types::{Duration, Instant, Level, Mutants, NodeId, Rng};
 use std::sync::Arc;
 
 /// A world with random faults. They end with one last write, while a majority runs and no link is cut.
@@ -38,7 +39,7 @@ pub struct RuleRun {
 impl RuleRun {
     #[must_use]
     pub fn new(seed: u64, mutants: Mutants) -> RuleRun {
-        let mut rng = Rng::new(Fingerprint::of(&("rules", seed)));
+        let mut rng = Rng::new(StableHash::default().text("rules").number(seed).finish());
         // Small clusters fail sooner and are easier to read, but a rule can be wrong for large ones alone.
         let sizes: &[u32] = if seed % 8 == 7 {
             &[6, 7, 7, 8, 9]
