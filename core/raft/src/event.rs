@@ -279,6 +279,7 @@ open! {
             term: Term,
             abstains_for: Duration,
         },
+        [since V0_6]
     }
 }
 

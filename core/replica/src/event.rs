@@ -248,6 +248,7 @@ open! {
             follower: NodeId,
             waited: Duration,
         },
+        [since V0_6]
     }
 }
 

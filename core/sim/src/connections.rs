@@ -26,7 +26,7 @@ use flotilla_client::ConnectionState;
 use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{ClientId, Response};
 use flotilla_types::internal::{FormerBehavior, StableHash};
-use flotilla_types::{Duration, Instant, KnownBug, NodeId, Rng, SmallMap};
+use flotilla_types::{Duration, Instant, KnownBug, NodeId, Rng, SmallMap, open};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -51,35 +51,38 @@ impl ConnectionEvent {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-#[non_exhaustive]
-pub enum Traffic {
-    Opened {
-        server: NodeId,
-        has_stale_reads: bool,
-    },
-    /// The words of one command.
-    Sent(Vec<Bytes>),
-    /// To the oldest command that has none, in RESP2.
-    Reply(Bytes),
-    /// For a subscriber, in RESP2.
-    Message(Bytes),
-    /// The client has closed its sending side.
-    InputEnded,
-    Closed(ClosedBy),
-    /// The server has stood still for this time, and then found the end of the input. The next write gets an error, and
-    /// so do all later commands.
-    LateWriteRefused {
-        stood: Duration,
-    },
-    /// Like `Opened`, for the server's port that is only a Sentinel.
-    OpenedSentinel {
-        server: NodeId,
-    },
-    /// The server has no leader, so a reply to SENTINEL names this member as the master.
-    SubstituteNamed {
-        member: NodeId,
-    },
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[non_exhaustive]
+    pub enum Traffic {
+        Opened {
+            server: NodeId,
+            has_stale_reads: bool,
+        },
+        /// The words of one command.
+        Sent(Vec<Bytes>),
+        /// To the oldest command that has none, in RESP2.
+        Reply(Bytes),
+        /// For a subscriber, in RESP2.
+        Message(Bytes),
+        /// The client has closed its sending side.
+        InputEnded,
+        Closed(ClosedBy),
+        /// The server has stood still for this time, and then found the end of the input. The next write gets an error, and
+        /// so do all later commands.
+        LateWriteRefused {
+            stood: Duration,
+        },
+        /// Like `Opened`, for the server's port that is only a Sentinel.
+        OpenedSentinel {
+            server: NodeId,
+        },
+        /// The server has no leader, so a reply to SENTINEL names this member as the master.
+        SubstituteNamed {
+            member: NodeId,
+        },
+        [since V0_6]
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]

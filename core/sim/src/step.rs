@@ -10,9 +10,10 @@ use super::service::ServiceMode;
 use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_replica::internal::{Alert, AlertKey};
 use flotilla_replica::{ClientId, DiskQueue, OrderRefusal, StartError, StopError, WriteId};
-use flotilla_types::open;
-use flotilla_types::{ClusterId, Duration, Instant, NodeId, Position};
+use flotilla_types::internal::Release;
+use flotilla_types::{ClusterId, Duration, Fingerprint, Instant, NodeId, Position, open};
 use serde::Serialize;
+use std::hash::Hash;
 
 open! {
     /// Simulated time grows with every step, so a time names a step.
@@ -64,6 +65,14 @@ open! {
 }
 
 impl Step {
+    /// Adds the step to the fingerprint of a run, without the events that the run's release lacked.
+    pub(super) fn add_to_fingerprint(&self, release: Release, fingerprint: &mut Fingerprint) {
+        let is_known = |event: &&SimEvent| !event.kind.is_newer_than(release);
+        let events = self.events.iter().filter(is_known);
+        (self.number, self.time, &self.cause, events.clone().count()).hash(fingerprint);
+        events.for_each(|event| event.hash(fingerprint));
+    }
+
     /// What happened on the connections of Redis clients.
     pub fn traffic(&self) -> impl Iterator<Item = &ConnectionEvent> {
         self.events.iter().filter_map(|event| match &event.kind {
@@ -443,10 +452,24 @@ open! {
         StalledConnectionClosed {
             to: NodeId,
         },
+        [since V0_6]
     }
 }
 
 impl SimEventKind {
+    /// Tells whether a release after this one has added the event.
+    fn is_newer_than(&self, release: Release) -> bool {
+        let since = match self {
+            SimEventKind::Replica(ReplicaEvent::Raft(event)) => event.since(),
+            SimEventKind::Replica(event) => event.since(),
+            SimEventKind::Connection(event) => event.traffic.since(),
+            SimEventKind::AlertRaised { alert } => alert.since(),
+            SimEventKind::AlertCleared { alert, .. } => alert.kind.since(),
+            _ => self.since(),
+        };
+        since.is_some_and(|since| since > release)
+    }
+
     #[must_use]
     pub fn is_fault(&self) -> bool {
         match self {

@@ -27,7 +27,7 @@ use flotilla_cache::Execution;
 use flotilla_replica::{ClientId, DiskQueue, Replica};
 use flotilla_types::internal::{Convertible, FormerBehavior, StableHash};
 use flotilla_types::{ClusterId, Fingerprint, Instant, NodeId, Rng, SmallMap};
-use std::hash::{Hash, Hasher};
+use std::hash::Hasher;
 use std::sync::Arc;
 
 /// The whole simulated world at one moment. Cloning is cheap, and a clone continues exactly as the
@@ -180,7 +180,7 @@ impl World {
             #[allow(deprecated)]
             crate::released::add_to_fingerprint(&step, &mut self.fingerprint);
         } else {
-            step.hash(&mut self.fingerprint);
+            step.add_to_fingerprint(self.scenario.release, &mut self.fingerprint);
         }
         if self.hides_bugs {
             step.events.retain(|event| !event.names_a_bug());

@@ -13,15 +13,40 @@ use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
 /// Declares an enum or a struct. New cases and fields go at the end, behind `[later]`.
+///
+/// An enum of events ends with a mark such as `[since V0_6]`. The cases behind it stay out of the
+/// fingerprints of earlier releases.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! open {
     ($(#[$of_type:meta])* pub enum $name:ident {
         $($(#[$of_case:meta])* $case:ident $({ $($fields:tt)* })? $(($($types:tt)*))?,)*
-        $([later] $($later:tt)*)?
+        $([later] $(
+            $(#[$of_later:meta])* $later:ident $({ $($later_fields:tt)* })? $(($($later_types:tt)*))?,
+        )*)?
+        $([since $release:ident] $(
+            $(#[$of_new:meta])* $new:ident $({ $($new_fields:tt)* })? $(($($new_types:tt)*))?,
+        )*)*
     }) => {
         $crate::open! { $(#[$of_type])* enum $name
-            { $($(#[$of_case])* $case $({ $($fields)* })? $(($($types)*))?,)* } { $($($later)*)? } }
+            { $($(#[$of_case])* $case $({ $($fields)* })? $(($($types)*))?,)* }
+            {
+                $($($(#[$of_later])* $later $({ $($later_fields)* })? $(($($later_types)*))?,)*)?
+                $($($(#[$of_new])* $new $({ $($new_fields)* })? $(($($new_types)*))?,)*)*
+            }
+        }
+
+        impl $name {
+            /// Returns the release of the last mark `[since …]` before this case, if there is one.
+            #[doc(hidden)]
+            #[inline]
+            pub fn since(&self) -> Option<$crate::internal::Release> {
+                $($(if let Self::$new { .. } = self {
+                    return Some($crate::internal::Release::$release);
+                })*)*
+                None
+            }
+        }
     };
     ($(#[$of_type:meta])* pub struct $name:ident {
         $($(#[$of_field:meta])* pub $field:ident: $type:ty,)*
@@ -228,7 +253,10 @@ mod tests {
                 Added { times: u8 },
                 [later]
                 Doubled,
+                [since V0_5]
                 Halved,
+                [since V0_6]
+                Divided(u8),
             }
         }
 
@@ -262,6 +290,14 @@ mod tests {
         assert_eq!(released.events, [1, 2].map(|times| Event::Added { times }));
         let (events, is_new) = (vec![Added { times: 1 }, Doubled], false);
         assert_eq!(new::Step::from(released), new::Step { events, is_new });
+    }
+
+    #[test]
+    fn a_case_has_the_release_of_the_mark_before_it() {
+        use crate::internal::Release::{V0_5, V0_6};
+        use new::Event::{Added, Divided, Doubled, Halved};
+        let releases = [Added { times: 1 }, Doubled, Halved, Divided(3)].map(|it| it.since());
+        assert_eq!(releases, [None, None, Some(V0_5), Some(V0_6)]);
     }
 
     #[test]

@@ -16,21 +16,21 @@ const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
 /// For each alert: its numbers, its name, its severity, its title in the page, its cause, and what an operator does
 /// about it. The last two are for `docs/reference/alerts.md`.
 macro_rules! alerts {
-    ($($([$later:ident])? $alert:ident $({ $($fields:tt)* })? $(($inner:ty))?:
+    ($($([$($mark:ident)+])? $alert:ident $({ $($fields:tt)* })? $(($inner:ty))?:
         $name:literal, $severity:ident, $title:literal, $cause:literal, $advice:literal;
     )+) => {
         open! {
             /// A problem that a person should look at, with the numbers that decided. `limit` is the configured threshold.
             #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
             pub enum Alert {
-                $($([$later])? #[doc = $title] $alert $({ $($fields)* })? $(($inner))?,)+
+                $($([$($mark)+])? #[doc = $title] $alert $({ $($fields)* })? $(($inner))?,)+
             }
         }
 
         open! {
             #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
             pub enum AlertKind {
-                $($([$later])? $alert,)+
+                $($([$($mark)+])? $alert,)+
             }
         }
 
@@ -209,6 +209,7 @@ alerts! {
         "duplicate-server", Critical, "two servers with one number",
         "Two running servers have the same `node`.",
         "Stop the one that should not run. Together they could vote twice.";
+    // The first alert that a release adds needs a mark before it, such as `[since V0_6]`.
 }
 
 open! {

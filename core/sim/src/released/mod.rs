@@ -59,7 +59,8 @@ pub(crate) fn add_to_fingerprint(step: &open::Step, fingerprint: &mut Fingerprin
         return step.hash(fingerprint);
     }
     step_of(step.clone()).hash(fingerprint);
-    step.traffic().for_each(|event| event.hash(fingerprint));
+    let known = step.traffic().filter(|it| it.traffic.since().is_none());
+    known.for_each(|event| event.hash(fingerprint));
 }
 
 /// Most steps have only these released cases, whose hash is the same in both types. To convert them too would slow a
