@@ -73,4 +73,5 @@ pub use value::{Value, Version};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::levels::ALL_COMMANDS;
+    pub use crate::line::is_config_set;
 }

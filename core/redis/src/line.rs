@@ -24,6 +24,14 @@ pub fn split_line(mut line: &[u8]) -> Option<Vec<Bytes>> {
     }
 }
 
+/// Tells whether the line is the command `CONFIG SET`.
+#[must_use]
+pub fn is_config_set(line: &str) -> bool {
+    let words = split_line(line.as_bytes()).unwrap_or_default();
+    let name = words.iter().take(2).map(|word| word.to_ascii_lowercase());
+    name.eq(["config", "set"].map(str::as_bytes))
+}
+
 /// The line that [`split_line`] splits into these words.
 pub fn join_line<'a>(words: impl Iterator<Item = &'a [u8]>) -> String {
     let written = |word: &[u8]| match !word.is_empty()

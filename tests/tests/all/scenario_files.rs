@@ -3,7 +3,7 @@
 use expect_test::expect;
 use flotilla_core::sim::ScenarioFile;
 use flotilla_core::sim::internal::Action;
-use flotilla_core::types::Rng;
+use flotilla_core::types::{Level, Rng};
 use flotilla_core::view::Session;
 use flotilla_core::view::internal::check_text;
 use std::fs;
@@ -109,6 +109,19 @@ fn what_the_page_can_write_is_only_a_warning() {
     ));
     expect!["Line 5: work_units needs a higher level than flotilla = 2. Line 6 has a warning too."]
         .assert_eq(&session.expect("it opens").scenario().notice);
+}
+
+#[test]
+fn a_table_for_another_policy_gets_no_warning_if_a_client_may_change_the_policy() {
+    for (line, warnings) in [
+        ("\"config\" SET cache.policy learned", 0),
+        ("CONFIG GET cache.policy", 1),
+        ("SET config 1", 1),
+    ] {
+        let action = format!("{{ do = 'send', client = 1, lines = ['{line}'] }}");
+        let file = text(Level::NEWEST.number(), &action) + "\nmodel.candidates = 9";
+        assert_eq!(open(&file).warnings().len(), warnings, "{line}");
+    }
 }
 
 #[test]

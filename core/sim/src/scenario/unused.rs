@@ -11,6 +11,7 @@ use super::{
 };
 use flotilla_cache::internal::{EvictionPolicy, known_at};
 use flotilla_cache::{ClusterSettings, PolicyKind};
+use flotilla_redis::internal::is_config_set;
 use flotilla_replica::internal::AlertKind;
 use flotilla_types::internal::did_you_mean;
 use flotilla_types::{Instant, Level, Settings, SmallSet};
@@ -441,9 +442,7 @@ impl Findings {
 /// Whether it may raise the level or change the policy.
 fn may_configure(action: &Action) -> bool {
     match action {
-        Action::Send { lines, .. } => lines
-            .iter()
-            .any(|it| it.to_ascii_lowercase().contains("config")),
+        Action::Send { lines, .. } => lines.iter().any(|it| is_config_set(it)),
         _ => matches!(
             action.verb(),
             "raise_level" | "set_setting" | "edit_setting" | "configure_cache"

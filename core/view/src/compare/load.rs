@@ -4,6 +4,7 @@ use super::fields::{NONE, SCENARIO};
 use super::plan::{Plan, is_of_client};
 use crate::explain::span;
 use crate::model::CompareField;
+use flotilla_redis::internal::is_config_set;
 use flotilla_sim::internal::Action;
 use flotilla_sim::{Operation, ReadPath, Workload};
 use flotilla_types::internal::units;
@@ -185,13 +186,6 @@ pub(super) fn note(plan: &Plan) -> Option<String> {
         it.keys,
         it.reads_percent
     ))
-}
-
-fn is_config_set(line: &str) -> bool {
-    line.split_whitespace()
-        .take(2)
-        .map(str::to_ascii_lowercase)
-        .eq(["config", "set"])
 }
 
 fn configures(request: &Operation) -> bool {

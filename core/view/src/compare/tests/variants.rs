@@ -167,7 +167,7 @@ fn a_link_of_a_smaller_text_has_the_numbers_of_that_text() {
 fn a_steady_load_keeps_the_settings_that_a_client_changes() {
     let set = "{ at = '1s', do = 'set_setting', client = 1, name = 'policy', value = 'lru' },
         { at = '1s', do = 'send', client = 1, lines = ['SET a b'] },
-        { at = '1s', do = 'send', client = 1, lines = ['SET a b', 'config SET maxmemory 1mb'] }";
+        { at = '1s', do = 'send', client = 1, lines = ['SET a b', 'config SET maxmemory 1mb', '\"CONFIG\" SET maxmemory 2mb'] }";
     let scenario = scenario_of_b(&experiment(
         &newest(&format!("{ONE_WRITE}, {set}")),
         &[("load", "steady")],
@@ -177,7 +177,7 @@ fn a_steady_load_keeps_the_settings_that_a_client_changes() {
         "set_setting",
         "send"
     ]));
-    assert!(matches!(&scenario.actions[2].action, Action::Send { lines, .. } if lines.len() == 1));
+    assert!(matches!(&scenario.actions[2].action, Action::Send { lines, .. } if lines.len() == 2));
 }
 
 #[test]
