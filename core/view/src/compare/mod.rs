@@ -169,6 +169,7 @@ impl Experiment {
             sides,
             shared,
             warnings,
+            length_note,
         } = Pair::new(&base, changes)?;
         let mut setup = CompareSetup {
             sides,
@@ -187,6 +188,7 @@ impl Experiment {
         if variants.iter().any(|it| it.scenario.network.loss_ppm > 0) {
             setup.notes.push(LOSS.into());
         }
+        setup.notes.extend(length_note);
         let plans = variants.iter().filter_map(|it| it.plan.as_ref());
         for note in plans.flat_map(|plan| {
             plan.notes()

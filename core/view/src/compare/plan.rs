@@ -45,7 +45,7 @@ pub(super) struct Plan {
     pub fault: Option<&'static str>,
     /// A workload has replaced the scenario's requests.
     pub is_steady: bool,
-    /// Sentences about the actions that are left out, and about a longer run.
+    /// Sentences about the actions that are left out.
     notes: Vec<String>,
     /// Sentences about its requests and its length, which a steady workload replaces.
     load_notes: Vec<String>,
@@ -219,18 +219,6 @@ impl Plan {
         if !named.is_empty() {
             self.notes
                 .push(format!("Left out, because {reason}: {}.", list(named)));
-        }
-    }
-
-    /// Otherwise the longer run would seem to differ, for example by the hit rate of its fuller cache.
-    pub fn equalize_length(&mut self, other: &mut Plan) {
-        if self.length != other.length {
-            let length = self.length.max(other.length);
-            (self.length, other.length) = (length, length);
-            self.notes.push(format!(
-                "A and B both run for {}, which is the longer of their two times.",
-                span(length)
-            ));
         }
     }
 

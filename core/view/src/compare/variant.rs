@@ -5,7 +5,7 @@ use super::fields::{self, BUGS, NODES, NONE, SCENARIO};
 use super::load::{self, LOAD, READS, STEADY, WORKLOAD};
 use super::plan::{Plan, is_of_client};
 use super::{links, size};
-use crate::explain::list;
+use crate::explain::{list, span};
 use crate::model::{CompareField, SettingChange};
 use crate::settings;
 use flotilla_sim::internal::Scenario;
@@ -33,6 +33,8 @@ pub(super) struct Pair {
     /// What both have, unlike the scenario.
     pub shared: String,
     pub warnings: Vec<String>,
+    /// Says that one side runs longer than it would alone.
+    pub length_note: Option<String>,
 }
 
 pub(super) fn change(path: &str, value: &str) -> SettingChange {
@@ -240,6 +242,22 @@ fn idle_changes(
         .collect()
 }
 
+/// Gives both sides the longer of their lengths, and returns a note if that changes one.
+/// Otherwise the longer run would seem to differ, for example by the hit rate of its fuller cache.
+fn equalize_length(a: &mut Variant, b: &mut Variant) -> Option<String> {
+    let (a, b) = (a.plan.as_mut()?, b.plan.as_mut()?);
+    if a.length == b.length {
+        return None;
+    }
+
+    let length = a.length.max(b.length);
+    (a.length, b.length) = (length, length);
+    Some(format!(
+        "A and B both run for {}, which is the longer of their two times.",
+        span(length)
+    ))
+}
+
 impl Pair {
     pub fn new(base: &Variant, changes: &[SettingChange]) -> Result<Pair, ConfigError> {
         check_range("the number of changes", changes.len(), 0, MAX_CHANGES)?;
@@ -263,9 +281,7 @@ impl Pair {
         let (mut a, mut b) = (base.with(&of_a)?, base_of_b.with(&of_b)?);
         let mut warnings = idle_changes(base, &of_a, 0, &a);
         warnings.extend(idle_changes(base_of_b, &of_b, of_a.len(), &b));
-        if let (Some(a), Some(b)) = (&mut a.plan, &mut b.plan) {
-            a.equalize_length(b);
-        }
+        let length_note = equalize_length(&mut a, &mut b);
         let differing = a.unlike(&b);
         let mut shared = a.unlike(base);
         let is_as_it_is = shared.is_empty();
@@ -290,6 +306,7 @@ impl Pair {
             shared: described(&shared),
             variants: [a, b],
             warnings,
+            length_note,
         })
     }
 }

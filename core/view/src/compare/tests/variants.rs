@@ -164,6 +164,16 @@ fn a_link_of_a_smaller_text_has_the_numbers_of_that_text() {
 }
 
 #[test]
+fn plans_that_differ_only_in_length_become_equal() {
+    let [short, long] = ["'3s'", "'4s'"].map(|end| file(3, LOAD).replace("\"2s\"", end));
+    let experiment = experiment(&short, &[("scenario", &long)]);
+    let [a, b] = &experiment.variants;
+    assert_eq!(a.plan, b.plan);
+    let notes = &experiment.setup().notes;
+    assert!(notes[0].starts_with("A and B both run for"), "{notes:?}");
+}
+
+#[test]
 fn a_steady_load_keeps_the_settings_that_a_client_changes() {
     let set = "{ at = '1s', do = 'set_setting', client = 1, name = 'policy', value = 'lru' },
         { at = '1s', do = 'send', client = 1, lines = ['SET a b'] },
