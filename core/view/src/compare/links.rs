@@ -23,7 +23,7 @@ pub(super) struct LinkChange {
     pub route: Route,
     quality: Quality,
     /// Has only that quality.
-    limits: LinkLimits,
+    pub limits: LinkLimits,
 }
 
 /// What the simulator has made of a scenario's sites and links.
@@ -136,11 +136,6 @@ impl LinkChange {
             }
         }
         is_own
-    }
-
-    /// For a route that no action changes.
-    pub fn action(&self) -> Action {
-        Action::limit(self.route.clone(), self.limits.clone())
     }
 }
 

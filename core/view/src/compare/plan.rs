@@ -285,7 +285,8 @@ impl Plan {
             is_altered |= change.alter(action);
         }
         if !is_altered {
-            self.add_link(&change.route, change.action());
+            let action = Action::limit(change.route.clone(), change.limits.clone());
+            self.add_link(&change.route, action);
         }
     }
 
