@@ -35,7 +35,12 @@ fn is_majority(own: &Replica, voters: &[&Replica]) -> bool {
 /// Whether a working leader reaches a majority.
 pub(crate) fn has_leader(world: &World) -> bool {
     let leader = world.leader().and_then(|id| working(world.node(id)));
-    leader.is_some_and(|it| is_majority(it, &reached(world, it)))
+    leader.is_some_and(|leader| {
+        leader.raft().membership().quorum().is_quorum(|voter| {
+            let node = world.nodes().iter().find(|it| it.id() == voter);
+            node.and_then(working).is_some() && are_linked(world, leader.id(), voter)
+        })
+    })
 }
 
 /// Some servers reach a majority, and each of them is refused by too many voters.

@@ -330,13 +330,11 @@ impl Faults {
                 ..
             } => server.misses_others = true,
             RaftEvent::ClockJumped { .. } => {
-                let is_cause = |it: &&mut Fault| {
-                    (it.kind == Kind::LongStep
-                        || (it.kind, it.server) == (Kind::StoodStill, Some(node)))
-                        && it.until.is_some_and(|end| now <= end + LATE)
-                };
-                if let Some(fault) = self.all.iter_mut().rfind(is_cause) {
-                    fault.seemed_clock_jump = true;
+                let is_recent = |end| now <= end + LATE;
+                let long_step = self.all.recent(Kind::LongStep, None, is_recent);
+                let standstill = self.all.recent(Kind::StoodStill, Some(node), is_recent);
+                if let Some(at) = long_step.max(standstill) {
+                    self.all[at].seemed_clock_jump = true;
                 }
             }
             _ => {}
@@ -478,10 +476,7 @@ impl Faults {
         from: Instant,
         until: Instant,
     ) -> &mut Fault {
-        let is_recent = |it: &Fault| it.until.is_some_and(|end| from <= end + GAP);
-        let fault = match self.all.iter().rposition(|it| {
-            it.kind == kind && (server.is_none() || it.server == server) && is_recent(it)
-        }) {
+        let fault = match self.all.recent(kind, server, |end| from <= end + GAP) {
             Some(at) => &mut self.all[at],
             None => self.begin(kind, server, from),
         };

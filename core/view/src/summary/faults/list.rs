@@ -7,6 +7,7 @@ use crate::summary::full_cache::Filling;
 use crate::summary::links::Transfer;
 use crate::summary::majority::Cluster;
 use flotilla_types::{Duration, Instant, NodeId};
+use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -62,12 +63,15 @@ pub(in crate::summary) struct Fault {
     pub seemed_clock_jump: bool,
 }
 
-/// A long run has many faults, of which few last at one time. A step looks only at those.
+/// Holds all faults of a run. They can be many, so a step looks only at those that are open, and at
+/// the latest of a kind.
 #[derive(Debug, Default)]
 pub(super) struct FaultList {
     all: Vec<Fault>,
     /// The places of those that had not ended when the latest one was added.
     open: Vec<usize>,
+    /// The place of the latest fault, by the kind and the server with which it was added.
+    latest: BTreeMap<(Kind, Option<NodeId>), usize>,
 }
 
 impl Kind {
@@ -118,6 +122,7 @@ impl FaultList {
     /// Returns its place.
     pub fn add(&mut self, fault: Fault) -> usize {
         let at = self.all.len();
+        self.latest.insert((fault.kind, fault.server), at);
         self.all.push(fault);
         self.open.push(at);
         self.open.retain(|at| self.all[*at].until.is_none());
@@ -128,6 +133,18 @@ impl FaultList {
     pub fn open(&self) -> impl Iterator<Item = (usize, &Fault)> {
         let faults = self.open.iter().map(|at| (*at, &self.all[*at]));
         faults.filter(|(_, it)| it.until.is_none())
+    }
+
+    /// Returns the place of the latest fault that was added with this kind and server, if it has
+    /// ended, and the end `is_recent`.
+    pub fn recent(
+        &self,
+        kind: Kind,
+        server: Option<NodeId>,
+        is_recent: impl Fn(Instant) -> bool,
+    ) -> Option<usize> {
+        let at = *self.latest.get(&(kind, server))?;
+        self.all[at].until.is_some_and(is_recent).then_some(at)
     }
 
     pub fn find_open(&mut self, is_it: impl Fn(&Fault) -> bool) -> Option<&mut Fault> {
