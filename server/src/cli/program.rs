@@ -330,11 +330,12 @@ pub fn main() -> ExitCode {
     // Linux clears a huge page of memory as a whole, which is half of the longest steps.
     #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
-    let matches = Cli::command().try_get_matches();
+    let words = Vec::from_iter(std::env::args_os());
+    let matches = Cli::command().try_get_matches_from(&words);
     let matches = matches.unwrap_or_else(|error| usage::with_advice(error).exit());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let mut warnings = usage::unused_flags(&matches);
-    warnings.extend(usage::doubled_flags(Cli::command(), std::env::args_os()));
+    warnings.extend(usage::doubled_flags(&matches, &words));
     warnings.iter().for_each(|it| warn(it));
     let failure = match cli.command {
         Command::Serve {
@@ -518,10 +519,15 @@ mod tests {
             ("-v member -v add 4 -v", "--verbose"),
             ("member --address a add 4 --tls-dir b", ""),
             ("serve -v -v", ""),
+            ("-vv serve --set a=1 --set b=2", ""),
+            ("record --tls-dir a save -- --tls-dir", ""),
         ] {
             let words = ["flotilla"].into_iter().chain(line.split(' '));
-            let words = words.map(std::ffi::OsString::from);
-            let warnings = super::usage::doubled_flags(super::Cli::command(), words);
+            let words = Vec::from_iter(words.map(std::ffi::OsString::from));
+            let matches = super::Cli::command()
+                .try_get_matches_from(&words)
+                .expect(line);
+            let warnings = super::usage::doubled_flags(&matches, &words);
             let named = warnings.iter().filter_map(|it| it.split(' ').next());
             assert_eq!(String::from_iter(named), flag, "{line}");
         }

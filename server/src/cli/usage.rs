@@ -1,9 +1,8 @@
 //! Advice about a command line: where an unknown command is, and which flags do nothing.
 
+use clap::ArgMatches;
 use clap::error::{ContextKind, ContextValue, Error};
 use clap::parser::ValueSource;
-use clap::{Arg, ArgMatches, Command};
-use std::collections::BTreeSet;
 use std::ffi::OsString;
 
 /// The commands that only `flotilla-tools` has.
@@ -88,31 +87,33 @@ pub fn unused_flags(matches: &ArgMatches) -> Vec<String> {
     all
 }
 
-/// A warning for each global flag that stands both before and after a command. Clap keeps only the later value.
-pub fn doubled_flags(program: Command, words: impl Iterator<Item = OsString>) -> Vec<String> {
-    let matches = with_local_flags(program, &[])
-        .try_get_matches_from(words)
-        .ok();
-    let (mut seen, mut doubled) = (BTreeSet::new(), BTreeSet::new());
-    let mut next = matches.as_ref();
-    while let Some(flags) = next {
-        for name in flags.ids().map(|id| id.as_str()) {
-            if flags.value_source(name) == Some(ValueSource::CommandLine) && !seen.insert(name) {
-                doubled.insert(name.replace('_', "-"));
-            }
-        }
-        next = flags.subcommand().map(|(_, inner)| inner);
+/// Returns a warning for each flag that `words` have more often than Clap has kept it. That happens
+/// to a global flag that stands both before and after a command.
+pub fn doubled_flags(matches: &ArgMatches, words: &[OsString]) -> Vec<String> {
+    if let Some((_, inner)) = matches.subcommand() {
+        return doubled_flags(inner, words);
     }
-    let warning = |name: String| format!("--{name} is given twice, and only the last counts");
-    doubled.into_iter().map(warning).collect()
+
+    let mut warnings = Vec::new();
+    for id in matches.ids().map(|id| id.as_str()) {
+        let flag = format!("--{}", id.replace('_', "-"));
+        let words = words.iter().take_while(|word| *word != "--");
+        let given = words.map(|word| times_in(&word.to_string_lossy(), &flag));
+        let kept = match id {
+            "verbose" => matches.get_count(id).into(),
+            _ => matches.get_raw_occurrences(id).map_or(0, Iterator::count),
+        };
+        if given.sum::<usize>() > kept {
+            warnings.push(format!("{flag} is given twice, and only the last counts"));
+        }
+    }
+    warnings
 }
 
-/// Gives each command its own copy of the global flags.
-fn with_local_flags(command: Command, outer: &[Arg]) -> Command {
-    let command = command.args(outer.iter().cloned());
-    let global = command.get_arguments().filter(|it| it.is_global_set());
-    let global = Vec::from_iter(global.cloned());
-    command
-        .mut_args(|it| it.global(false))
-        .mut_subcommands(|inner| with_local_flags(inner, &global))
+/// Counts how often one word gives a flag: `-vv` gives `--verbose` twice.
+fn times_in(word: &str, flag: &str) -> usize {
+    match word.trim_end_matches('v') {
+        "-" if flag == "--verbose" => word.len() - 1,
+        _ => usize::from(word.split('=').next() == Some(flag)),
+    }
 }
