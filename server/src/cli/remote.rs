@@ -164,6 +164,14 @@ impl Remote {
     }
 
     pub fn connect_with(address: &str, config: Option<Arc<ClientConfig>>) -> Result<Remote> {
+        Remote::connect_within(PATIENCE, address, config)
+    }
+
+    fn connect_within(
+        patience: Duration,
+        address: &str,
+        config: Option<Arc<ClientConfig>>,
+    ) -> Result<Remote> {
         let address = if address.starts_with(':') {
             format!("127.0.0.1{address}")
         } else {
@@ -178,7 +186,7 @@ impl Remote {
         let how = if config.is_some() { " with TLS" } else { "" };
         let runtime = crate::runtime()?;
         let socket = runtime
-            .block_on(async { timeout(PATIENCE, tls::connect(&address, config)).await })
+            .block_on(async { timeout(patience, tls::connect(&address, config)).await })
             .map_err(|_| {
                 anyhow!(
                     "can't connect to {address}: it doesn't answer, so it may be paused or cut off"
@@ -256,5 +264,30 @@ impl Remote {
             .block_on(async { tokio::try_join!(send, receive) });
         both.map(|((), replies)| replies)
             .with_context(|| format!("no reply from {}", self.address))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Duration, Remote, Result, anyhow, tls};
+    use crate::security::certificates;
+    use std::net::TcpListener;
+
+    /// As for a paused server, the system accepts the connection, and nobody answers the handshake.
+    #[test]
+    fn a_server_that_does_not_answer_a_connection_is_named() -> Result<()> {
+        let dir = tempfile::tempdir()?;
+        certificates::write(dir.path(), &["127.0.0.1".into()], 1)?;
+        let config = tls::of_client(dir.path()).map_err(|error| anyhow!(error))?;
+        let silent = TcpListener::bind("127.0.0.1:0")?;
+        let address = silent.local_addr()?.to_string();
+
+        let result = Remote::connect_within(Duration::from_millis(50), &address, Some(config));
+        let advice = "it doesn't answer, so it may be paused or cut off";
+        assert_eq!(
+            result.err().map(|error| error.to_string()),
+            Some(format!("can't connect to {address}: {advice}"))
+        );
+        Ok(())
     }
 }
