@@ -2,6 +2,7 @@
 
 #![cfg(target_arch = "wasm32")]
 
+use flotilla_core::types::internal::with_header;
 use flotilla_web::{Playground, fresh_seed, scenario_text, scenarios};
 use js_sys::{Array, Reflect};
 use wasm_bindgen::JsValue;
@@ -168,7 +169,7 @@ fn every_kind_of_action_is_understood() {
 
 #[wasm_bindgen_test]
 fn errors_say_what_is_wrong_and_what_would_be_right() {
-    let wrong = Playground::new("flotilla = 1\nname = \"x\"\nend = \"1s\"\nnodes = 0").err();
+    let wrong = Playground::new(with_header!("name = \"x\"\nend = \"1s\"\nnodes = 0")).err();
     let wrong = message(wrong.expect("no servers"));
     assert_eq!(wrong, "nodes is 0, but must be between 1 and 9");
     let mut playground = playground("leader-crash");

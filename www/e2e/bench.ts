@@ -6,6 +6,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Browser, type CDPSession, expect, type Page, test } from '@playwright/test';
+import { HEADER } from '../src/share/newest-level';
 import { ADDRESS } from './browser';
 import { CROWD, scenario as choose, open as visit } from './cluster';
 import { Host } from './host';
@@ -15,7 +16,7 @@ const MINUTES = Number(process.env.BENCH_MINUTES ?? '1');
 const SITE = join(import.meta.dirname, '../../dist');
 
 /** A million events and more. */
-const MILLION = `flotilla = 1
+const MILLION = `${HEADER}
 name = "Million"
 seed = 8
 end = "60s"
@@ -27,7 +28,7 @@ window = 64
 `;
 
 /** A cluster under load: a thousand requests a second, for longer than anybody measures. */
-const LOAD = `flotilla = 1
+const LOAD = `${HEADER}
 name = "Load"
 seed = 8
 end = "3600s"

@@ -1,5 +1,6 @@
 /** The view Requests: what clients asked, from request to answer, and answers that contradict each other. */
 import type { Page } from '@playwright/test';
+import { HEADER } from '../src/share/newest-level';
 import {
   accessible,
   believe,
@@ -31,7 +32,7 @@ count = 2
 `;
 
 /** The old leader answers a read although another leader has changed the key. */
-const STALE = `flotilla = 1
+const STALE = `${HEADER}
 name = "Stale read"
 seed = 1
 end = "1200ms"

@@ -1,9 +1,9 @@
 /** Errors in the summary, on the timeline and in the list of commands. */
 
+import { HEADER } from '../src/share/newest-level';
 import { accessibleInBothThemes, command, drop, expect, fits, open, test, title } from './cluster';
 
-const FULL_CACHE = `flotilla = 4
-release = "0.5.0"
+const FULL_CACHE = `${HEADER}
 name = "Full cache"
 seed = 11
 nodes = 3

@@ -176,13 +176,15 @@ mod tests {
     use flotilla_sim::internal::{Scenario, SimEventKind, Step};
     use flotilla_sim::{ClientEvent, OperationResult, World};
     use flotilla_types::Duration;
+    use flotilla_types::internal::with_header;
     use std::sync::Arc;
 
-    const WRITES: &str = "flotilla = 1
-        name = \"writes\"
+    const WRITES: &str = with_header!(
+        "name = \"writes\"
         end = \"4s\"
         nodes = 3
-        actions = [{ at = \"1s\", do = \"write\", client = 1, keys = 5, prefix = \"k\" }]";
+        actions = [{ at = \"1s\", do = \"write\", client = 1, keys = 5, prefix = \"k\" }]"
+    );
 
     /// What is wrong if the client reports these events, and how many answers were compared.
     fn observe(change: impl Fn(&mut Step)) -> (u64, Vec<String>) {

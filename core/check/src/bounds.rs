@@ -113,6 +113,7 @@ mod tests {
     use flotilla_replica::internal::Event;
     use flotilla_sim::internal::{Scenario, SimEventKind};
     use flotilla_sim::{Place, World};
+    use flotilla_types::internal::{Release, with_header};
     use flotilla_types::{Duration, Instant, NodeId};
     use std::sync::Arc;
 
@@ -132,14 +133,15 @@ mod tests {
         );
     }
 
-    const GROWING: &str = "flotilla = 1
-        name = \"growing\"
+    const GROWING: &str = with_header!(
+        "name = \"growing\"
         end = \"4s\"
         nodes = 3
         actions = [{ at = \"1s\", do = \"write\", client = 1, keys = 60, prefix = \"k\" }]
         cache = { capacity_bytes = 5000 }
         snapshot = { entries = 10 }
-        raft = { trailing_entries = 2 }";
+        raft = { trailing_entries = 2 }"
+    );
 
     /// Reports the measures of each server at each event.
     fn each(text: &str, mut see: impl FnMut(&World, NodeId, &Event, &[Measure])) {
@@ -159,11 +161,12 @@ mod tests {
 
     #[test]
     fn requested_snapshots_wait_for_a_slow_log_since_release_5() {
-        let most_files = |release| {
+        let most_files = |release: Release| {
+            let level = release.highest_level();
             let requests = (10..40)
                 .map(|at| format!("{{ at = '{at}00ms', do = 'take_snapshot', node = 1 }},"));
             let text = format!(
-                "flotilla = 5\nrelease = '{release}'\nname = 'x'\nseed = 11\nend = '4s'\nnodes = 3
+                "flotilla = {level}\nname = 'x'\nseed = 11\nend = '4s'\nnodes = 3
                 actions = [{{ at = '500ms', do = 'workload', rate = 50, keys = 5, reads_percent = 0 }},
                 {{ at = '1s', do = 'hang_disk_part', node = 1, part = 'log' }}, {}]",
                 String::from_iter(requests)
@@ -177,7 +180,7 @@ mod tests {
             files
         };
         assert_eq!(
-            ["0.4.0", "0.5.0"].map(|it| most_files(it) > MAX_SNAPSHOTS),
+            [Release::V0_4, Release::NEWEST].map(|it| most_files(it) > MAX_SNAPSHOTS),
             [true, false]
         );
     }

@@ -83,11 +83,12 @@ mod tests {
     use flotilla_raft::Membership;
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
+    use flotilla_types::internal::with_header;
     use flotilla_types::{Index, Instant, NodeId, Position, Term};
     use std::sync::Arc;
 
-    const SHRINKING: &str = "flotilla = 1
-        name = \"shrinking\"
+    const SHRINKING: &str = with_header!(
+        "name = \"shrinking\"
         end = \"5s\"
         nodes = 5
         actions = [
@@ -95,7 +96,8 @@ mod tests {
             { at = \"2s\", do = \"write\", client = 1, keys = 40, prefix = \"k\" },
         ]
         snapshot = { entries = 10 }
-        raft = { trailing_entries = 0 }";
+        raft = { trailing_entries = 0 }"
+    );
 
     /// The log begins after the change, so only the committed entries before it say who votes.
     #[test]

@@ -6,6 +6,7 @@ use crate::{Checker, expectations};
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{Scenario, SimEvent, SimEventKind, Step, Timeline};
 use flotilla_sim::{Place, Status, World};
+use flotilla_types::internal::{HEADER, with_header};
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
@@ -21,8 +22,8 @@ fn watch(text: &str, mut each: impl FnMut(&Step)) -> Timeline<Checker> {
     timeline
 }
 
-const ANEW: &str = "flotilla = 1
-    name = \"anew\"
+const ANEW: &str = with_header!(
+    "name = \"anew\"
     end = \"6s\"
     nodes = 3
     actions = [
@@ -30,7 +31,8 @@ const ANEW: &str = "flotilla = 1
         { at = \"2s\", do = \"recreate_cluster\", except = [3] },
         { at = \"3s\", do = \"write\", client = 1, keys = 5, prefix = \"n\" },
     ]
-    expect = { leader = true, keys = 4 }";
+    expect = { leader = true, keys = 4 }"
+);
 
 /// The checker must not compare the new cluster with the old one.
 #[test]
@@ -52,8 +54,7 @@ fn a_new_cluster_is_not_compared_with_the_old_one() {
 /// its old term for a moment. Raft allows that, and the check concerns only earlier terms.
 #[test]
 fn a_leader_may_lack_entries_committed_in_later_terms() {
-    let text = "flotilla = 1
-        name = \"late\"
+    let text = with_header!("name = \"late\"
         seed = 11
         end = \"6s\"
         nodes = 3
@@ -68,7 +69,7 @@ fn a_leader_may_lack_entries_committed_in_later_terms() {
             { at = \"4500ms\", do = \"resume\", node = 3 },
         ]
         [clients]
-        count = 2";
+        count = 2");
     let mut terms = Vec::new();
     let timeline = watch(text, |step| {
         let happened = step.events.iter().map(|event| &event.kind);
@@ -129,8 +130,7 @@ fn an_expected_failure_is_not_unexpected() {
 /// The operations of one client overlap, so each has its own set of writes acknowledged before it.
 #[test]
 fn concurrent_requests_over_a_bad_network_pass_all_checks() {
-    let text = "flotilla = 1
-        name = \"busy\"
+    let text = with_header!("name = \"busy\"
         seed = 9
         end = \"6s\"
         nodes = 3
@@ -141,7 +141,7 @@ fn concurrent_requests_over_a_bad_network_pass_all_checks() {
         ]
         network = { loss_ppm = 20000, duplication_ppm = 20000 }
         clients = { count = 2, window = 8, timeout = \"100ms\" }
-        expect = { answered = true, hit_percent_at_least = 50, repeated_at_least = 1 }";
+        expect = { answered = true, hit_percent_at_least = 50, repeated_at_least = 1 }");
     let timeline = run(text);
     let violations = timeline.observer().failed();
     assert!(violations.is_empty(), "{violations:?}");
@@ -150,15 +150,16 @@ fn concurrent_requests_over_a_bad_network_pass_all_checks() {
     assert!(unmet.is_empty(), "{unmet:?}");
 }
 
-const KEPT: &str = "flotilla = 1
-    name = \"kept\"
+const KEPT: &str = with_header!(
+    "name = \"kept\"
     end = \"4s\"
     nodes = 3
     mutants = [\"log-kept-for-ever\"]
     actions = [{ at = \"1s\", do = \"write\", client = 1, keys = 60, prefix = \"k\" }]
     snapshot = { entries = 10 }
     raft = { trailing_entries = 2 }
-    expect = { equal = true, keys = 60 }";
+    expect = { equal = true, keys = 60 }"
+);
 
 /// Only a known bug makes this check fail.
 #[test]
@@ -173,8 +174,8 @@ fn a_log_that_is_never_compacted_fails_within_bounds() {
 /// has not committed.
 #[test]
 fn a_start_from_an_uncommitted_snapshot_fails() {
-    let believed = "flotilla = 1
-        name = \"believed\"
+    let believed = with_header!(
+        "name = \"believed\"
         end = \"6s\"
         nodes = 3
         mutants = [\"recovery-ignores-identity\"]
@@ -185,7 +186,8 @@ fn a_start_from_an_uncommitted_snapshot_fails() {
             { at = \"4s\", do = \"recreate_cluster\", except = [3] },
             { at = \"5s\", do = \"restart\", node = 3 },
         ]
-        snapshot = { entries = 1000000 }";
+        snapshot = { entries = 1000000 }"
+    );
     let failed = |text: &str| {
         let timeline = run(text);
         let mut violations = timeline.observer().failed().iter();
@@ -201,13 +203,14 @@ fn a_start_from_an_uncommitted_snapshot_fails() {
 /// that.
 #[test]
 fn a_commit_before_a_majority_has_stored_the_entry_fails() {
-    let early = "flotilla = 1
-        name = \"early\"
+    let early = with_header!(
+        "name = \"early\"
         end = \"2s\"
         nodes = 3
         mutants = [\"acknowledges-before-fsync\"]
         actions = [{ at = \"1s\", do = \"put\", client = 1, key = \"k\", value = \"v\" }]
-        disk = { sync_latency = { constant = \"40ms\" } }";
+        disk = { sync_latency = { constant = \"40ms\" } }"
+    );
     let timeline = run(early);
     let first = timeline.observer().failed().front().cloned();
     let first = first.expect("the check is broken");
@@ -224,8 +227,8 @@ fn a_commit_before_a_majority_has_stored_the_entry_fails() {
 }
 
 /// Isolates a leader with a slow clock from followers with fast ones.
-const STRANDED: &str = "flotilla = 1
-    name = \"stranded\"
+const STRANDED: &str = with_header!(
+    "name = \"stranded\"
     end = \"3s\"
     nodes = 3
     actions = [
@@ -236,7 +239,8 @@ const STRANDED: &str = "flotilla = 1
         { at = \"2s\", do = \"isolate\", node = 1 },
     ]
     network = { latency = { constant = \"1ms\" } }
-    raft = { clock_drift_ppm = 300000 }";
+    raft = { clock_drift_ppm = 300000 }"
+);
 
 fn lease_failures(text: &str) -> Vec<String> {
     let timeline = run(text);
@@ -287,15 +291,16 @@ fn leases_are_ignored_after_a_clock_was_set() {
 /// long until the leader notices.
 #[test]
 fn a_lease_is_not_longer_than_an_election_timeout() {
-    let back = "flotilla = 1
-        name = \"back\"
+    let back = with_header!(
+        "name = \"back\"
         end = \"2s\"
         nodes = 3
         actions = [
             { at = \"1s\", do = \"jump_clock\", node = 1, back = \"900ms\" },
             { at = \"1s\", do = \"jump_clock\", node = 2, back = \"900ms\" },
             { at = \"1s\", do = \"jump_clock\", node = 3, back = \"900ms\" },
-        ]";
+        ]"
+    );
     let scenario = Scenario::parse(back).expect("well-formed");
     let mut world = World::of(Arc::new(scenario));
     let set = loop {
@@ -342,7 +347,7 @@ fn a_lease_is_checked_while_it_lasts() {
     let cut_off = |until: Option<Instant>| {
         let at = until.unwrap_or(Instant(1_010_000)).0;
         let text = format!(
-            "flotilla = 1
+            "{HEADER}
             name = \"cut off\"
             end = \"3s\"
             nodes = 3
@@ -385,7 +390,7 @@ fn checks_count_their_comparisons() {
         let checker = timeline.observer().clone();
         move |check: Check| checker.comparisons(check)
     };
-    let idle = compared("flotilla = 1\nname = \"idle\"\nend = \"2s\"\nnodes = 3");
+    let idle = compared(with_header!("name = \"idle\"\nend = \"2s\"\nnodes = 3"));
     assert_eq!(idle(Check::ElectionSafety), 1);
     assert!(idle(Check::OneVotePerTerm) >= 2);
     for check in [
@@ -399,9 +404,8 @@ fn checks_count_their_comparisons() {
     ] {
         assert_eq!(idle(check), 0, "{}", check.name());
     }
-    let busy = compared(
-        "flotilla = 1
-        name = \"busy\"
+    let busy = compared(with_header!(
+        "name = \"busy\"
         end = \"8s\"
         nodes = 3
         actions = [
@@ -415,8 +419,8 @@ fn checks_count_their_comparisons() {
             { at = \"6s\", do = \"restart\", node = 1 },
             { at = \"6s\", do = \"restart\", node = 2 },
             { at = \"7s\", do = \"get\", client = 1, key = \"k1\" },
-        ]",
-    );
+        ]"
+    ));
     for check in Check::ALL {
         let may_be_idle = matches!(
             check,
@@ -432,8 +436,8 @@ fn checks_count_their_comparisons() {
 /// Log time has not advanced since the first key expired, and then a client reads the second one.
 #[test]
 fn a_read_of_an_expired_key_fails() {
-    let late = "flotilla = 1
-        name = \"late\"
+    let late = with_header!(
+        "name = \"late\"
         end = \"4s\"
         nodes = 3
         mutants = [\"serves-expired-keys\"]
@@ -442,7 +446,8 @@ fn a_read_of_an_expired_key_fails() {
             { at = \"1s\", do = \"put\", client = 1, key = \"a\", value = \"1\", ttl = \"500ms\" },
             { at = \"1100ms\", do = \"put\", client = 1, key = \"b\", value = \"1\", ttl = \"1s\" },
             { at = \"3s\", do = \"get\", client = 1, key = \"b\" },
-        ]";
+        ]"
+    );
     let broken = |text: &str| {
         let timeline = run(text);
         let violations = timeline.observer().failed().iter();

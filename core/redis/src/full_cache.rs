@@ -149,7 +149,7 @@ mod tests {
             SMOVE set other a => OOM…
         "##,
         );
-        full(Level::THREE).check(
+        full(Level::NEWEST).check(
             r##"
             EVAL "GET id;SET new 1" 0 => OOM the cache is full…
             EVAL "#!lua\nSET new 1" 0 => OOM the cache is full…
@@ -168,7 +168,7 @@ mod tests {
 
     #[test]
     fn a_transaction_that_begins_within_the_limits_may_finish() {
-        let (mut tester, moved) = (full(Level::THREE), "LPOP jobs;SETRANGE done 5000 x");
+        let (mut tester, moved) = (full(Level::NEWEST), "LPOP jobs;SETRANGE done 5000 x");
         assert!(
             tester
                 .transact("LPOP jobs;SETRANGE a 16000000 x")
@@ -213,7 +213,7 @@ mod tests {
     #[test]
     fn what_waits_for_its_eviction_has_a_bound() {
         let copies = (0..6_000).map(|key| format!(";COPY a {key}"));
-        let mut tester = evicting(Level::THREE, PolicyKind::Lru);
+        let mut tester = evicting(Level::NEWEST, PolicyKind::Lru);
         tester.apply(Operation::Configure(vec![(
             "value_bytes".into(),
             "99999".into(),
@@ -226,9 +226,9 @@ mod tests {
 
     #[test]
     fn an_evicted_list_counts_as_a_queue_unless_it_has_an_expiry() {
-        let mut tester = evicting(Level::THREE, PolicyKind::Lru);
+        let mut tester = evicting(Level::NEWEST, PolicyKind::Lru);
         tester.transact("RPUSH jobs 1;RPUSH page 1;EXPIRE page 9;SADD set 1");
-        tester.check("SETRANGE a 17000 x => 17001\nDBSIZE => 1");
+        tester.check("SETRANGE a 17300 x => 17301\nDBSIZE => 1");
         assert_eq!(tester.cache.evicted_queues(), 1);
     }
 
@@ -237,7 +237,7 @@ mod tests {
         let large = |key: &str| format!("SETRANGE {key} 8000000 x");
         let [a, b, c, d, e] = ["a", "b", "c", "d", "e"].map(large);
         let undone = "OOM the script was stopped and undone…";
-        let mut tester = full(Level::THREE);
+        let mut tester = full(Level::NEWEST);
         tester.check(&format!(
             "EVAL 'LPOP jobs;{a};{b}' 0 => {undone}
             EVAL 'LPOP jobs;{a};{b};{c};{d};{e};DEL a b c d e' 0 => {undone}

@@ -128,7 +128,7 @@ fn pfadd_counts_only_the_dense_registers_that_it_changes() {
 
 #[test]
 fn a_string_counts_as_written_once_for_each_clone() {
-    let mut tester = with_bloom_filter(Level::FIVE);
+    let mut tester = with_bloom_filter(Level::NEWEST);
     for _ in 0..2 {
         tester.cache.expect_copies();
         let before = tester.cache.memory_written();
@@ -142,7 +142,7 @@ fn a_string_counts_as_written_once_for_each_clone() {
 
 #[test]
 fn a_reply_keeps_its_bytes_and_only_a_large_one_causes_a_copy() {
-    let mut tester = with_bloom_filter(Level::FIVE);
+    let mut tester = with_bloom_filter(Level::NEWEST);
     let address = |tester: &Tester| tester.cache.get(b"k").unwrap().value().as_ptr();
     for (end, causes_copy) in [("999", false), ("-1", true)] {
         let read = [RedisCommand::new(

@@ -38,7 +38,7 @@ fn keys_in_use_outlast_those_that_expire_later() {
         ("volatile-lru", (199, 1, 200)),
         ("volatile-ttl", (0, 200, 1)),
     ] {
-        let (mut tester, mut hits, mut grants) = (cache(Level::FOUR, policy), 0, 0);
+        let (mut tester, mut hits, mut grants) = (cache(Level::NEWEST, policy), 0, 0);
         let mut count = Value::Nil;
         fill(&mut tester, 1_000..1_020);
         for round in 0..200 {
@@ -58,7 +58,7 @@ fn keys_in_use_outlast_those_that_expire_later() {
 
 #[test]
 fn volatile_lru_follows_each_change_of_an_expiry() {
-    let mut tester = cache(Level::FOUR, "lru");
+    let mut tester = cache(Level::NEWEST, "lru");
     tester.check("SET a 1 EX 9 => OK\nSET b 1 => OK\nSET c 1 EX 5 => OK\nSET d 1 EX 7 => OK");
     configure(&mut tester, "policy", "volatile-lru");
     for (line, victims) in [
@@ -89,7 +89,7 @@ fn volatile_lru_follows_each_change_of_an_expiry() {
 
 #[test]
 fn volatile_lru_outlasts_the_removal_of_all_keys_at_once() {
-    let mut tester = cache(Level::FOUR, "volatile-lru");
+    let mut tester = cache(Level::NEWEST, "volatile-lru");
     configure(&mut tester, "maxmemory", "0");
     (0..5_000).for_each(|key| drop(tester.ask(&format!("SET {key} 1"))));
     tester.check("FLUSHALL => OK\nSET a 1 EX 9 => OK\nSET b 1 EX 1 => OK");

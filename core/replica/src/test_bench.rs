@@ -10,7 +10,7 @@ use bytes::Bytes;
 use flotilla_cache::Command;
 use flotilla_raft::{AppendOutcome, AppendResponse, Message, PreVoteResponse, VoteResponse};
 use flotilla_storage::{Disk, DiskError, FileInfo};
-use flotilla_types::{ClusterId, Duration, Incarnation, Index, Instant, Mutants, NodeId};
+use flotilla_types::{ClusterId, Duration, Incarnation, Index, Instant, Level, Mutants, NodeId};
 use std::sync::Arc;
 
 /// Empty at the start. Ignores writes, because the bench reports them as durable at once.
@@ -50,6 +50,8 @@ pub(super) struct TestBench {
     pub(super) peers_fast_percent: u64,
     /// Peers that answer as a second incarnation.
     pub(super) with_lost_data: Vec<NodeId>,
+    /// Whether the peers answer the leader's questions about their time and settings.
+    pub(super) peers_report: bool,
     /// While this is set, writes to the log don't become durable, and are collected here.
     pub(super) stalled_log: Option<Vec<WriteId>>,
     /// Answers, events and questions since a test last took them.
@@ -60,7 +62,10 @@ pub(super) const CLUSTER: ClusterId = ClusterId(7);
 
 impl TestBench {
     pub(super) fn new(voters: u32, change: impl FnOnce(&mut Config)) -> TestBench {
-        let mut config = Config::default();
+        let mut config = Config {
+            level: Level::NEWEST,
+            ..Config::default()
+        };
         change(&mut config);
         config.validate().expect("can work");
         let voters: Vec<NodeId> = (1..=voters).map(NodeId).collect();
@@ -86,6 +91,7 @@ impl TestBench {
             responding: voters,
             peers_fast_percent: 0,
             with_lost_data: Vec::new(),
+            peers_report: true,
             stalled_log: None,
             output: Effects::default(),
         }
@@ -137,6 +143,9 @@ impl TestBench {
                     matched: Index(append.previous.index.0 + append.entries.len() as u64),
                 },
             }),
+            Message::StatusRequest(asked) if self.peers_report => {
+                self.replica.report_of_equal_peer(&asked)?
+            }
             Message::StatusRequest(_) | Message::TimeoutNow(_) => return None,
             other => panic!("the bench has no answer to {other:?}"),
         };

@@ -1,4 +1,4 @@
-//! Real replicas at level 3, for tests that reach into one of them. Messages and writes take no time.
+//! Real replicas, for tests that reach into one of them. Messages and writes take no time.
 
 use crate::internal::Setup;
 use crate::internal::recording::digest;
@@ -95,7 +95,7 @@ impl TestCluster {
     /// Server 1 leads.
     pub(super) fn new(servers: u32) -> TestCluster {
         let mut config = Config {
-            level: Level::THREE,
+            level: Level::NEWEST,
             ..Config::default()
         };
         config.cache.capacity_bytes = 1 << 30;

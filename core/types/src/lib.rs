@@ -51,7 +51,8 @@ pub mod internal {
     pub use crate::fingerprint::StableHash;
     pub use crate::open::{Convert, Convertible, convert_all, field};
     pub use crate::pasted::cause_of_syntax_error;
-    pub use crate::release::{FormerBehavior, Release};
+    pub use crate::release::{FormerBehavior, HEADER, Release};
+    pub use crate::with_header;
 
     pub mod units {
         pub use crate::units::*;

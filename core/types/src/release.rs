@@ -6,6 +6,19 @@
 use crate::Level;
 use core::fmt;
 
+/// The first line of a scenario that has the newest level, and with it the newest release. Tests
+/// and benchmarks begin with it, unless an older level or release is their subject.
+pub const HEADER: &str = crate::with_header!();
+
+/// Puts the line [`HEADER`] before the literal text of a scenario.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! with_header {
+    ($($text:literal)?) => {
+        concat!("flotilla = 6" $(, "\n", $text)?)
+    };
+}
+
 /// Releases 0.1.0 and 0.2.0 behave as 0.3.0 does at their levels.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Release {
@@ -187,7 +200,12 @@ impl fmt::Display for Release {
 
 #[cfg(test)]
 mod tests {
-    use super::{Level, Release};
+    use super::{HEADER, Level, Release};
+
+    #[test]
+    fn the_header_has_the_newest_level() {
+        assert_eq!(HEADER, format!("flotilla = {}", Level::NEWEST));
+    }
 
     #[test]
     fn a_version_has_the_behavior_of_its_release() {

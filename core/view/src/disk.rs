@@ -228,16 +228,19 @@ pub(super) fn snapshot_index(name: &str) -> Option<(u64, u64)> {
 mod tests {
     use crate::{FileKind, NodeDetail, Session, StretchState};
     use flotilla_types::Instant;
+    use flotilla_types::internal::with_header;
 
     /// Syncs take half a second, so a write is unsynced at the crash.
-    const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nend = \"9s\"\nnodes = 1\n\
+    const SCENARIO: &str = with_header!(
+        "name = \"x\"\nend = \"9s\"\nnodes = 1\n\
         actions = [\n\
           { at = \"1s\", do = \"put\", client = 1, key = \"a\", value = \"b\" },\n\
           { at = \"6s\", do = \"put\", client = 1, key = \"a\", value = \"c\" },\n\
           { at = \"6100ms\", do = \"keep_image\", node = 1, image = \"copy\" },\n\
           { at = \"6200ms\", do = \"crash\", node = 1, keep = { first = { bytes = 5 } } },\n\
           { at = \"7s\", do = \"restart\", node = 1 },\n\
-        ]\n[disk]\nsync_latency = { constant = \"500ms\" }\n";
+        ]\n[disk]\nsync_latency = { constant = \"500ms\" }\n"
+    );
 
     fn at(session: &mut Session, ms: u64) -> NodeDetail {
         session.run_until(Instant(ms * 1_000), u64::MAX);
@@ -281,7 +284,8 @@ mod tests {
 
     #[test]
     fn the_report_of_a_superseded_server_begins_with_the_cause() {
-        let text = "flotilla = 1\nname = \"x\"\nend = \"9s\"\nnodes = 3\n\
+        let text = with_header!(
+            "name = \"x\"\nend = \"9s\"\nnodes = 3\n\
             actions = [\n\
               { at = \"1s\", do = \"write\", client = 1, keys = 5, prefix = \"k\" },\n\
               { at = \"2s\", do = \"keep_image\", node = 3, image = \"old\" },\n\
@@ -289,7 +293,8 @@ mod tests {
               { at = \"3s\", do = \"crash\", node = 3 },\n\
               { at = \"3s\", do = \"restore_image\", node = 3, image = \"old\" },\n\
               { at = \"3s\", do = \"restart\", node = 3 },\n\
-            ]\n";
+            ]\n"
+        );
         let mut session = Session::parse(text).expect("a scenario");
         session.run_until(Instant(4_000_000), u64::MAX);
         let steps = session.details(usize::MAX).swap_remove(2).recovery;
@@ -301,7 +306,8 @@ mod tests {
 
     #[test]
     fn a_damaged_file_is_marked_until_recovery_has_dealt_with_it() {
-        let text = "flotilla = 1\nname = \"x\"\nend = \"9s\"\nnodes = 3\n\
+        let text = with_header!(
+            "name = \"x\"\nend = \"9s\"\nnodes = 3\n\
             actions = [\n\
               { at = \"1s\", do = \"write\", client = 1, keys = 5, prefix = \"k\" },\n\
               { at = \"2s\", do = \"crash\", node = 1 },\n\
@@ -310,7 +316,8 @@ mod tests {
               { at = \"3s\", do = \"corrupt\", node = 1, file = \"wal-00000001.log\", offset = 90 },\n\
               { at = \"4s\", do = \"crash\", node = 1 },\n\
               { at = \"4100ms\", do = \"restart\", node = 1 },\n\
-            ]\n";
+            ]\n"
+        );
         let mut session = Session::parse(text).expect("a scenario");
         let mut damaged = |ms| {
             let files = at(&mut session, ms).disk.files.into_iter();

@@ -131,10 +131,13 @@ pub fn text_with_step(text: &str, time: u64, caption: &str) -> Result<MarkedText
 mod tests {
     use super::{check_text, complete_text, text_with_step};
     use crate::Session;
+    use flotilla_types::internal::with_header;
 
-    const CRASH: &str = "flotilla = 4\nname = \"😀 Größe\"\nend = \"2s\"\nnodes = 3\n\
+    const CRASH: &str = with_header!(
+        "name = \"😀 Größe\"\nend = \"2s\"\nnodes = 3\n\
         actions = [{ at = \"1s\", do = \"crash\", node = 1 }]\n\n\
-        # The crash\n[[steps]]\ntitle = \"Down\"\nevent = \"crashed\"\nwait = \"5ms\"\ntext = \"n1 is down.\"\n";
+        # The crash\n[[steps]]\ntitle = \"Down\"\nevent = \"crashed\"\nwait = \"5ms\"\ntext = \"n1 is down.\"\n"
+    );
 
     fn part(text: &str, from: usize, to: usize) -> String {
         String::from_utf16_lossy(&Vec::from_iter(text.encode_utf16())[from..to])

@@ -125,11 +125,11 @@ mod tests {
     use crate::causes::RunObserver;
     use flotilla_sim::internal::{Scenario, SimEvent, SimEventKind, Timeline};
     use flotilla_types::Instant;
+    use flotilla_types::internal::with_header;
     use std::collections::BTreeSet;
 
-    const SCENARIO: &str = r#"
-        flotilla = 1
-        name = "export"
+    const SCENARIO: &str = with_header!(
+        r#"name = "export"
         seed = 11
         end = "700ms"
         nodes = 3
@@ -140,7 +140,8 @@ mod tests {
         [network]
         loss_ppm = 30000
         duplication_ppm = 30000
-    "#;
+    "#
+    );
 
     fn run() -> (Timeline<RunObserver>, Vec<SimEvent>) {
         let scenario = Scenario::parse(SCENARIO).expect("well-formed");
@@ -191,7 +192,7 @@ mod tests {
 
     #[test]
     fn a_long_trace_comes_in_parts_that_fit_together() {
-        let scenario = "flotilla = 1\nname = \"x\"\nend = \"200s\"\nnodes = 5\n";
+        let scenario = with_header!("name = \"x\"\nend = \"200s\"\nnodes = 5\n");
         let scenario = Scenario::parse(scenario).expect("well-formed");
         let mut timeline = Timeline::new(scenario, RunObserver::default());
         timeline.run_until(Instant(180_000_000), u64::MAX, &mut |_, _| {});

@@ -315,6 +315,7 @@ mod tests {
     use flotilla_check::internal::failure_search::Failure;
     use flotilla_sim::RunMode;
     use flotilla_sim::internal::Scenario;
+    use flotilla_types::internal::with_header;
     use flotilla_types::{Instant, Mutants};
 
     const ONLY: Shard = Shard { index: 0, count: 1 };
@@ -427,7 +428,7 @@ mod tests {
 
     #[test]
     fn a_correct_scenario_runs_to_its_end() {
-        let text = "flotilla = 1\nname = \"x\"\nend = \"2s\"\nnodes = 3\n";
+        let text = with_header!("name = \"x\"\nend = \"2s\"\nnodes = 3\n");
         let mut run = ScenarioRun::new(text).expect("a scenario");
         let first = run.work(10);
         assert!(!first.over && first.time < first.end);

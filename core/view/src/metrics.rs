@@ -74,18 +74,20 @@ pub(super) fn text(value: Value) -> Option<String> {
 mod tests {
     use crate::{Frame, MarkerKind, NodeDetail, Session};
     use flotilla_replica::Severity;
+    use flotilla_types::internal::with_header;
     use flotilla_types::{Duration, Instant};
 
     /// Three servers, of which two crash, one after the other.
     fn shown(ms: u64) -> (Session, Frame) {
-        let text = "flotilla = 1
-            name = \"alerts\"
+        let text = with_header!(
+            "name = \"alerts\"
             end = \"9s\"
             nodes = 3
             actions = [
               { at = \"1s\", do = \"crash\", node = 1 },
               { at = \"3s\", do = \"crash\", node = 2 },
-            ]";
+            ]"
+        );
         let mut session = Session::parse(text).expect("well-formed");
         session.run_until(Instant::ZERO + Duration::millis(ms), u64::MAX);
         let frame = session.frame();

@@ -166,8 +166,9 @@ mod tests {
     use super::{RuleSearch, rule_error};
     use crate::{CAPTION_WORDS, Session};
     use flotilla_types::Instant;
+    use flotilla_types::internal::with_header;
 
-    const FILE: &str = "flotilla = 2\nname = \"x\"\nend = \"2s\"\nnodes = 3\n";
+    const FILE: &str = with_header!("name = \"x\"\nend = \"2s\"\nnodes = 3\n");
 
     #[test]
     fn the_opened_failure_tells_the_decision_at_its_step() {

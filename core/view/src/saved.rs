@@ -82,12 +82,15 @@ mod tests {
     use flotilla_sim::Expect;
     use flotilla_sim::internal::Scenario;
     use flotilla_types::Instant;
+    use flotilla_types::internal::with_header;
 
-    const CRASH: &str = "flotilla = 1\nname = \"A crash\"\nseed = 3\nend = \"4s\"\nnodes = 3\n\
+    const CRASH: &str = with_header!(
+        "name = \"A crash\"\nseed = 3\nend = \"4s\"\nnodes = 3\n\
         actions = [\n\
         { at = \"500ms\", do = \"put\", client = 1, key = \"a\", value = \"1\" },\n\
         { at = \"1s\", do = \"get\", client = 1, key = \"b\" },\n\
-        { at = \"2s\", do = \"crash\", node = 1 },\n]\n";
+        { at = \"2s\", do = \"crash\", node = 1 },\n]\n"
+    );
 
     #[test]
     fn a_saved_test_expects_what_is_true_and_passes() {

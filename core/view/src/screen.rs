@@ -354,17 +354,20 @@ mod tests {
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
     use flotilla_types::Instant;
+    use flotilla_types::internal::with_header;
     use std::sync::Arc;
 
-    const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nend = \"9s\"\nnodes = 1\n\
+    const SCENARIO: &str = with_header!(
+        "name = \"x\"\nend = \"9s\"\nnodes = 1\n\
         actions = [\n\
           { at = \"1s\", do = \"put\", client = 1, key = \"a\", value = \"b\" },\n\
-          { at = \"2s\", do = \"put\", client = 1, key = \"a\", value = \"c\" },\n\
+          { at = \"2800ms\", do = \"put\", client = 1, key = \"a\", value = \"c\" },\n\
           { at = \"3s\", do = \"kill\", node = 1 },\n\
           { at = \"4s\", do = \"crash\", node = 1 },\n\
           { at = \"5s\", do = \"wipe_disk\", node = 1 },\n\
           { at = \"6s\", do = \"restart\", node = 1 },\n\
-        ]\n";
+        ]\n"
+    );
 
     /// What is on disk as the page gets it.
     fn log(world: &mut World, ms: u64) -> (NodeView, [u64; 6], Vec<u64>) {
@@ -397,7 +400,7 @@ mod tests {
         let mut world = World::of(Arc::new(scenario));
         let (running, log_in_memory, terms) = log(&mut world, 2_900);
         assert_eq!(log_in_memory, [1, 1, 4, 1, 4, 4]);
-        // The commit index is stored with the next write.
+        // The commit index is stored with the next write, or after some idle time.
         let stored = [1, 1, 4, 1, 4, 3];
         for ms in [3_100, 4_100] {
             let (down, found, found_terms) = log(&mut world, ms);

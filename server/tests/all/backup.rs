@@ -5,6 +5,7 @@ use crate::common::{
     Connection, ask, operate, output, program, refused, stop_all, three, wait_for_keys, write,
 };
 use anyhow::{Result, ensure};
+use flotilla_types::Level;
 use std::fs;
 
 #[test]
@@ -82,8 +83,9 @@ fn a_backup_founds_a_new_cluster_that_the_former_servers_cannot_join() -> Result
 
 #[test]
 fn rescue_saves_the_one_folder_that_is_left() -> Result<()> {
-    for level in ["level=1", "level=2", "level=3"] {
-        let (mut cluster, place) = three(&["snapshot.entries=15", level])?;
+    for level in [Level::ONE, Level::TWO, Level::THREE, Level::NEWEST] {
+        let level = format!("level={level}");
+        let (mut cluster, place) = three(&["snapshot.entries=15", &level])?;
         write(&cluster, 1, "k", 20).and(wait_for_keys(&cluster, 20))?;
         let (left, file) = (cluster.folder(2), place.path().join("rescued"));
         cluster.nodes().try_for_each(|node| cluster.kill(node))?;

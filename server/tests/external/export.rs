@@ -6,6 +6,7 @@ use crate::common::{Connection, operate, output, program, refused, servers};
 use crate::import::{add_every_encoding, sources};
 use crate::programs::{Redis, note, tools};
 use anyhow::Result;
+use flotilla_types::Level;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -103,8 +104,9 @@ fn every_type_goes_to_redis_and_back() -> Result<()> {
 
 #[test]
 fn a_backup_of_each_level_is_exported_without_a_server() -> Result<()> {
-    for level in ["level=1", "level=2", "level=3"] {
-        let (mut cluster, place) = servers(1, &[level])?;
+    for level in [Level::ONE, Level::TWO, Level::THREE, Level::NEWEST] {
+        let level = format!("level={level}");
+        let (mut cluster, place) = servers(1, &[&level])?;
         let [backup, file] = ["one.backup", "dump.rdb"].map(|name| place.path().join(name));
         run_all(
             &mut Connection::to(cluster.port(1))?,

@@ -10,7 +10,8 @@ use flotilla_core::replica::{
 };
 use flotilla_core::sim::internal::{Action, Scenario, SimEventKind, TimedAction, Timeline};
 use flotilla_core::sim::{Address, ClientEvent, Latency, ReadPath, SimDisk};
-use flotilla_core::types::{ClusterId, Duration, Incarnation, Instant, Mutants, NodeId};
+use flotilla_core::types::internal::with_header;
+use flotilla_core::types::{ClusterId, Duration, Incarnation, Instant, Level, Mutants, NodeId};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -101,7 +102,7 @@ fn simulate(link: Duration, path: ReadPath) -> Seen {
 
 /// Three servers with equal links, and timeouts that allow for them.
 fn quiet_world(link: Duration) -> Scenario {
-    let text = "flotilla = 1\nname = \"reads\"\nend = \"80s\"\nnodes = 3";
+    let text = with_header!("name = \"reads\"\nend = \"80s\"\nnodes = 3");
     let mut scenario = Scenario::parse(text).expect("well-formed");
     scenario.network.latency = Latency::Constant(link);
     scenario.network.client_latency = Latency::Constant(link);
@@ -217,7 +218,10 @@ fn command(session: SessionId, number: u64, operation: Operation) -> RequestBody
 impl Cluster {
     fn new() -> Cluster {
         let voters: Vec<NodeId> = (1..=SERVERS).map(NodeId).collect();
-        let config = Arc::new(Config::default());
+        let config = Arc::new(Config {
+            level: Level::NEWEST,
+            ..Config::default()
+        });
         let mut cluster = Cluster {
             servers: Vec::new(),
             now: Instant::ZERO,

@@ -2,6 +2,7 @@
 //! the page's WebAssembly has been built.
 
 use flotilla_core::sim::internal::Scenario;
+use flotilla_core::types::internal::HEADER;
 use flotilla_core::types::{Duration, Instant};
 use flotilla_core::view::Session;
 use std::path::Path;
@@ -52,7 +53,7 @@ fn scenario(seconds: u64) -> String {
     };
     let actions: Vec<String> = (1..=4).map(client).collect();
     format!(
-        "flotilla = 1\nname = \"bench\"\nend = \"{seconds}s\"\nnodes = 3\nactions = [{}]\n[clients]\ncount = 4\n",
+        "{HEADER}\nname = \"bench\"\nend = \"{seconds}s\"\nnodes = 3\nactions = [{}]\n[clients]\ncount = 4\n",
         actions.join(", ")
     )
 }

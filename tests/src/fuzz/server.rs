@@ -10,7 +10,7 @@ use flotilla_core::cache::{
 };
 use flotilla_core::redis::{Value, execute};
 use flotilla_core::sim::Payload;
-use flotilla_core::types::{CalendarTime, ClusterId, Index, NodeId};
+use flotilla_core::types::{CalendarTime, ClusterId, Index, Level, NodeId};
 
 type Command = Vec<Bytes>;
 
@@ -37,10 +37,9 @@ pub fn resp(bytes: &[u8]) {
 /// Each gets one whole reply, and the cache stays valid.
 fn run(commands: &[Command]) {
     let mut cache = Cache::new(Config::default());
-    cache.apply(
-        Index(1),
-        &Founding::new(1, CalendarTime(1 << 50), &Config::default()).stamped(),
-    );
+    let mut founding = Founding::new(1, CalendarTime(1 << 50), &Config::default());
+    founding.level = Level::NEWEST;
+    cache.apply(Index(1), &founding.stamped());
     cache.apply(
         Index(2),
         &StampedCommand::without_stamp(cache::Command::OpenSession),

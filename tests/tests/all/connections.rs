@@ -11,7 +11,7 @@ use flotilla_core::replica::Config;
 use flotilla_core::replica::internal::Event;
 use flotilla_core::sim::internal::{Scenario, SimEventKind};
 use flotilla_core::sim::{ClosedBy, Place, Traffic, World};
-use flotilla_core::types::internal::Release;
+use flotilla_core::types::internal::HEADER;
 use flotilla_core::types::{Duration, Instant, Level, NodeId};
 use std::sync::Arc;
 
@@ -47,14 +47,13 @@ fn run_with(actions: &[String], change: impl Fn(&mut Config)) -> Run {
 
 fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
     let text = format!(
-        "flotilla = 3\nname = 'n'\nend = '9s'\nnodes = 3\nclients.count = 3
+        "{HEADER}\nname = 'n'\nend = '9s'\nnodes = 3\nclients.count = 3
         network = {{ latency = '1ms', client_latency = '1ms' }}\ndisk.sync_latency = '2ms'
         actions = [{{ at = '500ms', do = 'transfer_leadership', to = 1 }}, {}]",
         actions.concat()
     );
     let mut scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
     scenario.server = Config::for_servers();
-    scenario.release = Release::NEWEST;
     change(&mut scenario);
     let (end, mut world) = (scenario.end, World::of(Arc::new(scenario)));
     let (mut traffic, mut operations, mut snapshots) = (Vec::new(), 0, 0);

@@ -9,7 +9,7 @@ use flotilla_core::replica::{
     ClientId, Config, DiskQueue, Effects, Input, Member, Replica, Request, RequestBody, Write,
 };
 use flotilla_core::sim::SimDisk;
-use flotilla_core::types::{ClusterId, Incarnation, Instant, Mutants, NodeId};
+use flotilla_core::types::{ClusterId, Incarnation, Instant, Level, Mutants, NodeId};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -157,7 +157,10 @@ impl Server {
 
 #[test]
 fn a_million_writes_need_no_more_disk_than_the_configuration_says() {
-    let config = Arc::new(Config::default());
+    let config = Arc::new(Config {
+        level: Level::NEWEST,
+        ..Config::default()
+    });
     let bound = bound(&config);
     let mut server = Server::new(&config);
     let now = server.replica.deadline().expect("a leader has heartbeats");

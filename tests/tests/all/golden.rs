@@ -12,7 +12,7 @@ use flotilla_core::sim::{
     Address, ConnectionEvent, Expect, LossReason, MessageId, MessageKind, Place, Traffic, World,
 };
 use flotilla_core::storage::DiskError;
-use flotilla_core::types::internal::Release;
+use flotilla_core::types::internal::{Release, with_header};
 use flotilla_core::types::{ClusterId, Duration, Index, Instant, Level, NodeId, Position, Term};
 use flotilla_core::view::internal::explain;
 use flotilla_core::view::{CAPTION_WORDS, Explanation, Session};
@@ -73,9 +73,11 @@ fn every_scenario_runs_as_recorded_and_does_what_it_expects() {
 
 /// A session explains the actions of connections, which have no simulated event.
 fn of_connections() -> [Explanation; 2] {
-    let text = "flotilla = 3\nname = 'n'\nend = '1s'\nnodes = 1\nactions = [
+    let text = with_header!(
+        "name = 'n'\nend = '1s'\nnodes = 1\nactions = [
         { at = '1ms', do = 'send', client = 1, lines = ['MULTI'] },
-        { at = '2ms', do = 'run_application', client = 1, application = 'jobs', duration = '1s' }]";
+        { at = '2ms', do = 'run_application', client = 1, application = 'jobs', duration = '1s' }]"
+    );
     let mut session = Session::parse(text).expect("a scenario");
     session.run_until(Instant(3_000), u64::MAX);
     let events = session.frame().events;

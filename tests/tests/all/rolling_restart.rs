@@ -4,7 +4,8 @@ use flotilla_core::raft::quorum::majority;
 use flotilla_core::replica::{PeerReport, Readiness};
 use flotilla_core::sim::internal::{Action, Scenario, Timeline};
 use flotilla_core::sim::{Node, World};
-use flotilla_core::types::{Duration, Instant, Level, NodeId, Rng};
+use flotilla_core::types::internal::HEADER;
+use flotilla_core::types::{Duration, Instant, NodeId, Rng};
 
 /// How often the operator looks.
 const POLL: Duration = Duration::millis(5);
@@ -23,9 +24,8 @@ struct Operator {
 impl Operator {
     /// Small appends make a server take long to catch up.
     fn new(seed: u64, nodes: u32) -> Operator {
-        let level = Level::NEWEST.number();
         let text = format!(
-            r#"flotilla = {level}
+            r#"{HEADER}
             name = "rolling restart"
             seed = {seed}
             end = "600s"

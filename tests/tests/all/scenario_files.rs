@@ -10,6 +10,8 @@ use std::fs;
 use std::path::Path;
 use toml::de::{DeTable, DeValue};
 
+const NEWEST: u8 = Level::NEWEST.number();
+
 /// `rest` begins in line 5. A row stands for a list with that action.
 fn text(level: u8, rest: &str) -> String {
     let head = format!("flotilla = {level}\nname = 'x'\nend = '2s'\nnodes = 3\n");
@@ -23,14 +25,14 @@ fn open(text: &str) -> ScenarioFile {
     ScenarioFile::parse(text).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// The one warning of each case at level 4, which is the same at level 5 or becomes an error there.
+/// Lists the one warning of each case at level 4. At the newest level, it is the same or an error.
 fn warnings(cases: &[&str], becomes_error: bool) -> String {
     let one = |case: &&str| {
         let old = open(&text(4, case));
         let [warning] = old.warnings() else {
             panic!("{case}: {:?}", old.warnings())
         };
-        let new = check_text(&text(5, case));
+        let new = check_text(&text(NEWEST, case));
         assert_eq!(new.error.is_some(), becomes_error, "{case}");
         let marked = new.error.as_ref().or(new.warnings.first()).expect(case);
         assert_eq!(
@@ -119,7 +121,7 @@ fn a_table_for_another_policy_gets_no_warning_if_a_client_may_change_the_policy(
         ("SET config 1", 1),
     ] {
         let action = format!("{{ do = 'send', client = 1, lines = ['{line}'] }}");
-        let file = text(Level::NEWEST.number(), &action) + "\nmodel.candidates = 9";
+        let file = text(NEWEST, &action) + "\nmodel.candidates = 9";
         assert_eq!(open(&file).warnings().len(), warnings, "{line}");
     }
 }
@@ -157,13 +159,13 @@ fn units_and_other_names_mean_the_same_as_plain_values() {
         ),
     ] {
         assert_eq!(
-            open(&text(5, typed)).scenario,
-            open(&text(5, plain)).scenario
+            open(&text(NEWEST, typed)).scenario,
+            open(&text(NEWEST, plain)).scenario
         );
     }
     let link =
         "{ do = 'set_link', loss = '5%', bandwidth = '8Mbps', delay = '1ms', to = 2, from = 1 }";
-    let written = open(&text(5, link)).scenario.to_toml();
+    let written = open(&text(NEWEST, link)).scenario.to_toml();
     let row = r#"from = 1, to = 2, latency = "1ms", bandwidth = "8 Mbit/s", loss_ppm = 50000"#;
     assert!(written.contains(row), "{written}");
     for (doubtful, says) in [
@@ -177,7 +179,7 @@ fn units_and_other_names_mean_the_same_as_plain_values() {
         ),
         (&link.replace("to =", "loss_ppm = 1, to ="), "set the same"),
     ] {
-        let error = ScenarioFile::parse(&text(5, doubtful)).expect_err(doubtful);
+        let error = ScenarioFile::parse(&text(NEWEST, doubtful)).expect_err(doubtful);
         assert!(error.to_string().contains(says), "{error}");
     }
 }

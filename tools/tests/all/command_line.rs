@@ -1,5 +1,6 @@
 //! What all commands share: help, warnings, and how they print text from a file.
 
+use flotilla_core::types::internal::with_header;
 use std::fs;
 use std::process::Command;
 
@@ -22,7 +23,7 @@ const READ: &str =
 
 #[test]
 fn text_from_a_file_neither_begins_a_line_nor_controls_the_terminal() {
-    let scenario = "flotilla = 1\nname = TEXT\nabout = TEXT\nseed = 1\nnodes = 1\nend = '1ms'";
+    let scenario = with_header!("name = TEXT\nabout = TEXT\nseed = 1\nnodes = 1\nend = '1ms'");
     for (line, text) in [
         ("run a.toml", scenario),
         ("run a.toml", &format!("{scenario}\nTEXT = 1")),

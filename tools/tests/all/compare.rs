@@ -1,6 +1,7 @@
 //! `compare` prints a comparison of a scenario, or of a recording's incident.
 
 use expect_test::expect;
+use flotilla_core::types::internal::with_header;
 use std::path::Path;
 use std::process::Command;
 
@@ -153,7 +154,7 @@ fn another_file_can_be_b_and_an_idle_change_is_named() {
 fn what_never_happens_in_the_file_of_b_is_named() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let [a, b] = ["a.toml", "b.toml"].map(|name| folder.path().join(name).display().to_string());
-    let head = "flotilla = 5\nname = 'x'\nend = '1ms'\nnodes = 1\n";
+    let head = with_header!("name = 'x'\nend = '1ms'\nnodes = 1\n");
     let actions =
         "actions = [{ at = '2ms', do = 'heal' }, { at = '500us', do = 'restart', node = 1 }]";
     std::fs::write(&a, head).expect("writable");

@@ -1,9 +1,11 @@
 //! The tools that open a scenario name what never happens in it.
 
 use expect_test::expect;
+use flotilla_core::types::internal::with_header;
 use std::process::Command;
 
-const FILE: &str = "flotilla = 5\nname = 'x'\nend = '2s'\nnodes = 3\nactions = [
+const FILE: &str = with_header!(
+    "name = 'x'\nend = '2s'\nnodes = 3\nactions = [
     { at = '3s', do = 'heal' },
     { at = '1s', do = 'crash', node = 1 },
     { at = '1s', do = 'crash', node = 1 },
@@ -11,7 +13,8 @@ const FILE: &str = "flotilla = 5\nname = 'x'\nend = '2s'\nnodes = 3\nactions = [
     { at = '1s', do = 'send', client = 1, node = 3, lines = ['PING'] },
     { at = '2s', do = 'isolate', node = 2 },
     { at = '2s', do = 'isolate', node = 3 },
-]\n";
+]\n"
+);
 
 /// The standard error of a command that succeeds.
 fn warnings(command: &str, text: &str) -> String {

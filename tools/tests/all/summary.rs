@@ -6,6 +6,7 @@ use flotilla_core::replica::recording::{decode, encode, frame, frame_at, header}
 use flotilla_core::sim::internal::SimEventKind;
 use flotilla_core::sim::{ClientEvent, Recording, World};
 use flotilla_core::types::Instant;
+use flotilla_core::types::internal::with_header;
 use flotilla_core::view::{Session, SettingChange};
 use std::fs;
 use std::path::Path;
@@ -36,14 +37,14 @@ fn summary(file: &Path, options: &[&str]) -> String {
 #[test]
 fn errors_are_printed_with_their_first_commands_and_a_value_with_its_place() {
     let scenario = tempfile::NamedTempFile::new().expect("a temporary file");
-    let text = r#"
-        flotilla = 2
-        name = "a"
+    let text = with_header!(
+        r#"name = "a"
         seed = 1
         nodes = 3
         end = "2s"
         actions = [{ at = "1s", do = "send", client = 1, lines = ["RPUSH mail job:1", "INCR mail"] }]
-    "#;
+    "#
+    );
     fs::write(&scenario, text).expect("writable");
     expect![[r#"
         1 command failed in these 2 seconds
@@ -185,7 +186,7 @@ fn a_closed_pipe_does_not_change_the_exit_code() {
     let scenario = tempfile::NamedTempFile::new().expect("a temporary file");
     fs::write(
         &scenario,
-        "flotilla = 2\nname = \"a\"\nseed = 1\nnodes = 3\nend = \"1s\"\n",
+        with_header!("name = \"a\"\nseed = 1\nnodes = 3\nend = \"1s\"\n"),
     )
     .expect("writable");
     for (command, file, code) in [

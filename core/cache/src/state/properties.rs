@@ -192,7 +192,7 @@ proptest! {
     #[test]
     fn answers_equal_those_of_the_naive_cache(commands in stamped(true), policy in policy()) {
         let config = config(1 << 20, policy);
-        let (mut cache, mut naive) = (Cache::new(config.clone()), NaiveCache::new(config));
+        let (mut cache, mut naive) = (Cache::at_newest_level(config.clone()), NaiveCache::new(config));
         let mut executed = BTreeSet::new();
         for (stamped, index) in commands.iter().zip(1..) {
             let applied = cache.apply(Index(index), stamped);
@@ -214,7 +214,7 @@ proptest! {
         commands in stamped(true), policy in policy(), capacity in 40..120u64,
     ) {
         let config = config(capacity, policy);
-        let (mut cache, mut naive) = (Cache::new(config.clone()), NaiveCache::new(config));
+        let (mut cache, mut naive) = (Cache::at_newest_level(config.clone()), NaiveCache::new(config));
         for (stamped, index) in commands.iter().zip(1..) {
             let applied = cache.apply(Index(index), stamped);
             cache.check_invariants();
@@ -234,7 +234,7 @@ proptest! {
         commands in stamped(false), policy in policy(), capacity in 40..120u64,
         operations in prop::collection::vec(single(), 1..6),
     ) {
-        let mut cache = Cache::new(config(capacity, policy));
+        let mut cache = Cache::at_newest_level(config(capacity, policy));
         for (stamped, index) in commands.iter().zip(1..) {
             cache.apply(Index(index), stamped);
         }
@@ -274,41 +274,52 @@ proptest! {
         commands in stamped(true), policy in policy(), other in policy(), at in 0..70usize,
         chosen in prop::collection::vec(1..20u64, 0..4),
     ) {
-        let config = config(90, policy);
-        let (mut straight, mut restarted) = (Cache::new(config.clone()), Cache::new(config.clone()));
-        for (place, (stamped, index)) in commands.iter().zip(1..).enumerate() {
-            let mut stamped = stamped.clone();
-            if place == at {
-                let image = restarted.snapshot();
-                prop_assert_eq!(&straight.snapshot(), &image);
-                restarted = Cache::restore(config.clone(), &image).expect("just written");
-                prop_assert_eq!(&restarted.snapshot(), &image);
+        let tiny = config(90, policy);
+        // From level 2 on, a snapshot has the settings, so they must be within their ranges.
+        let valid = Config {
+            capacity_bytes: 2_048,
+            maxmemory: 600,
+            found_bytes: 65_536,
+            session_timeout: Duration::millis(10),
+            ..tiny.clone()
+        };
+        for mut straight in [Cache::new(tiny), Cache::at_newest_level(valid)] {
+            let config = straight.config.clone();
+            let mut restarted = straight.clone();
+            for (place, (stamped, index)) in commands.iter().zip(1..).enumerate() {
+                let mut stamped = stamped.clone();
+                if place == at {
+                    let image = restarted.snapshot();
+                    prop_assert_eq!(&straight.snapshot(), &image);
+                    restarted = Cache::restore(config.clone(), &image).expect("just written");
+                    prop_assert_eq!(&restarted.snapshot(), &image);
+                }
+                if place == at + 3 {
+                    let chosen = chosen.iter().filter_map(|entry| {
+                        let entry = EntryId(*entry);
+                        let cached = straight.get(straight.key_of(entry)?)?;
+                        Some(Victim { entry, version: cached.version })
+                    });
+                    stamped.command = Command::Evict(chosen.collect());
+                }
+                if place == at + 5 {
+                    stamped.command = Command::Configure(Configure {
+                        policy: Some(other),
+                        capacity: Some(1_024),
+                    });
+                }
+                let answers = (
+                    straight.apply(Index(index), &stamped),
+                    restarted.apply(Index(index), &stamped),
+                );
+                prop_assert_eq!(&answers.0, &answers.1);
+                if let (Command::Evict(chosen), Answer::Evicted { entries }) = (&stamped.command, &answers.0.answer) {
+                    prop_assert!(*entries <= chosen.len() as u64);
+                }
+                straight.check_invariants();
+                prop_assert_eq!(straight.digest(), restarted.digest());
             }
-            if place == at + 3 {
-                let chosen = chosen.iter().filter_map(|entry| {
-                    let entry = EntryId(*entry);
-                    let cached = straight.get(straight.key_of(entry)?)?;
-                    Some(Victim { entry, version: cached.version })
-                });
-                stamped.command = Command::Evict(chosen.collect());
-            }
-            if place == at + 5 {
-                stamped.command = Command::Configure(Configure {
-                    policy: Some(other),
-                    capacity: Some(1_024),
-                });
-            }
-            let answers = (
-                straight.apply(Index(index), &stamped),
-                restarted.apply(Index(index), &stamped),
-            );
-            prop_assert_eq!(&answers.0, &answers.1);
-            if let (Command::Evict(chosen), Answer::Evicted { entries }) = (&stamped.command, &answers.0.answer) {
-                prop_assert!(*entries <= chosen.len() as u64);
-            }
-            straight.check_invariants();
-            prop_assert_eq!(straight.digest(), restarted.digest());
+            prop_assert_eq!(straight.snapshot(), restarted.snapshot());
         }
-        prop_assert_eq!(straight.snapshot(), restarted.snapshot());
     }
 }

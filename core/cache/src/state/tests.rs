@@ -47,7 +47,7 @@ fn text(text: &str) -> Bytes {
 }
 
 fn run(config: Config, commands: &[Command]) -> (Cache, Vec<Answer>) {
-    let mut cache = Cache::new(config);
+    let mut cache = Cache::at_newest_level(config);
     let answers = commands
         .iter()
         .zip(1..)
@@ -169,7 +169,7 @@ fn a_key_written_after_its_expiry_gets_a_new_entry_id() {
         let ttl = Some(TimeToLive(10));
         apply(1, sequence, sequence, Operation::Put { key, value, ttl })
     };
-    let mut cache = Cache::new(config);
+    let mut cache = Cache::at_newest_level(config);
     let at = |time, command: &Command| StampedCommand {
         time: LogTime(time),
         reads: Vec::new(),
@@ -253,7 +253,7 @@ proptest! {
         commands in prop::collection::vec(command(), 0..80), answers in 1..4u64,
     ) {
         let config = Config { answers, sessions: 3, ..Config::default() };
-        let mut cache = Cache::new(config);
+        let mut cache = Cache::at_newest_level(config);
         let mut applied = BTreeSet::new();
         let mut keys: BTreeMap<Bytes, Bytes> = BTreeMap::new();
         for (command, index) in commands.iter().zip(1..) {
@@ -291,8 +291,8 @@ proptest! {
         commands in prop::collection::vec(command(), 0..60), at in 0..60usize,
     ) {
         let config = Config { answers: 2, sessions: 3, ..Config::default() };
-        let mut straight = Cache::new(config.clone());
-        let mut restarted = Cache::new(config.clone());
+        let mut straight = Cache::at_newest_level(config.clone());
+        let mut restarted = Cache::at_newest_level(config.clone());
         for (place, (command, index)) in commands.iter().zip(1..).enumerate() {
             if place == at {
                 let image = restarted.snapshot();

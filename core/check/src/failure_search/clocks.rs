@@ -43,7 +43,7 @@ mod tests {
     use super::Clocks;
     use flotilla_sim::World;
     use flotilla_sim::internal::{Action, Scenario, TimedAction};
-    use flotilla_types::{Duration, Instant, NodeId};
+    use flotilla_types::{Duration, Instant, Level, NodeId};
     use std::sync::Arc;
 
     #[test]
@@ -55,6 +55,7 @@ mod tests {
             back: None,
         };
         let mut scenario = Scenario::new("jump", 1, 3);
+        scenario.server.level = Level::NEWEST;
         scenario.end = Instant(2_000_000);
         scenario.actions = vec![TimedAction { at, action }];
         let (mut world, mut clocks) = (World::of(Arc::new(scenario)), Clocks::default());

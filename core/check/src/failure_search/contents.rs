@@ -204,16 +204,18 @@ mod tests {
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
     use flotilla_types::Instant;
+    use flotilla_types::internal::with_header;
     use std::sync::Arc;
 
-    const APPENDS: &str = "flotilla = 1
-        name = \"appends\"
+    const APPENDS: &str = with_header!(
+        "name = \"appends\"
         end = \"4s\"
         nodes = 3
         actions = [
             { at = \"1s\", do = \"put\", client = 1, key = \"a\", value = \"123456789012345\" },
             { at = \"2s\", do = \"append\", client = 1, key = \"a\", value = \"6789012345\" },
-        ]";
+        ]"
+    );
 
     /// What differs first if the naive cache expects this configuration.
     fn difference(change: impl Fn(&mut Scenario)) -> Option<String> {

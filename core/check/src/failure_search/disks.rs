@@ -120,18 +120,20 @@ mod tests {
     use crate::Checker;
     use flotilla_sim::World;
     use flotilla_sim::internal::{Action, Scenario, TimedAction};
+    use flotilla_types::internal::with_header;
     use flotilla_types::{Instant, NodeId};
     use std::sync::Arc;
 
-    const SNAPSHOTS: &str = "flotilla = 1
-        name = \"snapshots\"
+    const SNAPSHOTS: &str = with_header!(
+        "name = \"snapshots\"
         end = \"5s\"
         nodes = 3
         actions = [
             { at = \"1s\", do = \"write\", client = 1, keys = 60, prefix = \"k\" },
             { at = \"4s\", do = \"take_snapshot\", node = 1 },
         ]
-        snapshot = { entries = 20 }";
+        snapshot = { entries = 20 }"
+    );
 
     /// What server 1 would lack if a bit of this file is flipped, and the snapshots that it keeps.
     fn lacks(segment_bytes: u64, damaged: Option<&str>) -> (Option<String>, Vec<String>) {

@@ -301,14 +301,16 @@ mod tests {
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
     use flotilla_types::Instant;
+    use flotilla_types::internal::with_header;
     use std::sync::Arc;
 
-    const WRITES: &str = "flotilla = 1
-        name = \"writes\"
+    const WRITES: &str = with_header!(
+        "name = \"writes\"
         end = \"5s\"
         nodes = 3
         actions = [{ at = \"3s\", do = \"write\", client = 1, keys = 5, prefix = \"k\" }]
-        clients = { deadline = \"2s\", keep_alive = \"1s\" }";
+        clients = { deadline = \"2s\", keep_alive = \"1s\" }"
+    );
 
     /// Who is late if `change` spoils what is known after each step.
     fn observe(change: impl Fn(&World, &mut Late)) -> Option<String> {

@@ -87,7 +87,7 @@ mod tests {
     use crate::failure_search::clocks::Clocks;
     use flotilla_sim::World;
     use flotilla_sim::internal::{Action, Scenario, TimedAction};
-    use flotilla_types::{Instant, NodeId, Term};
+    use flotilla_types::{Instant, Level, NodeId, Term};
     use std::sync::Arc;
 
     const SECOND: Instant = Instant(1_000_000);
@@ -95,6 +95,7 @@ mod tests {
     /// Which lease is worth nothing, and the leader after a second.
     fn observe(actions: Vec<Action>, gave_up: Option<(NodeId, Term)>) -> (Option<String>, World) {
         let mut scenario = Scenario::new("leases", 1, 3);
+        scenario.server.level = Level::NEWEST;
         scenario.end = Instant(2_000_000);
         let timed = |action| TimedAction { at: SECOND, action };
         scenario.actions = actions.into_iter().map(timed).collect();

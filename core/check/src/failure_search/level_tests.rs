@@ -1,11 +1,12 @@
-//! The same mistake at both levels: at level 1 a check fails or keys expire late, and at level 2 not. The last tests
-//! are for what levels 3 and 4 add.
+//! The same mistake at two levels: at level 1 a check fails or keys expire late, and at the
+//! newest level not. The last tests are for what levels 3 and 4 add.
 
 use super::run::{CheckedRun, Verdict};
 use flotilla_replica::StopError;
 use flotilla_sim::internal::{Scenario, SimEventKind};
 use flotilla_sim::{Failure, Place, Status, World};
-use flotilla_types::NodeId;
+use flotilla_types::internal::{HEADER, Release};
+use flotilla_types::{Level, NodeId};
 use std::sync::Arc;
 
 fn scenario(level: u8, actions: &str) -> Scenario {
@@ -50,6 +51,7 @@ fn other_capacity(node: u32, bytes: u32) -> String {
 
 const WRITES: &str =
     "{ at = '1s', do = 'write', client = 1, keys = 100, prefix = 'a-rather-long-key-' },";
+const NEWEST: u8 = Level::NEWEST.number();
 const RAISE: &str = "{ at = '10s', do = 'raise_level', client = 1 },";
 
 #[test]
@@ -57,7 +59,7 @@ fn another_setting_of_one_server_changes_no_result() {
     let actions = other_capacity(2, 1_024) + WRITES;
     let verdict = |level| CheckedRun::of_scenario(scenario(level, &actions), None).run_to_end();
     assert!(matches!(verdict(1), Verdict::Failed(_)));
-    assert_eq!(verdict(2), Verdict::Passed);
+    assert_eq!(verdict(NEWEST), Verdict::Passed);
 }
 
 #[test]
@@ -110,7 +112,7 @@ fn a_server_does_not_join_a_cluster_that_began_anew() {
             .is_some_and(|it| it.cache().get(b"old1").is_none())
     );
     assert!(matches!(
-        stop_of(&end(2, actions), 1),
+        stop_of(&end(NEWEST, actions), 1),
         Some(StopError::OtherFounding { .. })
     ));
 }
@@ -131,7 +133,7 @@ fn a_snapshot_does_not_replace_committed_entries() {
             .is_some_and(|it| it.cache().get(b"kept1").is_none())
     );
     assert!(matches!(
-        stop_of(&end(2, actions), 1),
+        stop_of(&end(NEWEST, actions), 1),
         Some(StopError::SnapshotConflict { .. })
     ));
 }
@@ -145,14 +147,14 @@ fn downtime_counts() {
         format!("{{ at = '2s', do = 'crash', node = {node} }}, {{ at = '28s', do = 'restart', node = {node} }},")
     }).collect::<String>();
     assert_eq!(keys(&end(1, &actions)), [Some(1); 3]);
-    assert_eq!(keys(&end(2, &actions)), [Some(0); 3]);
+    assert_eq!(keys(&end(NEWEST, &actions)), [Some(0); 3]);
 }
 
 #[test]
 fn one_clock_that_is_ahead_expires_nothing_even_on_the_leader() {
     let actions = "{ at = '1s', do = 'put', client = 1, key = 'token', value = '1', ttl = '60s' },
         { at = '2s', do = 'set_calendar', node = 2, ahead = '60min' }, { at = '3s', do = 'transfer_leadership', to = 2 },";
-    assert_eq!(keys(&end(2, actions)), [Some(1); 3]);
+    assert_eq!(keys(&end(NEWEST, actions)), [Some(1); 3]);
 }
 
 #[test]
@@ -166,7 +168,7 @@ fn lifetimes_run_down_while_log_time_is_ahead_of_the_calendar() {
         + "{ at = '5s', do = 'put', client = 1, key = 'short', value = '1', ttl = '20s' },
            { at = '5s', do = 'put', client = 1, key = 'long', value = '1', ttl = '40s' },
            { at = '6s', do = 'put_when', client = 1, key = 'by calendar', value = '1', at_time = '50s' },";
-    let world = end(2, &actions);
+    let world = end(NEWEST, &actions);
     assert_eq!(keys(&world), [Some(2); 3]);
     assert!(
         world
@@ -179,7 +181,7 @@ fn lifetimes_run_down_while_log_time_is_ahead_of_the_calendar() {
 /// Returns the world after 30 s, and whether a folder was ever too large.
 fn under_load(tables: &str, actions: &str) -> (World, bool) {
     let text = format!(
-        "flotilla = 2\nname = 'n'\nseed = 3\nend = '30s'\nnodes = 3\nactions = [{actions}
+        "{HEADER}\nname = 'n'\nseed = 3\nend = '30s'\nnodes = 3\nactions = [{actions}
         {{ at = '5s', do = 'workload', for = '20s', rate = 40, keys = 40, value_least = 200, value_most = 200, reads_percent = 0 }}]\n{tables}"
     );
     let scenario = Arc::new(Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}")));
@@ -260,7 +262,7 @@ fn a_server_keeps_the_last_write_that_it_acknowledged_against_a_majority_that_la
             {{ at = '6s', do = 'restart', node = 2 }}, {{ at = '9s', do = 'restart', node = 1 }},"
         );
         assert_eq!(keys(&quiet_end(2, &actions).0), [Some(1); 3]);
-        let (world, _) = quiet_end(3, &actions);
+        let (world, _) = quiet_end(NEWEST, &actions);
         assert!(
             matches!(
                 world.node(NodeId(1)).status(),
@@ -287,18 +289,19 @@ fn a_follower_that_was_paused_answers_by_the_present_time() {
         { at = '3s', do = 'pause', node = 2 }, { at = '4100ms', do = 'cut', from = 1, to = 2 },
         { at = '7s', do = 'heal' }, { at = '7s', do = 'resume', node = 2 },
         { at = '7050ms', do = 'redis', client = 1, command = 'PTTL k', node = 2, path = 'quorum' },";
-    let verdict = CheckedRun::of_scenario(quiet(3, actions), None).run_to_end();
+    let verdict = CheckedRun::of_scenario(quiet(NEWEST, actions), None).run_to_end();
     assert_eq!(verdict, Verdict::Passed);
 }
 
 #[test]
 fn volatile_lru_holds_where_it_is_asked_for_at_level_4() {
+    let release = Release::NEWEST;
     let policies = |level: u8, commands: &[(u32, &str)]| {
         let actions = commands.iter().zip(1..).map(|((node, command), second)| {
             format!("{{ at = '{second}s', do = 'send', client = {node}, node = {node}, lines = ['CONFIG SET {command}'] }},")
         });
         let text = format!(
-            "flotilla = {level}\nrelease = '0.5.0'\nname = 'n'\nend = '9s'\nnodes = 3\n\
+            "flotilla = {level}\nrelease = '{release}'\nname = 'n'\nend = '9s'\nnodes = 3\n\
              actions = [{}]\nclients.count = 2\ncache.policy = 'volatile-lru'",
             String::from_iter(actions)
         );

@@ -155,17 +155,19 @@ mod tests {
     use super::Messages;
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
+    use flotilla_types::internal::with_header;
     use flotilla_types::{Instant, Term};
     use std::sync::Arc;
 
-    const CUT_OFF: &str = "flotilla = 1
-        name = \"cut off\"
+    const CUT_OFF: &str = with_header!(
+        "name = \"cut off\"
         end = \"3s\"
         nodes = 3
         actions = [
             { at = \"1s\", do = \"isolate\", node = 1 },
             { at = \"2s\", do = \"heal\" },
-        ]";
+        ]"
+    );
 
     /// What is wrong if `change` spoils what is known after each step.
     fn observe(change: impl Fn(&mut Messages, Instant)) -> Option<String> {

@@ -232,14 +232,16 @@ mod tests {
     use crate::Checker;
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
+    use flotilla_types::internal::with_header;
     use flotilla_types::{Index, Instant, NodeId, Position, Term};
     use std::sync::Arc;
 
-    const WRITES: &str = "flotilla = 1
-        name = \"writes\"
+    const WRITES: &str = with_header!(
+        "name = \"writes\"
         end = \"3s\"
         nodes = 3
-        actions = [{ at = \"1s\", do = \"write\", client = 1, keys = 5, prefix = \"k\" }]";
+        actions = [{ at = \"1s\", do = \"write\", client = 1, keys = 5, prefix = \"k\" }]"
+    );
 
     #[test]
     fn servers_keep_what_they_say() {

@@ -55,18 +55,20 @@ mod tests {
     use super::Reads;
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
+    use flotilla_types::internal::with_header;
     use flotilla_types::{Index, Instant};
     use std::sync::Arc;
 
-    const READS: &str = "flotilla = 1
-        name = \"reads\"
+    const READS: &str = with_header!(
+        "name = \"reads\"
         end = \"3s\"
         nodes = 3
         actions = [
             { at = \"1s\", do = \"write\", client = 1, keys = 5, prefix = \"k\" },
             { at = \"1s\", do = \"read\", client = 2, keys = 5, prefix = \"k\" },
         ]
-        clients = { count = 2 }";
+        clients = { count = 2 }"
+    );
 
     /// Which read is outdated if so many more entries were committed before each.
     fn observe(more: u64) -> Option<String> {

@@ -164,12 +164,13 @@ mod tests {
     use flotilla_cache::{Apply, Operation, Sequence};
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
+    use flotilla_types::internal::HEADER;
     use flotilla_types::{Index, Instant};
     use std::sync::Arc;
 
     fn scenario(more: &str) -> Scenario {
         let text = format!(
-            "flotilla = 3\nname = 'n'\nend = '8s'\nnodes = 3\n{more}\nactions = [
+            "{HEADER}\nname = 'n'\nend = '8s'\nnodes = 3\n{more}\nactions = [
             {{ at = '1s', do = 'redis', client = 1, command = 'ZADD z 1 a 2 b' }},
             {{ at = '1s', do = 'redis', client = 1, command = 'XADD x 1-1 f v', database = 2 }},
             {{ at = '1s', do = 'put', client = 1, key = 'a', value = '1', ttl = '60s' }},

@@ -8,8 +8,8 @@ use flotilla_sim::internal::{Action, TimedAction};
 use flotilla_sim::internal::{Scenario, SimEventKind};
 use flotilla_sim::{ClientEvent, Operation};
 use flotilla_sim::{Endurance, FaultyRun, RunMode, World};
-use flotilla_types::{Duration, Instant, Mutants};
-use flotilla_types::{Level, Rng};
+use flotilla_types::Rng;
+use flotilla_types::{Duration, Instant, Level, Mutants};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -112,6 +112,7 @@ fn in_one_stored_run_every_test_for_an_idle_cluster_meets_a_keep_alive() {
 fn a_cluster_that_lost_half_of_its_disks_need_not_become_idle() {
     for nodes in [2, 3] {
         let mut scenario = Scenario::new("forgets", 1, nodes);
+        scenario.server.level = Level::NEWEST;
         scenario.end = Instant(20_000_000);
         scenario.expect.leader = true;
         let mut world = World::of(Arc::new(scenario.clone()));
@@ -172,6 +173,7 @@ fn a_long_run_uses_constant_memory_and_becomes_idle() {
 /// A scenario with this count actions, which differ in their keys.
 fn scenario_with(count: usize) -> Scenario {
     let mut scenario = Scenario::new("many", 1, 3);
+    scenario.server.level = Level::NEWEST;
     let put = |n: usize| TimedAction {
         at: Instant(1_000 * n as u64),
         action: Operation::Put {

@@ -14,14 +14,16 @@ use flotilla_sim::{
     Place, ReadPath, World,
 };
 use flotilla_storage::DiskError;
+use flotilla_types::internal::with_header;
 use flotilla_types::{ClusterId, Index, Instant, NodeId, Position, Term};
 use std::sync::Arc;
 
-const ONE_WRITE: &str = "flotilla = 1
-    name = \"one write\"
+const ONE_WRITE: &str = with_header!(
+    "name = \"one write\"
     end = \"3s\"
     nodes = 3
-    actions = [{ at = \"1s\", do = \"put\", client = 1, key = \"k\", value = \"v\" }]";
+    actions = [{ at = \"1s\", do = \"put\", client = 1, key = \"k\", value = \"v\" }]"
+);
 
 /// The simulation after the first step that satisfies the condition.
 fn world_when(text: &str, is_meant: impl Fn(&World, &Step) -> bool) -> World {

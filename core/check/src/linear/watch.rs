@@ -180,13 +180,14 @@ mod tests {
     use flotilla_replica::internal::Event;
     use flotilla_sim::internal::{Scenario, SimEvent, SimEventKind};
     use flotilla_sim::{ClientEvent, Operation, Place, World};
+    use flotilla_types::internal::HEADER;
     use flotilla_types::{Duration, Index, Instant, NodeId, Term};
     use std::sync::Arc;
 
     /// Three running servers with this capacity.
     fn world(capacity: u64) -> World {
         let text = format!(
-            "flotilla = 1\nname = \"small\"\nend = \"1s\"\nnodes = 3\n\
+            "{HEADER}\nname = \"small\"\nend = \"1s\"\nnodes = 3\n\
              cache = {{ capacity_bytes = {capacity} }}"
         );
         let scenario = Scenario::parse(&text).expect("well-formed");

@@ -7,7 +7,7 @@ use flotilla_cache::internal::RemovalReason;
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{Observer, Scenario, SimEventKind, Step};
 use flotilla_sim::{ClientEvent, OperationResult, Traffic, World};
-use flotilla_types::internal::Release;
+use flotilla_types::internal::{HEADER, Release};
 use std::sync::Arc;
 
 /// `change` may falsify each step before the checker sees it.
@@ -24,7 +24,7 @@ fn checked(text: &str, mut change: impl FnMut(&mut Step)) -> Checker {
 
 fn scenario(settings: &str, actions: &str) -> String {
     format!(
-        "flotilla = 3\nname = 'replies'\nseed = 11\nend = '4s'\nnodes = 3\nclients = {{ count = 2 }}
+        "{HEADER}\nname = 'replies'\nseed = 11\nend = '4s'\nnodes = 3\nclients = {{ count = 2 }}
         {settings}\nactions = [{actions}]"
     )
 }

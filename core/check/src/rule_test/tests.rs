@@ -6,6 +6,7 @@ use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{Observer, Scenario, SimEventKind};
 use flotilla_sim::{FaultyRun, RuleRun, RunMode, World};
 use flotilla_types::RuleKind;
+use flotilla_types::internal::with_header;
 use std::sync::Arc;
 
 /// The page tries 1,000 runs. Every wrong rule here fails within far fewer.
@@ -99,7 +100,7 @@ const BLOCKING: [(&str, &str); 7] = [
 ];
 
 fn with_rules(rules: &[(&str, &str)]) -> Scenario {
-    let mut file = "flotilla = 2\nname = \"x\"\nend = \"1s\"\nnodes = 3\n[rules]\n".to_string();
+    let mut file = with_header!("name = \"x\"\nend = \"1s\"\nnodes = 3\n[rules]\n").to_string();
     for (kind, text) in rules {
         let text = PARTS.iter().fold(text.to_string(), |text, (part, words)| {
             text.replace(part, words)

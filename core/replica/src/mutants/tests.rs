@@ -7,7 +7,7 @@ use flotilla_cache::{
     Answer, Apply, Command, Found, Operation, Query, RedisCommand, Sequence, SessionId,
 };
 use flotilla_redis::split_line;
-use flotilla_types::{CalendarTime, Duration, KnownBug, Level, Mutants};
+use flotilla_types::{CalendarTime, Duration, KnownBug, Mutants};
 
 struct Server {
     bench: TestBench,
@@ -16,7 +16,7 @@ struct Server {
 
 impl Server {
     fn new(bug: Option<KnownBug>) -> Server {
-        let mut bench = TestBench::new(1, |config| config.level = Level::NEWEST);
+        let mut bench = TestBench::new(1, |_| {});
         let names = Vec::from_iter(bug.map(|bug| bug.name().into()));
         bench.replica.shared.member.mutants = Mutants::named(&names).expect("it is known");
         bench.step(Input::Calendar(CalendarTime(1)));

@@ -2,7 +2,7 @@ use crate::internal::Input;
 use crate::test_bench::TestBench;
 use crate::{ClientId, Consistency, Outcome, Request, RequestBody, Response};
 use flotilla_cache::{Answer, Apply, Command, Operation, Query, Sequence, SessionId};
-use flotilla_types::{CalendarTime, Duration, Level};
+use flotilla_types::{CalendarTime, Duration};
 
 /// One request for each size, numbered from 0. Returns those that have a final answer after a second, in that order.
 fn answered(bench: &mut TestBench, sizes: &[usize]) -> Vec<u64> {
@@ -43,10 +43,10 @@ fn a_small_write_overtakes_a_large_one_that_waits_for_another() {
     assert_eq!(order(&[10, 10_000, 10]), [0, 1]);
 }
 
-/// The followers of the bench never tell the time.
 #[test]
 fn a_leader_that_does_not_know_the_time_holds_a_bounded_number_of_bytes() {
-    let mut bench = TestBench::new(3, |config| config.level = Level::NEWEST);
+    let mut bench = TestBench::new(3, |_| {});
+    bench.peers_report = false;
     bench.step(Input::Calendar(CalendarTime(1)));
     assert_eq!(answered(&mut bench, &[16 << 20; 5]), [3, 4]);
 }

@@ -35,7 +35,7 @@ fn snapshots_taken(bench: &TestBench) -> usize {
 
 #[test]
 fn snapshots_wait_for_a_stalled_log_and_go_on_after_it() {
-    let mut bench = leader_with_stalled_log(Level::THREE, Release::NEWEST);
+    let mut bench = leader_with_stalled_log(Level::NEWEST, Release::NEWEST);
     assert_eq!(snapshots_taken(&bench), 2);
     for write in bench.stalled_log.take().expect("it is stalled") {
         bench.step(Input::Durable(write));

@@ -74,3 +74,23 @@ impl Replica {
         }
     }
 }
+
+#[cfg(test)]
+impl Replica {
+    /// Answers this leader's question as a member would that has its settings and no calendar.
+    pub(crate) fn report_of_equal_peer(&self, status: &flotilla_raft::Status) -> Option<Message> {
+        let question = Question::decode(&status.content)?;
+        let answer = Answer {
+            asked: question.asked,
+            highest_level: question.level.unwrap_or(Level::TWO),
+            calendar: None,
+            settings: super::marked(self.level(), self.started_with()),
+        };
+        let report = Report {
+            digest: None,
+            answer: Some(answer),
+            reads: Vec::new(),
+        };
+        Some(Message::StatusResponse(encode(status.term, &report)))
+    }
+}

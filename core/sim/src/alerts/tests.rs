@@ -3,12 +3,13 @@
 use crate::internal::{Action, Cause, Scenario, SimEventKind, Step, TimedAction};
 use crate::{Node, Place, World};
 use flotilla_replica::internal::{AlertKey, AlertKind};
+use flotilla_types::internal::{HEADER, Release};
 use flotilla_types::{Duration, Instant, NodeId, Rng};
 use std::sync::Arc;
 
 fn world(actions: &str, settings: &str) -> World {
     let text = format!(
-        "flotilla = 1
+        "{HEADER}
         name = \"alerts\"
         end = \"20s\"
         nodes = 3
@@ -216,7 +217,7 @@ fn an_alert_has_its_duration() {
 /// What is raised at the end, like `n1 wall-clock-differs n2`.
 fn raised_after(seconds: u64, head: &str, actions: &str, tables: &str) -> Vec<String> {
     let text =
-        format!("flotilla = 3\nname = 'x'\nend = '30s'\n{head}\nactions = [{actions}]\n{tables}");
+        format!("{HEADER}\nname = 'x'\nend = '30s'\n{head}\nactions = [{actions}]\n{tables}");
     let mut world = World::of(Arc::new(
         Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}")),
     ));
@@ -229,13 +230,13 @@ fn raised_after(seconds: u64, head: &str, actions: &str, tables: &str) -> Vec<St
     world.nodes().iter().flat_map(of_node).collect()
 }
 
-const NEW: &str = "release = '0.5.0'\nnodes = 3";
+const NEW: &str = "nodes = 3";
 
 #[test]
 fn the_leader_reports_a_wrong_calendar_until_it_is_right() {
     let actions = "{ at = '1s', do = 'transfer_leadership', to = 1 },
         { at = '2s', do = 'set_calendar', node = 2, ahead = '60s' }, { at = '6s', do = 'set_calendar', node = 2 }";
-    for head in [NEW, "nodes = 3"] {
+    for head in [NEW, "release = '0.3.0'\nnodes = 3"] {
         assert_eq!(
             raised_after(5, head, actions, ""),
             ["n1 wall-clock-differs n2"]
@@ -255,7 +256,7 @@ fn a_server_that_was_down_during_its_removal_learns_of_it_from_the_others() {
 #[test]
 fn a_list_for_the_bootstrap_that_lacks_a_member_is_reported_by_all() {
     let actions = "{ at = '1s', do = 'change_membership', voters = [1, 2] }";
-    let head = "release = '0.5.0'\nnodes = 2\nvoters = 1";
+    let head = "nodes = 2\nvoters = 1";
     assert_eq!(raised_after(4, head, actions, ""), [""; 0]);
     let raised = raised_after(4, &format!("{head}\nbootstrap = true"), actions, "");
     assert_eq!(raised, ["n1 bootstrap-unsafe n1", "n2 bootstrap-unsafe n1"]);
@@ -318,9 +319,9 @@ fn wipe(world: &mut World, node: NodeId) -> Vec<Step> {
     run(world, until)
 }
 
-fn of_release(release: &str, nodes: u32) -> World {
-    let text =
-        format!("flotilla = 3\nrelease = '{release}'\nname = 'x'\nend = '20s'\nnodes = {nodes}");
+fn of_release(release: Release, nodes: u32) -> World {
+    let level = release.highest_level();
+    let text = format!("flotilla = {level}\nname = 'x'\nend = '20s'\nnodes = {nodes}");
     let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
     run(&mut world, 1_000);
     world
@@ -344,7 +345,7 @@ fn claims_no_leader_is_possible(steps: &[Step]) -> [bool; 2] {
 
 #[test]
 fn a_wiped_server_does_not_take_a_restored_vote_for_one_on_hold() {
-    for (release, is_claimed) in [("0.3.0", true), ("0.5.0", false)] {
+    for (release, is_claimed) in [(Release::V0_3, true), (Release::NEWEST, false)] {
         let mut world = of_release(release, 3);
         wipe(&mut world, NodeId(3));
         act(
@@ -366,7 +367,7 @@ fn a_wiped_server_does_not_take_a_restored_vote_for_one_on_hold() {
 
 #[test]
 fn nor_does_a_server_that_missed_the_restorations_and_cannot_reach_the_leader() {
-    for (release, is_claimed) in [("0.3.0", true), ("0.5.0", false)] {
+    for (release, is_claimed) in [(Release::V0_3, true), (Release::NEWEST, false)] {
         let mut world = of_release(release, 5);
         let leader = leader(&world);
         let others: Vec<NodeId> = (1..=5).map(NodeId).filter(|it| *it != leader).collect();
@@ -392,7 +393,7 @@ fn nor_does_a_server_that_missed_the_restorations_and_cannot_reach_the_leader() 
 
 #[test]
 fn the_last_server_with_data_says_that_no_leader_can_be_elected() {
-    let mut world = of_release("0.5.0", 3);
+    let mut world = of_release(Release::NEWEST, 3);
     act(&mut world, Action::crash(NodeId(3)));
     wipe(&mut world, NodeId(2));
     wipe(&mut world, NodeId(3));
@@ -402,9 +403,6 @@ fn the_last_server_with_data_says_that_no_leader_can_be_elected() {
 #[test]
 fn a_leader_that_reports_no_health_excuses_waiting_writes_for_a_minute() {
     let mut world = world("", "");
-    let mut scenario = Scenario::clone(world.current_scenario());
-    scenario.release = flotilla_types::internal::Release::NEWEST;
-    world = World::of(Arc::new(scenario));
     run(&mut world, 1_000);
     let leader = leader(&world);
     let follower = world

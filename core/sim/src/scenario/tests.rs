@@ -6,17 +6,19 @@ use super::{
 use crate::{Capacity, Latency, MessageId};
 use expect_test::{Expect as Golden, expect};
 use flotilla_replica::ClientId;
+use flotilla_types::internal::with_header;
 use flotilla_types::{ConfigError, Duration, Instant, NodeId, Setting, SettingKind, SmallMap};
 use proptest::prelude::*;
 
 mod requests;
 
-const MINIMAL: &str = "flotilla = 1
-name = \"Minimal\"
+const MINIMAL: &str = with_header!(
+    "name = \"Minimal\"
 seed = 7
 end = \"20s\"
 nodes = 3
-";
+"
+);
 
 /// Lists each case with its error.
 fn check(cases: &[(&str, String)], golden: &Golden) {
@@ -111,7 +113,8 @@ fn a_scenario_is_written_in_a_readable_form() {
     scenario.network.loss_ppm = 1_000;
     scenario.server.raft.append_entries = 8;
     expect![[r#"
-        flotilla = 1
+        flotilla = 6
+        release = "0.6.0"
         name = 'Follower "recovery"'
         about = """
         A follower crashes.
@@ -159,7 +162,7 @@ fn syntax_errors_show_their_place() {
     check(
         &[
             ("nothing", String::new()),
-            ("a cut file", "flotilla = 1\nname = \"cut off".into()),
+            ("a cut file", with_header!("name = \"cut off").into()),
             ("deep nesting", format!("x = {}", "[".repeat(100_000))),
             ("a seed given twice", with("seed = 7", "seed = 7\nseed = 8")),
             ("a long line", format!("{MINIMAL}{}=1", "x".repeat(100_000))),
@@ -252,15 +255,15 @@ fn missing_fields_are_named() {
         &expect![[r#"
             name
                 can't read the scenario: line 1, column 1: `name` is missing: a text, such as "blue"
-                  | flotilla = 1
+                  | flotilla = 6
                   | ^
             end
                 can't read the scenario: line 1, column 1: `end` is missing: a duration, such as "50ms"
-                  | flotilla = 1
+                  | flotilla = 6
                   | ^
             nodes
                 can't read the scenario: line 1, column 1: `nodes` is missing: a whole number from 0
-                  | flotilla = 1
+                  | flotilla = 6
                   | ^
         "#]],
     );
@@ -962,7 +965,7 @@ fn clients_with_actions_cannot_be_removed() {
 
 #[test]
 fn an_error_has_its_line_and_column() {
-    let Err(ScenarioError::Syntax(error)) = Scenario::parse("flotilla = 1\nname = 5\n") else {
+    let Err(ScenarioError::Syntax(error)) = Scenario::parse(with_header!("name = 5\n")) else {
         panic!("a name is a text")
     };
     assert_eq!((error.line, error.column), (2, 1));
@@ -1013,14 +1016,16 @@ fn a_file_keeps_its_release_when_it_is_written_again() {
         .expect_err("it is unknown")
         .to_string();
     assert!(
-        error.contains("line 2") && error.contains("knows 0.3.0, 0.4.0 and"),
+        error.contains("line 2") && error.contains("knows 0.3.0, 0.4.0, 0.5.0"),
         "{error}"
     );
 }
 
 #[test]
 fn a_setting_of_level_3_in_the_table_of_the_cache_reaches_the_cluster() {
-    let text = "flotilla = 3\nname = 'x'\nend = '1s'\nnodes = 1\n[cache]\npolicy = 'learned'\nmodel_scores = false";
+    let text = with_header!(
+        "name = 'x'\nend = '1s'\nnodes = 1\n[cache]\npolicy = 'learned'\nmodel_scores = false"
+    );
     let scenario = Scenario::parse(text).expect("it is right");
     assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
     let mut world = crate::World::of(scenario.into());
@@ -1036,8 +1041,8 @@ fn a_setting_of_level_3_in_the_table_of_the_cache_reaches_the_cluster() {
 
 #[test]
 fn a_redis_command_that_looks_like_an_action_stays_a_command() {
-    let text = "flotilla = 3\nname = 'x'\nend = '1s'\nnodes = 1
-        actions = [{ at = '0s', do = 'redis', client = 1, command = '{ do = \"close\", client = 1 }' }]";
+    let text = with_header!("name = 'x'\nend = '1s'\nnodes = 1
+        actions = [{ at = '0s', do = 'redis', client = 1, command = '{ do = \"close\", client = 1 }' }]");
     let verb = Scenario::parse(text).map(|it| it.actions[0].action.verb());
     assert_ne!(verb, Ok("close"));
 }

@@ -5,13 +5,13 @@ use super::{NEARBY, Timeline};
 use crate::internal::{Action, Cause, Scenario, TimedAction};
 use crate::{Operation, World};
 use flotilla_replica::ClientId;
+use flotilla_types::internal::with_header;
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
 
 fn scenario() -> Scenario {
-    let text = r#"
-        flotilla = 1
-        name = "time travel"
+    let text = with_header!(
+        r#"name = "time travel"
         end = "5s"
         nodes = 3
         actions = [
@@ -19,7 +19,8 @@ fn scenario() -> Scenario {
           { at = "1s", do = "crash", node = 2 },
           { at = "2s", do = "restart", node = 2 },
         ]
-    "#;
+    "#
+    );
     Scenario::parse(text).expect("well-formed")
 }
 
@@ -271,7 +272,7 @@ fn an_action_discards_later_actions_by_hand() {
 }
 
 fn parse(actions: &str) -> Scenario {
-    let head = "flotilla = 1\nname = \"x\"\nend = \"5s\"\nnodes = 3\n";
+    let head = with_header!("name = \"x\"\nend = \"5s\"\nnodes = 3\n");
     Scenario::parse(&format!("{head}actions = [ {actions} ]")).expect("well-formed")
 }
 

@@ -23,15 +23,17 @@ use crate::{
 };
 use flotilla_replica::ClientId;
 use flotilla_storage::Disk;
+use flotilla_types::internal::with_header;
 use flotilla_types::{Duration, Instant, NodeId, Rng};
 use std::sync::Arc;
 
 fn scenario() -> Scenario {
-    let text = "flotilla = 1
-        name = \"three\"
+    let text = with_header!(
+        "name = \"three\"
         end = \"5s\"
         nodes = 3
-        actions = [ { at = \"1s\", do = \"write\", client = 1, keys = 20, prefix = \"k\" } ]";
+        actions = [ { at = \"1s\", do = \"write\", client = 1, keys = 20, prefix = \"k\" } ]"
+    );
     Scenario::parse(text).expect("well-formed")
 }
 

@@ -8,12 +8,12 @@ use expect_test::expect;
 use flotilla_raft::CommitReason;
 use flotilla_sim::internal::{Action, Cause, Scenario, SimEvent, SimEventKind, Step, Timeline};
 use flotilla_sim::{Address, LossReason, MessageId, Place};
+use flotilla_types::internal::with_header;
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 
-const ROUGH: &str = r#"
-    flotilla = 1
-    name = "rough"
+const ROUGH: &str = with_header!(
+    r#"name = "rough"
     seed = 7
     end = "6s"
     nodes = 3
@@ -32,11 +32,11 @@ const ROUGH: &str = r#"
     duplication_ppm = 20000
     [clients]
     count = 2
-"#;
+"#
+);
 
-const CRASH: &str = r#"
-    flotilla = 1
-    name = "crash"
+const CRASH: &str = with_header!(
+    r#"name = "crash"
     seed = 11
     end = "3s"
     nodes = 3
@@ -44,12 +44,12 @@ const CRASH: &str = r#"
       { at = "500ms", do = "put", client = 1, key = "fruit", value = "pear" },
       { at = "900ms", do = "crash", node = 1 },
     ]
-"#;
+"#
+);
 
 /// A leader is paused, and a follower is slow.
-const PAUSED: &str = r#"
-    flotilla = 1
-    name = "paused"
+const PAUSED: &str = with_header!(
+    r#"name = "paused"
     seed = 11
     end = "4s"
     nodes = 3
@@ -59,12 +59,12 @@ const PAUSED: &str = r#"
       { at = "2s", do = "resume", node = 1 },
       { at = "2500ms", do = "slow_server", node = 2, factor = 4 },
     ]
-"#;
+"#
+);
 
 /// A leader asks a model which keys to evict.
-const MODEL: &str = r#"
-    flotilla = 1
-    name = "model"
+const MODEL: &str = with_header!(
+    r#"name = "model"
     seed = 31
     end = "4s"
     nodes = 3
@@ -81,7 +81,8 @@ const MODEL: &str = r#"
     pause = "1s"
     [clients]
     count = 2
-"#;
+"#
+);
 
 fn run(text: &str) -> (Timeline<RunObserver>, Vec<(Step, Vec<Link>)>) {
     let scenario = Scenario::parse(text).expect("well-formed");
@@ -426,9 +427,8 @@ fn an_election_leads_back_to_votes_timeout_and_crash() {
 /// The chain through all earlier attempts can be longer than an answer.
 #[test]
 fn an_election_that_is_tried_again_names_the_faults_at_once() {
-    let (timeline, steps) = run(r#"
-        flotilla = 1
-        name = "alone"
+    let (timeline, steps) = run(with_header!(
+        r#"name = "alone"
         seed = 11
         end = "4s"
         nodes = 5
@@ -438,7 +438,8 @@ fn an_election_that_is_tried_again_names_the_faults_at_once() {
           { at = "500ms", do = "cut", from = 3, to = 4 },
           { at = "500ms", do = "isolate", node = 5 },
         ]
-    "#);
+    "#
+    ));
     let asks_again = find(&steps, |event| {
         let SimEventKind::Replica(flotilla_replica::internal::Event::Raft(raft)) = &event.kind
         else {
@@ -525,14 +526,14 @@ fn a_committed_write_leads_back_to_the_request() {
 /// A client sends the next request in the step in which it gets an answer.
 #[test]
 fn a_write_is_not_explained_by_the_writes_before_it() {
-    let (timeline, steps) = run(r#"
-        flotilla = 1
-        name = "writes"
+    let (timeline, steps) = run(with_header!(
+        r#"name = "writes"
         seed = 11
         end = "3s"
         nodes = 3
         actions = [ { at = "500ms", do = "write", client = 1, keys = 30, prefix = "key-" } ]
-    "#);
+    "#
+    ));
     let committed = |event: &SimEvent| {
         matches!(
             &event.kind,

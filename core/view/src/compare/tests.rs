@@ -7,6 +7,7 @@ use crate::model::{CompareSetup, Measured, RunOutcome};
 use crate::{Session, SettingChange};
 use flotilla_sim::World;
 use flotilla_sim::internal::{Action, Cause, SimEventKind};
+use flotilla_types::internal::HEADER;
 use flotilla_types::{Instant, NodeId};
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -17,7 +18,7 @@ const LOAD: &str = r#"{ at = "400ms", do = "workload", rate = 20, keys = 5, read
 /// With this seed, n1 is the first leader of three.
 fn file(nodes: u32, actions: &str) -> String {
     format!(
-        "flotilla = 2\nname = \"x\"\nseed = 11\nend = \"2s\"\nnodes = {nodes}\nactions = [{actions}]\n"
+        "{HEADER}\nname = \"x\"\nseed = 11\nend = \"2s\"\nnodes = {nodes}\nactions = [{actions}]\n"
     )
 }
 
@@ -80,19 +81,19 @@ fn a_longer_timeout_costs_at_a_crash_and_only_finished_runs_say_so() {
         });
     let text = format!("{}\n{}", report.headline, String::from_iter(rows));
     expect_test::expect![[r#"
-        With election timeout 500ms to 1s, the longest wait is 1 s instead of 520 ms
-        Longest wait of a client: 520 ms, 1 s. B is longer for 19 of 20 seeds
+        With election timeout 500ms to 1s, the longest wait is 1 s instead of 519 ms
+        Longest wait of a client: 519 ms, 1 s. B is longer for 19 of 20 seeds
         Usual time to answer: 17 ms, 17 ms. No clear difference
         Elections: 1, 1. The same
         Commands that failed: 0, 0. The same
         Time to catch up: 39 ms, 30 ms. No clear difference
         Usual time of a write: 17 ms, 17 ms. No clear difference
-        Answers per second: 21, 20. No clear difference
+        Answers per second: 20, 20. No clear difference
         Failed checks: 0, 0. The same
-        Messages per second: 137, 133. No clear difference
+        Messages per second: 139, 134. No clear difference
         Data in the cache: 510 bytes, 510 bytes. The same
         Time without a leader: 218 ms, 636 ms. B is longer for 20 of 20 seeds
-        99th percentile: 520 ms, 1 s. B is longer for 19 of 20 seeds
+        99th percentile: 519 ms, 1 s. B is longer for 19 of 20 seeds
     "#]]
     .assert_eq(&text);
     let unfinished = compare_report(&setup, &all[1..]);

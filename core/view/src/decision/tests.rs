@@ -5,13 +5,14 @@ use crate::model::{DecisionView, EventView, Tone};
 use crate::session::views;
 use expect_test::expect;
 use flotilla_types::Instant;
+use flotilla_types::internal::with_header;
 use std::collections::BTreeMap;
 
 const RULES: &str = include_str!("../../../raft/src/rules.rs");
 const CATCH_UP: &str = include_str!("../../../../tests/scenarios/story-catch-up.toml");
 const FIGURE_8: &str = include_str!("../../../../www/src/lessons/stages/figure-8.toml");
-const READS_AND_MEMBERS: &str = r#"flotilla = 5
-name = "x"
+const READS_AND_MEMBERS: &str = with_header!(
+    r#"name = "x"
 seed = 11
 end = "2s"
 nodes = 3
@@ -22,9 +23,10 @@ actions = [
   { at = "701ms", do = "change_membership", voters = [1, 3] },
   { at = "900ms", do = "change_membership", voters = [1, 2, 3] },
 ]
-"#;
-const LOST_DISK: &str = r#"flotilla = 5
-name = "x"
+"#
+);
+const LOST_DISK: &str = with_header!(
+    r#"name = "x"
 seed = 11
 end = "3s"
 nodes = 3
@@ -34,7 +36,8 @@ actions = [
   { at = "520ms", do = "crash", node = 1 },
   { at = "530ms", do = "restart", node = 3 },
 ]
-"#;
+"#
+);
 
 fn rule_names() -> impl Iterator<Item = &'static str> {
     let heads = RULES.lines().filter_map(|it| it.strip_prefix("pub fn "));

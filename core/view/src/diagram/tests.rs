@@ -4,12 +4,12 @@ use super::{Diagram, MAX_FULL, MAX_FULL_IN_WINDOW, STEPS, STEPS_PER_QUERY, Windo
 use crate::causes::RunObserver;
 use crate::model::{BandRole, BandView, MessageKind, WindowView};
 use flotilla_sim::internal::{Action, Scenario, SimEventKind, Step, Timeline};
+use flotilla_types::internal::with_header;
 use flotilla_types::{Instant, NodeId};
 use std::collections::BTreeMap;
 
-const SCENARIO: &str = r#"
-    flotilla = 1
-    name = "diagram"
+const SCENARIO: &str = with_header!(
+    r#"name = "diagram"
     seed = 11
     end = "3s"
     nodes = 3
@@ -22,7 +22,8 @@ const SCENARIO: &str = r#"
     ]
     [network]
     loss_ppm = 20000
-"#;
+"#
+);
 
 fn run_to(text: &str, end: u64) -> (Timeline<RunObserver>, Vec<Step>) {
     let scenario = Scenario::parse(text).expect("well-formed");
@@ -236,8 +237,8 @@ fn merged_items_keep_their_counts() {
 
 /// Who leaves out heartbeats must be able to leave out their answers, too.
 #[test]
-fn an_idle_cluster_sends_heartbeats_and_answers_to_them() {
-    let text = "flotilla = 1\nname = \"idle\"\nend = \"2s\"\nnodes = 3\n";
+fn an_idle_cluster_sends_heartbeats_and_statuses_and_answers_to_them() {
+    let text = with_header!("name = \"idle\"\nend = \"2s\"\nnodes = 3\n");
     let (timeline, _) = run_to(text, 2_000_000);
     let view = Diagram::default().window(&timeline, &query(1_000_000, 2_000_000, 20_000));
     let counted = view.kinds.iter().zip(&view.counts);
@@ -247,7 +248,12 @@ fn an_idle_cluster_sends_heartbeats_and_answers_to_them() {
         .collect();
     assert_eq!(
         kinds,
-        [MessageKind::Heartbeat, MessageKind::HeartbeatResponse]
+        [
+            MessageKind::Heartbeat,
+            MessageKind::HeartbeatResponse,
+            MessageKind::Status,
+            MessageKind::StatusResponse
+        ]
     );
 }
 
@@ -273,8 +279,10 @@ fn a_window_is_right_after_jumps_and_on_other_branches() {
     assert_ne!(after.cuts, before.cuts);
 }
 
-const LONG: &str = "flotilla = 1\nname = \"long\"\nend = \"600s\"\nnodes = 5\nactions = [\n\
-    { at = \"300ms\", do = \"workload\", rate = 200, keys = 40 } ]\n[clients]\ncount = 2\n";
+const LONG: &str = with_header!(
+    "name = \"long\"\nend = \"600s\"\nnodes = 5\nactions = [\n\
+    { at = \"300ms\", do = \"workload\", rate = 200, keys = 40 } ]\n[clients]\ncount = 2\n"
+);
 
 #[test]
 fn old_slices_are_read_again_and_are_the_same() {

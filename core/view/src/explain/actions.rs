@@ -430,6 +430,7 @@ fn clock_set(node: NodeId, forward: Option<Duration>, back: Option<Duration>) ->
 mod tests {
     use super::{label, sentence};
     use flotilla_sim::internal::Scenario;
+    use flotilla_types::internal::with_header;
 
     #[test]
     fn each_application_has_its_own_words() {
@@ -502,7 +503,7 @@ mod tests {
             ),
         ];
         for (row, short, long) in table {
-            let head = "flotilla = 1\nname = \"x\"\nend = \"5s\"\nnodes = 3\n";
+            let head = with_header!("name = \"x\"\nend = \"5s\"\nnodes = 3\n");
             let text = format!("{head}actions = [ {{ at = \"1s\", {row} }} ]");
             let scenario = Scenario::parse(&text).expect("a scenario");
             let action = &scenario.actions[0].action;
@@ -537,7 +538,7 @@ mod tests {
             ),
         ];
         for (fields, command) in table {
-            let head = "flotilla = 3\nname = 'x'\nend = '5s'\nnodes = 3\n";
+            let head = with_header!("name = 'x'\nend = '5s'\nnodes = 3\n");
             let text = format!("{head}actions = [{{ at = '1s', client = 1, do = {fields} }}]");
             let scenario = Scenario::parse(&text).expect("a scenario");
             assert_eq!(

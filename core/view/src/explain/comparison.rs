@@ -68,11 +68,14 @@ pub(super) fn differ(node: NodeId, server: NodeId, index: Index) -> Explanation 
 mod tests {
     use crate::Session;
     use flotilla_types::Instant;
+    use flotilla_types::internal::with_header;
 
     #[test]
     fn a_round_is_told_once_from_its_entry_to_its_verdict() {
-        let text = "flotilla = 3\nname = 'x'\nend = '70s'\nnodes = 3
-            actions = [{ at = '1s', do = 'put', client = 1, key = 'a', value = '1' }]";
+        let text = with_header!(
+            "name = 'x'\nend = '70s'\nnodes = 3
+            actions = [{ at = '1s', do = 'put', client = 1, key = 'a', value = '1' }]"
+        );
         let mut session = Session::parse(text).expect("a scenario");
         session.run_until(Instant(70_000_000), u64::MAX);
         let events = session.frame().events;

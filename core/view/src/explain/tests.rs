@@ -9,6 +9,7 @@ use flotilla_replica::Staleness;
 use flotilla_replica::internal::Event;
 use flotilla_sim::Place;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_types::internal::with_header;
 use flotilla_types::{Duration, Index, Instant, NodeId};
 
 fn committed(stored: [u64; 3], needed_of_old: Option<u64>) -> String {
@@ -72,14 +73,15 @@ fn a_stale_answer_says_since_when_its_server_may_lack_entries() {
 
 #[test]
 fn a_tie_is_explained_by_the_server_that_wins_it() {
-    let scenario = r#"flotilla = 2
-name = "x"
+    let scenario = with_header!(
+        r#"name = "x"
 seed = 3
 end = "2s"
 nodes = 2
 raft = { break_ties = true }
 actions = [{ at = "1ms", do = "align_timers" }]
-"#;
+"#
+    );
     let mut session = Session::parse(scenario).expect("a scenario");
     session.run_until(Instant(2_000_000), u64::MAX);
     let events = session.frame().events;
@@ -94,12 +96,14 @@ actions = [{ at = "1ms", do = "align_timers" }]
 /// The known bug acts in the step in which the check fails, and an event there says how.
 #[test]
 fn a_second_vote_in_a_term_is_named_where_it_is_given() {
-    let scenario = "flotilla = 1\nname = \"x\"\nseed = 3\nend = \"2s\"\nnodes = 3\n\
+    let scenario = with_header!(
+        "name = \"x\"\nseed = 3\nend = \"2s\"\nnodes = 3\n\
         mutants = [\"votes-twice\"]\n\
         raft = { pre_vote = false }\n\
         actions = [\n\
           { at = \"1ms\", do = \"align_timers\" },\n\
-        ]\n";
+        ]\n"
+    );
     let mut session = Session::parse(scenario).expect("a scenario");
     session.run_until(Instant(2_000_000), u64::MAX);
     let frame = session.frame();

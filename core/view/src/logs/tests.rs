@@ -3,6 +3,7 @@
 use crate::{EventFilter, LogRow, RecoveryView, Session, Stops};
 use expect_test::expect;
 use flotilla_types::Instant;
+use flotilla_types::internal::HEADER;
 
 /// A row as text. What differs has a `!`.
 pub(crate) fn drawn(row: &LogRow) -> String {
@@ -44,7 +45,7 @@ fn recovery(session: &mut Session) -> Option<RecoveryView> {
 
 fn run(actions: &str, settings: &str, ms: u64) -> Session {
     let text = format!(
-        "flotilla = 1\nname = \"x\"\nend = \"9s\"\nnodes = 3\nactions = [\n\
+        "{HEADER}\nname = \"x\"\nend = \"9s\"\nnodes = 3\nactions = [\n\
          {{ at = \"500ms\", do = \"write\", client = 1, keys = 10, prefix = \"k\" }},\n{actions}]\n{settings}"
     );
     let mut session = Session::parse(&text).expect("a scenario");

@@ -1,11 +1,11 @@
 use super::{MIN_SPAN, SPANS};
 use crate::{ComparisonView, SeriesView, Session};
 use flotilla_sim::internal::{Action, Scenario};
+use flotilla_types::internal::with_header;
 use flotilla_types::{Instant, NodeId};
 
-const SCENARIO: &str = r#"
-    flotilla = 1
-    name = "series"
+const SCENARIO: &str = with_header!(
+    r#"name = "series"
     seed = 11
     end = "6s"
     nodes = 3
@@ -14,7 +14,8 @@ const SCENARIO: &str = r#"
       { at = "2s", do = "crash", node = 3 },
       { at = "3s", do = "restart", node = 3 },
     ]
-"#;
+"#
+);
 
 fn session(until: u64) -> Session {
     let mut session = Session::parse(SCENARIO).expect("well-formed");

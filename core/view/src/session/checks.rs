@@ -283,6 +283,7 @@ mod tests {
     use crate::{FateView, HistoryView};
     use flotilla_sim::internal::Action;
     use flotilla_types::Instant;
+    use flotilla_types::internal::with_header;
 
     const WITH_BUG: &str = include_str!("../../../../tests/scenarios/log-lost-believed.toml");
     const CORRECT: &str = include_str!("../../../../tests/scenarios/log-lost.toml");
@@ -366,9 +367,11 @@ mod tests {
 
     #[test]
     fn a_long_history_comes_in_parts() {
-        let text = "flotilla = 1\nname = \"x\"\nend = \"5s\"\nnodes = 3\nactions = [
+        let text = with_header!(
+            "name = \"x\"\nend = \"5s\"\nnodes = 3\nactions = [
             { at = \"1s\", do = \"write\", client = 1, keys = 120, prefix = \"k\" },
-            { at = \"4s\", do = \"get\", client = 1, key = \"k7\" } ]";
+            { at = \"4s\", do = \"get\", client = 1, key = \"k7\" } ]"
+        );
         let mut session = at_the_end(text);
         let newest = ask(&mut session, HistoryQuery::default());
         assert_eq!(
@@ -408,9 +411,11 @@ mod tests {
 
     #[test]
     fn labels_keep_keys_and_values_that_look_like_a_sentence() {
-        let text = "flotilla = 3\nname = 'x'\nend = '3s'\nnodes = 3\nactions = [
+        let text = with_header!(
+            "name = 'x'\nend = '3s'\nnodes = 3\nactions = [
             { at = '1s', do = 'put', client = 1, key = 'a to b', value = 'c; d' },
-            { at = '2s', do = 'get', client = 1, key = 'a to b', node = 2 } ]";
+            { at = '2s', do = 'get', client = 1, key = 'a to b', node = 2 } ]"
+        );
         let query = HistoryQuery {
             limit: 2,
             ..HistoryQuery::default()

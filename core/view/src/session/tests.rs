@@ -1,3 +1,4 @@
+use flotilla_types::internal::with_header;
 use std::collections::BTreeMap;
 
 use super::{Look, Session};
@@ -6,8 +7,10 @@ use crate::{MarkerKind, SettingChange, Weight, screen};
 use flotilla_sim::internal::Action;
 use flotilla_types::{Duration, Instant, NodeId};
 
-const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\n\
-    actions = [ { at = \"1s\", do = \"crash\", node = 2 } ]\n";
+const SCENARIO: &str = with_header!(
+    "name = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\n\
+    actions = [ { at = \"1s\", do = \"crash\", node = 2 } ]\n"
+);
 
 fn session() -> Session {
     Session::parse(SCENARIO).expect("a scenario")

@@ -7,11 +7,12 @@ use crate::journal::commands::Command;
 use crate::{Affected, KeyName, Phrase, SentQuery, Session, SummaryView};
 use bytes::Bytes;
 use expect_test::expect;
+use flotilla_types::internal::HEADER;
 use flotilla_types::{Instant, NodeId};
 
 /// Played for 4 s. n1 leads first. Each action is a time in milliseconds, and its other fields.
 fn played(actions: &[(u64, &str)], tables: &str) -> Session {
-    played_by("release = '0.5.0'\nnodes = 3", actions, tables)
+    played_by("nodes = 3", actions, tables)
 }
 
 fn played_by(cluster: &str, actions: &[(u64, &str)], tables: &str) -> Session {
@@ -21,7 +22,7 @@ fn played_by(cluster: &str, actions: &[(u64, &str)], tables: &str) -> Session {
         .iter()
         .map(|(ms, what)| format!("{{ at = '{ms}ms', do = {what} }},"));
     let text = format!(
-        "flotilla = 4\n{cluster}\nname = 'x'\nseed = 11\nend = '4s'\nactions = [{}]\n\
+        "{HEADER}\n{cluster}\nname = 'x'\nseed = 11\nend = '4s'\nactions = [{}]\n\
         [clients]\ncount = 2\n{tables}",
         String::from_iter(rows)
     );

@@ -1,6 +1,7 @@
 use super::TraceSession;
 use crate::{EventFilter, Look, MessageKind, ReasonKind, Session, Stops, WindowQuery};
 use flotilla_types::Instant;
+use flotilla_types::internal::with_header;
 use serde_json::{Value, json};
 
 /// Both ann and bob lead term 1. Message 2 is copied, and message 3 is lost.
@@ -166,7 +167,7 @@ fn only_a_plain_command_is_offered_to_repeat_a_run() {
 
 #[test]
 fn a_frame_has_the_fields_of_a_simulation_but_those_of_its_model_and_its_searches() {
-    let scenario = "flotilla = 1\nname = \"x\"\nend = \"1s\"\nnodes = 1\n";
+    let scenario = with_header!("name = \"x\"\nend = \"1s\"\nnodes = 1\n");
     let simulated = json!(Session::parse(scenario).expect("a scenario").frame());
     let traced = json!(open(TWO_LEADERS).update(&Look::default()).frame);
     let Value::Object(fields) = simulated else {

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use flotilla_lua::Lua;
 use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped, Value, Version};
+use flotilla_types::Level;
 
 /// Less than `MAX_WORK`, so that endless scripts end soon.
 pub const WORK: u64 = 2_000_000;
@@ -14,6 +15,7 @@ pub enum Event {
 }
 
 pub struct Context {
+    pub level: Level,
     pub limit: u64,
     /// To every command.
     pub reply: Value,
@@ -45,6 +47,7 @@ impl ScriptContext for Context {
 impl Context {
     pub fn new(limit: u64) -> Context {
         Context {
+            level: Level::NEWEST,
             limit,
             reply: Value::Integer(1),
             work: 0,
@@ -60,6 +63,7 @@ impl Context {
     pub fn run_with_seed(&mut self, source: &str, seed: u64) -> Result<Value, ScriptError> {
         let (keys, arguments) = ([Bytes::from("k1")], [Bytes::from("a1")]);
         let mut script = Script::new(source.as_bytes(), "SHA");
+        script.level = self.level;
         (script.keys, script.arguments, script.seed) = (&keys, &arguments, seed);
         Lua.run(&script, self)
     }

@@ -1,5 +1,6 @@
 use crate::context::{Context, Event, WORK, text};
 use flotilla_redis::{MAX_WORK, ScriptError, Value};
+use flotilla_types::Level;
 use std::thread;
 
 const SCRIPTS: &[&str] = &[
@@ -96,7 +97,7 @@ fn the_power_operator_is_that_of_the_math_library() {
 /// Servers that disagree about these numbers disagree about results. They change only with the level.
 #[test]
 fn charges_and_addresses_are_pinned() {
-    let work = [
+    let sources = [
         "return 1",
         "return redis.call('incr', KEYS[1])",
         "local n = 0 for i = 1, 1000 do n = n + i % 7 end return n",
@@ -104,15 +105,22 @@ fn charges_and_addresses_are_pinned() {
         "return (('ab '):rep(100):gsub('%a+', string.upper)) .. ('%5.1f'):format(1)",
         "return cjson.encode(cmsgpack.unpack(cmsgpack.pack(cjson.decode('{\"a\":[1,2.5,\"x\"]}'))))",
         "return {pcall(coroutine.wrap(function() error(struct.pack('i', bit.bnot(1))) end))}",
-    ]
-    .map(|source| {
-        let mut context = Context::new(WORK);
-        assert!(context.run(source).is_ok());
-        context.work
-    });
-    assert_eq!(work, [145, 306, 3504, 7339, 3477, 676, 1064]);
-    assert_eq!(
-        text("return tostring({}) .. ' ' .. math.random(1e9)"),
-        "table: 0x00008270 883310809"
-    );
+    ];
+    for level in (2..=Level::NEWEST.number()).filter_map(Level::new) {
+        let run = |source| {
+            let mut context = Context::new(WORK);
+            context.level = level;
+            (context.run(source).expect(source), context.work)
+        };
+
+        // The name `server` of level 3 takes room among the strings.
+        let (work, address) = match level {
+            Level::TWO => ([145, 306, 3504, 7339, 3477, 676, 1064], "0x00008270"),
+            _ => ([145, 306, 3504, 7337, 3474, 676, 1064], "0x00008290"),
+        };
+        assert_eq!(sources.map(|source| run(source).1), work, "level {level}");
+        let (printed, _) = run("return tostring({}) .. ' ' .. math.random(1e9)");
+        let expected = format!("table: {address} 883310809");
+        assert_eq!(printed, Value::Bulk(expected.into()), "level {level}");
+    }
 }

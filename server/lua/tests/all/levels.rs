@@ -1,6 +1,6 @@
 //! What level 3 changes.
 
-use crate::context::{Context, Event};
+use crate::context::{Context, Event, WORK};
 use flotilla_lua::Lua;
 use flotilla_redis::{MAX_WORK, Script, ScriptEngine, ScriptError, Value, Version};
 use flotilla_types::Level;
@@ -10,7 +10,7 @@ fn run(source: &str, change: impl Fn(&mut Script<'_>)) -> (Result<Value, ScriptE
         Script::new(source.as_bytes(), "SHA"),
         Context::new(MAX_WORK),
     );
-    script.level = Level::THREE;
+    script.level = Level::NEWEST;
     change(&mut script);
     (Lua.run(&script, &mut context), context)
 }
@@ -51,4 +51,17 @@ fn the_limit_on_memory_comes_with_the_script() {
     let limit = 1 << 20;
     let (result, _) = run("return #string.rep('x', 2e6)", |it| it.memory_bytes = limit);
     assert_eq!(result, Err(ScriptError::TooMuchMemory { limit }));
+}
+
+#[test]
+fn long_strings_with_one_hash_cost_little_if_they_differ_early() {
+    let source = "local t, tail = {}, ('x'):rep(1000)
+        for i = 100, 499 do t[i] = i .. tail end
+        for i = 1, 1000 do local _ = 100 .. tail end";
+    let results = [Level::TWO, Level::THREE].map(|level| {
+        let mut context = Context::new(WORK);
+        context.level = level;
+        context.run(source)
+    });
+    assert_eq!(results, [Err(ScriptError::TooMuchWork), Ok(Value::Nil)]);
 }

@@ -54,8 +54,8 @@ fn long_steps_are_charged_by_size() {
     let chain = "local t = {} for i = 1, 99 do t = setmetatable({}, {__index = t}) end";
     let colliding = "local t = {} local function key(i) return 2^52 + i * (2^32 - 1) end
         for i = 1, 1000 do t[key(i)] = i end";
-    let same_hash = "local t, tail = {}, ('x'):rep(1000)
-        for i = 100, 499 do t[i] = i .. tail end";
+    let same_hash = "local t, head, tail = {}, ('x'):rep(128), ('x'):rep(2000)
+        for i = 100, 499 do t[i] = head .. i .. tail end";
     let unbounded = "local t = {} for i = 1, 5000 do t[i] = '[' .. i .. ']=1' end
         for i = 13, 31 do t[#t + 1] = '[' .. 2^i .. ']=1' end
         t = loadstring('return {' .. table.concat(t, ',') .. '}')()";
@@ -102,7 +102,7 @@ fn long_steps_are_charged_by_size() {
             colliding,
             "local k = key(1001) local _ = t[k], t[k], t[k], t[k], t[k], t[k], t[k], t[k]",
         ),
-        (same_hash, "local _ = 100 .. tail"),
+        (same_hash, "local _ = head .. 100 .. tail"),
     ] {
         assert_eq!(Context::new(WORK).run(set_up), Ok(Value::Nil), "{set_up}");
         let source = format!("{set_up} for i = 1, 1000 do {step} end");

@@ -42,10 +42,7 @@ fn a_command_gets_its_words_and_the_version() {
         context.calls(),
         [
             &Event::Call(vec!["k1".into(), "a1".into()], Version::Resp2),
-            &Event::Call(
-                vec!["12".into(), "0.10000000000000001".into()],
-                Version::Resp3
-            ),
+            &Event::Call(vec!["12".into(), "0.1".into()], Version::Resp3),
         ]
     );
 }

@@ -10,7 +10,7 @@ fn these_are_all_the_globals() {
         text(source),
         "ARGV KEYS _G _VERSION assert bit cjson cmsgpack collectgarbage coroutine error gcinfo \
          getmetatable ipairs load loadstring math next pairs pcall rawequal rawget rawset redis \
-         select setmetatable string struct table tonumber tostring type unpack xpcall"
+         select server setmetatable string struct table tonumber tostring type unpack xpcall"
     );
     check_error("return os.time()", "nonexistent global variable 'os'");
     check_error(

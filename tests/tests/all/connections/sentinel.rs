@@ -4,7 +4,7 @@ use super::{ClosedBy, Config, Run, Scenario, application, run, run_changed, send
 use flotilla_core::check::failure_search::CheckedRun;
 use flotilla_core::check::internal::failure_search::Verdict;
 use flotilla_core::sim::RunMode;
-use flotilla_core::types::internal::Release;
+use flotilla_core::types::internal::{HEADER, Release};
 
 const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
 
@@ -62,7 +62,7 @@ fn in_release_0_3_a_server_that_is_cut_off_names_no_master_until_it_is_back() {
 
 fn run_newest(nodes: u32, actions: &[String]) -> Run {
     run_changed(actions, |scenario| {
-        (scenario.release, scenario.nodes) = (Release::NEWEST, nodes);
+        scenario.nodes = nodes;
     })
 }
 
@@ -165,10 +165,10 @@ fn clients_of_sentinel_pass_the_checks_of_random_runs() {
     let clients = [1, 1, 2, 2, 3].map(|client| application("discovery", client, 3, "7s"));
     let clients = clients.concat() + &application("messages", 2, 3, "7s");
     let text = format!(
-        "flotilla = 3\nrelease = '0.5.0'\nname = 'n'\nend = '30s'\nnodes = 3\nclients.count = 3\nnetwork.latency = '1ms'
+        "{HEADER}\nname = 'n'\nend = '30s'\nnodes = 3\nclients.count = 3\nnetwork.latency = '1ms'
         actions = [{{ at = '500ms', do = 'transfer_leadership', to = 1 }}, {clients}
             {{ at = '2s', do = 'isolate', node = 1 }}, {{ at = '6s', do = 'heal' }}]"
-);
+    );
     let mut scenario = Scenario::parse(&text).expect("a scenario");
     scenario.server = Config::for_servers();
     let verdict = CheckedRun::of_scenario(scenario, Some(RunMode::Shipped)).run_to_end();

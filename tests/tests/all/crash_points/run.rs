@@ -10,7 +10,7 @@ use flotilla_core::replica::{
 };
 use flotilla_core::sim::SimDisk;
 use flotilla_core::storage::{DiskOp, Record};
-use flotilla_core::types::{ClusterId, Duration, Incarnation, Instant, Mutants, NodeId};
+use flotilla_core::types::{ClusterId, Duration, Incarnation, Instant, Level, Mutants, NodeId};
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
@@ -127,7 +127,10 @@ struct Cluster {
 
 impl Cluster {
     fn new() -> Cluster {
-        let mut config = Config::default();
+        let mut config = Config {
+            level: Level::NEWEST,
+            ..Config::default()
+        };
         config.storage.segment_bytes = 400;
         config.snapshot.entries = 6;
         config.snapshot.piece_bytes = 150;

@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn an_undo_gives_the_state_that_a_clone_has_kept() {
         let (mut rng, mut evictions) = (Rng::new(1), 0);
-        let mut cache = Cache::new(Config {
+        let mut cache = Cache::at_newest_level(Config {
             capacity_bytes: 10_000,
             ..Config::default()
         });
@@ -184,7 +184,7 @@ mod tests {
 
     #[test]
     fn an_undo_brings_back_keys_that_were_all_removed_at_once() {
-        let mut cache = Cache::new(Config::default());
+        let mut cache = Cache::at_newest_level(Config::default());
         with_keyspace(&mut cache, 1, |keyspace| {
             (0..5_000_u16).for_each(|key| keyspace.set(&key.to_be_bytes(), b"", None).unwrap());
         });

@@ -2,13 +2,26 @@
 
 use crate::internal::Applied;
 use crate::{
-    Answer, Apply, Cache, Command, Config, Found, Operation, PolicyKind, Query, Refusal, Sequence,
-    SessionId, StampedCommand, TimeToLive,
+    Answer, Apply, Cache, Command, Config, Found, Founding, Operation, PolicyKind, Query, Refusal,
+    Sequence, SessionId, StampedCommand, TimeToLive,
 };
 use bytes::Bytes;
-use flotilla_types::{Index, LogTime};
+use flotilla_types::{CalendarTime, Index, Level, LogTime};
 
 pub(super) const SESSION: u64 = 1;
+
+impl Cache {
+    /// Makes an empty cache as a new cluster has it. Its founding takes no index of the test's log.
+    /// It keeps limits that are below their ranges, but then its snapshots can't be restored.
+    pub(crate) fn at_newest_level(config: Config) -> Cache {
+        let mut founding = Founding::new(1, CalendarTime(0), &config);
+        founding.level = Level::NEWEST;
+        let mut cache = Cache::new(config);
+        cache.apply_entry(Index::ZERO, &founding.into());
+        assert_eq!(cache.level(), Level::NEWEST);
+        cache
+    }
+}
 
 pub(super) struct Harness {
     pub(super) cache: Cache,
@@ -21,7 +34,7 @@ impl Harness {
     /// Opens session 1 at log time 0.
     pub(super) fn new(config: Config) -> Harness {
         let mut harness = Harness {
-            cache: Cache::new(config),
+            cache: Cache::at_newest_level(config),
             index: 0,
             time: 0,
             sequence: 0,

@@ -3,7 +3,7 @@ use crate::failure_search::run::{CheckedRun, Verdict};
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{Scenario, SimEventKind};
 use flotilla_sim::{FaultyRun, RunMode, World};
-use flotilla_types::internal::Release;
+use flotilla_types::internal::{HEADER, Release};
 use flotilla_types::{Instant, Mutants};
 use std::sync::Arc;
 
@@ -120,8 +120,7 @@ fn a_cluster_without_a_healthy_majority_owes_nothing() {
     ] {
         let [one, other]: [String; 2] = faults;
         let text = format!(
-            "flotilla = 3
-            release = '0.5.0'
+            "{HEADER}
             name = 'no majority'
             end = '20s'
             nodes = 3

@@ -1,10 +1,11 @@
 use super::{Comments, action_places, complete, locate};
 use crate::scenario::{Action, Scenario, Story};
 use expect_test::expect;
+use flotilla_types::internal::with_header;
 use flotilla_types::{Instant, NodeId};
 use proptest::prelude::*;
 
-const HEAD: &str = "flotilla = 4\nname = \"Größe\"\nend = \"3s\"\nnodes = 3\n";
+const HEAD: &str = with_header!("name = \"Größe\"\nend = \"3s\"\nnodes = 3\n");
 
 /// What an error marks.
 fn marked(rest: &str) -> String {

@@ -6,11 +6,12 @@ use crate::{Address, Payload, World};
 use bytes::Bytes;
 use flotilla_raft::{Message, SnapshotRequest};
 use flotilla_replica::Envelope;
+use flotilla_types::internal::with_header;
 use flotilla_types::{Incarnation, NodeId, Position, Term};
 use std::sync::Arc;
 
 const HEAD: &str =
-    "flotilla = 3\nname = \"x\"\nend = \"1s\"\nnodes = 4\nnetwork = { latency = \"1ms\" }\n";
+    with_header!("name = \"x\"\nend = \"1s\"\nnodes = 4\nnetwork = { latency = \"1ms\" }\n");
 
 fn action(row: &str) -> Result<Action, String> {
     let text = format!("{HEAD}actions = [{{ at = \"0s\", {row} }}]");

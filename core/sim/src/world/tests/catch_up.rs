@@ -6,6 +6,7 @@ use flotilla_raft::Standing;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::Config;
 use flotilla_replica::internal::Event;
+use flotilla_types::internal::HEADER;
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
 
@@ -14,8 +15,7 @@ const N3: NodeId = NodeId(3);
 /// n1 leads.
 fn scenario(actions: &str) -> Scenario {
     let text = format!(
-        r#"flotilla = 3
-        release = "0.5.0"
+        r#"{HEADER}
         name = "catch-up"
         end = "40s"
         nodes = 3

@@ -42,11 +42,12 @@ fn alone(ppm: i64) -> World {
 
 /// The intervals between the heartbeats of a single server with a drifting clock.
 fn between_heartbeats(ppm: i64) -> Vec<u64> {
-    let steps = run(&mut alone(ppm), Duration::secs(2)).into_iter();
+    let steps = run(&mut alone(ppm), Duration::secs(3)).into_iter();
     let beats = steps.filter(|step| step.cause == Cause::Deadline(N1));
+    // Before that time, one deadline is for storing the commit index.
     let beats: Vec<u64> = beats
         .map(|step| step.time.0)
-        .filter(|time| *time > 600_000)
+        .filter(|time| *time > 1_600_000)
         .collect();
     assert!(beats.len() > 10, "{beats:?}");
     beats.windows(2).map(|pair| pair[1] - pair[0]).collect()

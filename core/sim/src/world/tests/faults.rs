@@ -106,7 +106,7 @@ fn a_crash_keeps_what_its_action_says() {
 #[test]
 fn survivors_are_drawn_from_the_settings() {
     let (mut whole, mut torn, mut gone) = (0, 0, 0);
-    for seed in 0..200 {
+    for seed in 0..600 {
         let ms = 1_050 + seed % 50;
         let mut world = world(|scenario| {
             scenario.seed = seed;
@@ -123,7 +123,10 @@ fn survivors_are_drawn_from_the_settings() {
             (_, _) => torn += 1,
         }
     }
-    assert!(whole > 5 && torn > 5 && gone > 5, "{whole} {torn} {gone}");
+    assert!(
+        whole > 15 && torn > 15 && gone > 15,
+        "{whole} {torn} {gone}"
+    );
 }
 
 #[test]

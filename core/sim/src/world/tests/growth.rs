@@ -3,7 +3,9 @@
 use super::run;
 use crate::World;
 use crate::internal::{Scenario, SimEventKind};
-use flotilla_types::{Duration, NodeId};
+use flotilla_types::{Duration, Level, NodeId};
+
+const NEWEST: u8 = Level::NEWEST.number();
 
 fn text(level: u8, actions: &str, tables: &str) -> String {
     format!(
@@ -35,7 +37,7 @@ fn clients_find_a_cluster_whose_servers_were_all_replaced() {
         { at = '2s', do = 'add_server', replaces = 2 },
         { at = '3s', do = 'add_server', replaces = 1 },
         { at = '4s', do = 'put', client = 1, key = 'b', value = '2' }";
-    for (level, connections) in [(1, 0), (4, 0), (4, 2)] {
+    for (level, connections) in [(1, 0), (NEWEST, 0), (NEWEST, 2)] {
         let tables = format!(
             "clients.connections = {connections}\n[expect]\nvoters = [4, 5, 6]\nkeys = 2\nanswered = true"
         );
@@ -58,7 +60,7 @@ fn a_server_that_is_refused_does_not_exist() {
         { at = '2s', do = 'add_server', replaces = 3 }"
         .to_owned();
     actions += &", { at = '3s', do = 'add_server' }".repeat(6);
-    let (world, refusals) = ended(&text(4, &actions, ""));
+    let (world, refusals) = ended(&text(NEWEST, &actions, ""));
     assert_eq!(
         refusals,
         [
@@ -70,7 +72,7 @@ fn a_server_that_is_refused_does_not_exist() {
         ]
     );
     assert_eq!(world.nodes().len(), 9);
-    let early = Scenario::parse(&text(4, "{ at = '1s', do = 'crash', node = 4 }", ""));
+    let early = Scenario::parse(&text(NEWEST, "{ at = '1s', do = 'crash', node = 4 }", ""));
     assert!(
         early
             .expect_err("no n4")
@@ -92,7 +94,7 @@ fn links_follow_their_servers_from_site_to_site() {
             .latency
             .is_some()
     };
-    let (world, _) = ended(&text(4, actions, "sites.a = [1, 2, 3]"));
+    let (world, _) = ended(&text(NEWEST, actions, "sites.a = [1, 2, 3]"));
     assert_eq!([2, 3, 4].map(|to| is_slow(&world, to)), [false, true, true]);
     let anew = "{ at = '2s', do = 'set_site', name = 'b', nodes = [] }, { at = '2s', do = 'set_site', name = 'b', nodes = [2] }";
     let (world, _) = ended(&text(

@@ -5,9 +5,11 @@ use crate::internal::{Action, Scenario, SimEventKind, Step, TimedAction};
 use crate::{ClosedBy, ConnectionEvent, Operation, Traffic, World};
 use flotilla_replica::internal::{Alert, AlertKind, Event, StallCause, Work};
 use flotilla_replica::{ClientId, NotReady};
-use flotilla_types::{Duration, Index, NodeId};
+use flotilla_types::internal::HEADER;
+use flotilla_types::{Duration, Index, Level, NodeId};
 
-const MENDED: &str = "release = '0.5.0'";
+const MENDED: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
+const NEWEST: u8 = Level::NEWEST.number();
 const ALL: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
 /// The world at 1 s, and its leader.
@@ -58,7 +60,7 @@ fn plan(world: &mut World, actions: &str) {
         actions = actions.replace(name, &format!("= {}", (leader + place) % 3 + 1));
     }
     let text = format!(
-        "flotilla = 5\nname = 'x'\nend = '99s'\nnodes = 3\nclients.count = 2\nactions = [{actions}]"
+        "{HEADER}\nname = 'x'\nend = '99s'\nnodes = 3\nclients.count = 2\nactions = [{actions}]"
     );
     for action in Scenario::parse(&text).expect("well-formed").actions {
         world.add_action(action);
@@ -114,7 +116,7 @@ fn troubled(world: &World) -> [Vec<NodeId>; 2] {
 
 #[test]
 fn a_leader_whose_disk_hangs_hands_over_at_every_level_and_recovers_with_its_disk() {
-    for level in 1..=5 {
+    for level in 1..=NEWEST {
         let (mut world, node) = elected(level, MENDED);
         world.add_action(at(1_000, Action::HangDisk { node }));
         write(&mut world, [1_001, 6_000]);
@@ -140,8 +142,8 @@ fn a_leader_whose_disk_hangs_hands_over_at_every_level_and_recovers_with_its_dis
 
 #[test]
 fn in_an_old_file_and_with_the_known_bug_it_stays() {
-    for settings in ["", "release = '0.5.0'\nmutants = ['hanging-leader-stays']"] {
-        let (mut world, node) = elected(3, settings);
+    for (level, settings) in [(3, ""), (NEWEST, "mutants = ['hanging-leader-stays']")] {
+        let (mut world, node) = elected(level, settings);
         world.add_action(at(1_000, Action::HangDisk { node }));
         write(&mut world, [1_001]);
         run(&mut world, Duration::secs(8));
@@ -151,7 +153,7 @@ fn in_an_old_file_and_with_the_known_bug_it_stays() {
 
 #[test]
 fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
-    let (mut world, node) = elected(2, &format!("{MENDED}\n[snapshot]\nlog_bytes = 1024"));
+    let (mut world, node) = elected(NEWEST, &format!("{MENDED}\n[snapshot]\nlog_bytes = 1024"));
     let is_writing = |world: &World| {
         world
             .node(node)
@@ -194,7 +196,7 @@ fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
 
 #[test]
 fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
-    let (mut world, leader) = elected(3, MENDED);
+    let (mut world, leader) = elected(NEWEST, MENDED);
     let node = NodeId(leader.0 % 3 + 1);
     world.add_action(at(1_000, Action::HangDisk { node }));
     world.add_action(at(1_001, Action::TransferLeadership { to: Some(node) }));
@@ -205,7 +207,7 @@ fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
         (Some(leader), [vec![node], vec![node]])
     );
 
-    let (mut world, leader) = elected(3, MENDED);
+    let (mut world, leader) = elected(NEWEST, MENDED);
     world.add_action(at(1_000, Action::HangDisk { node }));
     write(&mut world, [1_001]);
     run(&mut world, Duration::secs(4));
@@ -224,7 +226,10 @@ fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
 
 #[test]
 fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
-    let (mut world, leader) = elected(3, &format!("{MENDED}\n[disk]\nsync_latency = '1ms to 2ms'"));
+    let (mut world, leader) = elected(
+        NEWEST,
+        &format!("{MENDED}\n[disk]\nsync_latency = '1ms to 2ms'"),
+    );
     // The leader's becomes slow first, so the others store an entry that it lacks for seconds.
     for node in ALL {
         let ms = if node == leader { 1_000 } else { 1_200 };
@@ -254,7 +259,7 @@ fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
 
 #[test]
 fn if_all_disks_hang_each_server_says_so_and_the_leader_hands_over_once_the_others_resume() {
-    let (mut world, leader) = elected(3, MENDED);
+    let (mut world, leader) = elected(NEWEST, MENDED);
     for node in ALL {
         world.add_action(at(1_000, Action::HangDisk { node }));
         if node != leader {
@@ -273,7 +278,7 @@ fn if_all_disks_hang_each_server_says_so_and_the_leader_hands_over_once_the_othe
 
 #[test]
 fn a_single_server_that_cannot_store_its_vote_says_so() {
-    let text = format!("flotilla = 3\n{MENDED}\nname = 'x'\nend = '9s'\nnodes = 1");
+    let text = format!("{HEADER}\nname = 'x'\nend = '9s'\nnodes = 1");
     let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
     world.add_action(at(0, Action::HangDisk { node: ALL[0] }));
     write(&mut world, [3_000]);
@@ -287,7 +292,7 @@ fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() 
     let settings = format!(
         "seed = 2\n{MENDED}\n[raft]\ninflight_appends = 1\n[clients]\ntimeout = '1s'\n[disk]\nsync_latency = '1700us to 2ms'"
     );
-    let (mut world, _) = elected(3, &settings);
+    let (mut world, _) = elected(NEWEST, &settings);
     for node in ALL {
         world.add_action(at(
             1_100,
@@ -310,7 +315,7 @@ fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() 
 
 #[test]
 fn if_the_disks_of_both_followers_hang_the_leader_stays_and_names_them() {
-    let (mut world, leader) = like_real(5, "1ms");
+    let (mut world, leader) = like_real(NEWEST, "1ms");
     plan(
         &mut world,
         "{ at = '1s', do = 'hang_disk', node = F }, { at = '1s', do = 'hang_disk', node = G }",
@@ -335,7 +340,7 @@ fn if_the_disks_of_both_followers_hang_the_leader_stays_and_names_them() {
 
 #[test]
 fn waiting_clients_are_cut_off_from_a_follower_that_applies_nothing() {
-    let (mut world, _) = like_real(5, "1ms");
+    let (mut world, _) = like_real(NEWEST, "1ms");
     plan(
         &mut world,
         "{ at = '1s', do = 'send', client = 1, node = F, lines = ['BLPOP jobs 0'] },
@@ -352,7 +357,7 @@ fn a_throttled_leader_makes_way_and_if_all_are_throttled_the_next_change_waits()
     let throttle = |node| {
         format!("{{ at = '1s', do = 'throttle', node = {node}, runs = '30ms', stands = '90ms' }},")
     };
-    for level in 2..=5 {
+    for level in 2..=NEWEST {
         let (mut world, leader) = like_real(level, "20ms");
         let write = "{ at = '2s', do = 'send', client = 1, node = F, lines = ['SET k v'] }";
         plan(&mut world, &(throttle("L") + write));
@@ -363,7 +368,7 @@ fn a_throttled_leader_makes_way_and_if_all_are_throttled_the_next_change_waits()
         );
         assert_ne!(world.leader(), Some(leader));
     }
-    let (mut world, _) = like_real(5, "20ms");
+    let (mut world, _) = like_real(NEWEST, "20ms");
     plan(&mut world, &["L", "F", "G"].map(throttle).concat());
     let steps = run(&mut world, Duration::secs(50));
     let events = steps.iter().flat_map(|step| &step.events);
@@ -374,7 +379,7 @@ fn a_throttled_leader_makes_way_and_if_all_are_throttled_the_next_change_waits()
 
 #[test]
 fn the_bytes_of_an_entry_on_slow_links_are_progress() {
-    let (mut world, leader) = like_real(5, "1ms");
+    let (mut world, leader) = like_real(NEWEST, "1ms");
     let slow = |to| {
         format!("{{ at = '1s', do = 'set_link', from = L, to = {to}, bandwidth = '50 kbit/s' }},")
     };
@@ -399,7 +404,7 @@ fn the_bytes_of_an_entry_on_slow_links_are_progress() {
 #[test]
 fn reads_that_wait_behind_a_slow_entry_cause_no_election() {
     let (mut world, leader) = elected(
-        5,
+        NEWEST,
         &format!("{MENDED}\n[clients]\ncount = 2\nwindow = 16\ntimeout = '10s'"),
     );
     let link = "do = 'set_link', from = L, latency = '20ms', bandwidth = '100 kbit/s'";
@@ -419,7 +424,7 @@ fn reads_that_wait_behind_a_slow_entry_cause_no_election() {
 
 #[test]
 fn a_follower_that_cannot_reach_its_leader_is_not_ready() {
-    let (mut world, leader) = like_real(5, "1ms");
+    let (mut world, leader) = like_real(NEWEST, "1ms");
     plan(&mut world, "{ at = '1s', do = 'cut', from = F, to = L }");
     run(&mut world, Duration::secs(2));
     let not_ready = followers(leader).map(|it| world.not_ready(it));
@@ -428,7 +433,7 @@ fn a_follower_that_cannot_reach_its_leader_is_not_ready() {
 
 #[test]
 fn followers_that_cannot_reach_each_other_put_the_majority_at_risk() {
-    let (mut world, leader) = like_real(5, "1ms");
+    let (mut world, leader) = like_real(NEWEST, "1ms");
     plan(&mut world, "{ at = '3s', do = 'cut', from = F, to = G }");
     run(&mut world, Duration::secs(3));
     assert!(removes(&world, leader));

@@ -4,14 +4,14 @@ use super::run;
 use crate::World;
 use crate::internal::{Scenario, SimEventKind};
 use flotilla_types::Duration;
+use flotilla_types::internal::HEADER;
 use flotilla_types::words::list;
 use std::sync::Arc;
 
 /// n4 is to replace n3, and dies at once. Returns the voters after a further order, and why that was refused.
 fn after(order: &str) -> (String, Option<String>) {
     let text = format!(
-        r#"flotilla = 3
-        release = "0.5.0"
+        r#"{HEADER}
         name = "orders"
         end = "4s"
         nodes = 5

@@ -2,10 +2,11 @@
 
 use super::{at, run, world};
 use crate::internal::{Action, ActionRefusal, Scenario, SimEventKind, Step};
-use crate::{ClientEvent, Operation, OperationResult, ReadPath, Workload, World};
+use crate::{ClientEvent, Operation, OperationResult, Place, ReadPath, Workload, World};
 use flotilla_cache::{Answer, PolicyKind, Refusal};
 use flotilla_replica::{ClientId, OperatorRefusal};
 use flotilla_types::Duration;
+use flotilla_types::internal::Release;
 
 const C1: ClientId = ClientId(1);
 
@@ -300,12 +301,22 @@ fn workloads_stop_and_depend_only_on_the_seed() {
             assert!(client.hits() > client.misses() && client.misses() > 0);
         }
     }
-    let last_sent = |client: usize| {
-        one.clients()[client]
-            .last_answer()
-            .map(|last| &last.operation)
+
+    let steps = run(&mut busy(7), Duration::millis(1_500));
+    let first_reads = |client| {
+        let events = steps.iter().flat_map(|step| &step.events);
+        let own = events.filter(|event| event.place == Place::Client(ClientId(client)));
+        let reads = own.filter_map(|event| match &event.kind {
+            SimEventKind::Client(ClientEvent::Invoked(sent)) if !sent.writes() => Some(sent),
+            _ => None,
+        });
+        Vec::from_iter(reads.take(10))
     };
-    assert_ne!(last_sent(0), last_sent(1), "each draws from its own stream");
+    assert_ne!(
+        first_reads(1),
+        first_reads(2),
+        "each draws from its own stream"
+    );
     assert_eq!(one.fingerprint(), same.fingerprint());
     assert_ne!(one.fingerprint(), other.fingerprint());
 }
@@ -357,5 +368,8 @@ fn a_follower_refuses_a_stale_read_that_needs_a_higher_level() {
         {}
         world.clients()[0].current().is_none()
     };
-    assert_eq!(["0.3.0", "0.5.0"].map(is_answered), [false, true]);
+    assert_eq!(
+        ["0.3.0", Release::NEWEST.name()].map(is_answered),
+        [false, true]
+    );
 }

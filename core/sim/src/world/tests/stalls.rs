@@ -3,12 +3,13 @@
 use super::run;
 use crate::internal::{ActionRefusal, Scenario, SimEventKind, Step};
 use crate::{Place, World};
+use flotilla_types::internal::with_header;
 use flotilla_types::{Duration, NodeId};
 
 const N1: NodeId = NodeId(1);
 
 fn parse(actions: &str) -> Result<Scenario, impl std::fmt::Display + std::fmt::Debug + use<>> {
-    let head = "flotilla = 3\nrelease = '0.5.0'\nname = 'x'\nend = '9s'\nnodes = 3";
+    let head = with_header!("name = 'x'\nend = '9s'\nnodes = 3");
     Scenario::parse(&format!("{head}\nactions = [{actions}]"))
 }
 

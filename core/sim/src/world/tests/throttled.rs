@@ -5,9 +5,10 @@ use crate::World;
 use crate::internal::{Action, Scenario};
 use flotilla_replica::ClientId;
 use flotilla_replica::internal::AlertKind;
-use flotilla_types::{Duration, NodeId};
+use flotilla_types::{Duration, Level, NodeId};
 
-const MENDED: &str = "release = '0.5.0'";
+const MENDED: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
+const NEWEST: u8 = Level::NEWEST.number();
 
 /// From 1 s on, all run for 75 ms and stand for 250, each `apart` ms after the one before. Also returns the leader at 3 s.
 fn throttled(head: &str, (level, seed, apart): (u8, u64, u64)) -> (World, NodeId) {
@@ -31,7 +32,7 @@ fn alerts(world: &World, node: NodeId) -> Vec<AlertKind> {
 
 #[test]
 fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
-    for (level, seed) in (1..=3).zip(1..) {
+    for (level, seed) in (1..=NEWEST).zip(1..) {
         for apart in [0, 30, 108] {
             let (mut world, leader) = throttled(MENDED, (level, seed, apart));
             world.add_action(at(3_000, Action::crash(leader)));
@@ -66,8 +67,8 @@ fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
 
 #[test]
 fn an_old_file_and_the_known_bug_elect_none() {
-    for head in ["", "release = '0.5.0'\nmutants = ['late-timer-restarts']"] {
-        let (mut world, leader) = throttled(head, (3, 1, 0));
+    for (level, head) in [(3, ""), (NEWEST, "mutants = ['late-timer-restarts']")] {
+        let (mut world, leader) = throttled(head, (level, 1, 0));
         world.add_action(at(3_000, Action::crash(leader)));
         run(&mut world, Duration::secs(8));
         assert_eq!(world.leader(), None, "{head}");
@@ -76,7 +77,7 @@ fn an_old_file_and_the_known_bug_elect_none() {
 
 #[test]
 fn an_isolated_leader_steps_down_and_its_alerts_name_the_cause() {
-    let (mut world, node) = throttled(MENDED, (3, 1, 0));
+    let (mut world, node) = throttled(MENDED, (NEWEST, 1, 0));
     world.add_action(at(3_000, Action::Isolate { node }));
     run(&mut world, Duration::secs(12));
     let raft = world.node(node).replica().expect("it runs").raft();

@@ -8,10 +8,6 @@ use flotilla_types::{Instant, NodeId, SmallSet};
 const SITES: &str = "[sites]\neast = [1, 2]\nwest = [3]\n";
 const ONE_WRITE: &str = r#"{ at = "500ms", do = "put", client = 1, key = "a", value = "b" }"#;
 
-fn newest(actions: &str) -> String {
-    file(3, actions).replace("flotilla = 2", "flotilla = 5")
-}
-
 /// Of A and B.
 fn measured(experiment: &Experiment, measure: Measure) -> [u64; 2] {
     [0, 1].map(|side| {
@@ -34,7 +30,7 @@ fn scenario_of_b(experiment: &Experiment) -> Scenario {
 #[test]
 fn each_question_is_answered_from_a_run_without_reads_or_faults() {
     let session =
-        Session::parse(&(newest(ONE_WRITE) + "[clients]\ncount = 2")).expect("a scenario");
+        Session::parse(&(file(3, ONE_WRITE) + "[clients]\ncount = 2")).expect("a scenario");
     let subject = session.compare_subject(0).expect("no exercise");
     let answers = subject.questions.iter().map(|question| {
         let experiment = Experiment::new(&subject.encoded, &question.changes).expect("offered");
@@ -88,7 +84,7 @@ fn a_crash_hits_the_leader_of_another_size_and_of_an_edited_text() {
 
 #[test]
 fn a_late_action_without_an_effect_changes_no_measure() {
-    let texts = [newest(""), newest("{ at = '3s', do = 'heal' }")];
+    let texts = [file(3, ""), file(3, "{ at = '3s', do = 'heal' }")];
     for [a, b] in [[0, 1], [1, 0]] {
         let experiment = experiment(&texts[a], &[("scenario", &texts[b])]);
         assert_eq!(experiment.run(0, 1).measured, experiment.run(1, 1).measured);
@@ -179,7 +175,7 @@ fn a_steady_load_keeps_the_settings_that_a_client_changes() {
         { at = '1s', do = 'send', client = 1, lines = ['SET a b'] },
         { at = '1s', do = 'send', client = 1, lines = ['SET a b', 'config SET maxmemory 1mb', '\"CONFIG\" SET maxmemory 2mb'] }";
     let scenario = scenario_of_b(&experiment(
-        &newest(&format!("{ONE_WRITE}, {set}")),
+        &file(3, &format!("{ONE_WRITE}, {set}")),
         &[("load", "steady")],
     ));
     assert!(scenario.actions.iter().map(|it| it.action.verb()).eq([
@@ -202,7 +198,7 @@ fn a_leader_counts_only_while_a_majority_works() {
         ),
     ] {
         let faults = [2, 3].map(|node| format!("{{ at = '1s', do = {fault}, node = {node} }}, {{ at = '1100ms', do = '{end}', node = {node} }},"));
-        let experiment = experiment(&newest(&faults.concat()), &[("fault", "none")]);
+        let experiment = experiment(&file(3, &faults.concat()), &[("fault", "none")]);
         let millis = measured(&experiment, Measure::Leaderless).map(|it| it.div_ceil(1_000));
         assert_eq!(millis, [expected, 0], "{fault}");
     }
@@ -284,7 +280,7 @@ fn a_change_that_is_given_twice_or_has_no_effect_is_named() {
 
 #[test]
 fn each_field_has_its_own_name_and_accepts_its_own_value() {
-    let file = newest(LOAD) + SITES;
+    let file = file(3, LOAD) + SITES;
     let subject = Session::parse(&file)
         .expect("a scenario")
         .compare_subject(0)
@@ -303,12 +299,12 @@ fn later_settings_of_the_cache_can_be_compared_and_edited() {
         ("cache.policy", "volatile-lru"),
         ("cache.model_scores", "false"),
     ];
-    let written = newest(LOAD) + "[cache]\npolicy = 'volatile-lru'\nmodel_scores = false";
+    let written = file(3, LOAD) + "[cache]\npolicy = 'volatile-lru'\nmodel_scores = false";
     let written = Scenario::parse(&written).expect("a scenario");
     assert_eq!(
         settings::differences(
             &written,
-            &scenario_of_b(&experiment(&newest(LOAD), &changes))
+            &scenario_of_b(&experiment(&file(3, LOAD), &changes))
         ),
         []
     );
@@ -317,7 +313,7 @@ fn later_settings_of_the_cache_can_be_compared_and_edited() {
         let edit = |(path, value): (&str, &str)| format!("{{ at = '1ms', do = 'edit_setting', node = {node}, name = '{}', value = '{value}' }},", &path[6..]);
         changes.map(edit).concat() + &format!("{{ at = '20ms', do = 'kill', node = {node} }}, {{ at = '30ms', do = 'restart', node = {node} }},")
     });
-    let mut session = Session::parse(&newest(&String::from_iter(edits))).expect("a scenario");
+    let mut session = Session::parse(&file(3, &String::from_iter(edits))).expect("a scenario");
     session.run_until(Instant(2_000_000), u64::MAX);
     let server = session.timeline().world().node(NodeId(1)).replica();
     let settings = server.expect("it runs").cache().settings();

@@ -2,12 +2,15 @@ use super::Session;
 use flotilla_replica::ClientId;
 use flotilla_sim::Operation;
 use flotilla_sim::internal::{Action, SimEventKind};
+use flotilla_types::internal::with_header;
 use flotilla_types::{Instant, NodeId};
 
-const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
+const SCENARIO: &str = with_header!(
+    "name = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
     { at = \"2s\", do = \"crash\", node = 2 },
     { at = \"3s\", do = \"restart\", node = 2 },
-    { at = \"4s\", do = \"put\", client = 1, key = \"color\", value = \"blue\" } ]\n";
+    { at = \"4s\", do = \"put\", client = 1, key = \"color\", value = \"blue\" } ]\n"
+);
 const END: Instant = Instant(6_000_000);
 
 /// The scenario at its end, with a crash of n3 by hand at 5 s.

@@ -1,10 +1,13 @@
 use super::{MAX_KEPT, MAX_NAME, Session};
 use crate::SettingChange;
 use flotilla_sim::internal::Action;
+use flotilla_types::internal::with_header;
 use flotilla_types::{Instant, NodeId};
 
-const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\n\
-    actions = [ { at = \"4s\", do = \"crash\", node = 2 } ]\n";
+const SCENARIO: &str = with_header!(
+    "name = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\n\
+    actions = [ { at = \"4s\", do = \"crash\", node = 2 } ]\n"
+);
 
 const FORK: Instant = Instant(2_000_000);
 const HEAD: Instant = Instant(5_000_000);
@@ -224,8 +227,10 @@ fn a_size_may_have_a_unit() {
 fn a_branch_can_have_another_scenario_with_its_story() {
     let (mut session, _) = branched();
     let before = session.fingerprint();
-    let other = "flotilla = 2\nname = \"y\"\nend = \"1s\"\nnodes = 5\n\
-        [[steps]]\ntitle = \"One\"\ntext = \"A step.\"\nat = \"1ms\"\n";
+    let other = with_header!(
+        "name = \"y\"\nend = \"1s\"\nnodes = 5\n\
+        [[steps]]\ntitle = \"One\"\ntext = \"A step.\"\nat = \"1ms\"\n"
+    );
     assert!(session.open_as_branch("nodes = 5", "Edited").is_err());
     let former = session.open_as_branch(other, "Edited");
     assert_eq!(former.as_deref(), Ok("n1 crash at 2000 ms"));

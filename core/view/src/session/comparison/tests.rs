@@ -3,11 +3,14 @@ use crate::{BranchComparison, EventView, NodeStatus, SideView};
 use flotilla_replica::ClientId;
 use flotilla_sim::Operation;
 use flotilla_sim::internal::Action;
+use flotilla_types::internal::with_header;
 use flotilla_types::{Instant, NodeId};
 
-const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
+const SCENARIO: &str = with_header!(
+    "name = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
     { at = \"1s\", do = \"put\", client = 1, key = \"early\", value = \"v\" },
-    { at = \"4s\", do = \"put\", client = 1, key = \"late\", value = \"v\" } ]";
+    { at = \"4s\", do = \"put\", client = 1, key = \"late\", value = \"v\" } ]"
+);
 
 const FORK: Instant = Instant(2_000_000);
 const HEAD: Instant = Instant(5_000_000);

@@ -1,15 +1,17 @@
 use crate::{Session, SettingChange};
 use flotilla_sim::Exercise;
 use flotilla_sim::internal::{Action, Scenario};
+use flotilla_types::internal::with_header;
 use flotilla_types::{Instant, NodeId};
 
-const SCENARIO: &str = r#"flotilla = 1
-name = "Two terms"
+const SCENARIO: &str = with_header!(
+    r#"name = "Two terms"
 seed = 11
 end = "3s"
 nodes = 3
 actions = [{ at = "1500ms", do = "put", client = 1, key = "a", value = "1" }]
-"#;
+"#
+);
 const TABLES: &str = r#"
 [expect]
 elections = 2
@@ -220,7 +222,7 @@ fn mistakes_in_an_exercise_are_named() {
 fn reasons_fit_the_choices_and_are_not_handed_out() {
     let with = |reasons: &str| {
         format!(
-            "{SCENARIO}[exercise]\ntask = 'x'\n[[questions]]\nask = 'x'\nchoices = ['a', 'b']\nreasons = {reasons}"
+            "{SCENARIO}[exercise]\ntask = 'x'\n[[questions]]\nask = 'x'\nchoices = ['a', 'b']\nright = 'a'\nreasons = {reasons}"
         )
     };
     assert!(!open(&with("['secret', '']"), 0).toml().contains("secret"));

@@ -3,18 +3,19 @@ use crate::{Session, Stops};
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::{Action, Scenario};
 use flotilla_sim::{Operation, ReadPath};
+use flotilla_types::internal::{HEADER, with_header};
 use flotilla_types::{Duration, Instant, NodeId};
 
-const SCENARIO: &str = r#"
-    flotilla = 2
-    name = "prompt"
+const SCENARIO: &str = with_header!(
+    r#"name = "prompt"
     seed = 5
     end = "600s"
     nodes = 3
     [clients]
     count = 2
     deadline = "3s"
-"#;
+"#
+);
 
 fn start(scenario: &str) -> Session {
     let mut session = Session::parse(scenario).expect("well-formed");
@@ -136,7 +137,7 @@ fn the_prompt_is_that_of_the_moment_and_the_branch_shown() {
 
 #[test]
 fn a_raised_level_shows() {
-    let mut session = start(&SCENARIO.replace("flotilla = 2", "flotilla = 1"));
+    let mut session = start(&SCENARIO.replace(HEADER, "flotilla = 1"));
     assert_eq!(session.prompt(1).level, 1);
     assert_eq!(send(&mut session, 1, Operation::RaiseLevel {}), "+OK");
     assert_eq!(session.prompt(1).level, 2);

@@ -1,12 +1,15 @@
 use super::{EventFilter, Session};
 use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
 use flotilla_sim::{Operation, Place};
+use flotilla_types::internal::with_header;
 use flotilla_types::{Instant, NodeId};
 
-const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
+const SCENARIO: &str = with_header!(
+    "name = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
     { at = \"1s\", do = \"put\", client = 1, key = \"k\", value = \"v\" },
     { at = \"2s\", do = \"crash\", node = 2 },
-    { at = \"3s\", do = \"restart\", node = 2 } ]";
+    { at = \"3s\", do = \"restart\", node = 2 } ]"
+);
 const WITH_BUG: &str = include_str!("../../../../../tests/scenarios/log-lost-believed.toml");
 
 fn session(text: &str) -> Session {

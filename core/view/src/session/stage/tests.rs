@@ -1,6 +1,7 @@
 use crate::session::views;
 use crate::{KeyName, Look, Session, ValueState, Weight, WindowQuery};
 use flotilla_types::Instant;
+use flotilla_types::internal::with_header;
 
 /// With this seed, n1 leads first. Each action is a time in milliseconds, and a command of c1 or other fields.
 pub(crate) fn run(actions: &[(u64, &str)], tables: &str) -> Session {
@@ -9,7 +10,7 @@ pub(crate) fn run(actions: &[(u64, &str)], tables: &str) -> Session {
         false => format!("{{ at = '{ms}ms', do = 'redis', client = 1, command = '{what}' }}"),
     };
     let rows = Vec::from_iter(actions.iter().map(row)).join(",");
-    let head = "flotilla = 3\nname = 'x'\nseed = 11\nend = '9s'\nnodes = 3";
+    let head = with_header!("name = 'x'\nseed = 11\nend = '9s'\nnodes = 3");
     Session::parse(&format!("{head}\nactions = [{rows}]\n{tables}")).expect("a scenario")
 }
 

@@ -4,14 +4,16 @@ use expect_test::expect;
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::Action;
 use flotilla_sim::{Operation, ReadPath};
+use flotilla_types::internal::{HEADER, with_header};
 use flotilla_types::{Duration, Instant, NodeId};
 
-const SCENARIO: &str = r#"flotilla = 3
-name = "prompt"
+const SCENARIO: &str = with_header!(
+    r#"name = "prompt"
 seed = 5
 end = "600s"
 nodes = 3
-"#;
+"#
+);
 
 fn start(head: &str) -> Session {
     let mut session = Session::parse(&format!("{head}[clients]\ncount = 2")).expect("well-formed");
@@ -272,7 +274,7 @@ fn the_prompt_is_that_of_the_moment_and_the_branch_shown() {
 
 #[test]
 fn a_connection_raises_the_level() {
-    let mut session = start(&SCENARIO.replace("flotilla = 3", "flotilla = 1"));
+    let mut session = start(&SCENARIO.replace(HEADER, "flotilla = 1"));
     assert_eq!(session.connections().level, 1);
     let lines = ["CONFIG SET level 2", "SET a 1", "EVAL 'return 1' 0"];
     type_lines(&mut session, 1, &lines);
@@ -294,7 +296,7 @@ fn the_actions_of_an_earlier_release_are_shown_as_they_were_typed() {
         { at = "700ms", client = 1, do = "batch", operations = [{ do = "unchanged", key = "c", database = 2 }, { do = "redis", command = "INCR c", database = 2 }] },
     ]
     "#;
-    let mut session = start(&(SCENARIO.replace("flotilla = 3", "flotilla = 1") + actions));
+    let mut session = start(&(SCENARIO.replace(HEADER, "flotilla = 1") + actions));
     type_lines(&mut session, 1, &["GET c"]);
     expect![[r#"
         c1> CONFIG SET level 2 | +OK

@@ -1,6 +1,7 @@
 //! A label is a prediction. The random runs count no votes: they send a write, and see which servers apply it.
 
 use crate::{Session, StageNetwork};
+use flotilla_types::internal::HEADER;
 use flotilla_types::{Instant, Rng};
 use std::collections::BTreeSet;
 
@@ -8,9 +9,7 @@ use std::collections::BTreeSet;
 fn scenario(head: &str, actions: &[(u64, String)]) -> String {
     let row = |(ms, what): &(u64, String)| format!("{{ at = '{ms}ms', do = {what} }},\n");
     let rows = String::from_iter(actions.iter().map(row));
-    format!(
-        "flotilla = 5\nrelease = '0.5.0'\nname = 'x'\nend = '20s'\nnodes = 5\n{head}\nactions = [\n{rows}]"
-    )
+    format!("{HEADER}\nname = 'x'\nend = '20s'\nnodes = 5\n{head}\nactions = [\n{rows}]")
 }
 
 fn network_at(session: &mut Session, ms: u64) -> StageNetwork {

@@ -20,9 +20,7 @@ fn a_removed_server_is_not_missed_from_the_majority() {
           n3 started again after 2 s.
           No command waited more than 50 ms for it.
     "#]]
-    .assert_eq(&cards(
-        &played_by("release = '0.5.0'\nnodes = 4", &actions, "").summary(),
-    ));
+    .assert_eq(&cards(&played_by("nodes = 4", &actions, "").summary()));
 }
 
 #[test]
@@ -83,7 +81,7 @@ fn the_summary_and_the_alert_say_why_no_server_can_win() {
         (1_200, "'heal'"),
         (1_200, "'partition', groups = [[2], [3], [4]]"),
     ];
-    let mut session = played_by("release = '0.5.0'\nnodes = 5", &actions, "");
+    let mut session = played_by("nodes = 5", &actions, "");
     let alert = session.frame().nodes[4].alerts[0].reason.clone();
     expect![[r#"
         4 incidents in these 4 seconds

@@ -6,6 +6,7 @@ use flotilla_core::raft::Standing;
 use flotilla_core::replica::Config;
 use flotilla_core::sim::internal::{Scenario, SimEventKind};
 use flotilla_core::sim::{Address, World};
+use flotilla_core::types::internal::HEADER;
 use flotilla_core::types::{Instant, NodeId};
 use flotilla_soak::relay::Link;
 use std::sync::Arc;
@@ -29,8 +30,7 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
         r#"at = "{begin}ms", do = "set_link", to = 3, bandwidth = "{bits} bit/s", latency = "{delay}us""#
     );
     let mut scenario = Scenario::parse(&format!(
-        r#"flotilla = 3
-        release = "0.5.0"
+        r#"{HEADER}
         name = "catch-up"
         end = "600min"
         nodes = 3
