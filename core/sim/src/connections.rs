@@ -68,8 +68,8 @@ open! {
         /// The client has closed its sending side.
         InputEnded,
         Closed(ClosedBy),
-        /// The server has stood still for this time, and then found the end of the input. The next write gets an error, and
-        /// so do all later commands.
+        /// The server has stood still for this time, and then found the end of the input. The next
+        /// write gets an error, and so do all later commands.
         LateWriteRefused {
             stood: Duration,
         },

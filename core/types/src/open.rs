@@ -37,7 +37,7 @@ macro_rules! open {
         }
 
         impl $name {
-            /// Returns the release of the last mark `[since …]` before this case, if there is one.
+            /// Returns the release of the last mark `[since …]` before this case.
             #[doc(hidden)]
             #[inline]
             pub fn since(&self) -> Option<$crate::internal::Release> {

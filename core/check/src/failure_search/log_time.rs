@@ -216,12 +216,11 @@ mod tests {
     use super::LogTimes;
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
-    use flotilla_types::internal::with_header;
     use flotilla_types::{Duration, Instant, LogTime};
     use std::sync::Arc;
 
-    const EXPIRING: &str = with_header!(
-        "name = \"expiring\"
+    const EXPIRING: &str = "flotilla = 1
+        name = \"expiring\"
         end = \"4s\"
         nodes = 3
         actions = [
@@ -230,8 +229,7 @@ mod tests {
             { at = \"2s\", do = \"get\", client = 2, key = \"a\", node = 2 },
             { at = \"2.5s\", do = \"put\", client = 1, key = \"b\", value = \"1\" },
         ]
-        clients = { count = 2 }"
-    );
+        clients = { count = 2 }";
 
     /// What contradicts the model if it is ahead by `more` from this time on.
     fn observe(from: u64, more: u64) -> Option<String> {
