@@ -42,11 +42,11 @@ actions = [
   { at = "350ms", do = "put", client = 1, key = "color", value = "red" },
   { at = "392ms", do = "get", client = 2, key = "color" },
   { at = "484ms", do = "partition", groups = [[3, 1], [2, 4, 5]] },
-  { at = "636ms", do = "put", client = 2, key = "color", value = "blue" },
-  { at = "689ms", do = "get", client = 1, key = "color", node = 3 },
+  { at = "660ms", do = "put", client = 4, key = "color", value = "blue" },
+  { at = "713200us", do = "get", client = 1, key = "color", node = 3 },
 ]
 [clients]
-count = 3
+count = 4
 `;
 
 async function openRequests(page: Page): Promise<void> {

@@ -63,7 +63,7 @@ fn a_leader_may_lack_entries_committed_in_later_terms() {
             { at = \"900ms\", do = \"get\", client = 1, key = \"harbour\", node = 1, path = \"lease\" },
             { at = \"1s\", do = \"pause\", node = 1 },
             { at = \"1050ms\", do = \"get\", client = 1, key = \"harbour\", node = 1, path = \"lease\" },
-            { at = \"1198500us\", do = \"pause\", node = 3 },
+            { at = \"1175ms\", do = \"pause\", node = 3 },
             { at = \"2s\", do = \"resume\", node = 1 },
             { at = \"3s\", do = \"put\", client = 2, key = \"harbour\", value = \"closed\" },
             { at = \"4500ms\", do = \"resume\", node = 3 },

@@ -201,6 +201,7 @@ impl Contents {
 #[cfg(test)]
 mod tests {
     use super::Contents;
+    use flotilla_cache::{Answer, Command, NamedSettings, Restarted};
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
     use flotilla_types::Instant;
@@ -217,14 +218,19 @@ mod tests {
         ]"
     );
 
-    /// What differs first if the naive cache expects this configuration.
-    fn difference(change: impl Fn(&mut Scenario)) -> Option<String> {
+    /// Returns what differs first if only the naive cache gets these settings, after the founding.
+    fn difference(settings: NamedSettings) -> Option<String> {
         let scenario = Scenario::parse(APPENDS).expect("well-formed");
-        let mut expected = scenario.clone();
-        change(&mut expected);
-        let (mut contents, end) = (Contents::of(&expected), Instant(4_000_000));
+        let (mut contents, end) = (Contents::of(&scenario), Instant(4_000_000));
         let mut world = World::of(Arc::new(scenario));
+        let change = Command::Restarted(Restarted::new(Vec::new(), settings).into());
+        let mut change = Some(super::StampedCommand::without_stamp(change.into()));
+
         while let Some(step) = world.take_step().filter(|step| step.time < end) {
+            if let Some(change) = change.take_if(|_| contents.applied.0 > 0) {
+                let answer = contents.naive.apply_entry(contents.applied.0, &change, &[]);
+                assert_eq!(answer, Ok(Answer::Configured));
+            }
             if let Some(differs) = contents.observe(&world, &step) {
                 return Some(differs);
             }
@@ -235,8 +241,8 @@ mod tests {
 
     #[test]
     fn equal_caches_pass_and_different_ones_fail() {
-        assert_eq!(difference(|_| {}), None);
-        let differs = difference(|expected| expected.server.cache.value_bytes = 20);
+        assert_eq!(difference(Vec::new()), None);
+        let differs = difference(vec![("value_bytes".into(), "20".into())]);
         let differs = differs.expect("the naive cache refuses to append");
         assert!(differs.contains("has b\"a\" as Some"), "{differs}");
     }

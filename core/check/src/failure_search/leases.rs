@@ -90,14 +90,18 @@ mod tests {
     use flotilla_types::{Instant, Level, NodeId, Term};
     use std::sync::Arc;
 
-    const SECOND: Instant = Instant(1_000_000);
+    /// The time of the actions. The answers to a heartbeat have just renewed the lease then.
+    const RENEWED: Instant = Instant(1_020_000);
 
     /// Which lease is worth nothing, and the leader after a second.
     fn observe(actions: Vec<Action>, gave_up: Option<(NodeId, Term)>) -> (Option<String>, World) {
         let mut scenario = Scenario::new("leases", 1, 3);
         scenario.server.level = Level::NEWEST;
         scenario.end = Instant(2_000_000);
-        let timed = |action| TimedAction { at: SECOND, action };
+        let timed = |action| TimedAction {
+            at: RENEWED,
+            action,
+        };
         scenario.actions = actions.into_iter().map(timed).collect();
         let mut world = World::of(Arc::new(scenario));
         let mut leases = Leases::default();

@@ -219,6 +219,7 @@ mod tests {
     use flotilla_types::{Duration, Instant, LogTime};
     use std::sync::Arc;
 
+    /// The model describes only level 1.
     const EXPIRING: &str = "flotilla = 1
         name = \"expiring\"
         end = \"4s\"

@@ -8,8 +8,7 @@ use flotilla_sim::internal::{Action, TimedAction};
 use flotilla_sim::internal::{Scenario, SimEventKind};
 use flotilla_sim::{ClientEvent, Operation};
 use flotilla_sim::{Endurance, FaultyRun, RunMode, World};
-use flotilla_types::Rng;
-use flotilla_types::{Duration, Instant, Level, Mutants};
+use flotilla_types::{Duration, Instant, Level, Mutants, Rng};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -65,9 +64,14 @@ fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
 
 #[test]
 fn the_mode_upgrade_rises_from_each_level_and_runs_the_new_commands() {
+    let newest = Level::NEWEST.number();
+    let raises = (1..=newest).map(|began| format!("from {began} to {newest}"));
+    let expected =
+        BTreeSet::from_iter(raises.chain(["SWAPDB done".into(), "SWAPDB refused".into()]));
+
     let mut seen = BTreeSet::new();
     let mode = RunMode::Upgrade;
-    for seed in 0..20 {
+    for seed in 0..100 {
         let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
         let began = run.world().current_scenario().server.level;
         while let Some(step) = run.take_step().filter(|step| step.time < run.ends()) {
@@ -92,11 +96,11 @@ fn the_mode_upgrade_rises_from_each_level_and_runs_the_new_commands() {
                 seen.insert(what);
             }
         }
+        if seen == expected {
+            break;
+        }
     }
-    let newest = Level::NEWEST.number();
-    let raises = (1..=newest).map(|began| format!("from {began} to {newest}"));
-    let expected = raises.chain(["SWAPDB done".into(), "SWAPDB refused".into()]);
-    assert_eq!(seen, BTreeSet::from_iter(expected));
+    assert_eq!(seen, expected);
 }
 
 /// The sweep makes this run, which is in `tests/seeds/failed.txt`.
