@@ -67,6 +67,7 @@ for (const [release, summary] of [
   ['0.2.0', 'lacks connections'],
   ['0.3.0', '83 commands from 6 connections'],
   ['0.4.0', '218 commands from 4 connections'],
+  ['0.5.0', '271 commands from 6 connections'],
 ] as const) {
   const moments: Moment[] = JSON.parse(await readFile(released(`${release}/links.json`), 'utf8'));
   for (const { what, link, lesson, ...moment } of moments) {
@@ -96,20 +97,26 @@ for (const [release, summary] of [
   });
 }
 
-test('a link of 0.4.0 to a comparison has the same runs', async ({ page }) => {
-  const comparison = JSON.parse(await readFile(released('0.4.0/comparison.json'), 'utf8'));
-  await Tab.show(page, `./${comparison.link}`);
-  const waits = page.getByRole('listitem', { name: 'Longest wait' });
-  for (const name of comparison.longest_waits)
-    await expect(waits.getByRole('button', { name })).toBeVisible();
-});
+for (const release of ['0.4.0', '0.5.0']) {
+  test(`a link of ${release} to a comparison has the same runs`, async ({ page }) => {
+    const comparison = JSON.parse(await readFile(released(`${release}/comparison.json`), 'utf8'));
+    await Tab.show(page, `./${comparison.link}`);
+    const waits = page.getByRole('listitem', { name: 'Longest wait' });
+    // On a busy machine, all 40 runs may take longer than an assertion waits.
+    await waits.getByRole('button').nth(39).waitFor();
+    for (const name of comparison.longest_waits)
+      await expect(waits.getByRole('button', { name })).toBeVisible();
+  });
 
-test('a link of 0.4.0 to a trace ends with the same failure', async ({ page }) => {
-  const { failure } = JSON.parse(await readFile(released('0.4.0/traces/failure.json'), 'utf8'));
-  await open(page, new URL(failure.link).hash);
-  await expect(title(page)).toHaveText('python3 raft.py, run 7');
-  const current = page.locator('[aria-current="step"]');
-  await expect(current).toContainText('n2 leads term 1');
-  await page.keyboard.press('End');
-  await expect(current).toContainText('n2 counts entry 1 as stored on n3');
-});
+  test(`a link of ${release} to a trace ends with the same failure`, async ({ page }) => {
+    const { failure } = JSON.parse(
+      await readFile(released(`${release}/traces/failure.json`), 'utf8'),
+    );
+    await open(page, new URL(failure.link).hash);
+    await expect(title(page)).toHaveText('python3 raft.py, run 7');
+    const current = page.locator('[aria-current="step"]');
+    await expect(current).toContainText('n2 leads term 1');
+    await page.keyboard.press('End');
+    await expect(current).toContainText('n2 counts entry 1 as stored on n3');
+  });
+}

@@ -59,7 +59,7 @@ fn no_file_was_edited() -> Result<()> {
         ("0.2.0", 0x3724_fad5),
         ("0.3.0", 0xafe6_1efb),
         ("0.4.0", 0x49b7_868c),
-        ("0.5.0", 0x964d_7111),
+        ("0.5.0", 0xc802_7514),
     ] {
         let sum = checksum(&release(version), 0)?;
         ensure!(
