@@ -70,7 +70,7 @@ test.describe('with keys only', () => {
     if ((await chosen.textContent()) !== what) await page.keyboard.type(what);
     await expect(chosen).toHaveText(what);
     for (const field of fields) {
-      await press(page, 'Tab', 'Control+a');
+      await press(page, 'Tab', 'ControlOrMeta+a');
       await page.keyboard.type(field);
     }
     await press(page, 'Enter', 'Escape');

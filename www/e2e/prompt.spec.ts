@@ -203,7 +203,7 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
   await type(page, 'EXEC', '(nil)');
   // Lines that are typed before a reply wait for it.
   await page.evaluate(() => navigator.clipboard.writeText('WATCH n\nMULTI\nINCR n\nEXEC'));
-  await field(page).press('Control+v');
+  await field(page).press('ControlOrMeta+v');
   await expect(replies(page).last()).toHaveText('1) (integer) 6');
   await expect(play(page, 'Play')).toBeVisible();
   await accessible(page, 'prompt', '[data-panel]');

@@ -92,7 +92,11 @@ fn image(path: &Path) -> BTreeMap<String, (Vec<u8>, SystemTime)> {
     let mut image: BTreeMap<_, _> = names
         .map(|entry| entry.expect("it can be listed").path())
         .map(|file| {
-            let content = fs::read(&file).expect("it can be read");
+            // On Windows, a locked file can't be read.
+            let content = match cfg!(windows) && file.ends_with("LOCK") {
+                true => Vec::new(),
+                false => fs::read(&file).expect("it can be read"),
+            };
             (file.display().to_string(), (content, modified(&file)))
         })
         .collect();
@@ -296,7 +300,11 @@ fn a_server_that_runs_is_named_and_not_disturbed() {
     let before = image(place.path());
     let (code, printed) = text(place.path(), &["--verify"]);
     assert_eq!(code, 0, "{printed}");
-    let holder = format!("in use by process {}", std::process::id());
+    // On Windows, the locked file with the number can't be read.
+    let holder = match cfg!(windows) {
+        true => "in use by another process".into(),
+        false => format!("in use by process {}", std::process::id()),
+    };
     assert!(printed.contains(&holder), "{printed}");
     assert_eq!(image(place.path()), before);
     server

@@ -47,6 +47,14 @@ fn changes_are_there_after_reopening() {
     assert_eq!(disk.list(), [info("b.snap", 7)]);
 }
 
+/// Returns how this process is named as a holder. On Windows, a locked file can't be read.
+fn this_holder() -> String {
+    match cfg!(windows) {
+        true => "another process".into(),
+        false => format!("process {}", std::process::id()),
+    }
+}
+
 #[test]
 fn a_second_opening_fails_and_names_the_process() {
     let place = scratch();
@@ -54,7 +62,7 @@ fn a_second_opening_fails_and_names_the_process() {
     let error = Directory::open(place.path()).expect_err("it is in use");
     let text = error.to_string();
     assert!(matches!(error, DirectoryError::InUse { .. }), "{text}");
-    let process = format!("in use by process {}. ", std::process::id());
+    let process = format!("in use by {}. ", this_holder());
     assert!(text.contains(&process), "{text}");
     drop(first);
     opened(place.path());
@@ -262,7 +270,7 @@ fn a_reader_changes_nothing_and_names_the_process() {
     let server = opened(place.path());
     let reader = DirectoryReader::open(place.path()).expect("it can be read meanwhile");
     let holder = reader.holder().expect("the server").to_string();
-    assert_eq!(holder, format!("process {}", std::process::id()));
+    assert_eq!(holder, this_holder());
     drop(server);
     let reader = DirectoryReader::open(place.path()).expect("it can be read");
     assert_eq!(
