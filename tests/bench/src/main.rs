@@ -9,6 +9,7 @@
 
 mod flotilla;
 mod hit_ratio;
+#[cfg(feature = "raft-rs")]
 mod peer;
 mod reads;
 mod server;
@@ -27,7 +28,7 @@ struct Contender {
     run: fn(servers: u64, window: u64, proposals: u64),
 }
 
-const CONTENDERS: [Contender; 4] = [
+const CONTENDERS: &[Contender] = &[
     Contender {
         name: "flotilla",
         // As the server runs it. raft-rs logs nothing either.
@@ -37,10 +38,12 @@ const CONTENDERS: [Contender; 4] = [
         name: "flotilla, all events",
         run: |servers, window, count| flotilla::run(EventLevel::All, servers, window, count),
     },
+    #[cfg(feature = "raft-rs")]
     Contender {
         name: "raft-rs, defaults",
         run: peer::run_defaults,
     },
+    #[cfg(feature = "raft-rs")]
     Contender {
         name: "raft-rs, best options",
         run: peer::run_best,

@@ -2,10 +2,10 @@
 
 use super::{CallInfo, Closure, Global, Node, Prototype, Slot, String as Text, Table, Thread};
 use crate::hook;
-use std::io::Write;
+use std::error::Error;
 use std::mem::offset_of;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 macro_rules! offsets {
     ($($ours:ty = $theirs:ident { $($field:ident: $name:literal),+ })+) => {
@@ -43,8 +43,24 @@ fn headers() -> PathBuf {
         .expect("Cargo has the sources of Lua")
 }
 
+/// Compiles `source` with the C compiler that Lua's own build finds, which may be Microsoft's.
+fn compile(source: &str) -> Result<(), Box<dyn Error>> {
+    let folder = tempfile::tempdir()?;
+    let file = folder.path().join("layout.c");
+    std::fs::write(&file, source)?;
+
+    // Cargo tells only build scripts which system this is.
+    let host = Command::new("rustc").arg("--print=host-tuple").output()?;
+    let host = str::from_utf8(&host.stdout)?.trim();
+    let mut build = cc::Build::new();
+    build.host(host).target(host).opt_level(0).out_dir(&folder);
+    build.cargo_metadata(false).std("c11").include(headers());
+    build.file(file).try_compile_intermediates()?;
+    Ok(())
+}
+
 #[test]
-fn offsets_sizes_and_opcodes_are_those_of_the_headers() -> std::io::Result<()> {
+fn offsets_sizes_and_opcodes_are_those_of_the_headers() -> Result<(), Box<dyn Error>> {
     let offsets = offsets! {
         Slot = TValue { bits: "value", tag: "tt" }
         Text = TString { next_in_bucket: "tsv.next", hash: "tsv.hash", length: "tsv.len" }
@@ -66,25 +82,10 @@ fn offsets_sizes_and_opcodes_are_those_of_the_headers() -> std::io::Result<()> {
     let opcodes = opcodes! {
         GETTABLE SETGLOBAL SETTABLE SELF ADD DIV MOD POW UNM LEN CONCAT LT LE TAILCALL RETURN FORPREP VARARG
     };
-    let mut compiler = Command::new("cc")
-        .args(["-fsyntax-only", "-xc", "-", "-I"])
-        .arg(headers())
-        .stdin(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()?;
-    let source = compiler.stdin.as_mut().expect("it is piped");
-    writeln!(source, "#include \"lstate.h\"\n#include \"lopcodes.h\"")?;
+
+    let mut source = "#include \"lstate.h\"\n#include \"lopcodes.h\"\n".to_owned();
     for (theirs, ours) in offsets.iter().chain(&others).chain(&opcodes) {
-        writeln!(
-            source,
-            "_Static_assert({theirs} == {ours}, \"{theirs} is not {ours}\");"
-        )?;
+        source += &format!("_Static_assert({theirs} == {ours}, \"{theirs} is not {ours}\");\n");
     }
-    let output = compiler.wait_with_output()?;
-    assert!(
-        output.status.success(),
-        "{}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    Ok(())
+    compile(&source)
 }

@@ -10,11 +10,6 @@ fn flotillas_own_raft_survives() {
 }
 
 #[test]
-fn the_crate_raft_survives() {
-    Folder::new().survives(10, &[SERVER, "raft-rs"]);
-}
-
-#[test]
 fn the_raft_of_figure_2_survives_in_every_way_of_using_the_protocol() {
     Folder::new().survives(60, &[SERVER]);
     Folder::new().survives(8, &[SERVER, "ticks", "uses-folder", "single-use"]);

@@ -1,4 +1,5 @@
-//! `test-raft` with programs in Python and Go. `cargo xtask test` installs Go and PySyncObj in `target/tools`.
+//! `test-raft` with raft-rs, and with programs in Python and Go. `cargo xtask test --all` switches
+//! the feature `raft-rs` on, and installs Go and PySyncObj in `target/tools`.
 
 #[path = "../common/mod.rs"]
 mod common;
@@ -26,6 +27,12 @@ fn replace(file: &Path, old: &str, new: &str) {
         .replace("\r\n", "\n");
     assert!(text.contains(old), "{old}");
     fs::write(file, text.replace(old, new)).expect("it can be written");
+}
+
+#[cfg(feature = "raft-rs")]
+#[test]
+fn the_crate_raft_survives() {
+    Folder::new().survives(10, &[env!("CARGO_BIN_EXE_own-raft-server"), "raft-rs"]);
 }
 
 #[test]

@@ -1,13 +1,14 @@
 //! One server for `flotilla-tools test-raft`. Its arguments choose what it is:
 //!
 //! - `flotilla`: the crate `flotilla-raft`, with pre-vote, empty entries and snapshots.
-//! - `raft-rs`: the crate `raft`, which also has ticks.
+//! - `raft-rs`: the crate `raft`, which also has ticks. It needs the feature `raft-rs`.
 //! - none: the Raft of figure 2, with snapshots.
 //! - names of [`Mistake`]s and [`Quirk`]s: that Raft with them.
 
 mod flotilla;
 mod mistakes;
 mod quirks;
+#[cfg(feature = "raft-rs")]
 mod raft_rs;
 mod textbook;
 
@@ -76,6 +77,9 @@ fn main() -> io::Result<()> {
         if input.action == Action::Start {
             server = Some(match library.as_deref() {
                 Some("flotilla") => Box::new(flotilla::Host::new(&input)),
+                #[cfg(not(feature = "raft-rs"))]
+                Some(_) => panic!("raft-rs is missing: build with `--features raft-rs`"),
+                #[cfg(feature = "raft-rs")]
                 Some(_) => Box::new(raft_rs::Host::new(&input).expect("it stored this itself")),
                 None => Box::new(textbook::Raft::new(&input, &mistakes)),
             });

@@ -4,7 +4,7 @@
 //! processor of an AMD EPYC, for the tool and its servers together, with shrinking.
 //!
 //! ```text
-//! cargo build --profile quick -p flotilla-own-rafts
+//! cargo build --profile quick -p flotilla-own-rafts --features raft-rs
 //! cargo xtask test-raft --runs 4000 -- target/quick/own-raft-server votes-twice
 //! ```
 //!
