@@ -74,7 +74,9 @@ test('a click on an event goes to its moment, and later events stay in the list'
   await expect(panel(page).locator(`[data-step="${end}"].coming`).first()).toBeVisible();
 });
 
-test('after a crash by key there is a new leader, and the old one recovers', async ({ page }) => {
+test('after a crash by key there is a new leader, and the old one recovers @main', async ({
+  page,
+}) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);
   await stepUntil(page, '[data-state="leader"]');
@@ -174,7 +176,7 @@ test('each client keeps its own request form, until another run opens', async ({
   await expect(key).toHaveValue('color');
 });
 
-test('a client sets a key and reads it', async ({ page }) => {
+test('a client sets a key and reads it @main', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);
   await goTo(page, 500_000);

@@ -65,7 +65,9 @@ test.describe('on the first visit', () => {
     await expect(explained).toHaveCount(0);
   });
 
-  test('a cluster runs, a client writes, and one button says what to do', async ({ page }) => {
+  test('a cluster runs, a client writes, and one button says what to do @main', async ({
+    page,
+  }) => {
     await open(page);
     await expect(first(page)).toBeVisible();
     await isPlaying(page);

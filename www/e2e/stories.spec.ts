@@ -1,7 +1,7 @@
 /** Stories, the caches on the stage, and following a key. What is true at each step is tested in `core/view`. */
 import type { Locator, Page } from '@playwright/test';
 import { arrangeStage } from '../src/drawing/arrangement';
-import { STORY_ORDER } from '../src/stories/catalogue';
+import { FIRST_STORIES, STORY_ORDER } from '../src/stories/catalogue';
 import {
   accessibleInBothThemes,
   alone,
@@ -32,6 +32,24 @@ async function openStory(page: Page, id: string, step?: number): Promise<void> {
   await page.emulateMedia({ reducedMotion: 'reduce' });
   await open(page, `?scenario=${id}${step ? `&step=${step}` : ''}`);
   await atStep(page, step ?? 1);
+}
+
+for (const { id, name } of FIRST_STORIES) {
+  test(`the story "${name}" plays to its end @main`, async ({ page }) => {
+    await openStory(page, id);
+    const nextStory = panel(page).getByRole('button', { name: /^Next story/ });
+    for (let step = 2; !(await nextStory.isVisible()); step += 1) {
+      await button(page, 'Next').click();
+      await atStep(page, step);
+      if (await button(page, 'Skip').isVisible()) await button(page, 'Skip').click();
+      await settled(page);
+      await expect(current(page)).not.toContainText('never comes');
+    }
+    await expect(panel(page).locator('[data-phase]').last()).toHaveAttribute(
+      'aria-current',
+      'step',
+    );
+  });
 }
 
 test('a story from Home asks before it tells, and plays from step to step', async ({ page }) => {
