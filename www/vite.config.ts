@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vite';
-import { REPOSITORY } from './manual/address.ts';
+import { REPOSITORY, SITE_DIR } from './manual/address.ts';
 import { site, WORKER_ENTRY, withoutPolicy } from './offline/site.ts';
 
 export default defineConfig({
@@ -15,7 +15,7 @@ export default defineConfig({
     REPOSITORY: JSON.stringify(REPOSITORY),
   },
   build: {
-    outDir: '../dist',
+    outDir: SITE_DIR,
     emptyOutDir: true,
     target: 'es2022',
     // The core is a file of its own, so that the browser compiles it while it arrives.

@@ -1,4 +1,4 @@
-/** The published WebAssembly, after wasm-opt, has the same histories as the native core. */
+/** The published WebAssembly has the same histories as the native core. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from '@playwright/test';

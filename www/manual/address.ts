@@ -4,6 +4,9 @@ import { join } from 'node:path';
 
 export const ROOT = join(import.meta.dirname, '../..');
 
+/** The folder of the built site, from `www`. A site with an unoptimized core has its own. */
+export const SITE_DIR = `../${process.env.FLOTILLA_SITE_DIR ?? 'dist'}`;
+
 const manifest = readFileSync(join(ROOT, 'Cargo.toml'), 'utf8');
 const setting = (name: string): string =>
   new RegExp(`^${name} = "(.*)"`, 'm').exec(manifest)?.[1] ?? '';

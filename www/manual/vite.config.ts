@@ -6,12 +6,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Eleventy, { type Config } from '@11ty/eleventy';
 import { defineConfig } from 'vite';
-import { REPOSITORY, ROOT } from './address.ts';
+import { REPOSITORY, ROOT, SITE_DIR } from './address.ts';
 import { ENTRIES, PARTS } from './contents.ts';
 import { markdown, type Place } from './markdown.ts';
 import type { Section } from './search.ts';
 
-const OUTPUT = '../dist/docs';
+const OUTPUT = `${SITE_DIR}/docs`;
 
 interface Rendered {
   data: Place;

@@ -1,4 +1,4 @@
-//! Stages of the tests that another process of this program runs. It gives way to the others if the system can.
+//! Runs a command of this program in another process, at a low priority if the system has `nice`.
 
 use std::fs::File;
 use std::process::{Child, Command};
@@ -9,24 +9,26 @@ use anyhow::{Result, ensure};
 use crate::install;
 
 pub(crate) struct Background {
-    pub(crate) stages: &'static [&'static str],
+    command: String,
     child: Child,
     output: File,
 }
 
 impl Background {
-    pub(crate) fn start(stages: &'static [&'static str]) -> Result<Background> {
+    /// Starts the command. Its output goes to `NAME.log`, beside this program.
+    pub(crate) fn start(name: &str, args: &[&str]) -> Result<Background> {
         let program = env::current_exe()?;
-        let path = program.with_file_name(format!("{}.log", stages[0]));
+        let path = program.with_file_name(format!("{name}.log"));
         let log = File::create(&path)?;
-        let mut command = Command::new(install::on_path(&["nice"]).unwrap_or(program.clone()));
+        // The `nice` of Git for Windows stays as a process, so `drop` would end only that.
+        let nice = install::on_path(&["nice"]).filter(|_| cfg!(unix));
+        let mut command = Command::new(nice.unwrap_or(program.clone()));
         if command.get_program() != program {
             command.arg(program);
         }
-        command.arg("test");
-        command.args(stages.iter().flat_map(|stage| ["--only", stage]));
+        command.args(args);
         Ok(Background {
-            stages,
+            command: args.join(" "),
             output: File::open(path)?,
             child: command.stdout(log.try_clone()?).stderr(log).spawn()?,
         })
@@ -36,8 +38,16 @@ impl Background {
     pub(crate) fn finish(&mut self) -> Result<()> {
         let status = self.child.wait()?;
         io::copy(&mut self.output, &mut io::stderr())?;
-        ensure!(status.success(), "{} failed", self.stages.join(" or "));
+        ensure!(status.success(), "`cargo xtask {}` failed", self.command);
         Ok(())
+    }
+
+    /// Waits for its end, and prints its output only if it has failed.
+    pub(crate) fn finish_quietly(&mut self) -> Result<()> {
+        match self.child.wait()?.success() {
+            true => Ok(()),
+            false => self.finish(),
+        }
     }
 }
 

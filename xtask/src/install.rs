@@ -7,7 +7,9 @@ use anyhow::{Result, ensure};
 use xshell::{Cmd, Shell, cmd};
 
 use crate::site::NPM;
-use crate::system;
+use crate::{files, system};
+
+pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
 /// The tests of the server look for Redis and its clients there.
 const TOOLS: &str = "target/tools";
@@ -18,42 +20,83 @@ fn compiled_tools(sh: &Shell) -> PathBuf {
     sh.current_dir().join(named.unwrap_or(TOOLS.into()))
 }
 
-/// Adds what rust-toolchain.toml lists: with `RUSTUP_AUTO_INSTALL=0`, rustup does not.
-pub(crate) fn toolchain(sh: &Shell) -> Result<()> {
+/// Adds the target of rust-toolchain.toml: with `RUSTUP_AUTO_INSTALL=0`, rustup does not.
+pub(crate) fn wasm_target(sh: &Shell) -> Result<()> {
+    let library = cmd!(sh, "rustc --print target-libdir --target {WASM_TARGET}").read()?;
+    if !sh.path_exists(&library) && on_path(&["rustup"]).is_some() {
+        cmd!(sh, "rustup target add {WASM_TARGET}").run()?;
+    }
+    ensure!(
+        sh.path_exists(&library),
+        "this Rust can't compile WebAssembly, because {library} is missing.\n\
+         Install your system's package for the target {WASM_TARGET}, or use Rust from rustup.rs"
+    );
+    Ok(())
+}
+
+/// Adds a component of Rust if there is rustup. Otherwise Cargo says that it is missing.
+pub(crate) fn component(sh: &Shell, name: &str) -> Result<()> {
     if on_path(&["rustup"]).is_some() {
-        cmd!(sh, "rustup target add wasm32-unknown-unknown").run()?;
-        cmd!(sh, "rustup component add rustfmt clippy").run()?;
+        cmd!(sh, "rustup component add {name}").run()?;
     }
     Ok(())
 }
 
-/// The command that builds `wasm-bindgen` and its test runner, and the folder that then has both.
-pub(crate) fn wasm_bindgen(sh: &Shell) -> (Cmd<'_>, PathBuf) {
+/// A choice from `www/package.json`, whose `devDependencies` are only for lints and tests.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Packages {
+    ForBuilding,
+    All,
+}
+
+pub(crate) fn npm_packages(sh: &Shell, packages: Packages) -> Result<()> {
+    let _installing = files::lock(sh, "npm")?;
+    // With `--prefix`, some versions of npm on Windows install the current folder instead.
+    let _in_www = sh.push_dir("www");
+    // `--omit` would remove what the tests have installed.
+    let all = packages == Packages::All || sh.path_exists("node_modules/@playwright/test");
+    let choice = if all { "--include=dev" } else { "--omit=dev" };
+    Ok(cmd!(sh, "{NPM} install --no-save --no-audit --no-fund {choice}").run()?)
+}
+
+/// Builds the program that writes the page's bindings, and returns it.
+pub(crate) fn page_bindgen(sh: &Shell) -> Result<PathBuf> {
+    let program = bindgen_programs(sh, &["page-bindgen"])?.join("page-bindgen");
+    Ok(program.with_extension(env::consts::EXE_EXTENSION))
+}
+
+/// Builds these programs of `xtask/bindgen`, and returns their folder.
+fn bindgen_programs(sh: &Shell, names: &[&str]) -> Result<PathBuf> {
     let target = compiled_tools(sh).join("bindgen");
-    let package = [
+    // With all packages, dependencies have the same features for each program, and compile once.
+    let packages = [
         "--manifest-path=xtask/bindgen/Cargo.toml",
+        "--package=flotilla-bindgen",
+        "--package=page-bindgen",
         "--package=wasm-bindgen-cli",
     ];
-    let programs = ["--bin=wasm-bindgen", "--bin=wasm-bindgen-test-runner"];
-    let build = cmd!(
+    let programs = names.iter().flat_map(|name| ["--bin", name]);
+    cmd!(
         sh,
-        "cargo build --locked {package...} {programs...} --target-dir {target}"
-    );
-    (build, target.join("debug"))
+        "cargo build --locked {packages...} {programs...} --target-dir {target}"
+    )
+    .run()?;
+    Ok(target.join("debug"))
 }
 
 /// `wasm-pack test`, which finds the test runner of `wasm-bindgen` on the path.
 pub(crate) fn wasm_pack(sh: &Shell) -> Result<Cmd<'_>> {
-    let (build, runner) = wasm_bindgen(sh);
-    build.run()?;
+    let runner = bindgen_programs(sh, &["wasm-bindgen", "wasm-bindgen-test-runner"])?;
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths([runner].into_iter().chain(env::split_paths(&path)))?;
-    let program = tool(sh, "wasm-pack", "0.14.0")?;
+    let (name, version) = ("wasm-pack", "0.14.0");
+    let program = prebuilt(sh, name, version).map_or_else(|| compile(sh, name, version), Ok)?;
     Ok(cmd!(sh, "{program} test --mode no-install").env("PATH", path))
 }
 
-pub(crate) fn nextest(sh: &Shell) -> Result<PathBuf> {
-    tool(sh, "cargo-nextest", "0.9.132")
+/// Returns nextest if it can be had without compiling it, which takes longer than it saves.
+pub(crate) fn nextest(sh: &Shell) -> Option<PathBuf> {
+    prebuilt(sh, "cargo-nextest", "0.9.132")
 }
 
 /// Each version reads the rustdoc of only a few versions of Rust. This one reads that of 1.95.
@@ -61,16 +104,9 @@ pub(crate) fn semver_checks(sh: &Shell) -> Result<PathBuf> {
     compile(sh, "cargo-semver-checks", "0.51.0")
 }
 
-/// The program on the path, or else this version: from conda-forge, or compiled.
-fn tool(sh: &Shell, name: &str, version: &str) -> Result<PathBuf> {
-    let conda = sh.current_dir().join(TOOLS).join(name);
-    match on_path(&[name]) {
-        Some(program) => Ok(program),
-        None if from_conda_forge(sh, &format!("{name}={version}"), &conda) => {
-            Ok(conda.join("bin").join(name))
-        }
-        None => compile(sh, name, version),
-    }
+/// Returns the program on the path, or else this version from conda-forge.
+fn prebuilt(sh: &Shell, name: &str, version: &str) -> Option<PathBuf> {
+    on_path(&[name]).or_else(|| from_conda_forge(sh, &format!("{name}={version}"), name))
 }
 
 /// Does nothing if the program is there. It is not optimized, because it runs for seconds.
@@ -86,36 +122,33 @@ fn compile(sh: &Shell, name: &str, version: &str) -> Result<PathBuf> {
     Ok(root.join("bin").join(name))
 }
 
-/// The Redis that Flotilla claims to be, for the tests to compare with. Without it, they take the system's.
-pub(crate) fn redis_oracle(sh: &Shell) {
-    let folder = sh.current_dir().join(TOOLS).join("redis");
-    if !from_conda_forge(sh, "redis-server=7.2", &folder) {
-        eprintln!(
-            "note: Redis 7.2 could not be installed with micromamba, so the tests compare with the system's Redis"
+/// Installs the Redis that Flotilla claims to be, and newer servers that load its exports. Without
+/// them, the tests take the system's Redis, and leave out some comparisons.
+pub(crate) fn redis_servers(sh: &Shell) -> Result<()> {
+    for (package, folder) in [
+        ("redis-server=7.2", "redis"),
+        ("redis-server=8.8", "newer-redis"),
+        ("valkey-server=9.1", "valkey"),
+    ] {
+        ensure!(
+            from_conda_forge(sh, package, folder).is_some(),
+            "{package} is not in {TOOLS}/{folder}/bin, and could not be installed with micromamba"
         );
     }
+    Ok(())
 }
 
-/// They load what `flotilla export` writes. Without them, only the system's Redis does.
-pub(crate) fn newer_servers(sh: &Shell) {
-    for (folder, package) in [
-        ("newer-redis", "redis-server=8.8"),
-        ("valkey", "valkey-server=9.1"),
-    ] {
-        if !from_conda_forge(sh, package, &sh.current_dir().join(TOOLS).join(folder)) {
-            eprintln!(
-                "note: {package} could not be installed with micromamba, so it gets no export to load"
-            );
-        }
+/// Installs a program into a folder of [`TOOLS`] with micromamba, unless it is there, and returns
+/// it. `package` is the program's name, with `=version` or without.
+fn from_conda_forge(sh: &Shell, package: &str, folder: &str) -> Option<PathBuf> {
+    let name = package.split_once('=').map_or(package, |(name, _)| name);
+    let folder = sh.current_dir().join(TOOLS).join(folder);
+    let program = folder.join("bin").join(name);
+    // The packages for Windows keep their programs in other folders.
+    if !program.exists() && cfg!(unix) && on_path(&["micromamba"]).is_some() {
+        conda_create(sh, package, &folder).run().ok()?;
     }
-}
-
-/// Needs micromamba. `package` is a program's name, with `=version` or without. Returns whether `folder` has it.
-fn from_conda_forge(sh: &Shell, package: &str, folder: &Path) -> bool {
-    let program = package.split_once('=').map_or(package, |(name, _)| name);
-    let create = conda_create(sh, package, folder);
-    folder.join("bin").join(program).exists()
-        || (on_path(&["micromamba"]).is_some() && create.run().is_ok())
+    program.exists().then_some(program)
 }
 
 fn conda_create<'a>(sh: &'a Shell, package: &str, folder: &Path) -> Cmd<'a> {
@@ -144,22 +177,6 @@ pub(crate) fn cargo_fuzz(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Chromium for the page's tests. Its headless shell opens a page much sooner than the whole browser, which
-/// serves where there is none.
-pub(crate) fn page_browser(sh: &Shell) -> Result<PathBuf> {
-    const SHELL: &str = "chromium-headless-shell";
-    let whole = system::chromium()?;
-    if env::var_os("CHROMIUM_PATH").is_some() {
-        return Ok(whole);
-    }
-    if on_path(&[SHELL]).is_none()
-        && let Err(error) = system::install_as_root(sh, &[SHELL])
-    {
-        eprintln!("note: without {SHELL}, the page's tests take longer: {error}");
-    }
-    Ok(on_path(&[SHELL]).unwrap_or(whole))
-}
-
 /// The Redis clients that the tests of the server use.
 pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
     let (wanted, folder) = ("server/tests/clients", TOOLS);
@@ -178,8 +195,7 @@ pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
 
 /// What `tests/own` runs under `test-raft`. It needs the Python of [`redis_clients`].
 pub(crate) fn other_rafts(sh: &Shell) -> Result<()> {
-    let go = sh.current_dir().join(TOOLS).join("go");
-    let has_go = system::has_go(sh) || from_conda_forge(sh, "go=1.26", &go);
+    let has_go = system::has_go(sh) || from_conda_forge(sh, "go=1.26", "go").is_some();
     ensure!(
         has_go,
         "micromamba can't install Go. Get 1.25 or later from go.dev"

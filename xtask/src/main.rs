@@ -2,12 +2,15 @@
 
 mod address;
 mod background;
+mod browser;
 mod files;
 mod install;
 mod interface;
 #[cfg(test)]
 mod names;
 mod package;
+mod plan;
+mod play;
 mod release;
 mod running;
 mod seed;
@@ -25,7 +28,8 @@ use anyhow::{Context, Result, bail, ensure};
 use pico_args::Arguments;
 use xshell::{Shell, cmd};
 
-use system::{C_COMPILER, CHROMIUM, ETCD, MICROMAMBA, MINGW, NODE, Need, REDIS, WINE};
+use plan::Plan;
+use system::{C_COMPILER, CHROMIUM, ETCD, MICROMAMBA, MINGW, NODE, Need, PROTOC, REDIS, WINE};
 
 const USAGE: &str = "\
 Usage: cargo xtask COMMAND
@@ -35,14 +39,20 @@ Usage: cargo xtask COMMAND
     --real          Start three real servers, and print the address of a page that shows them.
                     --port N is then the first server's
     --no-open       Print the address, open no browser
-    --fast          Compile without optimizing: ready sooner, runs slower, checks assertions
-  test            Run the lints and tests; `upgrade`, `package`, `windows`, `soak` and `fuzz` are apart
-    --quick         Only the lints and the tests that need no browser and no build for publishing
+    --fast          Use only the unoptimized core, which checks assertions. Without it, the
+                    optimized core follows in the background
+  test            Run the native tests, WebAssembly in Node.js, and the page's main paths
+    --all           Also the lints, other people's programs, long simulations and all tests of
+                    the page; `upgrade`, `package`, `windows`, `soak` and `fuzz` are apart
+    --rest          Only the stages that --all adds
+    --quick         All stages that need no browser and no build for publishing
     --only STAGE    Run only this stage; repeat it for more than one: fmt, clippy, doc, native,
-                    external, sweep, wasm-node, wasm-browser, wasm-size, page-check, page-e2e
-    --shard I/N     Of the stage page-e2e, only part I of N
-  packages        Print the Debian or Ubuntu packages that `test` needs and this machine lacks
+                    simulations, external, sweep, wasm-node, wasm-browser, wasm-size,
+                    page-check, page-main, page-e2e
+    --shard I/N     All stages, but of page-e2e only part I of N
+  packages        Print the Debian or Ubuntu packages that `test --all` needs and this machine lacks
   build           Write the page and the manual for publishing to dist/
+    --if-changed    Do nothing if dist/ was built from the same source
   address REPOSITORY
                   Set where the project is published, such as https://github.com/OWNER/NAME
     --site ADDRESS  Where its site is (without it: on GitHub Pages)
@@ -108,6 +118,9 @@ Usage: cargo xtask COMMAND
 
 `run`, `summary`, `compare`, `sweep`, `mutants`, `long`, `soak`, `inspect`, `check-history`, `grade`, `test-raft` and `bench hit-ratio` explain their options with --help.
 ";
+
+/// The option that adds raft-rs to `tests/bench` and `tests/own`.
+const RAFT_RS: &str = "--features=raft-rs";
 
 type Task = Box<dyn FnOnce(&Shell) -> Result<()>>;
 
@@ -175,9 +188,9 @@ fn run() -> Result<()> {
                 let grep = only.map(|name| format!("--grep={name}"));
                 Box::new(move |sh| {
                     require(&[&C_COMPILER, &NODE, &CHROMIUM])?;
-                    site::build(sh, "page")?;
+                    site::build(sh)?;
                     build_server()?;
-                    let bench = site::in_browser(sh, "bench")?;
+                    let bench = browser::script(sh, "bench")?;
                     Ok(bench
                         .env(
                             "FLOTILLA_PROGRAM",
@@ -193,38 +206,40 @@ fn run() -> Result<()> {
             other => return delegate("flotilla-bench", "release", other, args),
         },
         "play" => {
-            let port = args.opt_value_from_str("--port")?;
-            let open = !args.contains("--no-open");
-            let profile = if args.contains("--fast") {
-                "dev"
-            } else {
-                "play"
+            let options = play::Options {
+                port: args.opt_value_from_str("--port")?,
+                open: !args.contains("--no-open"),
+                fast: args.contains("--fast"),
             };
             match args.contains("--real") {
                 true => Box::new(move |sh| {
                     require(&[&C_COMPILER, &NODE])?;
-                    site::play_real(sh, profile, port)
+                    play::run_real(sh, &options)
                 }),
                 false => Box::new(move |sh| {
                     require(&[&NODE])?;
-                    site::play(sh, profile, port, open)
+                    play::run(sh, &options)
                 }),
             }
         }
         "test" => {
-            let only: Vec<String> = args.values_from_str("--only")?;
-            let quick = args.contains("--quick");
-            let shard = args.opt_value_from_str("--shard")?;
-            Box::new(move |sh| test::run(sh, &test::Plan { only, quick, shard }))
+            let plan = Plan::parse(&mut args)?;
+            Box::new(move |sh| test::run(sh, &plan))
         }
         "packages" => Box::new(|sh| {
-            system::print_missing(sh, &test::Plan::default().needs());
+            system::print_missing(sh, &Plan::all().needs());
             Ok(())
         }),
-        "build" => Box::new(|sh| {
-            require(&[&NODE])?;
-            site::build(sh, "page")
-        }),
+        "build" => {
+            let build = match args.contains("--if-changed") {
+                true => site::build_if_changed,
+                false => site::build,
+            };
+            Box::new(move |sh| {
+                require(&[&NODE])?;
+                build(sh)
+            })
+        }
         "address" => {
             let site: Option<String> = args.opt_value_from_str("--site")?;
             let repository: Option<String> = args.opt_free_from_str()?;
@@ -255,8 +270,8 @@ fn run() -> Result<()> {
         "bless" => Box::new(bless),
         "shots" => Box::new(|sh| {
             require(&[&NODE, &CHROMIUM])?;
-            site::build(sh, "page")?;
-            Ok(site::in_browser(sh, "shots")?.run()?)
+            site::build(sh)?;
+            Ok(browser::script(sh, "shots")?.run()?)
         }),
         "" | "help" => Box::new(help),
         unknown => bail!("there is no command `{unknown}`; `cargo xtask help` lists them"),
@@ -311,8 +326,14 @@ fn build_server() -> Result<()> {
 /// Runs another program of the workspace in the caller's folder, and ends with its exit code.
 fn delegate(package: &str, profile: &str, command: Option<String>, args: Arguments) -> Result<()> {
     require(&[&C_COMPILER])?;
+    let needs_raft_rs = command.as_deref() == Some("consensus");
+    if needs_raft_rs {
+        require(&[&PROTOC])?;
+    }
+
     let status = Command::new("cargo")
         .args(["run", "--locked", "--profile", profile])
+        .args(needs_raft_rs.then_some(RAFT_RS))
         .args(["--package", package, "--"])
         .args(command)
         .args(args.finish())
@@ -329,16 +350,16 @@ fn help(_: &Shell) -> Result<()> {
 
 /// Builds everything first, so that the figures follow each other.
 fn bench(sh: &Shell) -> Result<()> {
-    require(&[&C_COMPILER, &NODE, &CHROMIUM, &REDIS])?;
-    site::build(sh, "page")?;
+    require(&[&C_COMPILER, &NODE, &CHROMIUM, &REDIS, &PROTOC])?;
+    site::build(sh)?;
     build_server()?;
-    let page = site::in_browser(sh, "bench")?;
+    let page = browser::script(sh, "bench")?;
     let steps = ["test", "--locked", "-p", "flotilla", "--test", "steps"];
     let counted = cmd!(sh, "cargo {steps...} -- --nocapture").read()?;
     for part in [&["consensus"][..], &["simulation"], &["server", "--work"]] {
         cmd!(
             sh,
-            "cargo run --release --locked -p flotilla-bench -- {part...}"
+            "cargo run --release --locked -p flotilla-bench {RAFT_RS} -- {part...}"
         )
         .run()?;
     }

@@ -20,7 +20,7 @@ const PAGE: &str = "server/page";
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     // Keeps the compiled dependencies for the next run.
     let target = sh.current_dir().join("target/packaged");
-    site::build(sh, "page")?;
+    site::build(sh)?;
     let copy = target.join("source");
     let names = pack(sh, &copy, &target)?;
     let index = sh.read_file("dist/index.html")?;

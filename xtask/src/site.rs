@@ -1,149 +1,208 @@
 //! Builds the page: the core as wasm, its JavaScript bindings, and the site around them.
 
 use std::env;
+use std::fs::File;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::net::TcpListener;
-#[cfg(unix)]
-use std::os::unix::process::CommandExt;
-use std::path::Path;
-use std::process::{Child, Command};
+use std::path::{Path, PathBuf};
+use std::thread;
 
 use anyhow::{Context, Result, ensure};
-use xshell::{Cmd, Shell, cmd};
+use xshell::{Shell, cmd};
 
-use crate::install;
+use crate::files;
+use crate::install::{self, Packages, WASM_TARGET};
 
 /// On Windows, npm is a batch file, and a program is found without its extension only if that is `.exe`.
 pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 
 const BINDINGS: &str = "www/src/wasm";
-const TARGET: &str = "wasm32-unknown-unknown";
 
 /// The name of the compiled core, and of its bindings.
 const CORE: &str = "flotilla_web";
 
-/// What rustc's wasm target uses by default, and what `.cargo/config.toml` adds.
-const WASM_FEATURES: [&str; 9] = [
-    "--enable-bulk-memory",
-    "--enable-bulk-memory-opt",
-    "--enable-call-indirect-overlong",
-    "--enable-multivalue",
-    "--enable-mutable-globals",
-    "--enable-nontrapping-float-to-int",
-    "--enable-reference-types",
-    "--enable-sign-ext",
-    "--enable-simd",
+/// The folder of the published site. It never gets an unoptimized core, since servers embed it.
+pub(crate) const PUBLISHED: &str = "dist";
+
+/// The variable that tells Vite which folder to build or to serve.
+pub(crate) const FOLDER_VARIABLE: &str = "FLOTILLA_SITE_DIR";
+
+/// The file in a built folder that has a digest of what the folder was made from.
+const MADE_FROM: &str = ".made-from";
+
+/// The files and folders that decide what the site contains.
+const SOURCE: [&str; 12] = [
+    ".cargo",
+    "ARCHITECTURE.md",
+    "CHANGELOG.md",
+    "Cargo.lock",
+    "Cargo.toml",
+    "core",
+    "deploy/README.md",
+    "docs",
+    "tests/scenarios",
+    "web",
+    "www",
+    "xtask",
 ];
 
-/// For `wasm-opt`. The compiler has optimized the code, and this pass mostly makes it shorter.
-const WASM_OPT_LEVEL: &str = "-O1";
+/// A service worker that replaces the one of an earlier visit, and then removes itself.
+const NO_SERVICE_WORKER: &str =
+    "oninstall = () => skipWaiting();\nonactivate = () => registration.unregister();\n";
 
-/// Builds the site into `dist/`, with the core in a profile of Cargo: `page` for publishing.
-pub(crate) fn build(sh: &Shell, profile: &str) -> Result<()> {
-    bindings(sh, profile)?;
-    Ok(cmd!(sh, "{NPM} --prefix www run build").run()?)
+/// A way to compile the core.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Core {
+    Unoptimized,
+    Published,
 }
 
-/// Builds the site and serves it until Ctrl-C.
-pub(crate) fn play(sh: &Shell, profile: &str, port: Option<u16>, open: bool) -> Result<()> {
-    // Vite would report a port that is taken only after minutes of compiling.
-    if let Some(port) = port {
-        let free = TcpListener::bind(("127.0.0.1", port));
-        free.with_context(|| format!("can't serve on port {port}"))?;
+impl Core {
+    /// Returns the name of its profile in `Cargo.toml`.
+    pub(crate) fn profile(self) -> &'static str {
+        match self {
+            Core::Unoptimized => "play",
+            Core::Published => "page",
+        }
     }
-    build(sh, profile)?;
-    let port = port.map(|port| format!("--port={port}"));
-    let strict = port.as_ref().map(|_| "--strictPort");
-    // Without a desktop, Vite would print an error below the address.
-    let desktop = !cfg!(target_os = "linux") || install::on_path(&["xdg-open"]).is_some();
-    let open = (open && desktop).then_some("--open");
-    let vite = ["www/node_modules/vite/bin/vite.js", "preview", "www"];
-    let preview = cmd!(sh, "node {vite...} {port...} {strict...} {open...}");
-    // The server takes the place of this program, so that it ends when this program is ended.
-    #[cfg(unix)]
-    return Err(Command::from(preview).exec().into());
-    #[cfg(not(unix))]
-    Ok(preview.run()?)
 }
 
-/// Builds the site and the server, and runs three real servers that the page shows, until Ctrl-C.
-pub(crate) fn play_real(sh: &Shell, profile: &str, port: Option<u16>) -> Result<()> {
-    build(sh, profile)?;
-    let port = port.map(|port| format!("--port={port}"));
-    let dev = cmd!(
-        sh,
-        "cargo run --locked -p flotilla -- dev --page dist --dir target/play {port...}"
-    );
-    #[cfg(unix)]
-    return Err(Command::from(dev).exec().into());
-    #[cfg(not(unix))]
-    Ok(dev.run()?)
+/// Builds the published site.
+pub(crate) fn build(sh: &Shell) -> Result<()> {
+    // `server/build.rs` waits for this lock too.
+    let _building = files::lock(sh, PUBLISHED)?;
+    // The digest comes first, so that an edit during the build counts as a change.
+    let source = source_digest(sh)?;
+    build_into(sh, Core::Published, PUBLISHED)?;
+    Ok(sh.write_file(Path::new(PUBLISHED).join(MADE_FROM), source)?)
 }
 
-/// Compiles the core and writes its bindings to where the page imports them.
-pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
-    install::toolchain(sh)?;
-    // The core is compiled meanwhile: for much of that time it keeps only one processor busy.
-    let install = {
-        // With `--prefix`, some versions of npm on Windows install the current folder instead.
-        let _in_www = sh.push_dir("www");
-        let install = cmd!(sh, "{NPM} install --no-save --no-audit --no-fund");
-        start(install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"))
-    };
-    let install = install.context("install Node.js, with npm, from nodejs.org")?;
-    let (bindgen, tools) = install::wasm_bindgen(sh);
-    let bindgen = start(bindgen)?;
-    let options = ["--target", TARGET, "--profile", profile];
-    // Cargo skips link-time optimization if it also builds the `rlib`, which only the tests need.
-    let compiled = cmd!(
-        sh,
-        "cargo rustc --locked --crate-type=cdylib -p flotilla-web {options...}"
-    )
-    .run();
-    for (command, mut child) in [install, bindgen] {
-        ensure!(child.wait()?.success(), "`{command}` failed");
-    }
-    compiled?;
-    bind(sh, profile, &tools.join("wasm-bindgen"))
-}
-
-/// Writes the bindings and the module that they load, unless they were made from the same compiled core.
-fn bind(sh: &Shell, profile: &str, bindgen: &Path) -> Result<()> {
-    // This program is target/debug/xtask, wherever `target` is.
-    let program = env::current_exe()?;
-    let debug = program.parent().context("a program is in a folder")?;
-    let folder = if profile == "dev" { "debug" } else { profile };
-    let compiled = debug.join(format!("../{TARGET}/{folder}/{CORE}.wasm"));
-    let mut hash = DefaultHasher::new();
-    (sh.read_binary_file(&compiled)?, profile, WASM_OPT_LEVEL).hash(&mut hash);
-    let (hash, made_from) = (hash.finish().to_string(), format!("{BINDINGS}/.made-from"));
-    if sh.read_file(&made_from).is_ok_and(|found| found == hash) {
+/// Builds the published site, unless it is current.
+pub(crate) fn build_if_changed(sh: &Shell) -> Result<()> {
+    if is_current(sh)? {
+        eprintln!("The site in {PUBLISHED} is current.");
         return Ok(());
     }
-    sh.remove_path(BINDINGS)?;
-    cmd!(sh, "{bindgen} {compiled} --target=web --out-dir={BINDINGS}").run()?;
-    if profile == "page" {
-        let wasm_opt = "www/node_modules/binaryen/bin/wasm-opt";
-        let wasm = format!("{BINDINGS}/{CORE}_bg.wasm");
-        cmd!(
-            sh,
-            "node {wasm_opt} {WASM_OPT_LEVEL} {WASM_FEATURES...} {wasm} -o {wasm}"
-        )
-        .run()?;
+    build(sh)
+}
+
+/// Builds a site with the unoptimized core. A browser doesn't keep it for offline use, or the next
+/// load would still get this core.
+pub(crate) fn build_unoptimized(sh: &Shell, folder: &str) -> Result<()> {
+    build_into(sh, Core::Unoptimized, folder)?;
+    Ok(sh.write_file(format!("{folder}/sw.js"), NO_SERVICE_WORKER)?)
+}
+
+fn build_into(sh: &Shell, core: Core, folder: &str) -> Result<()> {
+    let _bindings = bindings(sh, core)?;
+    let build = cmd!(sh, "{NPM} --prefix www run build");
+    Ok(build.env(FOLDER_VARIABLE, folder).run()?)
+}
+
+/// Returns whether the published site was built from the source as it is now.
+pub(crate) fn is_current(sh: &Shell) -> Result<bool> {
+    Ok(is_made_from(sh, Path::new(PUBLISHED), &source_digest(sh)?))
+}
+
+fn is_made_from(sh: &Shell, folder: &Path, digest: &str) -> bool {
+    sh.read_file(folder.join(MADE_FROM))
+        .is_ok_and(|found| found == digest)
+}
+
+/// Hashes the names and contents in [`SOURCE`], so a copy of the clone has the same digest.
+fn source_digest(sh: &Shell) -> Result<String> {
+    let mut names = Vec::new();
+    for top in SOURCE {
+        let path = sh.current_dir().join(top);
+        match path.is_dir() {
+            true => names.extend(files::below(&path)?.iter().map(|it| format!("{top}/{it}"))),
+            false => names.push(top.to_owned()),
+        }
     }
-    write_released_names(sh)?;
-    Ok(sh.write_file(made_from, hash)?)
+    // Editors and file managers leave hidden files.
+    names.retain(|name| !name.contains("/.") && !Path::new(name).starts_with(BINDINGS));
+
+    let mut hash = DefaultHasher::new();
+    for name in names {
+        (sh.read_binary_file(&name).ok(), name).hash(&mut hash);
+    }
+    Ok(hash.finish().to_string())
+}
+
+/// Compiles the core and puts its bindings where the page imports them. Returns a lock, which keeps
+/// other commands from replacing them.
+pub(crate) fn bindings(sh: &Shell, core: Core) -> Result<File> {
+    install::wasm_target(sh)?;
+    let (compiled, bindgen) = thread::scope(|scope| {
+        // The core is compiled meanwhile: for much of that time it keeps only one processor busy.
+        let own = sh.clone();
+        let tools = scope.spawn(move || {
+            install::npm_packages(&own, Packages::ForBuilding)?;
+            install::page_bindgen(&own)
+        });
+        (
+            compile(sh, core),
+            tools.join().expect("it returns its errors"),
+        )
+    });
+
+    let lock = files::lock(sh, "bindings")?;
+    let bound = bind(sh, core, &compiled?, &bindgen?)?;
+    for name in files::below(&bound)? {
+        files::update(sh, &bound.join(&name), &Path::new(BINDINGS).join(&name))?;
+    }
+    Ok(lock)
+}
+
+/// Compiles the core, and returns its module.
+fn compile(sh: &Shell, core: Core) -> Result<PathBuf> {
+    let command: &[&str] = match core {
+        Core::Unoptimized => &["build"],
+        // Cargo skips link-time optimization if it also builds the `rlib`, which only tests need.
+        Core::Published => &["rustc", "--crate-type=cdylib"],
+    };
+    let profile = core.profile();
+    let options = ["--locked", "--target", WASM_TARGET, "--profile", profile];
+    cmd!(sh, "cargo {command...} -p flotilla-web {options...}").run()?;
+
+    // This program is target/debug/xtask, wherever `target` is.
+    let program = env::current_exe()?;
+    let target = program
+        .ancestors()
+        .nth(2)
+        .context("xtask is not in target/debug")?;
+    Ok(target.join(format!("{WASM_TARGET}/{profile}/{CORE}.wasm")))
+}
+
+/// Writes the bindings of a compiled core, unless they exist, and returns their folder.
+fn bind(sh: &Shell, core: Core, compiled: &Path, bindgen: &Path) -> Result<PathBuf> {
+    let folder = compiled.with_file_name("bindings");
+    let mut hash = DefaultHasher::new();
+    (
+        sh.read_binary_file(compiled)?,
+        sh.read_binary_file(bindgen)?,
+    )
+        .hash(&mut hash);
+    let digest = hash.finish().to_string();
+
+    if !is_made_from(sh, &folder, &digest) {
+        sh.remove_path(&folder)?;
+        let names = (core == Core::Unoptimized).then_some("--keep-names");
+        cmd!(sh, "{bindgen} {compiled} {folder} {names...}").run()?;
+        write_released_names(sh, &folder)?;
+        sh.write_file(folder.join(MADE_FROM), digest)?;
+    }
+    Ok(folder)
 }
 
 /// Programs for release 0.2.0 import the failure search and the lists from `flotilla_search`. The site doesn't.
-fn write_released_names(sh: &Shell) -> Result<()> {
+fn write_released_names(sh: &Shell, folder: &Path) -> Result<()> {
     let exports =
         format!("export * from './{CORE}.js';\nexport {{ default }} from './{CORE}.js';\n");
     for ending in ["js", "d.ts"] {
-        sh.write_file(format!("{BINDINGS}/flotilla_search.{ending}"), &exports)?;
+        sh.write_file(folder.join(format!("flotilla_search.{ending}")), &exports)?;
     }
-    let wasm = format!("{BINDINGS}/{CORE}_bg.wasm");
-    Ok(sh.copy_file(wasm, format!("{BINDINGS}/flotilla_search_bg.wasm"))?)
+    let wasm = folder.join(format!("{CORE}_bg.wasm"));
+    Ok(sh.copy_file(wasm, folder.join("flotilla_search_bg.wasm"))?)
 }
 
 /// Of all WebAssembly in the built site, with gzip at level 9.
@@ -162,20 +221,32 @@ pub(crate) fn print_size(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Starts a command and returns it with its text.
-fn start(command: Cmd) -> Result<(String, Child)> {
-    let text = command.to_string();
-    eprintln!("$ {text} &");
-    let child = Command::from(command).spawn();
-    let child = child.with_context(|| format!("can't start `{text}`"))?;
-    Ok((text, child))
-}
+#[cfg(test)]
+mod tests {
+    use super::{Result, Shell, is_current, source_digest};
 
-/// A script of the page that opens the built site in a browser.
-pub(crate) fn in_browser<'a>(sh: &'a Shell, script: &str) -> Result<Cmd<'a>> {
-    let chromium = install::page_browser(sh)?;
-    // Several clones may run their tests at once, so the system names a free port.
-    let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
-    let script = cmd!(sh, "{NPM} --prefix www run {script}").env("CHROMIUM_PATH", chromium);
-    Ok(script.env("FLOTILLA_PORT", port.to_string()))
+    #[test]
+    fn the_published_site_is_current_until_its_source_changes() -> Result<()> {
+        let sh = Shell::new()?;
+        let clone = sh.create_temp_dir()?;
+        sh.change_dir(clone.path());
+        sh.write_file("www/src/page.ts", "old")?;
+        assert!(!is_current(&sh)?);
+
+        for (file, stays_current) in [
+            ("www/src/wasm/flotilla_web.js", true),
+            ("www/node_modules/vite/index.js", true),
+            ("www/.DS_Store", true),
+            ("server/src/main.rs", true),
+            ("www/src/page.ts", false),
+            ("core/raft/src/lib.rs", false),
+            (".cargo/config.toml", false),
+            ("CHANGELOG.md", false),
+        ] {
+            sh.write_file("dist/.made-from", source_digest(&sh)?)?;
+            sh.write_file(file, "new")?;
+            assert_eq!(is_current(&sh)?, stays_current, "{file}");
+        }
+        Ok(())
+    }
 }

@@ -1,6 +1,7 @@
 //! The programs that the commands need from the system. This is their only list: the workflows ask
 //! `cargo xtask packages`.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::{env, fs};
 
@@ -91,12 +92,34 @@ pub(crate) const ETCD: Need = Need {
     is_there: |_| on_path(&["etcd"]).is_some(),
 };
 
+/// raft-rs brings its own `protoc` for all systems but one, and refuses releases after 21.
+pub(crate) const PROTOC: Need = Need {
+    name: "protoc 3, for raft-rs",
+    packages: &[],
+    ubuntu_has_them: false,
+    elsewhere: "get release 21.12 from github.com/protocolbuffers/protobuf, and set PROTOC to its file",
+    is_there: |sh| {
+        let protoc = env::var_os("PROTOC").unwrap_or("protoc".into());
+        let version = cmd!(sh, "{protoc} --version").read();
+        !cfg!(all(target_os = "macos", target_arch = "aarch64"))
+            || version.is_ok_and(|text| text.starts_with("libprotoc 3."))
+    },
+};
+
+/// Debian's package with the fonts that the page's tests expect.
+pub(crate) const FONTS: &str = "fonts-liberation";
+
+/// The variable that names the browser for the page's tests.
+pub(crate) const CHROMIUM_PATH: &str = "CHROMIUM_PATH";
+
 pub(crate) const CHROMIUM: Need = Need {
     name: "Chromium or Chrome, with ChromeDriver",
-    packages: &["chromium", "chromium-driver", "fonts-liberation"],
+    packages: &["chromium", "chromium-driver", FONTS],
     ubuntu_has_them: false,
     elsewhere: "install both, or set CHROMIUM_PATH and CHROMEDRIVER to their files",
-    is_there: |_| chromium().is_ok() && chromedriver().is_ok(),
+    is_there: |_| {
+        (env::var_os(CHROMIUM_PATH).is_some() || !chromiums().is_empty()) && chromedriver().is_ok()
+    },
 };
 
 pub(crate) const FIREFOX: Need = Need {
@@ -125,7 +148,7 @@ pub(crate) const WINE: Need = Need {
     is_there: |_| on_path(&["wine"]).is_some(),
 };
 
-/// It installs a Python for Windows.
+/// It installs the releases of Redis that the tests compare with, and a Python for Windows.
 pub(crate) const MICROMAMBA: Need = Need {
     name: "micromamba",
     packages: &[],
@@ -134,9 +157,37 @@ pub(crate) const MICROMAMBA: Need = Need {
     is_there: |_| on_path(&["micromamba"]).is_some(),
 };
 
-pub(crate) fn chromium() -> Result<PathBuf> {
-    let names = ["chromium", "chromium-browser", "google-chrome"];
-    find("CHROMIUM_PATH", &names).context("Chromium is missing")
+/// Returns each Chromium, Chrome and Edge on the path or in its usual place.
+pub(crate) fn chromiums() -> Vec<PathBuf> {
+    let names = [
+        "chromium",
+        "chromium-browser",
+        "google-chrome",
+        "google-chrome-stable",
+        "microsoft-edge",
+    ];
+    let applications = [
+        "Chromium.app/Contents/MacOS/Chromium",
+        "Google Chrome.app/Contents/MacOS/Google Chrome",
+        "Microsoft Edge.app/Contents/MacOS/Microsoft Edge",
+        "Chromium/Application/chrome.exe",
+        "Google/Chrome/Application/chrome.exe",
+        "Microsoft/Edge/Application/msedge.exe",
+    ];
+    let found = names.map(|name| on_path(&[name])).into_iter();
+    found
+        .chain(applications.map(application))
+        .flatten()
+        .collect()
+}
+
+/// Looks for a file in the folders where macOS and Windows install applications.
+fn application(file: &str) -> Option<PathBuf> {
+    let macos = [Some("/".into()), env::home_dir()].map(|top| Some(top?.join("Applications")));
+    let windows = ["ProgramFiles", "ProgramFiles(x86)", "LOCALAPPDATA"];
+    let windows = windows.map(|name| env::var_os(name).map(PathBuf::from));
+    let folders = macos.into_iter().chain(windows).flatten();
+    folders.map(|it| it.join(file)).find(|it| it.is_file())
 }
 
 pub(crate) fn chromedriver() -> Result<PathBuf> {
@@ -144,7 +195,9 @@ pub(crate) fn chromedriver() -> Result<PathBuf> {
 }
 
 pub(crate) fn firefox() -> Result<PathBuf> {
-    find("FIREFOX_PATH", &["firefox-esr", "firefox"]).context("Firefox is missing")
+    find("FIREFOX_PATH", &["firefox-esr", "firefox"])
+        .or_else(|| application("Firefox.app/Contents/MacOS/firefox"))
+        .context("Firefox is missing")
 }
 
 fn find(variable: &str, names: &[&str]) -> Option<PathBuf> {
@@ -172,7 +225,8 @@ pub(crate) fn print_missing(sh: &Shell, needs: &[&Need]) {
 }
 
 fn missing<'a>(sh: &Shell, needs: &[&'a Need]) -> Vec<&'a Need> {
-    let needs = needs.iter().copied();
+    let mut seen = BTreeSet::new();
+    let needs = needs.iter().copied().filter(|need| seen.insert(need.name));
     needs.filter(|need| !(need.is_there)(sh)).collect()
 }
 

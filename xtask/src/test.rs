@@ -1,206 +1,263 @@
-//! `cargo xtask test`: every test, in stages, the quickest to fail first.
+//! `cargo xtask test`: runs tests in stages, the quickest to fail first. `plan.rs` chooses them.
 
 use std::env;
 use std::num::NonZeroUsize;
 use std::thread::available_parallelism;
 use std::time::Instant;
 
-use anyhow::{Context, Result, ensure};
-use xshell::{Cmd, Shell, cmd};
+use anyhow::{Context, Result};
+use xshell::{Shell, cmd};
 
 use crate::background::Background;
-use crate::site::NPM;
-use crate::system::{self, Need};
-use crate::{install, seed, site};
+use crate::install::{self, Packages, WASM_TARGET};
+use crate::plan::Plan;
+use crate::site::{self, Core, NPM};
+use crate::system::{self, C_COMPILER, CHROMIUM, FIREFOX, GO, NODE, Need, PROTOC, PYTHON, REDIS};
+use crate::{RAFT_RS, browser, seed};
 
 /// The sweep runs each of its seeds in every mode. The fixed ones begin at 0.
 const FIXED_SEEDS: u64 = 50;
 const NEW_SEEDS: u64 = 10;
 
-/// Cargo builds one thing at a time in a target folder, so WebAssembly's tests have their own.
-const WASM_TARGET: &str = "target/wasm-tests";
+/// Parts of the names of the native tests that the stage `simulations` runs in place of `native`.
+const SIMULATIONS: [&str; 2] = ["explore::", "crash_points::"];
 
-type Stage = (&'static str, fn(&Shell, &Plan) -> Result<()>);
+pub(crate) struct Stage {
+    pub(crate) name: &'static str,
+    about: &'static str,
+    pub(crate) needs: &'static [&'static Need],
+    run: fn(&Shell, &Plan) -> Result<()>,
+}
 
-/// The native stages use the build of a plain `cargo test`: other packages or features would compile the core again.
-const STAGES: [Stage; 11] = [
-    (
-        "fmt",
-        |sh, _| Ok(cmd!(sh, "cargo fmt --all --check").run()?),
-    ),
-    ("clippy", |sh, _| clippy(sh)),
-    ("doc", |sh, _| {
-        let doc = cmd!(sh, "cargo doc --locked --workspace --no-deps");
-        Ok(doc.env("RUSTDOCFLAGS", "-D warnings").run()?)
-    }),
-    ("native", |sh, _| {
-        nextest(sh, &[])?;
-        Ok(cmd!(sh, "cargo test --locked --doc").run()?)
-    }),
-    ("external", |sh, _| nextest(sh, &["--test", "external"])),
-    ("sweep", |sh, _| sweep(sh)),
-    ("wasm-node", |sh, _| {
-        Ok(wasm_pack(sh)?.args(["--node", "tests", "--locked"]).run()?)
-    }),
-    ("wasm-browser", |sh, _| wasm_browser(sh)),
-    ("wasm-size", |sh, _| {
-        site::build(sh, "page")?;
-        site::print_size(sh)
-    }),
-    ("page-check", |sh, plan| {
-        if !plan.has("wasm-size") {
-            // The types are the same in every profile.
-            site::bindings(sh, if plan.quick { "play" } else { "page" })?;
-        }
-        cmd!(sh, "{NPM} --prefix www run check").run()?;
-        Ok(cmd!(sh, "{NPM} --prefix www run lint").run()?)
-    }),
-    ("page-e2e", |sh, plan| {
-        if !plan.has("wasm-size") {
-            site::build(sh, "page")?;
-        }
-        // Some tests record real servers.
-        build_programs(sh)?;
-        let shard = plan.shard.as_ref().map(|shard| format!("--shard={shard}"));
-        let test = site::in_browser(sh, "test:e2e")?.arg("--").args(shard);
-        Ok(test.env("FIREFOX_PATH", system::firefox()?).run()?)
-    }),
+/// All stages, in their order. The native ones use the build of a plain `cargo test`: a choice of
+/// packages would compile the core again.
+pub(crate) static STAGES: [Stage; 13] = [
+    Stage {
+        name: "fmt",
+        about: "the format of the Rust code",
+        needs: &[],
+        run: |sh, _| {
+            install::component(sh, "rustfmt")?;
+            Ok(cmd!(sh, "cargo fmt --all --check").run()?)
+        },
+    },
+    Stage {
+        name: "clippy",
+        about: "the lints of the Rust code",
+        needs: &[&C_COMPILER, &PROTOC],
+        run: |sh, _| clippy(sh),
+    },
+    Stage {
+        name: "doc",
+        about: "the links in the Rust documentation",
+        needs: &[&C_COMPILER],
+        run: |sh, _| {
+            let doc = cmd!(sh, "cargo doc --locked --workspace --no-deps");
+            Ok(doc.env("RUSTDOCFLAGS", "-D warnings").run()?)
+        },
+    },
+    Stage {
+        name: "native",
+        about: "the core, the server and the tools",
+        needs: &[&C_COMPILER],
+        run: |sh, _| {
+            let others = SIMULATIONS.map(|name| ["--skip", name]);
+            native_tests(sh, &["--tests"], others.as_flattened())?;
+            Ok(cmd!(sh, "cargo test --locked --doc").run()?)
+        },
+    },
+    Stage {
+        name: "simulations",
+        about: "model checking and other long simulations",
+        needs: &[&C_COMPILER],
+        run: |sh, _| native_tests(sh, &["--tests"], &SIMULATIONS),
+    },
+    Stage {
+        name: "external",
+        about: "Redis, its client libraries, and other people's Rafts",
+        needs: &[&C_COMPILER, &NODE, &PYTHON, &GO, &REDIS, &PROTOC],
+        run: |sh, _| native_tests(sh, &["--test=external", RAFT_RS], &[]),
+    },
+    Stage {
+        name: "sweep",
+        about: "random runs with faults",
+        needs: &[&C_COMPILER],
+        run: |sh, _| sweep(sh),
+    },
+    Stage {
+        name: "wasm-node",
+        about: "WebAssembly in Node.js",
+        needs: &[&NODE],
+        run: |sh, _| wasm_tests(sh, &["--node", "tests"]),
+    },
+    Stage {
+        name: "wasm-browser",
+        about: "the bindings in Chrome",
+        needs: &[&CHROMIUM],
+        run: |sh, _| {
+            let driver = format!("--chromedriver={}", system::chromedriver()?.display());
+            wasm_tests(sh, &["--headless", "--chrome", &driver, "web"])
+        },
+    },
+    Stage {
+        name: "wasm-size",
+        about: "the build for publishing, and its size",
+        needs: &[&NODE],
+        run: |sh, _| {
+            site::build(sh)?;
+            site::print_size(sh)
+        },
+    },
+    Stage {
+        name: "page-check",
+        about: "the types and lints of the page",
+        needs: &[&NODE],
+        run: page_check,
+    },
+    Stage {
+        name: "page-main",
+        about: "the page's main paths in a browser",
+        needs: &[&NODE],
+        run: |sh, _| page_main(sh),
+    },
+    Stage {
+        name: "page-e2e",
+        about: "all tests of the published page, in Chromium and Firefox",
+        needs: &[&C_COMPILER, &NODE, &CHROMIUM, &FIREFOX],
+        run: page_e2e,
+    },
 ];
-
-/// These need a browser or the build for publishing.
-const SLOW_STAGES: [&str; 3] = ["wasm-browser", "wasm-size", "page-e2e"];
 
 /// These run beside the native stages, much of which leaves a processor idle. Their output follows in their turn.
 const BACKGROUND_STAGES: [&[&str]; 2] = [&["wasm-node"], &["wasm-size", "page-check"]];
 
-/// The system's programs, each with the stages that need it.
-const NEEDS: [(&Need, &[&str]); 7] = [
-    (
-        &system::C_COMPILER,
-        &["clippy", "doc", "native", "external", "sweep", "page-e2e"],
-    ),
-    (
-        &system::NODE,
-        &[
-            "external",
-            "wasm-node",
-            "wasm-size",
-            "page-check",
-            "page-e2e",
-        ],
-    ),
-    (&system::PYTHON, &["external"]),
-    (&system::GO, &["external"]),
-    (&system::REDIS, &["external"]),
-    (&system::CHROMIUM, &["wasm-browser", "page-e2e"]),
-    (&system::FIREFOX, &["page-e2e"]),
-];
-
-#[derive(Default)]
-pub(crate) struct Plan {
-    /// Names of stages; empty for all.
-    pub(crate) only: Vec<String>,
-    /// Leaves out the [`SLOW_STAGES`], unless `only` names them.
-    pub(crate) quick: bool,
-    /// The part of the page's tests to run, like `1/2`.
-    pub(crate) shard: Option<String>,
-}
-
-impl Plan {
-    pub(crate) fn needs(&self) -> Vec<&'static Need> {
-        let is_run = |stages: &[&str]| stages.iter().any(|stage| self.has(stage));
-        let needed = NEEDS.into_iter().filter(|(_, stages)| is_run(stages));
-        needed.map(|(need, _)| need).collect()
-    }
-
-    fn has(&self, stage: &str) -> bool {
-        if self.only.is_empty() {
-            return !(self.quick && SLOW_STAGES.contains(&stage));
-        }
-        self.only.iter().any(|only| only == stage)
-    }
-}
-
 pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
-    let names = STAGES.map(|(name, _)| name);
-    for name in &plan.only {
-        ensure!(
-            names.contains(&name.as_str()),
-            "there is no stage `{name}`, only {names:?}"
-        );
-    }
-
     system::require(sh, &plan.needs())?;
-    install::toolchain(sh)?;
-    let mut background = Vec::new();
-    for stages in BACKGROUND_STAGES {
-        if plan.has("native") && stages.iter().all(|stage| plan.has(stage)) {
-            background.push(Background::start(stages)?);
-        }
-    }
-    // Mostly downloads, while the processors compile.
+    install::wasm_target(sh)?;
+    let mut background = start_background(plan)?;
+    // These are mostly downloads, while the processors compile.
     install_programs(sh, plan)?;
+    let lack_of_browser = match plan.has("page-main").then(|| browser::choose(sh)) {
+        Some(Err(error)) if plan.is_default() && env::var_os("CI").is_none() => Some(error),
+        Some(Err(error)) => return Err(error.context("the page can't be tested")),
+        Some(Ok(())) | None => None,
+    };
+
     let mut times = String::new();
-    for (name, stage) in STAGES.into_iter().filter(|(name, _)| plan.has(name)) {
+    for Stage {
+        name, about, run, ..
+    } in plan.stages()
+    {
+        if *name == "page-main" && lack_of_browser.is_some() {
+            continue;
+        }
         let start = Instant::now();
-        match background.iter_mut().find(|it| it.stages.contains(&name)) {
-            Some(background) => background.finish()?,
+        match background
+            .iter_mut()
+            .find(|(stages, _)| stages.contains(name))
+        {
+            Some((_, process)) => {
+                eprintln!("\nWaiting for {name}, which runs in the background.");
+                process.finish()?;
+            }
             None => {
                 eprintln!("\n== {name}");
-                stage(sh, plan).with_context(|| {
+                run(sh, plan).with_context(|| {
                     format!("stage {name} failed; run it alone: cargo xtask test --only {name}")
                 })?;
             }
         }
-        times += &format!("{name:<14}{:>6} s\n", start.elapsed().as_secs());
+        times += &format!("{name:<14}{:>6} s  {about}\n", start.elapsed().as_secs());
     }
+
     eprintln!("\n== These stages passed\n{times}");
+    if let Some(error) = lack_of_browser {
+        eprintln!("== The page was not tested\nThe reason: {error}.");
+        eprintln!("Then run: cargo xtask test --only page-main\n");
+    }
+    print_left_out(plan);
     Ok(())
 }
 
+/// Starts the plan's [`BACKGROUND_STAGES`], and returns each group with its process.
+fn start_background(plan: &Plan) -> Result<Vec<(&'static [&'static str], Background)>> {
+    let has_native_stage = plan.has("native") || plan.has("external");
+    let mut started = Vec::new();
+    for stages in BACKGROUND_STAGES {
+        if has_native_stage && stages.iter().all(|stage| plan.has(stage)) {
+            let mut args = vec!["test"];
+            args.extend(stages.iter().flat_map(|stage| ["--only", stage]));
+            started.push((stages, Background::start(stages[0], &args)?));
+        }
+    }
+    Ok(started)
+}
+
 fn install_programs(sh: &Shell, plan: &Plan) -> Result<()> {
-    if plan.has("page-e2e") {
-        install::page_browser(sh)?;
+    if plan.has("page-check") || plan.has("page-main") {
+        install::npm_packages(sh, Packages::All)?;
     }
     if plan.has("external") {
         install::redis_clients(sh)?;
-        install::redis_oracle(sh);
-        install::newer_servers(sh);
         install::other_rafts(sh)?;
+        match install::redis_servers(sh) {
+            Err(error) if !plan.all => eprintln!("note: some comparisons are left out: {error}"),
+            installed => installed?,
+        }
     }
     Ok(())
+}
+
+fn print_left_out(plan: &Plan) {
+    if cfg!(windows) && plan.has("native") {
+        eprintln!(
+            "== These tests need Unix's signals or shell, and were left out\n\
+             server/tests/all, which stops and pauses real servers\n\
+             tools/tests/all/test_raft.rs\n\
+             `scripts` and `processes` in tests/own/tests/all/bad_programs.rs\n"
+        );
+    }
+    if plan.is_default() {
+        eprintln!("== Only `cargo xtask test --all` runs these stages");
+        for stage in STAGES.iter().filter(|stage| !plan.has(stage.name)) {
+            eprintln!("{:<14}{}", stage.name, stage.about);
+        }
+    }
 }
 
 /// The core is checked twice: natively without the feature `typescript`, and for WebAssembly with it.
 fn clippy(sh: &Shell) -> Result<()> {
-    let wasm = "--target=wasm32-unknown-unknown";
-    let folder = format!("--target-dir={WASM_TARGET}");
+    install::component(sh, "clippy")?;
+    let wasm = format!("--target={WASM_TARGET}");
+    // The tests in WebAssembly have compiled the macros in this profile.
+    let profile = format!("--profile={}", Core::Unoptimized.profile());
     for options in [
-        &["--all-targets"][..],
-        &["--test=external"],
+        &["--all-targets", RAFT_RS][..],
+        &["--test=external", RAFT_RS],
         &[
-            wasm,
-            &folder,
+            &wasm,
+            &profile,
             "--package=flotilla-web",
             "--package=flotilla-tests",
             "--all-targets",
         ],
         // Without `mutants` and `directory`, which only this crate and `flotilla-types` look at.
-        &[wasm, &folder, "--package=flotilla-storage"],
+        &[&wasm, &profile, "--package=flotilla-storage"],
     ] {
         cmd!(sh, "cargo clippy --locked {options...} -- -D warnings").run()?;
     }
     Ok(())
 }
 
-/// `.config/nextest.toml` says how many of the threads a test takes.
-fn nextest(sh: &Shell, targets: &[&str]) -> Result<()> {
-    let program = install::nextest(sh)?;
+/// Runs native tests with nextest, which lists the slowest ones, or else with Cargo.
+fn native_tests(sh: &Shell, targets: &[&str], filters: &[&str]) -> Result<()> {
+    // `.config/nextest.toml` says how many of the threads a test takes.
     let threads = (2 * available_parallelism().map_or(1, NonZeroUsize::get)).to_string();
-    let test = cmd!(
-        sh,
-        "{program} nextest run --locked --test-threads {threads} {targets...}"
-    );
+    let runner = match install::nextest(sh) {
+        Some(nextest) => cmd!(sh, "{nextest} nextest run --test-threads {threads}"),
+        None => cmd!(sh, "cargo test --no-fail-fast"),
+    };
+    let test = runner.arg("--locked").args(targets).arg("--").args(filters);
     Ok(test
         .env("PROPTEST_RNG_SEED", new_seed(sh)?.to_string())
         .run()?)
@@ -238,13 +295,38 @@ fn sweep(sh: &Shell) -> Result<()> {
     })
 }
 
-fn wasm_pack(sh: &Shell) -> Result<Cmd<'_>> {
-    let target = sh.current_dir().join(WASM_TARGET);
-    Ok(install::wasm_pack(sh)?.env("CARGO_TARGET_DIR", target))
+/// Runs `wasm-pack test` with the build of the core that `cargo xtask play` serves first.
+fn wasm_tests(sh: &Shell, args: &[&str]) -> Result<()> {
+    let for_cargo = ["--locked", "--profile", Core::Unoptimized.profile()];
+    Ok(install::wasm_pack(sh)?.args(args).args(for_cargo).run()?)
 }
 
-fn wasm_browser(sh: &Shell) -> Result<()> {
-    let test = wasm_pack(sh)?.args(["--headless", "--chrome", "--chromedriver"]);
-    let test = test.arg(system::chromedriver()?).args(["web", "--locked"]);
-    Ok(test.run()?)
+fn page_check(sh: &Shell, plan: &Plan) -> Result<()> {
+    // Both cores have the same types, so this takes one that is compiled anyway.
+    let core = match plan.has("wasm-size") || plan.has("page-e2e") {
+        true => Core::Published,
+        false => Core::Unoptimized,
+    };
+    let _bindings = site::bindings(sh, core)?;
+    cmd!(sh, "{NPM} --prefix www run check").run()?;
+    Ok(cmd!(sh, "{NPM} --prefix www run lint").run()?)
+}
+
+/// Runs the browser tests that have the tag `@main`, with the unoptimized core.
+fn page_main(sh: &Shell) -> Result<()> {
+    let folder = "target/sites/test";
+    site::build_unoptimized(sh, folder)?;
+    let test = browser::script(sh, "test:main")?;
+    Ok(test.env(site::FOLDER_VARIABLE, folder).run()?)
+}
+
+fn page_e2e(sh: &Shell, plan: &Plan) -> Result<()> {
+    site::build_if_changed(sh)?;
+    // Some tests record real servers, and some import the bindings.
+    build_programs(sh)?;
+    let _bindings = site::bindings(sh, Core::Published)?;
+
+    let shard = plan.shard.as_ref().map(|shard| format!("--shard={shard}"));
+    let test = browser::script(sh, "test:e2e")?.arg("--").args(shard);
+    Ok(test.env("FIREFOX_PATH", system::firefox()?).run()?)
 }

@@ -3,8 +3,8 @@
 //! These commands list the lines that the fixed seeds never execute. Repeat `-p` for each crate of interest.
 //!
 //! ```text
-//! cargo llvm-cov run --no-report --profile play -p flotilla-tools -- sweep --seeds 0..50 --also tests/seeds/failed.txt
-//! cargo llvm-cov report --profile play --show-missing-lines -p flotilla-raft -p flotilla-replica
+//! cargo llvm-cov run --no-report --profile quick -p flotilla-tools -- sweep --seeds 0..50 --also tests/seeds/failed.txt
+//! cargo llvm-cov report --profile quick --show-missing-lines -p flotilla-raft -p flotilla-replica
 //! ```
 //!
 //! They miss RESP3, sharded channels, commands about other connections, the founding of a cluster, invalid input,
