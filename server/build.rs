@@ -81,13 +81,17 @@ fn build(copy: &Path) -> Result<PathBuf> {
             .into());
         }
         println!("cargo::rerun-if-changed=../{top}");
-        let _ = fs::remove_dir_all(copy.join(top));
-        for name in files(root, top)? {
-            let to = copy.join(&name);
-            fs::create_dir_all(to.parent().unwrap_or(copy))?;
-            fs::copy(root.join(name), to)?;
-        }
+        replace(root, top, copy)?;
     }
+
+    // `cargo xtask play` may have built the page already, or hold this lock while it does.
+    let lock = fs::File::open(root.join("target/dist.lock"));
+    let lock = lock.and_then(|file| file.lock_shared().map(|()| file));
+    if root.join("dist").is_dir() {
+        replace(root, "dist", copy)?;
+    }
+    drop(lock);
+
     let mut xtask = Command::new(env::var_os("CARGO").ok_or("Cargo sets CARGO")?);
     // These describe the build of the server, and would apply to that of the WebAssembly.
     let of_server = [
@@ -106,7 +110,10 @@ fn build(copy: &Path) -> Result<PathBuf> {
             xtask.env_remove(name);
         }
     }
-    xtask.args(["xtask", "build"]).current_dir(copy);
+
+    xtask
+        .args(["xtask", "build", "--if-changed"])
+        .current_dir(copy);
     // Microsoft's linker opens no path of more than 259 characters, and those below `OUT_DIR` would be longer.
     let target = tempfile::TempDir::with_prefix("flotilla-")?;
     xtask.env("CARGO_TARGET_DIR", target.path());
@@ -118,6 +125,17 @@ fn build(copy: &Path) -> Result<PathBuf> {
         true => Ok(copy.join("dist")),
         false => Err("`cargo xtask build` has failed, as it says above".into()),
     }
+}
+
+/// Replaces the file or folder `top` in `copy` by the one in `root`.
+fn replace(root: &Path, top: &str, copy: &Path) -> io::Result<()> {
+    let _ = fs::remove_dir_all(copy.join(top));
+    for name in files(root, top)? {
+        let to = copy.join(&name);
+        fs::create_dir_all(to.parent().unwrap_or(copy))?;
+        fs::copy(root.join(name), to)?;
+    }
+    Ok(())
 }
 
 /// The files at or below `name`, from `root` and with `/` on every system.
