@@ -28,7 +28,7 @@ jobs:
           xargs sudo apt-get install --yes < "$RUNNER_TEMP/packages"
       # The tests get Redis 7.2 with it. Ubuntu has 7.0.
       - uses: mamba-org/setup-micromamba@v3
-      - run: cargo xtask test
+      - run: cargo xtask test --all
       # The tests have built the page.
       - uses: actions/upload-artifact@v7
         with:

@@ -14,7 +14,7 @@ env:
   RUSTUP_TOOLCHAIN: 1.95.0
 
 jobs:
-  # Together, these run every stage of `cargo xtask test`.
+  # Together, these run every stage of `cargo xtask test --all`.
   test:
     name: ${{ matrix.name }}
     strategy:
@@ -22,9 +22,9 @@ jobs:
       matrix:
         include:
           - { name: lints, cache: lints, options: --only fmt --only clippy --only doc }
-          - { name: native, cache: native, options: --only native --only external }
+          - { name: native, cache: native, options: --only native --only simulations --only external }
           - { name: sweep, cache: sweep, options: --only sweep }
-          - { name: WebAssembly, cache: wasm, options: --only wasm-node --only wasm-browser }
+          - { name: WebAssembly, cache: wasm, options: --only wasm-node --only wasm-browser --only page-main }
           - { name: page 1, cache: page, options: --only wasm-size --only page-check --only page-e2e --shard 1/2 }
           - { name: page 2, cache: page, options: --only page-e2e --shard 2/2 }
     # It comes with Node.js, Chrome, ChromeDriver and Firefox, and has Redis 7.0 like Debian 12.
@@ -42,7 +42,22 @@ jobs:
           xargs sudo apt-get install --yes < "$RUNNER_TEMP/packages"
       # With it, the tests get Redis 7.2, nextest and wasm-pack without compiling them.
       - uses: mamba-org/setup-micromamba@v3
-      - run: cargo xtask test ${{ matrix.options }}
+      - run: cargo xtask test --all ${{ matrix.options }}
+
+  # README's test command, with only the programs that the runners come with.
+  laptop:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/prepare
+        with:
+          cache: laptop
+      - run: cargo xtask test
 
   interface:
     runs-on: ubuntu-latest
