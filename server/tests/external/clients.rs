@@ -1,4 +1,4 @@
-//! The clients that people use. `cargo xtask test` installs them.
+//! The clients that people use. `cargo xtask test --all` installs them.
 
 use crate::common::{Connection, servers, three};
 use crate::programs::tools;

@@ -7,7 +7,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-/// Where `cargo xtask test` installs clients and servers.
+/// Where `cargo xtask test --all` installs clients and servers.
 pub fn tools() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/tools")
 }
@@ -17,7 +17,7 @@ pub fn note(text: &str) {
     let _ = writeln!(io::stderr(), "note: {text}");
 }
 
-/// The program that `FLOTILLA_REDIS` names, or the one that `cargo xtask test` has installed, or the system's.
+/// The program that `FLOTILLA_REDIS` names, or the one that `cargo xtask test --all` has installed, or the system's.
 fn redis_server() -> PathBuf {
     let installed = tools().join("redis/bin/redis-server");
     let named = std::env::var_os("FLOTILLA_REDIS").map(PathBuf::from);
