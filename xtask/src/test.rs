@@ -19,8 +19,20 @@ use crate::{RAFT_RS, browser, seed};
 const FIXED_SEEDS: u64 = 50;
 const NEW_SEEDS: u64 = 10;
 
-/// Parts of the names of the native tests that the stage `simulations` runs in place of `native`.
-const SIMULATIONS: [&str; 2] = ["explore::", "crash_points::"];
+/// Parts of the names of the native tests that the stage `long` runs in place of `native`.
+const LONG_TESTS: &[&str] = &[
+    // These simulate for long.
+    "explore::",
+    "crash_points::",
+    "disk_use::",
+    "a_long_run_uses_constant_memory",
+    // These put real servers under heavy load.
+    "on_a_million_keys",
+    "maxmemory_counts_what_small_keys_cost",
+    "clients_that_write_the_largest_values",
+    "a_reply_that_is_too_large_to_pass_on",
+    "it_stays_within_its_size_and_replays",
+];
 
 pub(crate) struct Stage {
     pub(crate) name: &'static str,
@@ -61,16 +73,16 @@ pub(crate) static STAGES: [Stage; 13] = [
         about: "the core, the server and the tools",
         needs: &[&C_COMPILER],
         run: |sh, _| {
-            let others = SIMULATIONS.map(|name| ["--skip", name]);
-            native_tests(sh, &["--tests"], others.as_flattened())?;
+            let others = LONG_TESTS.iter().flat_map(|name| ["--skip", name]);
+            native_tests(sh, &["--tests"], &Vec::from_iter(others))?;
             Ok(cmd!(sh, "cargo test --locked --doc").run()?)
         },
     },
     Stage {
-        name: "simulations",
-        about: "model checking and other long simulations",
+        name: "long",
+        about: "model checking, long simulations, and real servers under heavy load",
         needs: &[&C_COMPILER],
-        run: |sh, _| native_tests(sh, &["--tests"], &SIMULATIONS),
+        run: |sh, _| native_tests(sh, &["--tests"], LONG_TESTS),
     },
     Stage {
         name: "external",
