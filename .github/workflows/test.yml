@@ -24,7 +24,7 @@ jobs:
           - { name: lints, cache: lints, options: --only fmt --only clippy --only doc }
           - { name: native, cache: native, options: --only native --only long --only external }
           - { name: sweep, cache: sweep, options: --only sweep }
-          - { name: WebAssembly, cache: wasm, options: --only wasm-node --only wasm-browser --only page-main }
+          - { name: WebAssembly, cache: wasm, options: --only wasm-node --only wasm-long --only wasm-browser --only page-main }
           - { name: page 1, cache: page, options: --only wasm-size --only page-check --only page-e2e --shard 1/2 }
           - { name: page 2, cache: page, options: --only page-e2e --shard 2/2 }
     # It comes with Node.js, Chrome, ChromeDriver and Firefox, and has Redis 7.0 like Debian 12.

@@ -47,7 +47,7 @@ Usage: cargo xtask COMMAND
     --rest          Only the stages that --all adds
     --quick         All stages that need no browser and no build for publishing
     --only STAGE    Run only this stage; repeat it for more than one: fmt, clippy, doc, native,
-                    long, external, sweep, wasm-node, wasm-browser, wasm-size,
+                    long, external, sweep, wasm-node, wasm-long, wasm-browser, wasm-size,
                     page-check, page-main, page-e2e
     --shard I/N     All stages, but of page-e2e only part I of N
   packages        Print the Debian or Ubuntu packages that `test --all` needs and this machine lacks

@@ -109,7 +109,7 @@ mod tests {
         assert_eq!(stages("--quick --only page-e2e"), ["page-e2e"]);
         assert_eq!(
             stages("--quick").join(" "),
-            "fmt clippy doc native long external sweep wasm-node page-check"
+            "fmt clippy doc native long external sweep wasm-node wasm-long page-check"
         );
     }
 

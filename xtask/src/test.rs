@@ -26,6 +26,7 @@ const LONG_TESTS: &[&str] = &[
     "crash_points::",
     "disk_use::",
     "a_long_run_uses_constant_memory",
+    "a_run_with_a_nemesis_replays_from_its_file",
     // These put real servers under heavy load.
     "on_a_million_keys",
     "maxmemory_counts_what_small_keys_cost",
@@ -33,6 +34,9 @@ const LONG_TESTS: &[&str] = &[
     "a_reply_that_is_too_large_to_pass_on",
     "it_stays_within_its_size_and_replays",
 ];
+
+/// The test that the stage `wasm-long` runs in place of `wasm-node`.
+const LONG_WASM_TEST: &str = "random_runs_pass_in_every_mode";
 
 pub(crate) struct Stage {
     pub(crate) name: &'static str,
@@ -43,7 +47,7 @@ pub(crate) struct Stage {
 
 /// All stages, in their order. The native ones use the build of a plain `cargo test`: a choice of
 /// packages would compile the core again.
-pub(crate) static STAGES: [Stage; 13] = [
+pub(crate) static STAGES: [Stage; 14] = [
     Stage {
         name: "fmt",
         about: "the format of the Rust code",
@@ -100,7 +104,13 @@ pub(crate) static STAGES: [Stage; 13] = [
         name: "wasm-node",
         about: "WebAssembly in Node.js",
         needs: &[&NODE],
-        run: |sh, _| wasm_tests(sh, &["--node", "tests"]),
+        run: |sh, _| wasm_tests(sh, &["--node", "tests"], &["--skip", LONG_WASM_TEST]),
+    },
+    Stage {
+        name: "wasm-long",
+        about: "random runs in WebAssembly",
+        needs: &[&NODE],
+        run: |sh, _| wasm_tests(sh, &["--node", "tests"], &[LONG_WASM_TEST]),
     },
     Stage {
         name: "wasm-browser",
@@ -108,7 +118,7 @@ pub(crate) static STAGES: [Stage; 13] = [
         needs: &[&CHROMIUM],
         run: |sh, _| {
             let driver = format!("--chromedriver={}", system::chromedriver()?.display());
-            wasm_tests(sh, &["--headless", "--chrome", &driver, "web"])
+            wasm_tests(sh, &["--headless", "--chrome", &driver, "web"], &[])
         },
     },
     Stage {
@@ -141,7 +151,7 @@ pub(crate) static STAGES: [Stage; 13] = [
 ];
 
 /// These run beside the native stages, much of which leaves a processor idle. Their output follows in their turn.
-const BACKGROUND_STAGES: [&[&str]; 2] = [&["wasm-node"], &["wasm-size", "page-check"]];
+const BACKGROUND_STAGES: [&[&str]; 2] = [&["wasm-node", "wasm-long"], &["wasm-size", "page-check"]];
 
 pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     system::require(sh, &plan.needs())?;
@@ -192,14 +202,15 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
 }
 
 /// Starts the plan's [`BACKGROUND_STAGES`], and returns each group with its process.
-fn start_background(plan: &Plan) -> Result<Vec<(&'static [&'static str], Background)>> {
+fn start_background(plan: &Plan) -> Result<Vec<(Vec<&'static str>, Background)>> {
     let has_native_stage = plan.has("native") || plan.has("external");
     let mut started = Vec::new();
-    for stages in BACKGROUND_STAGES {
-        if has_native_stage && stages.iter().all(|stage| plan.has(stage)) {
+    for group in BACKGROUND_STAGES {
+        let stages = Vec::from_iter(group.iter().copied().filter(|stage| plan.has(stage)));
+        if has_native_stage && !stages.is_empty() {
             let mut args = vec!["test"];
             args.extend(stages.iter().flat_map(|stage| ["--only", stage]));
-            started.push((stages, Background::start(stages[0], &args)?));
+            started.push((stages, Background::start(group[0], &args)?));
         }
     }
     Ok(started)
@@ -308,9 +319,10 @@ fn sweep(sh: &Shell) -> Result<()> {
 }
 
 /// Runs `wasm-pack test` with the build of the core that `cargo xtask play` serves first.
-fn wasm_tests(sh: &Shell, args: &[&str]) -> Result<()> {
+fn wasm_tests(sh: &Shell, args: &[&str], filters: &[&str]) -> Result<()> {
     let for_cargo = ["--locked", "--profile", Core::Unoptimized.profile()];
-    Ok(install::wasm_pack(sh)?.args(args).args(for_cargo).run()?)
+    let test = install::wasm_pack(sh)?.args(args).args(for_cargo);
+    Ok(test.arg("--").args(filters).run()?)
 }
 
 fn page_check(sh: &Shell, plan: &Plan) -> Result<()> {
