@@ -105,13 +105,13 @@ pub(crate) static STAGES: [Stage; 14] = [
         name: "wasm-node",
         about: "WebAssembly in Node.js",
         needs: &[&NODE],
-        run: |sh, _| wasm_tests(sh, &["--node", "tests"], &["--skip", LONG_WASM_TEST]),
+        run: |sh, _| wasm_node(sh),
     },
     Stage {
         name: "wasm-long",
         about: "random runs in WebAssembly",
         needs: &[&NODE],
-        run: |sh, _| wasm_tests(sh, &["--node", "tests"], &[LONG_WASM_TEST]),
+        run: |sh, _| optimized_wasm(sh, &["--node", "tests", "--locked", "--", LONG_WASM_TEST]),
     },
     Stage {
         name: "wasm-browser",
@@ -119,7 +119,7 @@ pub(crate) static STAGES: [Stage; 14] = [
         needs: &[&CHROMIUM],
         run: |sh, _| {
             let driver = format!("--chromedriver={}", system::chromedriver()?.display());
-            wasm_tests(sh, &["--headless", "--chrome", &driver, "web"], &[])
+            optimized_wasm(sh, &["--headless", "--chrome", &driver, "web", "--locked"])
         },
     },
     Stage {
@@ -253,7 +253,7 @@ fn print_left_out(plan: &Plan) {
 fn clippy(sh: &Shell) -> Result<()> {
     install::component(sh, "clippy")?;
     let wasm = format!("--target={WASM_TARGET}");
-    // The tests in WebAssembly have compiled the macros in this profile.
+    // In this profile, it shares the compiled macros with the stage `wasm-node`.
     let profile = format!("--profile={}", Core::Unoptimized.profile());
     for options in [
         &["--all-targets", RAFT_RS][..],
@@ -320,10 +320,19 @@ fn sweep(sh: &Shell) -> Result<()> {
 }
 
 /// Runs `wasm-pack test` with the build of the core that `cargo xtask play` serves first.
-fn wasm_tests(sh: &Shell, args: &[&str], filters: &[&str]) -> Result<()> {
-    let for_cargo = ["--locked", "--profile", Core::Unoptimized.profile()];
-    let test = install::wasm_pack(sh)?.args(args).args(for_cargo);
-    Ok(test.arg("--").args(filters).run()?)
+fn wasm_node(sh: &Shell) -> Result<()> {
+    let test = install::wasm_pack(sh)?.args(["--node", "tests", "--locked"]);
+    let test = test.args(["--profile", Core::Unoptimized.profile()]);
+    Ok(test.args(["--", "--skip", LONG_WASM_TEST]).run()?)
+}
+
+/// Runs `wasm-pack test` in the profile `dev`, which optimizes the core. Otherwise random runs take
+/// minutes, and a test can exceed the 30 s that ChromeDriver waits for a page.
+fn optimized_wasm(sh: &Shell, args: &[&str]) -> Result<()> {
+    // In the usual folder, Cargo would wait for the native build, which has the same profile.
+    let target = sh.current_dir().join("target/wasm-tests");
+    let test = install::wasm_pack(sh)?.env("CARGO_TARGET_DIR", target);
+    Ok(test.args(args).run()?)
 }
 
 fn page_check(sh: &Shell, plan: &Plan) -> Result<()> {
