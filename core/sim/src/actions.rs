@@ -170,6 +170,8 @@ pub(super) fn act(world: &mut World, action: &Action) {
         }
         Action::Workload(workload) => world.start_workload(workload),
         Action::PauseClient { client } => world.pause_client(*client),
+        Action::RestClient { client } => world.rest_client(*client),
+        Action::WakeClient { client } => world.wake_client(*client),
         Action::StopWorkload { client } => world.stop_workload(*client),
         Action::Pause { node } => world.pause(*node),
         Action::Resume { node } => world.resume(*node),
@@ -303,6 +305,26 @@ impl World {
         } else {
             self.refuse(ActionRefusal::NoSession { client: id });
         }
+    }
+
+    fn rest_client(&mut self, id: ClientId) {
+        let client = &self.clients[id.0 as usize - 1];
+        if client.is_resting() {
+            return self.refuse(ActionRefusal::IsResting { client: id });
+        }
+        if client.queued() == 0 && !client.has_workload() {
+            return self.refuse(ActionRefusal::NothingToSend { client: id });
+        }
+        self.record(Place::Client(id), SimEventKind::ClientRests);
+        self.with_client(id, |client, _, _| client.rest());
+    }
+
+    fn wake_client(&mut self, id: ClientId) {
+        if !self.clients[id.0 as usize - 1].is_resting() {
+            return self.refuse(ActionRefusal::NotResting { client: id });
+        }
+        self.record(Place::Client(id), SimEventKind::ClientWakes);
+        self.with_client(id, Client::wake);
     }
 
     /// Whether the client has a session that no server has closed yet.

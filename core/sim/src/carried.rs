@@ -78,6 +78,8 @@ impl Action {
             | Action::Duplicate { .. }
             | Action::Write { .. }
             | Action::PauseClient { .. }
+            | Action::RestClient { .. }
+            | Action::WakeClient { .. }
             | Action::Workload(_)
             | Action::StopWorkload { .. }
             | Action::ConfigureCache { .. }

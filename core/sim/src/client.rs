@@ -85,6 +85,8 @@ pub struct Client {
     /// The deadline of `protocol`, kept here because the world asks for it at every step.
     protocol_deadline: Option<Instant>,
     queue: List<Queued>,
+    /// Holds what was queued when the client began to rest. It is `None` unless the client rests.
+    set_aside: Option<List<Queued>>,
     in_flight: SmallMap<CallId, SentOperation>,
     last_answer: Option<Arc<Answered>>,
     answers: Answers,
@@ -192,6 +194,7 @@ impl Client {
             protocol: Protocol::new(id, config, servers, rng),
             protocol_deadline: None,
             queue: List::new(),
+            set_aside: None,
             in_flight: SmallMap::new(),
             last_answer: None,
             answers: Answers::default(),
@@ -260,12 +263,30 @@ impl Client {
         self.on_deadline(now, out);
     }
 
+    /// Sets the queued operations aside and holds the workload. Later operations are still sent.
+    pub(super) fn rest(&mut self) {
+        self.set_aside = Some(std::mem::take(&mut self.queue));
+    }
+
+    /// Ends the rest. The workload does not make up for the time that has passed.
+    pub(super) fn wake(&mut self, now: Instant, out: &mut ClientOutput) {
+        self.queue.extend(self.set_aside.take().unwrap_or_default());
+        if let Some(workload) = &mut self.workload {
+            workload.skip_to(now);
+            if workload.is_over() {
+                self.end_workload(out);
+            }
+        }
+        self.invoke(now, out);
+    }
+
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         if self.paused.is_some() {
             return None;
         }
         let workload = self.workload.as_ref().map(RunningWorkload::wakes_at);
+        let workload = workload.filter(|_| !self.is_resting());
         earlier(self.protocol_deadline, workload)
     }
 
@@ -280,7 +301,7 @@ impl Client {
         while let Some(workload) = self
             .workload
             .as_mut()
-            .filter(|workload| workload.wakes_at() <= now)
+            .filter(|workload| self.set_aside.is_none() && workload.wakes_at() <= now)
         {
             if workload.is_over() {
                 self.end_workload(out);
@@ -530,6 +551,13 @@ impl Client {
     #[must_use]
     pub fn paused_until(&self) -> Option<SessionId> {
         self.paused.as_ref().map(|paused| paused.until)
+    }
+
+    /// Whether the action `rest_client` holds back its requests.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_resting(&self) -> bool {
+        self.set_aside.is_some()
     }
 
     #[must_use]

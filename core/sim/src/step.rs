@@ -453,6 +453,8 @@ open! {
             to: NodeId,
         },
         [since V0_6]
+        ClientRests,
+        ClientWakes,
     }
 }
 
@@ -590,5 +592,11 @@ open! {
         NoMember { node: NodeId },
         #[error("Servers pass on the commands of Redis clients over connections, which duplicate nothing.")]
         InConnection,
+        #[error("{client} is already resting.")]
+        IsResting { client: ClientId },
+        #[error("{client} is not resting.")]
+        NotResting { client: ClientId },
+        #[error("{client} has nothing left to send.")]
+        NothingToSend { client: ClientId },
     }
 }

@@ -295,6 +295,8 @@ fn rare() -> Vec<SimEvent> {
             stands: Duration::millis(250),
         },
         SimEventKind::ThrottlingStopped,
+        SimEventKind::ClientRests,
+        SimEventKind::ClientWakes,
         SimEventKind::LateByThrottle,
         SimEventKind::ServerAdded {
             site: Some("East".into()),

@@ -54,6 +54,7 @@ const word = $derived.by((): string => {
   if (prompt?.isSubscribed) return 'listens';
   if (client.paused) return 'paused';
   if (says?.lock) return 'has lock';
+  if (says?.isResting && awaited == null) return 'rests';
   if (says?.isOfOldCluster) return size === 'card' ? 'client of the old cluster' : 'old';
   return repeats ? `try ${client.attempts}` : 'client';
 });

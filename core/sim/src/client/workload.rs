@@ -41,6 +41,11 @@ impl RunningWorkload {
         self.ends_at.map_or(self.next, |end| self.next.min(end))
     }
 
+    /// Leaves out the requests that were due before `now`.
+    pub(super) fn skip_to(&mut self, now: Instant) {
+        self.next = now + self.gap();
+    }
+
     pub(super) fn is_over(&self) -> bool {
         self.ends_at.is_some_and(|end| self.next >= end)
     }

@@ -340,6 +340,10 @@ described! {
         },
         /// One part of a server's disk hangs until `resume_disk`: the fsyncs of its log or of its snapshots, or its reads for followers.
         HangDiskPart { node: NodeId, part: DiskPart },
+        /// A client sets aside the requests that it has not sent yet, and its workload waits.
+        RestClient { client: ClientId },
+        /// A resting client goes on with the requests that it set aside, and with its workload.
+        WakeClient { client: ClientId },
     }
 }
 

@@ -277,7 +277,9 @@ impl Action {
                     check_range("bytes", bytes, 200, bounds::DISK)
                 })
             }
-            Action::PauseClient { client: id } => client(*id),
+            Action::PauseClient { client: id }
+            | Action::RestClient { client: id }
+            | Action::WakeClient { client: id } => client(*id),
             Action::StopWorkload { client: id } => id.map_or(Ok(()), client),
             Action::Write {
                 client: id,

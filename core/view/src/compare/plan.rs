@@ -85,7 +85,11 @@ pub(super) fn is_of_client(action: &Action) -> bool {
     is_load(action)
         || matches!(
             action,
-            Action::StopWorkload { .. } | Action::PauseClient { .. } | Action::Close { .. }
+            Action::StopWorkload { .. }
+                | Action::PauseClient { .. }
+                | Action::RestClient { .. }
+                | Action::WakeClient { .. }
+                | Action::Close { .. }
         )
 }
 

@@ -63,6 +63,8 @@ pub(crate) fn label(action: &Action) -> String {
         Action::Write { client, keys, .. } => format!("{client} set {}", key_count(*keys as usize)),
         Action::Read { client, keys, .. } => format!("{client} read {}", key_count(*keys as usize)),
         Action::PauseClient { client } => format!("{client} paused"),
+        Action::RestClient { client } => format!("{client} rested"),
+        Action::WakeClient { client } => format!("{client} went on"),
         Action::Workload(_) => "workload started".into(),
         Action::StopWorkload { .. } => "workload stopped".into(),
         Action::ConfigureCache { .. } => "cache settings changed".into(),
@@ -177,6 +179,8 @@ pub(crate) fn sentence(action: &Action) -> String {
             format!("{client} reads {keys}, one after the other.")
         }
         Action::PauseClient { client } => format!("{client} pauses until its session has expired."),
+        Action::RestClient { client } => format!("{client} rests."),
+        Action::WakeClient { client } => format!("{client} goes on with its requests."),
         Action::Workload(workload) => {
             let client = workload.client.map(|client| client.to_string());
             let client = client.unwrap_or("Each client".into());
@@ -344,6 +348,8 @@ pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         Action::Write { client, .. }
         | Action::Read { client, .. }
         | Action::PauseClient { client, .. }
+        | Action::RestClient { client }
+        | Action::WakeClient { client }
         | Action::Send { client, .. }
         | Action::Close { client, .. }
         | Action::RunApplication { client, .. }

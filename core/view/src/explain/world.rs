@@ -22,6 +22,16 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
         SimEventKind::Replica(event) => server::explain(node_of(place), event),
         SimEventKind::Connection(event) => super::connections::explain(event),
         SimEventKind::Client(event) => client(place, event),
+        SimEventKind::ClientRests => story(
+            "workload",
+            format!("{place} rests."),
+            Some("It sets aside the requests that it has not sent yet.".into()),
+        ),
+        SimEventKind::ClientWakes => story(
+            "workload",
+            format!("{place} goes on with its requests."),
+            None,
+        ),
         SimEventKind::Sent { message, kind, to } => trace(
             "sent",
             sentence(format!(

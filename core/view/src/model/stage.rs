@@ -130,6 +130,8 @@ border! {
         pub lock: Option<String>,
         /// The reply came from a cluster that another has replaced since.
         pub is_of_old_cluster: bool,
+        /// It has set its requests aside until the action `wake_client`.
+        pub is_resting: bool,
     }
 
     /// The command of a recent event whose caption doesn't name it.

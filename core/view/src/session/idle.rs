@@ -45,9 +45,10 @@ pub(super) fn reasons(world: &World) -> Vec<Busy> {
     }
     let writing = running().filter(|replica| replica.writes_pending() > 0);
     all.extend(writing.map(|replica| Busy::Writing(replica.id())));
-    let waiting = world.clients().iter();
-    let waiting = waiting
-        .filter(|client| client.has_workload() || client.in_flight() > 0 || client.queued() > 0);
+    let waiting = world.clients().iter().filter(|client| {
+        let draws_requests = client.has_workload() && !client.is_resting();
+        draws_requests || client.in_flight() > 0 || client.queued() > 0
+    });
     all.extend(waiting.map(|client| Busy::Waiting(client.id())));
     all
 }

@@ -97,6 +97,7 @@ impl Session {
         let answered = client.last_answer().filter(|_| client.current().is_none());
         StageClient {
             id: client.id().0,
+            is_resting: client.is_resting(),
             is_of_old_cluster: answered
                 .is_some_and(|it| Some(it.answered_at) < observer.recent.recreated),
             lock: lock.and_then(|lock| observer.recent.lock(client, &Key::plain(lock))),

@@ -64,6 +64,8 @@ pub(super) fn request() -> impl Strategy<Value = Action> {
         }),
         workload().prop_map(Action::Workload),
         of(client()).prop_map(|client| Action::StopWorkload { client }),
+        client().prop_map(|client| Action::RestClient { client }),
+        client().prop_map(|client| Action::WakeClient { client }),
     ]
 }
 

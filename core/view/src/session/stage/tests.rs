@@ -244,3 +244,56 @@ fn a_throttle_is_told_once_and_not_for_each_pause() {
     }
     assert_eq!(session.faults(100).len(), 1);
 }
+
+const REST: &str = "do = 'rest_client', client = 1";
+const WAKE: &str = "do = 'wake_client', client = 1";
+
+/// Tells whether c1 rests at this time, how many requests it has queued, and how many answers.
+fn progress(session: &mut Session, ms: u64) -> (bool, usize, u64) {
+    let is_resting = at(session, ms).stage().clients[0].is_resting;
+    let client = &session.timeline.world().clients()[0];
+    (is_resting, client.queued(), client.answers().all)
+}
+
+#[test]
+fn a_resting_client_sends_only_later_requests_until_it_wakes() {
+    let writes = (400, "do = 'write', client = 1, keys = 5, prefix = 'k'");
+    let actions = [writes, (401, REST), (700, "SET a b"), (900, WAKE)];
+    let mut session = run(&actions, "");
+
+    assert_eq!(progress(&mut session, 690), (true, 0, 1));
+    assert_eq!(progress(&mut session, 890), (true, 0, 2));
+    assert_eq!(progress(&mut session, 901), (false, 3, 2));
+    assert_eq!(progress(&mut session, 1_500), (false, 0, 6));
+}
+
+#[test]
+fn the_workload_of_a_resting_client_leaves_out_the_time_of_the_rest() {
+    let workload = (
+        400,
+        "do = 'workload', rate = 10, keys = 5, gaps = 'constant'",
+    );
+    let mut session = run(&[workload, (650, REST), (2_000, WAKE)], "");
+
+    assert_eq!(progress(&mut session, 1_990), (true, 0, 2));
+    assert_eq!(progress(&mut session, 2_290), (false, 0, 4));
+}
+
+#[test]
+fn resting_and_waking_are_refused_where_they_change_nothing() {
+    let writes = (3, "do = 'write', client = 1, keys = 5, prefix = 'k'");
+    let mut session = run(&[(1, REST), (2, WAKE), writes, (4, REST), (5, REST)], "");
+
+    let mut refusals = Vec::new();
+    let timeline = &at(&mut session, 6).timeline;
+    timeline.replay_observed(0, timeline.head_step(), &mut |_, _, step| {
+        let refused = views(step).filter(|it| it.kind == "refused");
+        refusals.extend(refused.map(|it| it.caption));
+    });
+    let expected = [
+        "c1 has nothing left to send.",
+        "c1 is not resting.",
+        "c1 is already resting.",
+    ];
+    assert_eq!(refusals, expected);
+}
