@@ -178,7 +178,7 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
 
   await panel(page).getByRole('button', { name: 'Why?' }).last().click();
   await expect(panel(page)).toContainText(
-    /n2 answered c1.*n[13] stored entry.*n2 sent entry.*c1 asked: SET foo/,
+    /n2 committed entry \d+ and answered c1.*n[13] stored entry.*n2 sent entry.*c1 asked: SET foo/,
   );
   await panel(page).getByRole('button', { name: 'Back' }).click();
 

@@ -3,6 +3,7 @@
 //! `open_causes.rs` follows the run and knows which earlier steps led to the latest one. `link.rs` has the
 //! links between steps. [`why`] follows them backward with short replays, newest step first.
 
+mod context;
 mod link;
 mod open_causes;
 #[cfg(test)]
@@ -11,18 +12,21 @@ mod tests;
 pub(crate) use link::{Hindrance, Link, Reason, SentMessage};
 pub(crate) use open_causes::{OpenCauses, RunObserver};
 
-use super::explain::causes as words;
+use super::explain::{actions, causes as words};
 use super::messages::new_labels;
 use super::model::{
-    CauseView, CommitView, EventView, MarkerKind, ReasonView, VoterView, Weight, WhyView,
+    CauseView, CommitView, EventView, MarkerKind, MessageKind, ReasonView, VoterView, Weight,
+    WhyView,
 };
-use super::session::{marker, views};
+use super::session::{event_id, marker, views};
+use context::Context;
 use flotilla_raft::CommitReason;
 use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::ClientId;
 use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_sim::internal::{Cause, SimEventKind, Step, Timeline};
-use flotilla_sim::{ClientEvent, MessageId, Place, World};
-use flotilla_types::SmallMap;
+use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step, Timeline};
+use flotilla_sim::{Address, ClientEvent, MessageId, OperationResult, Place, World};
+use flotilla_types::{Index, SmallMap};
 use std::sync::Arc;
 
 /// Steps that one replay keeps: most causes are near.
@@ -42,6 +46,46 @@ struct Known {
     commit: Option<CommitView>,
     /// Whether it is an action that was done by hand.
     by_hand: bool,
+    /// The last entry in the log of the server that took the step.
+    log_end: Option<Index>,
+    context: Context,
+}
+
+/// The write whose answer is explained. Other writes share its disks and links, and are left out.
+#[derive(Clone, Copy)]
+struct Write {
+    client: ClientId,
+    index: Index,
+}
+
+impl Write {
+    fn answered_by(event: &SimEvent) -> Option<Write> {
+        if let SimEventKind::Client(ClientEvent::Answered(answered)) = &event.kind
+            && let OperationResult::Applied { index, .. } = answered.result
+            && let Place::Client(client) = event.place
+        {
+            return Some(Write {
+                client,
+                index: Index(index),
+            });
+        }
+        None
+    }
+
+    /// Whether a cause is another client's request, or a server's work before it had this entry.
+    fn leaves_out(self, cause: &Known, reason: &Reason) -> bool {
+        let lacks_entry = cause.log_end.is_some_and(|end| end < self.index);
+        match reason {
+            Reason::Sent(message) => match (message.from, message.to) {
+                (Address::Client(client), _) | (_, Address::Client(client)) => {
+                    client != self.client
+                }
+                _ => lacks_entry,
+            },
+            Reason::Written { .. } => lacks_entry,
+            _ => false,
+        }
+    }
 }
 
 struct Reader<'a> {
@@ -71,6 +115,8 @@ impl Reader<'_> {
                     links,
                     sent: new_labels(world, step).collect(),
                     commit: commit(world, step),
+                    log_end: log_end(world, step),
+                    context: observer.context.clone(),
                     by_hand: matches!(step.cause, Cause::Action(_))
                         && timeline.is_by_hand(world.actions_done()),
                 };
@@ -110,11 +156,15 @@ pub(super) fn why(
         replayed: 0,
     };
     let known = reader.read(number)?;
-    let event = views(&known.step).nth(place)?;
+    let event = known.context.complete(views(&known.step).nth(place)?);
+    let write = known.step.events.get(place).and_then(Write::answered_by);
+
     // Earlier events of the same step may have led to it, later ones cannot.
     let own = known.links.iter();
     let own = own.filter(|link| link.event.is_none_or(|event| event <= place));
-    let own: Vec<Link> = own.cloned().collect();
+    let mut own: Vec<Link> = own.cloned().collect();
+    own.extend(command_link(timeline, known, place));
+
     let origin = origin(known);
     let commit = known.commit.clone().filter(|_| event.kind == "committed");
     let mut reasons = Vec::new();
@@ -125,6 +175,7 @@ pub(super) fn why(
         let reason = link.reason.clone();
         wanted.get_or_default(link.step).push((reason, view));
     }
+
     let mut causes = Vec::new();
     let max = max.min(MAX_CAUSES);
     while causes.len() < max
@@ -134,6 +185,9 @@ pub(super) fn why(
             wanted.insert(number, leads_to);
             break;
         };
+        if write.is_some_and(|write| leads_to.iter().all(|it| write.leaves_out(known, &it.0))) {
+            continue;
+        }
         let earlier = known.links.iter().filter(|_| !is_request(&known.step));
         for link in earlier {
             let view = reason(timeline, link, &known.step);
@@ -146,7 +200,7 @@ pub(super) fn why(
             time: known.step.time.0,
             short: short(known, &reasons),
             leads_to,
-            events: important(&known.step),
+            events: important(known),
             origin: self::origin(known),
         });
     }
@@ -159,6 +213,27 @@ pub(super) fn why(
         causes,
         more,
     })
+}
+
+/// Links an answer to the command at a prompt, if that had to wait before it became a request.
+fn command_link(timeline: &Timeline<RunObserver>, known: &Known, place: usize) -> Option<Link> {
+    let at = known.context.sent_at(event_id(known.step.number, place))?;
+    let Place::Client(client) = known.step.events[place].place else {
+        return None;
+    };
+    let client = Address::Client(client);
+    Some(Link {
+        step: timeline.step_at(at),
+        event: Some(place),
+        reason: Reason::Invoked { client, at },
+    })
+}
+
+fn log_end(world: &World, step: &Step) -> Option<Index> {
+    let Place::Node(id) = step.events.first()?.place else {
+        return None;
+    };
+    Some(world.node(id).replica()?.raft().log().last().index)
 }
 
 fn commit(world: &World, step: &Step) -> Option<CommitView> {
@@ -197,10 +272,23 @@ fn short(known: &Known, reasons: &[Reason]) -> String {
         Reason::Sent(message) | Reason::InFlight(message) => Some((message, label(message))),
         _ => None,
     });
+    let sent = sent.map(|(message, label)| match &known.commit {
+        Some(commit) if message.kind == MessageKind::Response => {
+            words::committed_and_answered(message, commit.index)
+        }
+        _ => words::short_message(message, label),
+    });
+    let command = match &step.cause {
+        Cause::Action(action) if matches!(**action, Action::Send { .. }) => {
+            Some(actions::label(action))
+        }
+        _ => None,
+    };
     let added = step.events.iter().find_map(words::received);
     marker
         .map(|marker| marker.label)
-        .or_else(|| sent.map(|(message, label)| words::short_message(message, label)))
+        .or(sent)
+        .or(command)
         .or(added)
         .or_else(|| reasons.first().map(words::short))
         .unwrap_or_default()
@@ -240,8 +328,8 @@ fn reason(timeline: &Timeline<RunObserver>, link: &Link, effect: &Step) -> Reaso
 }
 
 /// The events that are not mere traffic, if there are any.
-fn important(step: &Step) -> Vec<EventView> {
-    let all: Vec<EventView> = views(step).collect();
+fn important(known: &Known) -> Vec<EventView> {
+    let all = Vec::from_iter(views(&known.step).map(|it| known.context.complete(it)));
     let matters = |event: &&EventView| !matches!(event.weight, Weight::Trace);
     let mut events: Vec<EventView> = all.iter().filter(matters).cloned().collect();
     if events.is_empty() {

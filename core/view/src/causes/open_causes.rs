@@ -3,6 +3,7 @@
 //! From that follows what led to each step. It is part of the timeline's checkpoints, so a replay knows
 //! the causes of its first step, however old they are.
 
+use super::context::Context;
 use super::link::{Hindrance, Link, Reason, SentMessage};
 use crate::model::MessageKind;
 use crate::series::Series;
@@ -23,6 +24,7 @@ pub(crate) struct RunObserver {
     pub open_causes: OpenCauses,
     pub series: Series,
     pub recent: Recent,
+    pub context: Context,
 }
 
 impl Observer for RunObserver {
@@ -30,6 +32,7 @@ impl Observer for RunObserver {
         self.open_causes.observe(world, step);
         self.series.observe(world, step);
         self.recent.observe(world, step);
+        self.context.observe(world, step);
     }
 }
 
@@ -427,7 +430,7 @@ impl OpenCauses {
             let reason = Reason::Stored {
                 leader,
                 holder,
-                upto: since.value,
+                upto: to,
             };
             self.link(since.step, explains, reason);
         }

@@ -178,6 +178,12 @@ pub(crate) fn short_message(message: &SentMessage, label: &str) -> String {
     }
 }
 
+/// Names a step in which a leader commits an entry and sends this answer.
+pub(crate) fn committed_and_answered(answer: &SentMessage, index: u64) -> String {
+    let (leader, client) = (answer.from, answer.to);
+    format!("{leader} committed entry {index} and answered {client}")
+}
+
 /// `n3 received entry 13`, if the event is that.
 pub(crate) fn received(event: &SimEvent) -> Option<String> {
     let SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::EntriesAppended {

@@ -358,7 +358,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             "waits",
             match message {
                 Some(message) => format!("Message {message} waits until {place} can handle it."),
-                None => format!("{place}'s disk or an operator waits until {place} is ready."),
+                None => format!("{place} is paused or slow, so its next task has to wait."),
             },
             (*ahead > 0).then(|| {
                 let others = count(*ahead, "other message is", "other messages are");
@@ -394,10 +394,10 @@ fn drift(place: Place, ppm: i64) -> String {
     }
 }
 
-fn write_name(write: WriteId) -> String {
+fn write_name(write: WriteId) -> &'static str {
     match write.queue {
-        DiskQueue::Log => format!("disk write {}", write.number),
-        DiskQueue::Snapshot => format!("snapshot write {}", write.number),
+        DiskQueue::Log => "a write to its log",
+        DiskQueue::Snapshot => "a write to its snapshot file",
     }
 }
 

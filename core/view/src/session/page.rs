@@ -193,11 +193,13 @@ impl Session {
     /// Whether they replace the list of the page, and the events.
     fn new_events(&mut self, glance: bool) -> (bool, Vec<EventView>) {
         let known = &self.log.events;
+        let context = &self.timeline.observer().context;
+        let view = |event: &Recorded| context.complete(event.view());
         let shown = self.timeline.world().steps();
         let next = NewEvents::Following(Vec::new());
         match std::mem::replace(&mut self.page.events, next) {
             NewEvents::Following(new) if glance || !self.page.partial_events => {
-                return (false, new.iter().map(Recorded::view).collect());
+                return (false, new.iter().map(view).collect());
             }
             NewEvents::Replacing(new) if glance => {
                 self.page.partial_events = true;
@@ -206,7 +208,7 @@ impl Session {
                 }
                 let past = known.partition_point(|event| event.step <= shown);
                 let newest = &known[past.saturating_sub(EVENTS_AT_A_GLANCE)..past];
-                return (true, newest.iter().map(Recorded::view).collect());
+                return (true, newest.iter().map(view).collect());
             }
             NewEvents::Following(_) | NewEvents::Replacing(_) => {}
         }
@@ -214,9 +216,10 @@ impl Session {
         let recent = shown.saturating_sub(TRACE_STEPS);
         let past = known.partition_point(|event| event.step <= recent);
         let past = &known[past.saturating_sub(EVENTS_AFTER_JUMP)..past];
-        let mut events: Vec<EventView> = past.iter().map(Recorded::view).collect();
-        self.timeline
-            .replay(recent, shown, &mut |_, step| events.extend(views(step)));
+        let mut events: Vec<EventView> = past.iter().map(view).collect();
+        self.timeline.replay(recent, shown, &mut |_, step| {
+            events.extend(views(step).map(|event| context.complete(event)));
+        });
         (true, events)
     }
 
