@@ -1,10 +1,12 @@
 //! The third step of a recovery: what the server starts with, and what it sets aside.
 
 use crate::explain::{entries as entries_text, list, size};
-use crate::logs::entries::{push, range_text};
+use crate::logs::entries::{push, range_text, within};
 use crate::logs::files::Files;
 use crate::logs::short_name;
-use crate::model::{BarLook, BarView, EntriesView, LogRow, LogRowKind, RecoveryPhase, Tone};
+use crate::model::{
+    BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind, RecoveryPhase, Tone,
+};
 use flotilla_storage::cases::Case;
 use flotilla_storage::{AsideReason, Completeness, Disk, Finding, Recovered, RecoveryError};
 use flotilla_types::{ClusterId, Index, NodeId, Position};
@@ -106,6 +108,7 @@ pub(super) fn trusted(
         (rows[0].note, rows[0].tone) = ("may vote, as if nothing were missing".into(), Tone::Bad);
         "It may vote at once, although it may have lost entries that it had acknowledged.".into()
     } else {
+        skip_to(&mut rows[0], last.min(recovered.commit));
         let owner = format!("cluster {}", short_name(cluster));
         rows.push(LogRow {
             kind: LogRowKind::Cache,
@@ -123,6 +126,20 @@ pub(super) fn trusted(
         consequence,
     ];
     phase(caption, text, rows)
+}
+
+/// Shows that the entries of a row up to `last` are never applied.
+fn skip_to(row: &mut LogRow, last: Index) {
+    let mut skipped = within(&row.entries, 0, last.0);
+    let Some(oldest) = skipped.first() else {
+        return;
+    };
+    row.note = format!("skips {}", range_text(oldest.first, last.0));
+    row.tone = Tone::Bad;
+    for entries in &mut skipped {
+        entries.look = EntriesLook::Skipped;
+    }
+    row.entries = [skipped, within(&row.entries, last.0 + 1, u64::MAX)].concat();
 }
 
 fn set_aside(recovered: &Recovered) -> impl Iterator<Item = (&str, &AsideReason)> {

@@ -7,9 +7,10 @@ use super::Found;
 use crate::logs::tests::drawn;
 use crate::{CAPTION_WORDS, RecoveryPhase};
 use disks::{IDENTITY, RESTARTED, Server};
-use expect_test::expect_file;
+use expect_test::{expect, expect_file};
 use flotilla_storage::cases::{self, Outcome};
 use flotilla_storage::{Config, Finding, recover};
+use flotilla_types::{ClusterId, Index, Position};
 
 fn told(phase: &RecoveryPhase) -> String {
     let mut lines = vec![phase.caption.clone()];
@@ -66,4 +67,16 @@ fn every_case_has_its_steps_with_its_own_numbers() {
 fn an_ordinary_start_has_no_steps() {
     assert!(Found::on(&Server::new(IDENTITY).disk, IDENTITY, None).is_none());
     assert!(Found::on(&Server::with_history(IDENTITY).disk, RESTARTED, None).is_none());
+}
+
+#[test]
+fn a_server_that_trusts_a_foreign_snapshot_skips_its_own_entries() {
+    let disk = Server::with_history(IDENTITY).disk;
+    let recovered = recover(&disk, RESTARTED, &Config::default()).unwrap();
+    let covers = Position {
+        index: Index(1_119),
+        ..Position::ZERO
+    };
+    let phase = super::decision::trusted(&recovered, (covers, ClusterId(99)));
+    expect![[r#"Own: [Intact 1-8 snapshot to 8] (Skipped 9-11 t2) (Stored 12-12 t2) |11 Bad "skips 9 to 11""#]].assert_eq(&drawn(&phase.rows[0]));
 }
