@@ -335,6 +335,17 @@ test('of one step, the caption tells what the rest follows from', () => {
   }
 });
 
+test('a decision wins the caption over what comes before it in its step', () => {
+  const told = (weight: EventView['weight'], ...kinds: string[]): string | undefined => {
+    const past = kinds.map((kind) => ({ step: 7, place: 'n3', kind, weight }) as EventView);
+    return currentEvent({ past, future: [] }, false)?.kind;
+  };
+  expect(told('detail', 'new-term', 'vote-granted')).toBe('vote-granted');
+  expect(told('detail', 'new-term', 'follower', 'append-rejected')).toBe('append-rejected');
+  expect(told('trace', 'delivered', 'appended', 'commit-learned', 'write')).toBe('appended');
+  expect(told('trace', 'delivered', 'sent')).toBe('delivered');
+});
+
 test('apostrophes and quotes are straight, as in the texts of the core', () => {
   const files = readdirSync('src', { recursive: true, encoding: 'utf8' });
   const curly = files.filter(

@@ -61,8 +61,24 @@ const ALSO_SHOWN: ReadonlySet<string> = new Set<EventKind>([
 
 /** They follow from another event of the same step, which says more. */
 const CONSEQUENCES: readonly string[] = ['alert', 'recovered', 'restarted'] satisfies EventKind[];
-const news = ({ kind }: EventView): number =>
-  CONSEQUENCES.includes(kind) ? CONSEQUENCES.indexOf(kind) : CONSEQUENCES.length;
+/** A rule decides these. They say more than the message or the new term that comes before them. */
+const DECISIONS: ReadonlySet<string> = new Set<EventKind>([
+  'pre-vote-granted',
+  'pre-vote-refused',
+  'vote-granted',
+  'vote-refused',
+  'appended',
+  'append-rejected',
+  'commit-learned',
+  'snapshot-received',
+  'snapshot-ignored',
+]);
+
+/** Ranks the events of one step that have the same weight. */
+function news({ kind }: EventView): number {
+  if (CONSEQUENCES.includes(kind)) return CONSEQUENCES.indexOf(kind);
+  return CONSEQUENCES.length + (DECISIONS.has(kind) ? 1 : 0);
+}
 
 /**
  * The most important event of the step shown, or the last important one if time has run here. A fault that
