@@ -56,22 +56,17 @@ test('a few entries in a folded part have their label', () => {
 });
 
 test('on a phone, folded entries after the commit index say where they begin', () => {
-  const axis = commandAxis(
-    0,
-    330,
-    { head: 9, far: 9, focus: undefined, shortestBar: undefined },
-    10,
-  );
+  const axis = commandAxis(0, 330, { head: 9, far: 9, focus: undefined, shortestBar: undefined });
   const row: Partial<LogRow> = { bars: [], entries: entries(1, 9), commit: 3 };
-  const cells = axis && placeCells(row as LogRow, axis);
-  expect(cells?.map(({ text }) => text)).toEqual(['3', '4–7', '8', '9']);
+  const cells = placeCells(row as LogRow, axis);
+  expect(cells.map(({ text }) => text)).toEqual(['3', '4–7', '8', '9']);
 });
 
 test('narrow entries leave their room to commands', () => {
   const extent = { head: 7, far: 7, focus: undefined, shortestBar: undefined };
-  expect(commandAxis(0, 714, extent, 8)?.older).toBe(2);
-  const axis = commandAxis(0, 714, extent, 8, [1, 2, 5]);
-  expect([0, 1, 2, 3, 7].map((index) => axis?.end(index))).toEqual([0, 28, 56, 199, 656]);
+  expect(commandAxis(0, 714, extent).older).toBe(2);
+  const axis = commandAxis(0, 714, extent, [], [1, 2, 5]);
+  expect([0, 1, 2, 3, 7].map((index) => axis.end(index))).toEqual([0, 28, 56, 199, 656]);
 });
 
 test('the axis holds every index in order, and has a cell for what differs', () => {
@@ -103,13 +98,29 @@ test('a snapshot of another cluster leaves the cells their commands, and shows i
   const extent = { head: 4, far: 19, focus: undefined, shortestBar: undefined };
   const bars = snapshot(19).map((bar) => ({ ...bar, look: 'foreign' as const }));
   for (const width of [330, 818]) {
-    const axis = commandAxis(0, width, extent, 5);
-    if (axis === undefined) throw new Error(`no commands at ${width} px`);
+    const axis = commandAxis(0, width, extent);
     const [bar] = placeBars({ bars } as LogRow, [], axis, () => ['17 keys']);
     expect([axis.newest >= 4, bar?.width, bar?.text]).toEqual([
       true,
       width - GAP,
       'snapshot to 19: 17 keys',
     ]);
+  }
+});
+
+test('marked entries have room for their commands, however far apart the logs are', () => {
+  for (const width of [300, 330, 818]) {
+    for (const marked of [[1], [13, 14], [59, 60]]) {
+      const extent: Extent = { head: 60, far: 60, focus: undefined, shortestBar: 8 };
+      const axis = commandAxis(0, width, extent, marked);
+      const row: Partial<LogRow> = { bars: [], entries: entries(1, 60), commit: 60 };
+      const cells = placeCells(row as LogRow, axis);
+
+      const told = `${width} px, ${marked}`;
+      const wide = cells.filter((cell) => !cell.folded && cell.width > 90).map(({ last }) => last);
+      expect(wide, told).toEqual(expect.arrayContaining(marked));
+      expect(cells.at(-1)?.text, told).toContain('60');
+      expect(axis.end(60), told).toBeLessThanOrEqual(width);
+    }
   }
 });

@@ -84,47 +84,69 @@ const COMMAND_PITCH = { least: 128, besideNarrow: 122, most: 190 };
 const OLDER_WIDTH = { entries: 56, withBar: 124 };
 /** For a bar that goes far beyond all entries. */
 const FAR_WIDTH = 16;
+/** The width of the one cell for all entries after those with commands. */
+const NEWER_WIDTH = 48;
 
 /** From cell to cell, for an entry that shows only its index. */
 const NARROW_PITCH = 28;
 
 /**
- * An axis of a few wide cells, up to the head, and `narrow` ones between them. Undefined if the entries from `first`
- * on, in which the logs differ, need more.
+ * Makes an axis of a few wide cells, and `narrow` ones between them. They end at the head, or
+ * as much earlier as the `marked` entries need. If not all of those fit, the newest have cells.
  */
 export function commandAxis(
   left: number,
   width: number,
   extent: Extent,
-  first: number,
+  marked: readonly number[] = [],
   narrow: readonly number[] = [],
-): LogAxis | undefined {
-  const { head, far } = extent;
-  const endsBar = extent.shortestBar !== undefined;
-  const reserved = endsBar ? OLDER_WIDTH.withBar : OLDER_WIDTH.entries;
-  const tail = far > head ? FAR_WIDTH : 0;
-  const room = width - reserved - tail;
-  const { most } = COMMAND_PITCH;
-  const least = narrow.length > 0 ? COMMAND_PITCH.besideNarrow : COMMAND_PITCH.least;
-  const narrowIn = (after: number, last: number): number =>
-    narrow.filter((index) => index > after && index <= last).length;
-  const span = (after: number, last: number, pitch: number): number =>
-    (last - after) * pitch - narrowIn(after, last) * (pitch - NARROW_PITCH);
-  let older = head;
-  while (older > 0 && span(older - 1, head, least) <= room) older -= 1;
-  if (room < 2 * least || first <= older || (extent.shortestBar ?? older) < older) return undefined;
-  const newest = head + Math.floor((room - span(older, head, least)) / least);
+): LogAxis {
+  const upTo = (last: number): LogAxis => cellsUpTo(last, left, width, extent, narrow);
+  const showsMarked = ({ older }: LogAxis): boolean => older < Math.min(...marked);
+  if (showsMarked(upTo(extent.head))) return upTo(extent.head);
+
+  let last = Math.min(extent.head, Math.max(...marked));
+  while (last < extent.head && showsMarked(upTo(last + 1))) last += 1;
+  return upTo(last);
+}
+
+function cellsUpTo(
+  last: number,
+  left: number,
+  width: number,
+  { head, far, shortestBar }: Extent,
+  narrow: readonly number[],
+): LogAxis {
+  // The folded parts at both ends leave room for two commands, even on a phone.
+  const usual = narrow.length > 0 ? COMMAND_PITCH.besideNarrow : COMMAND_PITCH.least;
+  const tail = last < head ? NEWER_WIDTH : far > head ? FAR_WIDTH : 0;
+  const hasLongLabels = shortestBar !== undefined || last > 99;
+  const isRoomy = width - OLDER_WIDTH.withBar - tail >= 2 * usual;
+  const reserved = hasLongLabels && isRoomy ? OLDER_WIDTH.withBar : OLDER_WIDTH.entries;
+  const room = Math.max(2 * NARROW_PITCH, width - reserved - tail);
+  const least = Math.min(usual, Math.floor(room / 2));
+
+  const narrowIn = (after: number, upTo: number): number =>
+    narrow.filter((index) => index > after && index <= upTo).length;
+  const span = (after: number, upTo: number, pitch: number): number =>
+    (upTo - after) * pitch - narrowIn(after, upTo) * (pitch - NARROW_PITCH);
+  let older = last;
+  while (older > 0 && span(older - 1, last, least) <= room) older -= 1;
+  const newest = last + Math.floor((room - span(older, last, least)) / least);
   const cells = Math.max(1, newest - older - narrowIn(older, newest));
-  const pitch = Math.min(most, Math.floor((room - span(older, newest, 0)) / cells));
+  const pitch = Math.min(COMMAND_PITCH.most, Math.floor((room - span(older, newest, 0)) / cells));
   // Narrow cells may take less room than one cell for them all.
-  if (!endsBar && span(0, older, pitch) <= reserved) older = 0;
+  if (shortestBar === undefined && span(0, older, pitch) <= reserved) older = 0;
+
   const folded = older > 0 ? reserved : 0;
   const end = (index: number): number => {
-    if (index > newest) return left + width;
-    if (index < older) return left + (folded * Math.max(0, index)) / older;
+    if (index > newest) return left + width - (index < head ? FAR_WIDTH : 0);
+    if (index <= 0) return left;
+    // What ends within the folded part leaves room for the labels before and after it.
+    if (index < older) return left + folded * (0.42 + (0.16 * index) / older);
     return left + folded + span(older, index, pitch);
   };
-  const breakAt = far > newest ? left + width - INDEX_WIDTH - FAR_WIDTH : undefined;
+  const breakAt = far > Math.max(head, newest) ? left + width - INDEX_WIDTH - FAR_WIDTH : undefined;
   return { left, hasCommands: true, older, newest, end, breakAt };
 }
 

@@ -21,7 +21,7 @@ import LogRow from './LogRow.svelte';
 /** What all servers have, aligned by index. For first visitors, dashed entries are explained. */
 let { explains = false }: { explains?: boolean } = $props();
 const page = getPage();
-const { session, panel, tool, recovery, story, keys } = page;
+const { session, panel, tool, recovery, story, keys, lessons } = page;
 const hatch = $props.id();
 
 const ROW_NAMES: Record<LogRowKind, string> = {
@@ -37,6 +37,8 @@ const TEXT_LINE = 15;
 const NAME_SIZE = 14;
 /** The column of notes, beside cells with and without commands. */
 const NOTES = { short: 290, long: 394 };
+/** A conflict stays in view until the logs have grown by so many entries. */
+const RECENT = 8;
 
 let width = $state(0);
 /** Names, and the notes at the right, have columns only where there is room. */
@@ -111,6 +113,7 @@ const height = $derived.by(() => {
 });
 
 const isForeign = (row: Row): boolean => row.bars.some(({ look }) => look === 'foreign');
+const isInUse = (row: Row): boolean => !isForeign(row) && row.kind !== 'setAside';
 const allRows = $derived(servers.flatMap(({ rows }) => rows.map(({ row }) => row)));
 /** The own rows of running servers; if there are none, those of all. */
 const current = $derived.by(() => {
@@ -134,40 +137,41 @@ const housekeeping = $derived.by(() => {
       entries.every((one) => one.index !== index || one.isHousekeeping),
   );
 });
-/** Once the logs have been too far apart for commands, the cells stay narrow until time stands still. */
-let staysNarrow = false;
+/** The entries that need a cell: those of the step, or else the start of a recent conflict. */
+const marked = $derived.by((): number[] => {
+  // A story writes `entry 4`, and a lesson has a selector with `data-entry="4"`.
+  const marks = [...story.marks, ...lessons.picture.marks];
+  const ofStep = marks.flatMap((mark) => Number(/entry(?: |=")(\d+)/.exec(mark)?.[1]) || []);
+  if (ofStep.length > 0) return ofStep;
+  const conflicts = current.flatMap(({ entries }) => entries.find((one) => one.differs) ?? []);
+  return conflicts.map(({ first }) => first).filter((first) => first > extent.head - RECENT);
+});
+/** Cells show commands, except where files are compared: the commands of those are not known. */
 const wideAxis = $derived.by((): LogAxis | undefined => {
-  // Data of another cluster has no cells, and an empty log is seen to be empty on any axis.
-  const own = allRows.filter((row) => !isForeign(row) && lastOf(row) > 0);
-  const isPlain = allRows.every(
-    (row) =>
-      (isForeign(row) ? row.entries.length === 0 : row.kind === 'own') &&
-      textWidth(row.note) < NOTES.short - 30,
-  );
-  const differences = own.flatMap((row) => [
-    lastOf(row) + 1,
-    ...row.entries.filter(({ differs }) => differs).map(({ first }) => first),
-  ]);
-  const marked = story.marks.flatMap((mark) => Number(mark.replace('entry ', '')) || []);
-  const mayBeWide =
-    isPlain && !compact && !recovery.view && !(session.playback.playing && staysNarrow);
-  const room = width - left - (hasNotes ? NOTES.short : 0);
+  const hasForeignLog = allRows.some((row) => isForeign(row) && row.entries.length > 0);
+  if (compact || recovery.view || hasForeignLog) return undefined;
+
+  const own = allRows.filter(isInUse);
   const ends = own.flatMap(({ bars }) => bars.flatMap(({ last }) => last || []));
-  const ofOwn = {
+  const ofOwn: Extent = {
     ...extent,
     head: Math.max(0, ...own.map(lastOf)),
     shortestBar: ends.length > 0 ? Math.min(...ends) : undefined,
   };
-  const wide = mayBeWide
-    ? commandAxis(left, room, ofOwn, Math.min(...differences, ...marked), housekeeping)
-    : undefined;
-  staysNarrow = session.playback.playing && wide === undefined && width > 0;
-  return wide;
+  const room = width - left - (hasNotes ? NOTES.short : 0);
+  return commandAxis(left, room, ofOwn, marked, housekeeping);
 });
 const notesWidth = $derived(!hasNotes ? 0 : wideAxis ? NOTES.short : NOTES.long);
 const axis = $derived(wideAxis ?? logAxis(left, width - left - notesWidth, extent));
 const carried = (index: number, term: number): StageEntry | undefined =>
   session.shown.stage?.entries.find((one) => one.index === index && one.term === term);
+
+/** Breaks a note that is too long for its column into two lines. */
+function linesOf(note: string): string[] {
+  if (!wideAxis || textWidth(note) < notesWidth - 30) return [note];
+  const middle = note.indexOf(' ', note.length / 2) + 1;
+  return [note.slice(0, middle), note.slice(middle)];
+}
 
 function heldIn(server: number, { isSnapshot, last, look }: BarView): string[] {
   const snapshot = session.shown.stage?.snapshots.find(
@@ -342,7 +346,7 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
                 {axis}
                 {compact}
                 {hatch}
-                carried={row.kind === 'own' && !isForeign(row) ? carried : undefined}
+                carried={isInUse(row) ? carried : undefined}
                 holds={(bar) => heldIn(node.id, bar)}
                 marks={story.marks}
                 height={cell}
@@ -352,9 +356,17 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
               />
             </g>
             {#if hasNotes}
-              <text class="soft note {row.tone}" x={width - notesWidth + 24} y={baseline}>
-                {row.note}
-              </text>
+              {@const lines = linesOf(row.note)}
+              {#each lines as text, number (number)}
+                <text
+                  class="soft note {row.tone}"
+                  class:small={lines.length > 1}
+                  x={width - notesWidth + 24}
+                  y={baseline + (number - (lines.length - 1) / 2) * (pitch / 2 - 0.5)}
+                >
+                  {text}
+                </text>
+              {/each}
             {:else if below && row.applied == null}
               <text class="soft small {row.tone}" x={left} y={cell + 13}>{below}</text>
             {:else if below}

@@ -70,7 +70,11 @@ impl Session {
                 .collect(),
             caches: world.nodes().iter().filter_map(cache).collect(),
             down: self.log.journal.down(world),
-            entries: recent.entries(followed.as_ref()),
+            entries: [
+                recent.older_entries(world, followed.as_ref()),
+                recent.entries(followed.as_ref()),
+            ]
+            .concat(),
             clients: clients.map(|it| self.stage_client(it)).collect(),
             subjects: recent.subjects(world),
             inherited: recent.inherited.clone(),

@@ -19,10 +19,12 @@ use flotilla_cache::internal::{LogCommand, StampedCommand};
 use flotilla_raft::{Entry, Membership, Payload};
 use flotilla_sim::internal::AsCommand;
 use flotilla_sim::{Client, Operation as Request, World};
-use flotilla_types::{Index, NodeId};
+use flotilla_types::{Index, NodeId, SmallMap};
 pub(crate) use recent::Recent;
 
 const SHOWN_KEYS: usize = 3;
+/// So many entries before and after the end of a log show their commands, however old they are.
+const AROUND_END: u64 = 8;
 
 /// None for the entries of Raft itself.
 pub(crate) fn command_of(entry: &Entry) -> Option<LogCommand> {
@@ -96,29 +98,61 @@ impl Recent {
     }
 
     pub fn entries(&self, followed: Option<&Key>) -> Vec<StageEntry> {
-        let view = |(entry, leader): &(Entry, NodeId)| {
-            let command = command_of(entry);
-            let mut carried = command.iter().flat_map(requests);
-            StageEntry {
-                index: entry.position.index.0,
-                term: entry.position.term.0,
-                text: match entry.payload {
-                    Payload::Noop => format!("{leader} leads"),
-                    Payload::Membership(ref members) => {
-                        self.members_label(entry.position.index, members)
-                    }
-                    Payload::Command(_) => command.as_ref().map(label).unwrap_or_default(),
-                },
-                key: carried
-                    .clone()
-                    .flat_map(Key::all_of)
-                    .next()
-                    .map(|it| it.name()),
-                is_followed: followed.is_some_and(|key| carried.any(|it| key.is_in(it))),
-                is_housekeeping: command.as_ref().is_some_and(is_housekeeping),
-            }
-        };
+        let view = |(entry, leader): &(Entry, NodeId)| self.entry(entry, Some(*leader), followed);
         self.entries.iter().map(view).collect()
+    }
+
+    /// Finds the entries around the end of each log that are too old for [`Recent::entries`].
+    pub fn older_entries(&self, world: &World, followed: Option<&Key>) -> Vec<StageEntry> {
+        let logs = || {
+            world
+                .nodes()
+                .iter()
+                .filter_map(|it| Some(it.replica()?.raft().log()))
+        };
+        let mut found = SmallMap::new();
+        for Index(end) in logs().map(|log| log.last().index) {
+            let (after, last) = (
+                Index(end.saturating_sub(AROUND_END)),
+                Index(end + AROUND_END),
+            );
+            let around = logs().flat_map(|log| log.range(after, last));
+            found.extend(around.map(|entry| (entry.position, entry)));
+        }
+        found.retain(|at, _| self.entries.iter().all(|it| it.0.position != *at));
+        Vec::from_iter(found.values().map(|it| self.entry(it, None, followed)))
+    }
+
+    /// Returns the text in the cell of the newest entry at this index.
+    pub fn label_at(&self, index: Index) -> Option<String> {
+        let (entry, leader) = self
+            .entries
+            .iter()
+            .rfind(|it| it.0.position.index == index)?;
+        Some(self.entry(entry, Some(*leader), None).text)
+    }
+
+    fn entry(&self, entry: &Entry, leader: Option<NodeId>, followed: Option<&Key>) -> StageEntry {
+        let command = command_of(entry);
+        let mut carried = command.iter().flat_map(requests);
+        StageEntry {
+            index: entry.position.index.0,
+            term: entry.position.term.0,
+            text: match entry.payload {
+                Payload::Noop => leader.map_or("new leader".into(), |it| format!("{it} leads")),
+                Payload::Membership(ref members) => {
+                    self.members_label(entry.position.index, members)
+                }
+                Payload::Command(_) => command.as_ref().map(label).unwrap_or_default(),
+            },
+            key: carried
+                .clone()
+                .flat_map(Key::all_of)
+                .next()
+                .map(|it| it.name()),
+            is_followed: followed.is_some_and(|key| carried.any(|it| key.is_in(it))),
+            is_housekeeping: command.as_ref().is_some_and(is_housekeeping),
+        }
     }
 
     /// What the entry at `index` changes, if that is a vote.

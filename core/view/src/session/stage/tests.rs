@@ -297,3 +297,16 @@ fn resting_and_waking_are_refused_where_they_change_nothing() {
     ];
     assert_eq!(refusals, expected);
 }
+
+#[test]
+fn the_entries_at_which_a_follower_is_far_behind_keep_their_commands() {
+    let actions = [
+        (400, "SET color red"),
+        (500, "do = 'pause', node = 3"),
+        (510, "do = 'write', client = 1, keys = 60, prefix = 'k'"),
+    ];
+    let entries = at(&mut run(&actions, ""), 3_000).stage().entries;
+    let has = |text: &str| entries.iter().any(|it| it.text == text);
+    assert!(has("SET color red") && has("SET k1 v1") && has("SET k60 v60"));
+    assert!(!has("SET k20 v20"));
+}
