@@ -25,6 +25,11 @@ impl Playground {
     pub fn last_ignored(&self, bug: &str) -> Result<JsValue, JsError> {
         to_js(&self.0.last_ignored(bug))
     }
+
+    #[wasm_bindgen(js_name = appliedEarly, unchecked_return_type = "EventView | undefined")]
+    pub fn applied_early(&self, index: f64, command: &str) -> Result<JsValue, JsError> {
+        to_js(&self.0.applied_early(index as u64, command))
+    }
 }
 
 #[wasm_bindgen(js_name = quoteRule, unchecked_return_type = "QuotedLine[]")]

@@ -66,6 +66,14 @@ test('a skipped rule is struck out on a branch, and leads to the check that fail
   await expect(page.locator('[data-status="bad"]')).toBeVisible();
 });
 
+test('a skipped commit stays with its write', async ({ page }) => {
+  const writes = 'actions = [{ at = "500ms", do = "write", client = 1, keys = 30, prefix = "k" }]';
+  await showRule(page, SMALL.replace('60s', '1s') + writes, 'committed', 600_000);
+  const index = /so index is (\d+)/.exec((await numbers(page).textContent()) ?? '')?.[1];
+  await button(page, 'What if it skipped this?').click();
+  await expect(numbers(page)).toContainText(`entry ${index} is not committed`);
+});
+
 test('a vote on hold is skipped where the server starts without its data', async ({ page }) => {
   const lost = `${SMALL.replace('seed = 5', 'seed = 11').replace('60s', '3s')}actions = [
   { at = "500ms", do = "crash", node = 3 },

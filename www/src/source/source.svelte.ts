@@ -1,7 +1,9 @@
 /** The rule whose source is open, and the branch on which a known bug skips it. */
 import { untrack } from 'svelte';
 import type { Panel } from '../app/panel-state.svelte';
-import type { DecisionView, EventView } from '../core/core';
+import type { DecisionView, EventView, StageEntry } from '../core/core';
+import { hasKind } from '../core/event-kinds';
+import { withoutPadding } from '../drawing/words';
 import type { Focus } from '../session/focus.svelte';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
@@ -50,14 +52,20 @@ export class RuleSource {
     const { opened } = shown;
     this.isBranching = true;
     try {
+      const entry = await this.#committedBy(event);
+      if (opened !== shown.opened) return;
+
       // Both at once, so that nothing is asked of the run before it has come this far again.
       const [left] = await Promise.all([
         playback.go('branchWithBug', decision.bug),
         playback.goTo(event.time),
       ]);
       if (left === undefined || opened !== shown.opened) return;
-      if (!(await this.#showIgnored(decision.bug))) {
-        const remark = 'The known bug is on, but it has skipped no rule in the latest steps.';
+
+      if (!(await this.#showIgnored(decision.bug, entry))) {
+        const remark = entry
+          ? `The known bug is on from the start, so this run differs. No leader has applied "${withoutPadding(entry.text)}" too early by now.`
+          : 'The known bug is on, but it has skipped no rule in the latest steps.';
         this.panel.drop('why');
         this.#show({ rule: decision.rule, decision: { ...decision, numbers: '', remark } });
       }
@@ -69,10 +77,22 @@ export class RuleSource {
     }
   }
 
-  /** Returns false if the bug has ignored nothing lately. */
-  async #showIgnored(bug: string): Promise<boolean> {
+  /** Goes to a leader's commit, and returns its entry. Other events have none. */
+  async #committedBy(event: EventView): Promise<StageEntry | undefined> {
+    if (!hasKind(event, 'committed')) return undefined;
+    const { queue, playback, shown } = this.session;
+    await playback.goTo(event.time, event.step);
+    const why = await queue.ask('why', event.id, 0);
+    const commit = why === REPLACED ? undefined : why?.commit;
+    return shown.stage?.entries.findLast(({ index }) => index === commit?.index);
+  }
+
+  /** Returns false if the bug has ignored nothing lately, or nothing for this entry. */
+  async #showIgnored(bug: string, entry: StageEntry | undefined): Promise<boolean> {
     const { queue, playback } = this.session;
-    const event = await queue.ask('lastIgnored', bug);
+    const event = entry
+      ? await queue.ask('appliedEarly', entry.index, entry.text)
+      : await queue.ask('lastIgnored', bug);
     if (event === REPLACED || event === undefined) return false;
     const decision = await queue.ask('decision', event.id);
     if (decision === REPLACED || decision === undefined) return false;

@@ -192,7 +192,10 @@ impl Server<'_> {
                     let stored = matched
                         .iter()
                         .map(|(node, upto)| format!("{node} to {upto}"));
-                    Reason::Committed.with(format!("stored: {}; so index is {to}", list(stored)))
+                    let stored = list(stored);
+                    Reason::Committed.with(format!(
+                        "stored, as far as {id} knows: {stored}; so index is {to}"
+                    ))
                 }
                 CommitReason::LeaderCommit { leader, commit } if to < commit => Reason::UpToMatch
                     .with(format!(

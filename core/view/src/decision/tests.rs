@@ -147,7 +147,7 @@ fn decisions_have_their_reasons_and_numbers() {
         follower_commit UpToMatch: n3 has committed 7, the logs match to 6
         install ReplaceLog: it covers entry 9 of term 1, n3's log ends at 5
         leader_commit OlderTerm: entry 4 of term 1, but n1 leads term 3
-        leader_commit UpTo: stored: n1 to 6, n2 to 6 and n3 to 5; so index is 6
+        leader_commit UpTo: stored, as far as n1 knows: n1 to 6, n2 to 6 and n3 to 5; so index is 6
         lease Ok: 104.1 ms are left
         merge ReplaceFrom: entry 4: term 2 on n5, term 1 on the leader
         message_term Current: n1 sent term 1, n2 had term 1
@@ -272,4 +272,18 @@ fn an_exercise_about_a_rule_shows_none() {
     let (event, _) = all.find(|(_, it)| it.rule == "vote").unwrap();
     assert_eq!(session.decision(event.id), None);
     assert_eq!(session.evidence(event.id), None);
+}
+
+#[test]
+fn a_skipped_commit_is_found_by_its_command() {
+    let writes = "{ at = '400ms', do = 'write', client = 1, keys = 9, prefix = 'k' }";
+    let mut session = played(&LOST_DISK.replace("= [", &format!("= [{writes},")), 0);
+    session.branch_with_bug("answers-before-commit").unwrap();
+    session.run_until(Instant(490_000), u64::MAX);
+
+    let early = session.applied_early(5, "SET k2 v2").unwrap();
+    let decision = session.decision(early.id).unwrap();
+    assert_eq!(decision.numbers, "entry 4 is not committed");
+    assert_ne!(session.last_ignored("answers-before-commit"), Some(early));
+    assert_eq!(session.applied_early(4, "SET pet cat"), None);
 }

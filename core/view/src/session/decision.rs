@@ -3,6 +3,8 @@
 use super::{Session, event_log, views};
 use crate::decision;
 use crate::model::{DecisionView, EventView, Evidence};
+use flotilla_replica::internal::{BugEffect, Event};
+use flotilla_sim::internal::SimEventKind;
 use flotilla_types::{ConfigError, Instant, Mutants};
 
 /// The page waits while the effect of a known bug is searched, so the search goes back only so many steps.
@@ -82,5 +84,27 @@ impl Session {
             },
         );
         found
+    }
+
+    /// Finds the event, up to the moment shown, in which a known bug applied a command before its
+    /// commit. The bug changes the order of writes, so `index` only chooses among equal commands.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn applied_early(&self, index: u64, command: &str) -> Option<EventView> {
+        let shown = self.timeline.world().steps();
+        let after = shown.saturating_sub(MAX_STEPS_BACK);
+        let mut found = Vec::new();
+        self.timeline
+            .replay_observed(after, shown, &mut |_, observer, step| {
+                for (at, event) in step.events.iter().enumerate() {
+                    if let SimEventKind::Replica(Event::KnownBug { effect, .. }) = &event.kind
+                        && let BugEffect::AppliedUncommitted { index: applied } = effect
+                        && observer.recent.label_at(*applied).as_deref() == Some(command)
+                    {
+                        found.push((applied.0.abs_diff(index), views(step).nth(at)));
+                    }
+                }
+            });
+        found.into_iter().min_by_key(|(distance, _)| *distance)?.1
     }
 }
