@@ -26,6 +26,7 @@ mod released;
 mod rules;
 mod scenarios;
 mod stage;
+mod steps;
 mod story;
 mod summary;
 mod trace;

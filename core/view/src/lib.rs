@@ -8,6 +8,7 @@
 //! - `logs/` draws what each server has, `recovery/` what it does with its disk when it starts.
 //! - `stage/` has the keys and commands that the drawing shows, and `key.rs` finds the keys of a command.
 //! - `explain/` has the texts for events, `causes/` finds out why they happened.
+//! - `steps/` chooses the steps of any run, and says what follows an action.
 //! - `decision/` finds the lines of the source that decided an event.
 //! - `journal/` has the commands of clients, and finds the entry of each.
 //! - `summary/` finds the incidents of a whole run, and lists the commands of its clients.
@@ -54,6 +55,7 @@ mod series;
 mod session;
 mod settings;
 mod stage;
+mod steps;
 mod summary;
 mod trace;
 
@@ -81,6 +83,6 @@ pub mod internal {
     pub use crate::decision::quote_rule;
     pub use crate::editor::{check_text, complete_text, text_with_step};
     pub use crate::explain::explain;
-    pub use crate::session::sends_command;
+    pub use crate::session::{StepQuery, sends_command};
     pub use crate::trace::TraceSession;
 }

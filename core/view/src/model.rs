@@ -28,6 +28,7 @@ mod scenario;
 mod series;
 mod server;
 mod stage;
+mod steps;
 mod story;
 mod summary;
 mod time;
@@ -89,6 +90,7 @@ pub use stage::{
     StageClient, StageCommit, StageEntry, StageKey, StageSnapshot, StageValue, StageView,
     ValueState,
 };
+pub use steps::SequelView;
 pub use story::{LagPoint, LagView, StoryRun, StoryStepView, StoryView};
 pub use summary::{
     Affected, EstimatePlan, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList,

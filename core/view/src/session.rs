@@ -6,6 +6,7 @@
 //! compares two of them, `compared.rs` two settings, `recovery.rs` has logs and recoveries, `exercise.rs` a student's task,
 //! `connections.rs` the clients' connections, `transcript.rs` a client's prompt, `stage.rs` the keys on the stage,
 //! `key_history.rs` what happened to one of them, `story.rs` the steps of a story, `summary.rs` its incidents,
+//! `steps.rs` the steps of any run,
 //! `decision.rs` the rule behind an event, and `checks.rs` has checks, clients' requests and known bugs.
 
 use super::causes::{self, RunObserver};
@@ -17,6 +18,7 @@ use super::model::{
     CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, PolicyView, SavedTest,
     ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
+use super::steps::Sequel;
 use super::{cache, export, messages, saved, series, settings};
 use flotilla_sim::internal::editing::Comments;
 use flotilla_sim::internal::{Action, Scenario, Step, Timeline};
@@ -43,6 +45,7 @@ mod recording;
 mod recovery;
 mod search;
 mod stage;
+mod steps;
 mod story;
 mod summary;
 #[cfg(test)]
@@ -63,7 +66,10 @@ pub use recovery::Stops;
 pub use search::EventFilter;
 use search::Search;
 use stage::WantedKeys;
+pub use steps::StepQuery;
+use steps::{KnownSteps, StepSearch};
 use story::OpenStory;
+pub(crate) use story::evidence_at;
 
 #[derive(Debug)]
 pub struct Session {
@@ -73,6 +79,9 @@ pub struct Session {
     logs: Logs,
     diagram: Diagram,
     search: Option<Search>,
+    sequel: Option<Sequel>,
+    known_steps: Option<KnownSteps>,
+    step_search: Option<StepSearch>,
     branches: Branches,
     comparison: Option<Comparison>,
     exercise: Option<OpenExercise>,
@@ -118,6 +127,9 @@ impl Session {
             logs: Logs::default(),
             diagram: Diagram::default(),
             search: None,
+            sequel: None,
+            known_steps: None,
+            step_search: None,
             branches: Branches::default(),
             comparison: None,
             exercise: None,
@@ -267,6 +279,8 @@ impl Session {
         self.log.forget_after(&self.timeline, step);
         self.page.replace_markers();
         self.logs = Logs::default();
+        self.sequel = None;
+        self.known_steps = None;
         self.changes += 1;
     }
 

@@ -238,11 +238,9 @@ impl Session {
         let in_progress = |search: &Search| {
             search.outcome.is_none() && search.goal == goal && search.step == step
         };
-        let end = self.timeline.world().current_scenario().end;
-        let latest = began + MAX_WAIT;
         let until = match goal {
-            Goal::Next(_) if began < end => end,
-            Goal::Next(_) | Goal::Previous(_) | Goal::Idle => latest,
+            Goal::Next(_) => self.search_end(began),
+            Goal::Previous(_) | Goal::Idle => began + MAX_WAIT,
         };
         let search = self.search.take().filter(in_progress);
         self.search.insert(search.unwrap_or(Search {
@@ -253,6 +251,12 @@ impl Session {
             scan: None,
             outcome: None,
         }))
+    }
+
+    /// The time at which a search forward gives up.
+    pub(super) fn search_end(&self, began: Instant) -> Instant {
+        let end = self.timeline.world().current_scenario().end;
+        if began < end { end } else { began + MAX_WAIT }
     }
 
     /// If no event is left before `until`, goes there and returns true.

@@ -164,8 +164,9 @@ fn moment(
     None
 }
 
-/// `world` has not reached the event. A copy before each step of the search would cost more than this second run.
-fn evidence_at(mut world: World, event: &EventView) -> Option<Evidence> {
+/// Replays `world` up to an event, and returns what its server compared. A copy before each step
+/// of a search would cost more than this second run.
+pub(crate) fn evidence_at(mut world: World, event: &EventView) -> Option<Evidence> {
     let (number, at) = event_log::event_place(event.id)?;
     while world.steps() + 1 < number {
         world.take_step()?;

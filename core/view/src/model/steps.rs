@@ -1,0 +1,20 @@
+//! The steps that follow an action.
+
+use super::{StoryStepView, border};
+use serde::Serialize;
+
+border! {
+    #[non_exhaustive]
+    pub struct SequelView {
+        /// Names the actions: `You crashed n1`.
+        pub title: String,
+        /// The last one says how it ended.
+        pub steps: Vec<StoryStepView>,
+        /// The key of the first request, for the caches to show.
+        pub key: Option<String>,
+        /// Whether too few servers are left, so that only a rescue helps if they stay away.
+        pub needs_rescue: bool,
+        /// Whether a request of these actions is still followed at the last step.
+        pub has_open_request: bool,
+    }
+}

@@ -1,0 +1,246 @@
+//! The stages of a request at the servers: a write in the logs, and a read at the leader.
+
+use super::Request;
+use crate::explain::list;
+use crate::stage::command_of;
+use crate::steps::Moment;
+use crate::steps::ending::{served, share};
+use crate::steps::note::{Note, Rank};
+use flotilla_cache::Execution;
+use flotilla_cache::internal::LogCommand;
+use flotilla_raft::CommitReason;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::RoleKind;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_sim::{Address, MessageKind, Node};
+use flotilla_types::{Index, NodeId, Position};
+
+impl Request {
+    /// Tells that a leader has added it to its log, which has no event.
+    pub(super) fn added(&mut self, moment: &Moment) -> Option<Note> {
+        let is_own = |command: LogCommand| match (&command, self.number) {
+            (LogCommand::Apply(it), Some(number)) => (it.session, it.sequence) == number,
+            // A recording may lack the message.
+            _ => moment.world.is_replay() && self.entries.is_empty() && self.has_keys_of(&command),
+        };
+        let running = moment.world.nodes().iter().filter_map(Node::replica);
+        let mut leaders = running.filter(|it| moment.role(it.id()) == Some(RoleKind::Leader));
+        let (node, entry) = leaders.find_map(|leader| {
+            let log = leader.raft().log();
+            let mut new = log.range(moment.before(leader.id())?.last, log.last().index);
+            let entry = new.find(|it| command_of(it).is_some_and(is_own))?;
+            Some((leader.id(), entry.position))
+        })?;
+
+        let index = entry.index;
+        let note = match self.entries.is_empty() {
+            true => Note::new(
+                format!("{node} adds {} as entry {index}", self.command),
+                "It stores the entry on its disk, and sends it to the followers. No cache changes \
+                 until a majority has stored it.",
+            ),
+            false => Note::new(
+                format!("{node} adds {} again, as entry {index}", self.command),
+                "A request that is sent again gets a new entry. Its number in the session keeps it \
+                 from being applied twice.",
+            ),
+        };
+        let is_repeated = self.entries.iter().any(|it| it.term == entry.term);
+        self.entries.push(entry);
+        let rank = if is_repeated {
+            Rank::Usual
+        } else {
+            Rank::Request
+        };
+        Some(note.ranked(rank).mark(node).mark_entry(index))
+    }
+
+    /// Finds its first entry from `first` to `last` in a server's log.
+    fn entry_in(&self, moment: &Moment, node: NodeId, first: Index, last: Index) -> Option<Index> {
+        let log = moment.replica(node)?.raft().log();
+        let mut within = self
+            .entries
+            .iter()
+            .filter(|it| (first..=last).contains(&it.index));
+        let held = within.find(|it| log.term_at(it.index) == Some(it.term))?;
+        Some(held.index)
+    }
+
+    /// Tells what a server does with its entry.
+    pub(super) fn in_log(
+        &mut self,
+        moment: &Moment,
+        node: NodeId,
+        event: &SimEvent,
+    ) -> Option<Note> {
+        let SimEventKind::Replica(event) = &event.kind else {
+            return None;
+        };
+        let is_open = self.committed.is_none();
+        match event {
+            Event::Raft(RaftEvent::EntriesAppended {
+                leader: Some(leader),
+                first,
+                last,
+            }) if is_open => {
+                let index = self.entry_in(moment, node, first.index, last.index)?;
+                let does = format!(
+                    "has the entry before it, so the new one fits. It tells {leader} when its disk \
+                     has stored it."
+                );
+                let note = Note::new(
+                    format!("{node} accepts entry {index}"),
+                    format!("It {does}"),
+                );
+                let note = note.plural(
+                    node,
+                    format!("accept entry {index}"),
+                    format!("Each {does}"),
+                );
+                Some(note.mark_entry(index))
+            }
+            Event::Raft(RaftEvent::CommitAdvanced {
+                from,
+                to,
+                why: CommitReason::Quorum { matched, .. },
+            }) if is_open => {
+                let Some(index) = self.entry_in(moment, node, from.next(), *to) else {
+                    return self.lost(moment, node);
+                };
+                self.committed = Some(index);
+                self.commit(moment, node, index, matched)
+            }
+            Event::Applied {
+                index,
+                taken: Execution::Duplicate,
+                ..
+            } if !self.is_answered && moment.role(node) == Some(RoleKind::Leader) => {
+                self.entry_in(moment, node, *index, *index)?;
+                let text = "The session shows that this request is applied already. So the cache \
+                            stays as it is, and the first answer is repeated.";
+                Some(Note::new(format!("{node} skips entry {index}"), text).mark_entry(*index))
+            }
+            _ => None,
+        }
+    }
+
+    /// Tells that a later leader commits a log that lacks its entries.
+    fn lost(&mut self, moment: &Moment, leader: NodeId) -> Option<Note> {
+        let term = moment.replica(leader)?.term();
+        let Position { index, .. } = *self.entries.last().filter(|it| it.term < term)?;
+        self.entries.clear();
+        let text = format!(
+            "The former leader never committed it as entry {index}, and {leader} lacks it. Raft may \
+             lose such a write, because no client was told that it had succeeded."
+        );
+        let title = format!("{leader} commits its log without {}", self.command);
+        Some(Note::new(title, text).mark_entry(index))
+    }
+
+    fn commit(
+        &self,
+        moment: &Moment,
+        node: NodeId,
+        index: Index,
+        matched: &[(NodeId, Index)],
+    ) -> Option<Note> {
+        let command = &self.command;
+        let voters = |has_it: bool| {
+            let those = matched.iter().filter(|it| (it.1 >= index) == has_it);
+            Vec::from_iter(those.map(|it| it.0))
+        };
+        let mut others = voters(false);
+        others.retain(|it| *it != node);
+        let without = match others.is_empty() {
+            true => String::new(),
+            false => format!(" without waiting for {}", list(others)),
+        };
+
+        let raft = moment.replica(node)?.raft();
+        let text = match raft.log().term_at(index) == Some(raft.term()) {
+            true => format!(
+                "A majority has stored it: {}. So {node} applies {command}{without}.",
+                list(voters(true))
+            ),
+            false => format!(
+                "{node} has kept {command} from the former leader. A majority has now stored an \
+                 entry of {node}'s own term, which commits all before it."
+            ),
+        };
+        Some(Note::new(format!("{node} commits entry {index}"), text).mark_entry(index))
+    }
+
+    /// Tells what a server does with it, if it is a read.
+    pub(super) fn read(&self, moment: &Moment, node: NodeId, event: &SimEvent) -> Option<Note> {
+        self.operation.as_ref().filter(|it| !it.writes())?;
+        let find = |wanted: fn(&Event) -> bool| {
+            let mut events = moment.step.events.iter();
+            events.position(|it| matches!(&it.kind, SimEventKind::Replica(it) if wanted(it)))
+        };
+        let is_asked = |server| moment.observer.open_causes.asked(self.client) == Some(server);
+        match event.kind {
+            SimEventKind::Delivered { kind, from, .. } => {
+                let is_own = match (kind, from) {
+                    (MessageKind::Request, Address::Client(id)) => id == self.client,
+                    (MessageKind::ReadIndex, Address::Node(server)) => is_asked(server),
+                    _ => false,
+                };
+                // A leader that answers or refuses at once has an event for that.
+                let waits = is_own && find(|_| true).is_none();
+                let text = "A newer leader could have newer values. So it asks a majority before \
+                            the read is answered. A read needs no entry.";
+                (waits && moment.role(node) == Some(RoleKind::Leader))
+                    .then(|| Note::new(format!("{node} checks that it still leads"), text))
+            }
+            SimEventKind::Replica(Event::ReadServed {
+                client,
+                index,
+                staleness,
+            }) if client == self.client => {
+                let lease = find(|it| matches!(it, Event::Raft(RaftEvent::LeaseRead { .. })));
+                let majority =
+                    find(|it| matches!(it, Event::Raft(RaftEvent::ReadsConfirmed { .. })));
+                let why = match (staleness, lease, majority) {
+                    (Some(_), ..) => "A stale read asks no other server, so it may be outdated.",
+                    (_, Some(_), _) => "Its lease still holds, so it asks no other server.",
+                    (_, _, Some(_)) => "A majority has confirmed that it still leads.",
+                    _ if moment.role(node) == Some(RoleKind::Leader) => "",
+                    _ => "The leader has said how much of the log this read needs.",
+                };
+                let note = Note::new(format!("{node} reads its cache"), why).at(lease.or(majority));
+                Some(note.and(format_args!("Its cache has applied entry {index}.")))
+            }
+            _ => None,
+        }
+    }
+
+    pub(super) fn applied_everywhere(&mut self, moment: &Moment) -> Option<Note> {
+        let index = self.committed.filter(|_| !self.is_everywhere)?;
+        let leader = moment.replica(moment.world.leader()?)?;
+        if served(moment.world, leader).any(|it| it.applied().index < index) {
+            return None;
+        }
+        self.is_everywhere = true;
+
+        let members = leader.raft().membership().members();
+        let has_it = |id: &&NodeId| {
+            moment
+                .replica(**id)
+                .is_some_and(|it| it.applied().index >= index)
+        };
+        let holders = Vec::from_iter(members.iter().filter(has_it));
+        (holders.len() > 1).then(|| {
+            let title = format!(
+                "{} caches have the write",
+                share(holders.len(), members.len())
+            );
+            let text = format!(
+                "A follower applies {} once it hears of the commit.",
+                self.command
+            );
+            let note = Note::new(title, text).ranked(Rank::Completion);
+            note.mark_all(holders).mark_entry(index)
+        })
+    }
+}

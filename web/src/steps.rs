@@ -1,0 +1,43 @@
+//! The steps that follow an action, and the way from step to step.
+
+use crate::{Playground, to_js};
+use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
+
+#[wasm_bindgen]
+impl Playground {
+    #[wasm_bindgen(js_name = followActions)]
+    pub fn follow_actions(&mut self, ids: &[u32], are_own: bool) {
+        self.0.follow_actions(ids, are_own);
+    }
+
+    #[wasm_bindgen(js_name = lookAhead)]
+    pub fn look_ahead(&mut self, max_steps: u32) -> bool {
+        self.0.look_ahead(u64::from(max_steps))
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "SequelView | undefined")]
+    pub fn sequel(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.sequel())
+    }
+
+    #[wasm_bindgen(js_name = beginStepSearch)]
+    pub fn begin_step_search(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "StepQuery")] query: JsValue,
+    ) -> Result<(), JsError> {
+        let query = serde_wasm_bindgen::from_value(query)?;
+        self.0.begin_step_search(query);
+        Ok(())
+    }
+
+    #[wasm_bindgen(js_name = seekStep)]
+    pub fn seek_step(&mut self, max_steps: u32) -> bool {
+        self.make_room();
+        self.0.seek_step(u64::from(max_steps))
+    }
+
+    #[wasm_bindgen(js_name = foundStep, unchecked_return_type = "StoryStepView | undefined")]
+    pub fn found_step(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.found_step())
+    }
+}
