@@ -19,13 +19,16 @@ export default defineConfig({
     extraHTTPHeaders: { 'Accept-Encoding': 'identity' },
     // Tests that are about keeping the site allow what keeps it.
     serviceWorkers: 'block',
-    // A visitor who was offered the first lesson before: nothing plays by itself.
+    // A visitor who has seen the first screen, and opens steps only on demand: nothing happens by itself.
     storageState: {
       cookies: [],
       origins: [
         {
           origin: new URL(ADDRESS).origin,
-          localStorage: [{ name: 'flotilla.lessons', value: '{"greeted":true}' }],
+          localStorage: [
+            { name: 'flotilla.lessons', value: '{"greeted":true}' },
+            { name: 'flotilla.steps', value: 'off' },
+          ],
         },
       ],
     },

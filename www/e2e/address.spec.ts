@@ -42,9 +42,7 @@ test.describe('on the first visit', () => {
     await expect(home(page)).toBeVisible();
     await page.goBack();
     await page.getByRole('button', { name: 'Crash the leader', exact: true }).click();
-    await isAt(page, '?lesson=leader-crash', 'Lesson 1: Crash the leader');
-    await page.goBack();
-    await isAt(page, '', '');
+    await atStep(page, 1);
   });
 });
 

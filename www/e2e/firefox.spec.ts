@@ -51,19 +51,20 @@ async function press(name: string): Promise<void> {
   await button?.click();
 }
 
-test('a first visit shows a running cluster, and its button begins the first lesson', async () => {
+test('a first visit shows a running cluster, and its button opens the steps of a crash', async () => {
   await page.goto(ADDRESS);
   await page.locator('[data-node="1"]').wait();
   const [begun] = await moment();
   await expect.poll(async () => (await moment())[0]).not.toBe(begun);
   await press('Crash the leader');
-  await page.locator('[data-lesson][data-step="2"]').wait();
+  await page.locator('[aria-current="step"]').wait();
   await page.locator('[data-node="1"][data-state="down"]').wait();
 });
 
 test('a link opens the moment at which it was made', async () => {
   await page.goto(ADDRESS);
   await press('Crash the leader');
+  await press('Play on');
   await page.locator('[data-node][data-state="leader"]:not([data-node="1"])').wait();
   await pause();
   await press('Share');
@@ -80,8 +81,8 @@ test('a link opens the moment at which it was made', async () => {
 test('a message that is dragged aside is dropped', async () => {
   await page.goto(ADDRESS);
   await press('Crash the leader');
-  await page.locator('[data-lesson][data-step="2"]').wait();
-  await pause();
+  await page.locator('[aria-current="step"]').wait();
+  await press('Close');
   const id = await page.evaluate(async () => {
     const vote = () => flotilla.messages.find(({ kind }) => kind === 'voteRequest');
     while (vote() === undefined) await flotilla.stepForward();

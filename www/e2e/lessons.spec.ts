@@ -78,7 +78,7 @@ test.describe('on the first visit', () => {
       Number(await entries.last().getAttribute('data-entry'));
     const before = await newest();
     await expect.poll(newest).toBeGreaterThan(before);
-    await expect(page.locator('.solid:visible')).toHaveText('Crash the leader');
+    await expect(page.locator('.solid:visible')).toHaveText(['Send a write', 'Crash the leader']);
     await accessible(page);
   });
 
@@ -91,19 +91,6 @@ test.describe('on the first visit', () => {
     await expect(page.getByRole('group', { name: 'View' })).toBeVisible();
     await page.keyboard.press('Shift+G');
     await expect(page.getByRole('table', { name: 'All servers' })).toBeVisible();
-  });
-
-  test('the button crashes the leader, and lesson 1 goes on from there', async ({ page }) => {
-    await open(page);
-    await first(page).getByRole('button', { name: 'Crash the leader' }).click();
-    await expect(page.locator('[data-lesson="leader-crash"][data-step="2"]')).toBeVisible();
-    await expect(first(page)).toHaveCount(0);
-    await expect(server(page, 1)).toHaveAttribute('data-state', 'down');
-    await isPlaying(page);
-    // The moment of the click decides who asks for votes, and both may.
-    await expect(page.locator('[data-state="leader"]')).toHaveCount(1, { timeout: 60_000 });
-    await lesson(page).getByRole('button', { name: 'Next', exact: true }).click();
-    await expect(page.locator('[data-lesson][data-step="3"]')).toBeVisible();
   });
 
   test('another scenario ends the offer, and it does not return', async ({ page }) => {

@@ -115,14 +115,14 @@ const controls = (page: Page) =>
 
 test.describe('a first visit', () => {
   test.use(FIRST_VISIT);
-  test('shows at most 12 controls beside the stage, and seven on it', async ({ page }) => {
+  test('shows at most 12 controls beside the stage, and eight on it', async ({ page }) => {
     await open(page);
     await expect(page.getByRole('button', { name: 'Crash the leader' })).toBeVisible();
     await expect(page.getByRole('button', { name: 'Why?' })).toBeVisible();
     const { beside, on } = await controls(page);
     expect(beside).toBeLessThanOrEqual(12);
-    // Crash the leader, four stories, the way to Home, and Why?
-    expect(on).toBeLessThanOrEqual(7);
+    // Send a write, Crash the leader, four stories, the way to Home, and Why?
+    expect(on).toBeLessThanOrEqual(8);
   });
 });
 

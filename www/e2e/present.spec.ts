@@ -16,7 +16,7 @@ import {
 
 test.use({ viewport: { width: 1920, height: 1080 } });
 
-test('Present enlarges the run, hides the controls, and turns from key event to key event', async ({
+test('Present enlarges the run, hides the controls, and turns from step to step', async ({
   page,
 }) => {
   await open(page);
@@ -35,12 +35,12 @@ test('Present enlarges the run, hides the controls, and turns from key event to 
   await expect(page.locator('[data-log]').last()).toBeInViewport({ ratio: 0.99 });
 
   await page.keyboard.press('PageDown');
-  await expect(present(page)).toContainText('starts an election');
+  await expect(present(page)).toContainText('asks for pre-votes');
   const election = await time(page);
   // A quick second press is not lost.
   await page.keyboard.press('PageDown');
   await page.keyboard.press('PageDown');
-  await expect(present(page)).toContainText('n1 crashes');
+  await expect(present(page)).toContainText('votes for');
   await page.keyboard.press('PageUp');
   await page.keyboard.press('PageUp');
   await expect.poll(() => time(page)).toBe(election);

@@ -44,10 +44,10 @@ test.describe('on the first visit', () => {
     const counted = await count(page);
 
     await page.getByRole('button', { name: 'Crash the leader' }).click();
-    await expect(leader(page)).toHaveAttribute('data-node', /[23]/);
+    await expect(panel(page)).toContainText(/n[23] wins/);
     expect(await counted('Crash the leader')).toEqual({ clicks: 1, keys: 0 });
 
-    await page.getByRole('button', { name: 'Play', exact: true }).click();
+    await page.getByRole('button', { name: 'commits its first entry' }).click();
     await page.locator('[data-present="committed"]').waitFor();
     await page.getByRole('button', { name: 'Why?', exact: true }).click();
     await expect(panel(page).locator('[data-why]')).toContainText('majority');

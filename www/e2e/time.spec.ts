@@ -66,7 +66,7 @@ async function next(page: Page, name: string): Promise<void> {
   await found(page);
 }
 async function previous(page: Page, name: string): Promise<void> {
-  await page.getByRole('button', { name: 'One event back' }).click({ button: 'right' });
+  await page.getByRole('button', { name: 'One step back' }).click({ button: 'right' });
   await choose(page, `Previous ${name}`);
   await found(page);
 }

@@ -13,10 +13,10 @@ import { liveToken } from '../share/recordings';
 import Caption from '../stage/Caption.svelte';
 import Changes from '../stage/Changes.svelte';
 import Loading from '../stage/Loading.svelte';
+import Offers from '../stage/Offers.svelte';
 import Stage from '../stage/Stage.svelte';
 import StartFailed from '../stage/StartFailed.svelte';
 import ViewSwitch from '../stage/ViewSwitch.svelte';
-import WriteOffer from '../stage/WriteOffer.svelte';
 import LogStrip from '../time/LogStrip.svelte';
 import TimeBar from '../time/TimeBar.svelte';
 import { flat, phone } from '../ui/phone';
@@ -32,7 +32,7 @@ import Summary from './Summary.svelte';
 const page = setPage(new Page());
 const { session, scenarios, panel, views, lessons, tool, recovery, presenting } = page;
 const { playback, feedback } = session;
-recovery.follow(() => page.isAboutRecovery);
+recovery.follow(() => page.isAboutRecovery && !page.sequel.isOpen);
 // For the test that takes random actions.
 Object.assign(globalThis, {
   flotillaCommands: new Map(
@@ -75,7 +75,9 @@ $effect(() => {
 });
 // A sheet would cover the servers to choose from, and the caption that tells what happened.
 $effect(() => {
-  if (tool.fault && sheets.current) untrack(panel.close);
+  if (!tool.fault || !sheets.current) return;
+  // The steps of an action stay, so that they continue after the fault.
+  untrack(() => (page.sequel.isOpen ? panel.clear() : panel.close()));
 });
 /** Another panel has taken the lesson's place. */
 const brief = $derived(inLesson && open);
@@ -265,7 +267,7 @@ function release(event: MouseEvent): void {
       <div class="caption"><Caption /></div>
     {/if}
     {#if covered.bottom === 0 && !inLesson && !tool.fault && !presenting.isOn}
-      <WriteOffer />
+      <Offers />
     {/if}
     {#if !offersLesson &&
       !presenting.isOn &&

@@ -30,10 +30,10 @@ onMount(() => {
 <header>
   <h1 data-title>{page.title}</h1>
   <div class="controls soft push" class:awake={isAwake}>
-    <button onclick={() => page.steps.turn(false)} aria-label="Previous key event (Page Up)">
+    <button onclick={() => page.steps.turn(false)} aria-label="Previous step (Page Up)">
       <ChevronLeft /> Page Up
     </button>
-    <button onclick={() => page.steps.turn(true)} aria-label="Next key event (Page Down)">
+    <button onclick={() => page.steps.turn(true)} aria-label="Next step (Page Down)">
       Page Down <ChevronRight />
     </button>
     <button onclick={() => session.playback.togglePlay()}>

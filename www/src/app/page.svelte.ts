@@ -24,11 +24,13 @@ import { Zoom } from '../session/zoom.svelte';
 import { Scenarios } from '../share/scenarios.svelte';
 import { RuleSource } from '../source/source.svelte';
 import { Figure } from '../stories/figure.svelte';
+import { Sequel } from '../stories/sequel.svelte';
 import { Story } from '../stories/story.svelte';
 import { Incidents } from '../summary/incidents.svelte';
 import { Panel, type PanelId } from './panel-state.svelte';
 import { Presenting } from './presenting.svelte';
 import { Steps } from './steps';
+import { readSetting, writeSetting } from './stored-setting';
 import { Views } from './views.svelte';
 
 /** At a button, or where the pointer was. */
@@ -50,13 +52,6 @@ export interface ViewNotice {
 const SNAPSHOT_STORY = 'another-life';
 
 const LETTER_KEYS = 'flotilla.letter-keys';
-function storedLetterKeys(): string | null {
-  try {
-    return localStorage.getItem(LETTER_KEYS);
-  } catch {
-    return null;
-  }
-}
 
 export class Page {
   readonly session = new Session();
@@ -70,7 +65,8 @@ export class Page {
   readonly search = new Search();
   readonly recovery = new RecoverySteps(this.session, this.panel);
   readonly story = new Story(this.session, this.panel);
-  readonly steps = new Steps(this.session, this.panel, this.recovery, this.story, this.lessons);
+  readonly sequel: Sequel = new Sequel(this);
+  readonly steps: Steps = new Steps(this);
   readonly keys = new Keys(this.session, this.panel, this.lessons, this.story);
   readonly rules = new OwnRules(this.session, this.panel);
   readonly views = new Views(this.session.shown);
@@ -82,7 +78,7 @@ export class Page {
   readonly figure = new Figure(this.session, this.panel, this.focus, this.story);
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
-  readonly prompt = new Prompt(this.session);
+  readonly prompt: Prompt = new Prompt(this.session, () => this.sequel.isOpen);
   readonly presenting = new Presenting(this.panel);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
@@ -90,7 +86,8 @@ export class Page {
   /** A client's form opens as it was left. */
   readonly requestForms = new Map<string, { name: string; values: FormValues }>();
 
-  #wasPlaying = false;
+  /** Whether the run is paused only while a message is open. */
+  playsOnLater = false;
   menu: OpenMenu | undefined = $state.raw();
   /** What the view says instead of the current event. */
   notice: ViewNotice | undefined = $state.raw();
@@ -101,7 +98,7 @@ export class Page {
   /** Keys and shapes. */
   help = $state(false);
   /** Whether single letters are shortcuts. */
-  letterKeys = $state(storedLetterKeys() !== 'off');
+  letterKeys = $state(readSetting(LETTER_KEYS) !== 'off');
   /** Home lists all scenarios. */
   allScenarios = $state(false);
   /** The setting that the settings show first. */
@@ -126,7 +123,7 @@ export class Page {
 
   /** A frame shows the steps of the story. A run that differs from it is shared for what was done in it. */
   readonly embedsStory = $derived(
-    this.views.shown === 'cluster' && (this.story.view?.run ?? 'changed') !== 'changed',
+    this.views.shown === 'cluster' && (this.story.written?.run ?? 'changed') !== 'changed',
   );
 
   constructor() {
@@ -224,11 +221,7 @@ export class Page {
 
   setLetterKeys(on: boolean): void {
     this.letterKeys = on;
-    try {
-      localStorage.setItem(LETTER_KEYS, on ? 'on' : 'off');
-    } catch {
-      // Without storage the choice lasts as long as the page.
-    }
+    writeSetting(LETTER_KEYS, on ? 'on' : 'off');
   }
 
   /** Uses the chosen fault on the server, or opens its card. */
@@ -238,14 +231,15 @@ export class Page {
 
   /** Simulated time stands still while a message is open. */
   openMessage(id: number): void {
-    this.#wasPlaying ||= this.session.playback.playing;
+    this.playsOnLater ||= this.session.playback.playing;
     if (this.session.playback.playing) this.session.playback.togglePlay();
     this.session.select({ message: id });
   }
 
   #resume(): void {
-    if (this.#wasPlaying && !this.session.playback.playing) this.session.playback.togglePlay();
-    this.#wasPlaying = false;
+    const { playback } = this.session;
+    if (this.playsOnLater && !playback.playing && !this.sequel.isOpen) playback.togglePlay();
+    this.playsOnLater = false;
   }
 
   /** Opens what led to an event: to the current one, if none is given. */

@@ -1,10 +1,7 @@
-/** Goes through the steps of the recovery, story or lesson that is open. */
-import type { Lessons } from '../lessons/lessons.svelte';
-import type { RecoverySteps } from '../session/recovery.svelte';
+/** Goes from step to step: in the list that is open, or else in the run itself. */
+import { REPLACED } from '../session/replaced';
 import { seekNext, seekPrevious } from '../session/seek';
-import type { Session } from '../session/session.svelte';
-import type { Story } from '../stories/story.svelte';
-import type { Panel } from './panel-state.svelte';
+import type { Page } from './page.svelte';
 
 /**
  * Each kind of list has its own rule for the current step. In a story, the moment shown decides. In a lesson, the
@@ -17,6 +14,8 @@ export interface StepList {
   readonly canGoBack: boolean;
   /** It takes the place of a step's number. */
   result?(place: number): 'passed' | 'failed' | undefined;
+  /** Goes to any step. A lesson lacks this, because its steps must be done in their order. */
+  goTo?(place: number): Promise<void>;
   forward(): Promise<void>;
   back(): Promise<void>;
 }
@@ -25,34 +24,112 @@ export class Steps {
   /** A key that comes during a search would end it, and so be lost. */
   #turns: Promise<void> = Promise.resolve();
 
-  constructor(
-    private readonly session: Session,
-    private readonly panel: Panel,
-    private readonly recovery: RecoverySteps,
-    private readonly story: Story,
-    private readonly lessons: Lessons,
-  ) {}
+  constructor(private readonly page: Page) {
+    page.scenarios.steps = this;
+  }
 
   get #open(): StepList | undefined {
-    const { panel, recovery, story, lessons } = this;
+    const { panel, recovery, story, lessons } = this.page;
     if (panel.shown === 'recovery' && !(recovery.isOver && lessons.lesson)) return recovery;
     if (panel.has('story')) return story;
     return lessons.lesson && lessons;
   }
 
+  /** Whether the buttons go by single events: lessons speak of those, and a trace has no steps. */
+  get goesByEvents(): boolean {
+    return this.page.lessons.lesson !== undefined || this.page.session.shown.trace !== undefined;
+  }
+
   /** For the key Enter. It gives away no solution, and goes through nothing that another panel covers. */
   next(): void {
-    const [open, { lessons, story }] = [this.#open, this];
+    const [open, { lessons, story }] = [this.#open, this.page];
     if (open === lessons ? lessons.stepDone : open !== story || story.isShown) void open?.forward();
   }
 
-  /** For Page Down and Page Up. Without steps, goes to the next or previous key event. */
-  turn(forward: boolean): void {
-    this.#turns = this.#turns.then(async () => {
+  /** Does what Page Down and Page Up do while presenting. They also turn the steps of a lesson. */
+  turn(forward: boolean): Promise<void> {
+    return this.#inTurn(() => {
+      const { panel, sequel } = this.page;
       const open = this.#open;
-      if (open === undefined) return (forward ? seekNext : seekPrevious)(this.session, 'keyEvent');
-      if (this.panel.shown !== 'recovery') this.panel.clear();
+      if (open && panel.shown !== 'recovery') panel.clear();
+      if (open === undefined || sequel.isOpen) return this.#go(forward, false);
       return forward ? open.forward() : open.back();
     });
+  }
+
+  /** Does what the buttons beside Play do. Where nothing else happens, they follow one write. */
+  move(forward: boolean): Promise<void> {
+    const { recovery } = this.page;
+    if (this.goesByEvents) return forward ? recovery.forward() : recovery.back();
+    return this.#inTurn(() => this.#go(forward, true));
+  }
+
+  /** Does what N does: it goes to the same steps, but skips ordinary writes. */
+  skip(forward: boolean): Promise<void> {
+    return this.#inTurn(() => this.#go(forward, false));
+  }
+
+  #inTurn(go: () => Promise<void>): Promise<void> {
+    const earlier = this.#turns;
+    this.#turns = this.page.session.queue.whileBusy(() => earlier.then(go).catch(reportError));
+    return this.#turns;
+  }
+
+  /** Goes through the list that is open, and beyond its ends through the steps of the run. */
+  async #go(forward: boolean, withWrites: boolean): Promise<void> {
+    const { session, recovery, story, sequel } = this.page;
+    if (session.shown.trace) return (forward ? seekNext : seekPrevious)(session, 'keyEvent');
+
+    const open = [recovery, story].find((list) => list === this.#open);
+    if (forward && open?.isOver === false) return open.forward();
+    if (!forward && open?.canGoBack) return open.back();
+    if (sequel.isOpen) sequel.close();
+    await this.#seek(forward, withWrites);
+  }
+
+  async #seek(forward: boolean, withWrites: boolean): Promise<void> {
+    const { session, story } = this.page;
+    const { playback, queue, feedback, shown } = session;
+    if (forward && playback.isHeld()) return;
+
+    playback.halt();
+    await playback.go('beginStepSearch', { forward, withWrites });
+    if (!(await playback.way('seekStep'))) return;
+    const found = await queue.ask('foundStep');
+    if (found === REPLACED) return;
+
+    if (found) {
+      shown.atStep = true;
+      story.single = found;
+    } else if (forward) {
+      const usual = withWrites ? 'heartbeats and reads' : 'heartbeats and ordinary requests';
+      feedback.notice = `Nothing follows but ${usual}.`;
+    } else feedback.notice = 'No step comes before this moment.';
+  }
+
+  /**
+   * Names the open steps, for a link or a reload: `recovery.3.1` is n3's second step, and `own.4.5`
+   * or `actions.4.5` follow the scenario's actions with these numbers. The moment tells the rest.
+   */
+  get place(): string | undefined {
+    const { session, panel, recovery, sequel } = this.page;
+    if (panel.has('recovery')) return `recovery.${recovery.server}.${recovery.at}`;
+    const { followed } = sequel;
+    if (followed === undefined) return undefined;
+
+    const actions = session.shown.scenario?.actions ?? [];
+    const numbers = actions.flatMap(({ id }, at) => (followed.ids.includes(id) ? at + 1 : []));
+    return [followed.areOwn ? 'own' : 'actions', ...numbers].join('.');
+  }
+
+  /** Opens what `place` has named, in a run that was just opened. */
+  async resume(place: string): Promise<void> {
+    const { recovery, sequel, story } = this.page;
+    const [kind, ...rest] = place.split('.');
+    const numbers = rest.map(Number);
+    // The scenario's own story opens first, and would take the panel.
+    await story.isMissing();
+    if (kind === 'recovery') recovery.openAt(numbers[0] ?? 0, numbers[1] ?? 0);
+    else await sequel.open({ ids: numbers, areOwn: kind === 'own' });
   }
 }

@@ -40,7 +40,7 @@ export function isRemoved({ shown }: Session, { id }: NodeView): boolean {
 
 /** 200 values of 50 kB. Watching each of these writes would take minutes. */
 export async function writeTenMegabytes(session: Session): Promise<void> {
-  const done = await session.actions.act({
+  const done = await session.actions.carryOut({
     do: 'workload',
     client: 1,
     for: '4010ms',
@@ -62,7 +62,7 @@ async function splitIntoSites(session: Session): Promise<void> {
   const ids = [...new Set([leader?.id ?? 1, ...nodes.map(({ id }) => id)])];
   const size = Math.min(ids.length - 1, Math.floor(ids.length / 2) + 1);
   const [from, to] = SITE_NAMES;
-  const done = await session.actions.act(
+  const done = await session.actions.carryOut(
     { do: 'set_site', name: from, nodes: ids.slice(0, size).toSorted() },
     { do: 'set_site', name: to, nodes: ids.slice(size) },
     { do: 'set_connection', from, to, latency: '45ms' },

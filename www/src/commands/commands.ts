@@ -107,14 +107,14 @@ const seekCommands = EVENTS.flatMap(({ id, name, filter, key }): Command[] => [
     name: `Next ${name}`,
     icon: SkipForward,
     ...(key ? { key } : {}),
-    run: ({ session }) => seekNext(session, filter),
+    run: ({ session, steps }) => (id === 'key' ? steps.skip(true) : seekNext(session, filter)),
   },
   {
     id: `previous-${id}`,
     name: `Previous ${name}`,
     icon: SkipBack,
     ...(key ? { key: `Shift ${key}` } : {}),
-    run: ({ session }) => seekPrevious(session, filter),
+    run: ({ session, steps }) => (id === 'key' ? steps.skip(false) : seekPrevious(session, filter)),
   },
 ]);
 const seekOnSelected = (seek: typeof seekNext) => (page: Page) => {
@@ -228,7 +228,7 @@ export const COMMANDS: readonly Command[] = [
     name: 'Story of this scenario',
     icon: BookOpen,
     keywords: 'steps',
-    run: ({ panel, story }) => panel.open(story.view ? 'story' : 'about'),
+    run: ({ panel, story }) => (story.written ? story.openWritten() : panel.open('about')),
   },
   {
     id: 'next-step',
@@ -252,6 +252,29 @@ export const COMMANDS: readonly Command[] = [
     icon: Play,
     key: 'Space',
     run: ({ session }) => session.playback.togglePlay(),
+  },
+  {
+    id: 'step-back',
+    name: 'One step back',
+    icon: ChevronLeft,
+    key: ',',
+    run: ({ steps }) => steps.move(false),
+  },
+  {
+    id: 'step-forward',
+    name: 'One step forward',
+    icon: ChevronRight,
+    key: '.',
+    run: ({ steps }) => steps.move(true),
+  },
+  {
+    id: 'open-steps',
+    name: 'Open the steps after each action',
+    nameNow: ({ sequel }) =>
+      sequel.opensItself ? "Don't open the steps after each action" : undefined,
+    icon: BookOpen,
+    keywords: 'automatically',
+    run: ({ sequel }) => sequel.setOpensItself(!sequel.opensItself),
   },
   {
     id: 'back',

@@ -194,6 +194,7 @@ export const goMenu = (page: Page, forward: boolean): MenuEntry[] =>
   forward
     ? items(
         page,
+        'forward',
         'next-key',
         'next-message',
         'next-election',
@@ -206,6 +207,7 @@ export const goMenu = (page: Page, forward: boolean): MenuEntry[] =>
       )
     : items(
         page,
+        'back',
         'previous-key',
         'previous-message',
         'previous-election',

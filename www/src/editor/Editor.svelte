@@ -105,8 +105,8 @@ function mount(host: HTMLElement, Made: typeof Field): () => void {
 
 <PanelHeader title="Edit as text">
   {#snippet beside()}
-    {#if story.view && !editor.isChanged}
-      <button onclick={() => panel.open('story')}>Show the story</button>
+    {#if story.written && !editor.isChanged}
+      <button onclick={() => story.openWritten()}>Show the story</button>
     {:else if editor.isChanged}
       <button data-tip="Shows the text of the run" onclick={() => editor.discard()}>
         Discard changes

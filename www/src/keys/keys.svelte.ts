@@ -41,7 +41,7 @@ export class Keys {
     lessons: Lessons,
     private readonly story: Story,
   ) {
-    const ofLesson = $derived(lessons.key ?? '');
+    const ofLesson = $derived(story.generated?.key ?? lessons.key ?? '');
     $effect(() => {
       const wanted = [this.followed, ofLesson] as const;
       if (session.shown.run > 0) untrack(() => void session.showKeys(...wanted));

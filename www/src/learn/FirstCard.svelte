@@ -17,6 +17,11 @@ $effect(() => () => {
   height = 0;
 });
 
+const { leader } = $derived(page.session.shown);
+function crashLeader(): void {
+  if (leader) void page.sequel.actAndOpen({ do: 'crash', node: leader.id });
+}
+
 /** The address of the link that was clicked last. */
 let chosen = $state('');
 /** Opens a link without loading the page again. One for another tab is left to the browser. */
@@ -32,7 +37,8 @@ async function follow(event: MouseEvent, address: string, open: () => unknown): 
 <section aria-label="First steps" bind:clientHeight={height}>
   <h2 class="headline">Three servers, one cache.</h2>
   <p class="soft">They agree by Raft: every write is copied until a majority has it.</p>
-  <button class="solid" {disabled} onclick={() => page.lessons.crashTheLeader()}>
+  <button class="solid" {disabled} onclick={() => page.sequel.sendWrite()}>Send a write</button>
+  <button class="solid" disabled={disabled || !leader} onclick={crashLeader}>
     <Power /> Crash the leader
   </button>
   <nav aria-labelledby="stories">
@@ -133,7 +139,7 @@ nav :global(svg) {
     margin-top: 6px;
   }
 }
-/* Two stories in a row, and below them the button. */
+/* Two stories in a row, and below them the buttons. */
 @media (max-width: 699px), (max-width: 999px) and (orientation: portrait), (max-height: 639px) {
   section {
     justify-content: space-between;
@@ -171,17 +177,16 @@ nav :global(svg) {
     order: 1;
   }
   button {
+    flex: 1 1 auto;
+    justify-content: center;
     height: 44px;
     padding-inline: 10px;
   }
   .more {
-    flex: 1;
-    justify-content: end;
-    margin: 0;
+    flex-basis: 100%;
+    justify-content: center;
+    margin-block: -10px;
     font-size: 13px;
-    line-height: 1.2;
-    text-align: right;
-    text-wrap: balance;
   }
 }
 :global(.sheets) section {

@@ -63,11 +63,6 @@ export class LessonRuns {
     return this.#shown !== undefined && this.#shown.opened !== this.session.shown.opened;
   }
 
-  /** The run that is shown is the one that the lesson begins with. */
-  keepShown(): void {
-    this.#shown = { opener: 0, opened: this.session.shown.opened };
-  }
-
   /** No request has an effect any more. */
   close(): void {
     this.#closed = true;

@@ -19,7 +19,6 @@ import type { LessonPlace, Moment } from './place';
 const DEFAULT_SPEED = 1 / 50;
 /** A step that begins this far from the moment shown says so, in microseconds. */
 const FAR = 5_000;
-const FIRST_LESSON = 'leader-crash';
 const FIRST_KEY = 'color';
 
 const speedOf = (step: Step): number => step.speed ?? DEFAULT_SPEED;
@@ -159,34 +158,20 @@ export class Lessons implements StepList {
     if (!reducedMotion && !this.#session.playback.playing) this.#session.playback.togglePlay();
   }
 
-  /** Begins the first lesson with the run that is shown, and does its first step. */
-  async crashTheLeader(): Promise<void> {
-    await this.begin(FIRST_LESSON, true);
-    const { leader } = this.#session.shown;
-    if (leader === undefined || this.lesson?.id !== FIRST_LESSON) return;
-    await this.#session.actions.act({ do: 'crash', node: leader.id });
-    this.#updateNow();
-    if (this.stepDone) void this.go(1);
-    if (!this.#session.playback.playing) this.#session.playback.togglePlay();
-  }
-
   decline(): void {
     this.offered = false;
     this.#remember({ ...this.memory, greeted: true });
   }
 
-  /** With `keepsRun`, the run shown is the lesson's own. */
-  async begin(id: string, keepsRun = false): Promise<void> {
-    const { opened } = this.#session.shown;
+  async begin(id: string): Promise<void> {
     const lesson = await this.#load(id);
     if (lesson === undefined) return;
     this.isResumed = false;
     const runs = this.#start(new LessonState(lesson));
-    if (keepsRun && opened === this.#session.shown.opened) runs.keepShown();
     await runs.show(0, undefined);
     if (this.#runs !== runs) return;
     // Going to the moment at which the lesson begins has cleared it.
-    if (!keepsRun && this.#session.former) this.#session.feedback.notice = RUN_CLOSED;
+    if (this.#session.former) this.#session.feedback.notice = RUN_CLOSED;
   }
 
   /** Where the learner is, for a link; undefined outside a lesson and while its run is opened. */

@@ -24,7 +24,11 @@ export class Prompt {
   /** Time runs only for that. */
   #pausesAgain = false;
 
-  constructor(private readonly session: Session) {
+  /** While `hasSteps`, the steps of a command are open, and the visitor moves time. */
+  constructor(
+    private readonly session: Session,
+    private readonly hasSteps: () => boolean,
+  ) {
     // The page itself tells if the core doesn't load.
     this.#loaded = this.#load().catch(() => undefined);
     $effect(() => {
@@ -109,7 +113,7 @@ export class Prompt {
     this.#isFollowing ||= last !== undefined;
     if (!this.#isFollowing) return;
     const expecting = session.shown.connections?.prompts.find((prompt) => prompt.expectsMore);
-    if (expecting === undefined) return this.#stopFollowing();
+    if (expecting === undefined || this.hasSteps()) return this.#stopFollowing();
     session.playback.awaitedClient = expecting.client;
     if (!last?.state?.expectsMore) return;
     session.playback.slowUntil = last.ahead.length === 0 ? session.shown.time + SLOW_FOR : 0;

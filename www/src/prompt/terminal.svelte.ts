@@ -3,7 +3,7 @@
  * of it, so both follow the timeline. As in a terminal, a line that is typed while the client waits is sent after the reply.
  */
 
-import type { PromptState, TranscriptLine } from '../core/core';
+import type { Action, PromptState, TranscriptLine } from '../core/core';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 import { type CommandRow, commandOf, helpText } from './help';
@@ -87,7 +87,7 @@ export class Terminal {
 
   /** Runs the next typed line. */
   async advance(): Promise<void> {
-    const { session, label, client } = this;
+    const { session, label } = this;
     const { step } = session.shown;
     const [input = '', ...later] = this.ahead;
     this.ahead = later;
@@ -102,17 +102,23 @@ export class Terminal {
     else if (input.toLowerCase() === 'clear') [this.#own, this.#clearedAt] = [[], step];
     else if (!(await session.queue.library('canSend', input)))
       print({ output: 'Invalid argument(s)', isError: true });
-    else if (await session.actions.act({ do: 'send', client, lines: [input] }))
-      this.#sentAt = session.shown.step;
+    else if (await this.#send(input)) this.#sentAt = session.shown.step;
     else {
       this.ahead = [];
       print({ note: `Not sent: ${session.feedback.notice || session.feedback.problem?.text}` });
     }
   }
 
+  /** Sends a line. Of several, only the last one gets steps, because those stop time. */
+  #send(line: string): Promise<boolean> {
+    const { actions } = this.session;
+    const action: Action = { do: 'send', client: this.client, lines: [line] };
+    return this.ahead.length === 0 ? actions.act(action) : actions.carryOut(action);
+  }
+
   /** As Ctrl-C in `redis-cli`. */
   async close(): Promise<void> {
     this.ahead = [];
-    await this.session.actions.act({ do: 'close', client: this.client });
+    await this.session.actions.carryOut({ do: 'close', client: this.client });
   }
 }

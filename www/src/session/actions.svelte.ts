@@ -11,7 +11,17 @@ import type { ShownRun } from './shown-run.svelte';
 /** An action by hand waits for what happens in the same instant: so long at most, in microseconds. */
 export const ACTION_WAITS = 10;
 
+/** What follows the visitor's own actions. */
+export interface ActionListener {
+  /** Returns further actions that must come first. */
+  actionsBefore(actions: readonly Action[]): Action[];
+  onActed(ids: readonly number[], actions: readonly Action[]): Promise<void>;
+  /** Returns the moment to show once an action is taken back, if not the present one. */
+  momentWithout(action: ActionView): number | undefined;
+}
+
 export class Actions {
+  listener: ActionListener | undefined;
   /** Of a live recording: carries out an action on the real cluster, or says why it can't. */
   actOnCluster: ((action: Action) => Promise<boolean>) | undefined = $state.raw();
   /** Actions that the scenario file lacks, because the core has not answered them yet. */
@@ -27,8 +37,20 @@ export class Actions {
     private readonly feedback: Feedback,
   ) {}
 
-  /** Several actions are one change by hand. Stops at the first one that fails. */
+  /** Does what the visitor has asked for, and then opens or offers its steps. */
   async act(...actions: Action[]): Promise<boolean> {
+    const first = this.listener?.actionsBefore(actions) ?? [];
+    const { isReplay } = this.shown;
+    if (!(await this.carryOut(...first, ...actions))) return false;
+
+    const ids = this.#byHand.map(({ id }) => id).sort((a, b) => a - b);
+    if (!isReplay && actions.length > 0)
+      await this.listener?.onActed(ids.slice(-actions.length), actions);
+    return true;
+  }
+
+  /** Makes one change by hand of several actions, without steps. Stops at the first that fails. */
+  async carryOut(...actions: Action[]): Promise<boolean> {
     if (this.playback.isHeld()) return false;
     this.feedback.clear();
     for (const action of actions) if (!(await this.#actOnce(action))) return false;
@@ -75,11 +97,12 @@ export class Actions {
   /** The run continues without the action; the old one stays as a branch. */
   removeAction(id: number): Promise<void> {
     const removed = this.shown.scenario?.actions.find((action) => action.id === id);
-    return this.#changeActions(`Taken back: "${removed?.label}".`, 'removeAction', id);
+    const moment = removed && this.listener?.momentWithout(removed);
+    return this.#changeActions(`Taken back: "${removed?.label}".`, moment, 'removeAction', id);
   }
 
   moveAction(id: number, time: number): Promise<void> {
-    return this.#changeActions('', 'moveAction', id, time);
+    return this.#changeActions('', undefined, 'moveAction', id, time);
   }
 
   readonly #byHand = $derived.by(
@@ -100,10 +123,11 @@ export class Actions {
 
   async #changeActions<M extends 'removeAction' | 'moveAction'>(
     says: string,
+    moment: number | undefined,
     method: M,
     ...args: Args<M>
   ): Promise<void> {
-    const wanted = this.playback.target ?? this.shown.time;
+    const wanted = moment ?? this.playback.target ?? this.shown.time;
     const [{ playing }, { opened }] = [this.playback, this.shown];
     const changed = this.playback.go(method, ...args);
     // Both at once, so that nothing is asked of the run before it has come this far again.

@@ -111,6 +111,16 @@ export class CommandQueue {
     return done;
   }
 
+  /** Counts work of several requests as a command in progress. Time stands still meanwhile. */
+  async whileBusy<T>(work: () => Promise<T>): Promise<T> {
+    this.busy += 1;
+    try {
+      return await work();
+    } finally {
+      this.busy -= 1;
+    }
+  }
+
   /** If it fails, reports a problem with this title and returns undefined. */
   async runInTurn<T>(title: string, command: () => Promise<T>): Promise<T | undefined> {
     this.busy += 1;

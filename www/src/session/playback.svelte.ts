@@ -150,7 +150,8 @@ export class Playback {
    * Returns whether it was done.
    */
   async way<M extends SteppedMethod>(method: M, ...args: SteppedArgs<M>): Promise<boolean> {
-    if (method !== 'seekPrevious' && this.isHeld()) return false;
+    const mayGoBack = method === 'seekPrevious' || method === 'seekStep';
+    if (!mayGoBack && this.isHeld()) return false;
     const copy = withoutProxies(args);
     this.halt();
     const title = "Can't show this moment";

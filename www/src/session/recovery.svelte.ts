@@ -143,6 +143,22 @@ export class RecoverySteps implements StepList {
     if (this.of(server)?.time === time) this.#open(server, time);
   }
 
+  /** Opens a server's latest recovery at one of its steps, and stays at the moment shown. */
+  openAt(server: number, place: number): void {
+    const found = this.of(server);
+    if (found?.phases[place] === undefined) return;
+    this.#open(server, found.time);
+    this.#go(place);
+  }
+
+  async goTo(place: number): Promise<void> {
+    const { view } = this;
+    if (view === undefined) return;
+    this.#go(Math.min(place, DECIDE));
+    await this.#session.playback.goTo(view.time, view.step);
+    if (place === CATCH_UP) await this.forward();
+  }
+
   /** Goes to the first recovery of the run that is a key event. */
   async showFirst(): Promise<void> {
     const session = this.#session;
@@ -181,10 +197,7 @@ export class RecoverySteps implements StepList {
 
   /** The step before; without one, the event before. */
   async back(): Promise<void> {
-    const { view } = this;
-    if (view === undefined || this.at === READ) return this.#session.playback.stepBack();
-    this.#go(this.at - 1);
-    await this.#session.playback.goTo(view.time, view.step);
+    await (this.canGoBack ? this.goTo(this.at - 1) : this.#session.playback.stepBack());
   }
 
   #restoreSpeed(): void {

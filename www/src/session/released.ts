@@ -3,7 +3,8 @@
 import type { Session } from './session.svelte';
 
 export function publish(session: Session): void {
-  const flotilla = {};
+  // A script's action opens no steps, which would pause its run.
+  const flotilla = { act: session.actions.carryOut.bind(session.actions) };
   function add<Part extends object>(part: Part, ...names: (keyof Part)[]): void {
     for (const name of names) {
       Object.defineProperty(flotilla, name, {
@@ -31,6 +32,6 @@ export function publish(session: Session): void {
   add(playback, 'slowUntil', 'go', 'way', 'cancel', 'togglePlay', 'playTo', 'tick', 'resume');
   add(playback, 'stepForward', 'stepBack', 'jump', 'goTo');
   add(actions, 'actOnCluster', 'pending', 'lastByHand', 'comesAgain');
-  add(actions, 'act', 'removeAction', 'moveAction', 'undo');
+  add(actions, 'removeAction', 'moveAction', 'undo');
   Object.assign(globalThis, { flotilla });
 }

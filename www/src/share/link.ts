@@ -2,6 +2,7 @@
  * A run as the fragment of a link: `#s1=<scenario, deflated, base64url>&t=<µs>&n=<step>`. In a lesson,
  * `&l=<its place as JSON, deflated with the scenario as dictionary, base64url>` follows. In a comparison,
  * `&c=<the changes of A and B as JSON, deflated, base64url>` does.
+ * `&p=<place>` names the steps that are open, in the form of `Steps.place`.
  * The trace of a user's own Raft is `#r1=<trace, deflated, base64url>&t=<µs>`.
  * The number after `s` or `r` is the version of this format; the scenario has a version of its own.
  */
@@ -26,6 +27,7 @@ interface SharedRun {
   lesson: LessonPlace | undefined;
   /** What makes A and B of its comparison. */
   changes?: SettingChange[];
+  steps?: string | undefined;
 }
 
 /** Of the fragment, in characters. */
@@ -46,7 +48,8 @@ export function toFragment(shared: SharedRun): string {
   const step = shared.step === undefined ? '' : `&n=${shared.step}`;
   const time = shared.time === undefined ? '' : `&t=${Math.floor(shared.time)}`;
   const changes = shared.changes?.length ? `&c=${deflate(JSON.stringify(shared.changes))}` : '';
-  const fragment = `#s${VERSION}=${text}${time}${step}${lesson}${changes}`;
+  const steps = shared.steps ? `&p=${shared.steps}` : '';
+  const fragment = `#s${VERSION}=${text}${time}${step}${steps}${lesson}${changes}`;
   if (fragment.length > MAX_LINK_LENGTH) {
     throw new Error(
       `this session is too long for a link (${kib(fragment.length)}, at most ${kib(MAX_LINK_LENGTH)}); save it as a file instead`,
@@ -108,6 +111,7 @@ export function fromFragment(fragment: string): SharedRun | undefined {
     step: parseWholeNumber('n', parameters.get('n')),
     lesson: parseLesson(parameters.get('l'), toml),
     changes: parseChanges(parameters.get('c')),
+    steps: parameters.get('p') ?? undefined,
   };
 }
 

@@ -21,6 +21,8 @@ export interface SavedRun {
   fragment: string;
   /** The view in the address; undefined for the usual one. */
   view: string | undefined;
+  /** The steps that were open, as a link names them. */
+  steps?: string | undefined;
   /** When it was saved: the newest run is continued. */
   at: number;
 }

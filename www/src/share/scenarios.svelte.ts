@@ -1,5 +1,6 @@
 /** Opens, saves and shares scenarios: built-in ones, links, files, and the run of the last visit. */
 
+import type { Steps } from '../app/steps';
 import type { ScenarioInfo, SettingChange } from '../core/core';
 import { errorText } from '../core/error-text';
 import { isExercise } from '../exercises/catalogue';
@@ -37,6 +38,8 @@ export class Scenarios {
   linkedChanges: readonly SettingChange[] = $state.raw([]);
   /** While a comparison is shown, links are of it. */
   comparison: (() => { toml: string; changes: SettingChange[] } | undefined) | undefined;
+  /** Names the steps that are open, and opens them again. */
+  steps: Pick<Steps, 'place' | 'resume'> | undefined;
   /** Where the run of the last visit continued, until something else is opened. */
   #continuedAt = $state<number | undefined>();
   readonly #session: Session;
@@ -88,7 +91,8 @@ export class Scenarios {
       savedRun !== undefined &&
       (await this.#session.open(savedRun.toml, savedRun, savedRun.origin))
     ) {
-      if (savedRun.pending?.length) await this.#session.actions.act(...savedRun.pending);
+      if (savedRun.pending?.length) await this.#session.actions.carryOut(...savedRun.pending);
+      if (savedRun.steps) await this.steps?.resume(savedRun.steps);
       // An action that was still waiting has taken a moment.
       this.#continuedAt = this.#session.shown.time;
     } else if (!(await first?.())) {
@@ -132,6 +136,7 @@ nodes = ${servers}
 [raft]
 snapshot_chunk_bytes = 65536
 snapshot_inflight = 16
+trailing_entries = 0
 
 [cache]
 model_scores = false
@@ -176,6 +181,7 @@ count = 2
           ? await this.#lessons.resume(lesson, toml, { time, step })
           : await this.#session.open(toml, found);
       if (opened) this.linkedChanges = found.changes ?? [];
+      if (opened && found.steps) await this.steps?.resume(found.steps);
     });
     if (opened) this.dismiss();
     return opened;
@@ -244,11 +250,12 @@ count = 2
     this.#session.checkIsScenario();
     const { time, step } = this.#session.shown;
     const lesson = embed ? undefined : this.#lessons.place;
+    const steps = embed ? undefined : this.steps?.place;
     const compared = embed ? undefined : this.comparison?.();
     const fragment = toFragment(
       compared
         ? { ...compared, time: undefined, step: undefined, lesson: undefined }
-        : { toml: this.#session.toml(), time, step, lesson },
+        : { toml: this.#session.toml(), time, step, lesson, steps },
     );
     return this.#addressOf(fragment, embed);
   }
@@ -302,7 +309,8 @@ count = 2
     // These join the file when the run is opened again, and are about as long there.
     const waiting = pending.map((action) => JSON.stringify(action)).join('');
     if (tooLargeToSave(toml + waiting)) return undefined;
-    return { toml, time, step, changed, pending, origin, fragment: location.hash, view };
+    const steps = this.steps?.place;
+    return { toml, time, step, changed, pending, origin, fragment: location.hash, view, steps };
   }
 
   /** The browser does not save a trace. So that a reload opens it again, the address gets its link, if it fits. */

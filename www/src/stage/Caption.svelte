@@ -116,7 +116,9 @@ const sentence = $derived.by(() => {
   const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
   const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
   const ofPrompt = event && promptCaption(shown.connections?.prompts ?? [], event);
-  return page.incidents.caption ?? phase?.caption ?? ofPrompt ?? event?.caption ?? '';
+  return (
+    page.incidents.caption ?? phase?.caption ?? story.ending ?? ofPrompt ?? event?.caption ?? ''
+  );
 });
 const subject = $derived(
   sentence === event?.caption && !phone.current
@@ -229,6 +231,7 @@ function compare(id: number): void {
     </button>
   {/if}
   {#if !summary &&
+    !story.ending &&
     !replacesWhy &&
     !(offered && phone.current) &&
     (panel.shown !== 'why' || event.id !== focus.askedEvent)}

@@ -33,7 +33,7 @@ const isChanged = $derived(story.view?.run === 'changed');
       </p>
     {/if}
   {/if}
-  {#if story.isReached && story.incident !== undefined}
+  {#if story.isReached && story.generated}
     <!-- It quotes commands, which are no markup. -->
     <p style:overflow-wrap="anywhere">{text}</p>
   {:else if story.isReached}

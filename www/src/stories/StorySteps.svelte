@@ -8,13 +8,13 @@ import { STORY_ORDER } from './catalogue';
 import StepText from './StepText.svelte';
 
 const page = getPage();
-const { story, session, scenarios, panel, views } = page;
+const { story, sequel, session, scenarios, panel, views } = page;
 const run = $derived(story.view?.run);
 const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : undefined);
 /** In `STORY_ORDER`, or -1. By its name, so that a link to the story counts, too. */
 const order = $derived.by(() => {
   const own = scenarios.builtIn.find(({ name }) => name === session.shown.scenario?.name);
-  return story.incident === undefined && !session.shown.trace
+  return story.generated === undefined && !session.shown.trace
     ? STORY_ORDER.indexOf(own?.id ?? '')
     : -1;
 });
@@ -22,6 +22,7 @@ const next = $derived(scenarios.builtIn.find(({ id }) => id === STORY_ORDER[orde
 /** Small screens have one row for all buttons. */
 const isCrowded = $derived((phone.current || flat.current) && run === 'changed');
 
+const hasEnded = $derived(sequel.isOpen && story.isOver);
 const repeat = $derived(session.shown.trace?.failure?.repeat);
 
 /** The notice shows it, because it comes from a foreign file. */
@@ -30,17 +31,17 @@ async function copyCommand(command: string): Promise<void> {
 }
 
 function done(): void {
-  if (story.incident !== undefined) views.show('summary');
+  if (story.generated?.of === 'incident') views.show('summary');
   panel.close();
 }
 </script>
 
 <Steps
-  title={story.incident ??
+  title={story.generated?.title ??
     session.shown.trace?.failure?.title ??
     session.shown.scenario?.name ??
     ''}
-  label="Steps of the story"
+  label={sequel.isOpen ? 'Steps after the action' : 'Steps of the story'}
   list={story}
   repeatsTitle={story.isTold}
 >
@@ -50,10 +51,21 @@ function done(): void {
       {#if story.isReached && !story.asks}
         <ShowRule event={story.current?.event ?? undefined} look="link" />
       {/if}
+      {#if hasEnded && sequel.resting}
+        {@const id = sequel.resting}
+        <p><button class="link" onclick={() => sequel.wake(id)}>Let c{id} write again</button></p>
+      {/if}
+      {#if hasEnded && sequel.needsRescue}
+        <p>
+          If their data is gone for good, only
+          <a href="docs/operate/backup.html#rescue" target="_blank" rel="noopener">a rescue</a>
+          helps.
+        </p>
+      {/if}
     {/if}
   {/snippet}
   {#snippet offer()}
-    {#if run === 'changed'}
+    {#if story.written?.run === 'changed'}
       <button
         class="wide {story.neverComes ? 'solid' : 'link'}"
         onclick={() => story.returnToStory()}
@@ -63,7 +75,18 @@ function done(): void {
     {/if}
   {/snippet}
   {#snippet forward()}
-    {#if !story.isOver || whatIf}
+    {#if sequel.isOpen}
+      <span class="row">
+        <button class="quiet" onclick={() => sequel.playOn()}>Play on</button>
+        {#if !story.isOver}
+          <button class="solid" onclick={() => story.forward()}>Next</button>
+        {:else if sequel.isIdle && !session.shown.exercise}
+          <button class="solid" onclick={() => sequel.sendWrite()}>Send a write</button>
+        {:else}
+          <button class="quiet" onclick={() => sequel.close()}>Done</button>
+        {/if}
+      </span>
+    {:else if !story.isOver || whatIf}
       {#if !story.neverComes}
         <button class={story.asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>
           {story.asks ? 'Skip' : 'Next'}
@@ -84,6 +107,9 @@ function done(): void {
 </Steps>
 
 <style>
+.row {
+  flex: none;
+}
 /* It shares its line with Back. */
 button.next.wide {
   flex: 1 1 0;

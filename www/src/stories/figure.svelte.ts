@@ -19,9 +19,10 @@ export class Figure {
   });
   /** It has its room already on the way to its step, so that nothing moves when it appears. */
   readonly #coming: Evidence | undefined = $derived.by(() => {
-    const { isShown, asks, current } = this.story;
-    if (!isShown) return this.#ofWhy;
+    const { isShown, asks, current, single } = this.story;
     const { shown, playback } = this.session;
+    if (this.#explained) return this.#ofWhy;
+    if (!isShown) return single?.time === shown.time ? single.evidence : undefined;
     const isAimedAt = !asks && current?.time === (playback.playsTo ?? shown.time);
     return isAimedAt ? current?.evidence : undefined;
   });

@@ -6,7 +6,6 @@ import { SvelteMap } from 'svelte/reactivity';
 import type { Panel } from '../app/panel-state.svelte';
 import type { StepList } from '../app/steps';
 import type { EventView, StoryStepView, StoryView } from '../core/core';
-import { hasKind } from '../core/event-kinds';
 import { STARTED_AT } from '../session/playback.svelte';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
@@ -15,10 +14,25 @@ import type { Session } from '../session/session.svelte';
 const SPEED = 1 / 150;
 const LONGEST_WAY = 3_000_000;
 
+/** Steps that the core has made, for an incident or for what follows an action. */
+interface Generated {
+  of: 'incident' | 'action';
+  title: string;
+  steps: StoryStepView[];
+  /** The key that the caches show first. */
+  key?: string | undefined;
+}
+
 export class Story implements StepList {
-  view: StoryView | undefined = $state.raw();
-  /** The title of the incident whose steps are told in the place of the scenario's. */
-  incident: string | undefined = $state();
+  /** The story in the scenario's file. */
+  written: StoryView | undefined = $state.raw();
+  /** The steps that are told in its place, until the panel closes. */
+  generated: Generated | undefined = $state.raw();
+  readonly view: StoryView | undefined = $derived(
+    this.generated ? { run: 'told', steps: this.generated.steps, whatIf: undefined } : this.written,
+  );
+  /** The step of the run that a button has gone to last, without a panel. */
+  single: StoryStepView | undefined = $state.raw();
   /** What the reader has chosen, by question. */
   readonly answers = new SvelteMap<string, string>();
   /** The step before which the story has stopped at this time: it has a question, or never comes. */
@@ -38,12 +52,12 @@ export class Story implements StepList {
     return [...earlier, ...this.steps.map(({ step }) => step.title), ...later];
   });
   readonly isShown: boolean = $derived.by(() => this.panel.shown === 'story');
-  /** The steps on the screen were written by an author. The page then leaves out what they don't explain. */
+  /** The steps on the screen tell a story or follow an action. The page then leaves out what they don't explain. */
   readonly isTold: boolean = $derived.by(
     () =>
       this.panel.has('story') &&
       ['story', 'why', 'source'].includes(this.panel.shown ?? '') &&
-      this.incident === undefined &&
+      this.generated?.of !== 'incident' &&
       !this.session.shown.trace &&
       this.view?.run !== 'changed',
   );
@@ -72,17 +86,17 @@ export class Story implements StepList {
   readonly canGoBack: boolean = $derived(this.at > 0);
   readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
   /** The step whose very moment is shown. */
-  readonly #present: StoryStepView | undefined = $derived.by(() =>
-    this.panel.has('story')
-      ? this.steps.find(({ time }) => time === this.session.shown.time)
+  readonly #present: StoryStepView | undefined = $derived.by(() => {
+    const steps = [...(this.panel.has('story') ? this.steps : []), this.single];
+    return steps.find((step) => step?.time === this.session.shown.time);
+  });
+  /** The caption of the step that says how an action has ended, which has no event. */
+  readonly ending: string | undefined = $derived(
+    this.generated?.of === 'action' && this.#present && !this.#present.event
+      ? `${this.#present.step.title}.`
       : undefined,
   );
-  readonly event: EventView | undefined = $derived.by(() => {
-    const { event, step } = this.#present ?? {};
-    // The number of a disk write would be taken for that of an entry.
-    const isOfDisk = event && hasKind(event, 'write', 'durable');
-    return isOfDisk ? { ...event, caption: `${step?.title}.` } : (event ?? undefined);
-  });
+  readonly event: EventView | undefined = $derived(this.#present?.event ?? undefined);
   /** As the file names them: `n1`, `c1`, `entry 4`. */
   readonly marks: readonly string[] = $derived(this.#present?.step.mark ?? []);
 
@@ -91,10 +105,11 @@ export class Story implements StepList {
     private readonly panel: Panel,
   ) {
     $effect(() => {
+      this.single = undefined;
       if (session.shown.scenario) untrack(() => void this.#read());
     });
     $effect(() => {
-      if (this.incident !== undefined && !panel.has('story')) untrack(() => void this.#read());
+      if (!panel.has('story')) this.generated = undefined;
     });
   }
 
@@ -106,16 +121,15 @@ export class Story implements StepList {
     const { session } = this;
     const view = await session.queue.ask('story');
     if (view === REPLACED) return;
-    if (this.incident !== undefined) this.panel.drop('story');
-    this.incident = undefined;
-    this.view = view;
+    if (this.generated?.of === 'incident') this.closeGenerated();
+    this.written = view;
     this.#stopped = undefined;
     if (this.#opened === session.shown.opened) return;
     this.#opened = session.shown.opened;
     this.answers.clear();
     const hasMoved = session.shown.time > STARTED_AT || session.playback.target !== undefined;
     // The reader has not waited for the story, and looks at something else.
-    if (this.view === undefined || (hasMoved && this.panel.shown !== undefined)) return;
+    if (view === undefined || (hasMoved && this.panel.shown !== undefined)) return;
     this.panel.close();
     if (this.#awaitsNamed) return;
     this.panel.open('story');
@@ -154,11 +168,27 @@ export class Story implements StepList {
   }
 
   async tell(incident: string, steps: StoryStepView[]): Promise<void> {
-    this.incident = incident;
-    this.view = { run: 'told', steps, whatIf: undefined };
     this.panel.close();
-    this.panel.open('story');
+    this.showGenerated({ of: 'incident', title: incident, steps });
     await this.show(0);
+  }
+
+  /** Puts these steps into the panel. A panel that covers it stays on top. */
+  showGenerated(generated: Generated): void {
+    this.generated = generated;
+    this.#stopped = undefined;
+    if (!this.panel.has('story')) this.panel.open('story');
+  }
+
+  closeGenerated(): void {
+    this.generated = undefined;
+    this.panel.drop('story');
+  }
+
+  /** Opens the scenario's own story, also in the place of other steps. */
+  openWritten(): void {
+    this.generated = undefined;
+    this.panel.open('story');
   }
 
   /** Whether the scenario is still open, and has no story. One would open by itself. */
@@ -170,6 +200,14 @@ export class Story implements StepList {
     const time = this.steps[at]?.time;
     this.#stopped = undefined;
     if (time != null) await this.session.playback.goTo(time);
+  }
+
+  async goTo(place: number): Promise<void> {
+    if (this.view?.run === 'whatIf') {
+      if (place === this.at) return this.show(0);
+      await this.#switchRun('returnToStory');
+    }
+    await (place < this.steps.length ? this.show(place) : this.openWhatIf());
   }
 
   /** On the way to a step, it skips the rest of that way. */
@@ -210,6 +248,7 @@ export class Story implements StepList {
   }
 
   async returnToStory(): Promise<void> {
+    this.generated = undefined;
     const at = this.view?.run === 'whatIf' ? undefined : Math.max(0, this.reached);
     await this.#switchRun('returnToStory');
     await this.show(at ?? this.steps.length - 1);

@@ -13,12 +13,14 @@ import PlayButton from './PlayButton.svelte';
 import Timeline from './Timeline.svelte';
 
 const page = getPage();
-const { session, lessons, recovery } = page;
+const { session, lessons, steps } = page;
 const { shown } = session;
+const back = $derived(steps.goesByEvents ? 'back' : 'step-back');
+const forward = $derived(steps.goesByEvents ? 'forward' : 'step-forward');
 
-function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean): void {
+function go(event: MouseEvent & { currentTarget: HTMLElement }, isForward: boolean): void {
   event.preventDefault();
-  page.toggleMenu(event.currentTarget, 'Go to', goMenu(page, forward));
+  page.toggleMenu(event.currentTarget, 'Go to', goMenu(page, isForward));
 }
 </script>
 
@@ -26,9 +28,9 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
   <div class="keys">
     <button
       class="bare"
-      aria-label="One event back"
-      data-tip={nameWithKey('back')}
-      onclick={() => recovery.back()}
+      aria-label={command(back).name}
+      data-tip={nameWithKey(back)}
+      onclick={() => steps.move(false)}
       oncontextmenu={(event) => go(event, false)}
     >
       <ChevronLeft />
@@ -36,9 +38,9 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
     <PlayButton />
     <button
       class="bare"
-      aria-label="One event forward"
-      data-tip={nameWithKey('forward')}
-      onclick={() => recovery.forward()}
+      aria-label={command(forward).name}
+      data-tip={nameWithKey(forward)}
+      onclick={() => steps.move(true)}
       oncontextmenu={(event) => go(event, true)}
     >
       <ChevronRight />

@@ -1,7 +1,6 @@
 <script lang="ts">
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
-import type { Item } from '../commands/menus';
 import type { ActionView, Marker } from '../core/core';
 import type { Span } from '../drawing/time-axis';
 import { formatTime } from '../drawing/words';
@@ -108,8 +107,9 @@ const marks = $derived.by((): Mark[] => {
     if (!within(mark.time)) continue;
     const before = seen.at(-1);
     if (before && (share(mark.time) - share(before.time)) * width < MIN_DISTANCE) {
-      const { name, weight } = mark;
-      if (weight > before.weight) Object.assign(before, { name, weight });
+      const { name, weight, time } = mark;
+      const isOwn = weight === before.weight && mark.actions.some(({ byHand }) => byHand);
+      if (weight > before.weight || isOwn) Object.assign(before, { name, weight, time });
       before.failed ||= mark.failed;
       before.actions = [...new Set([...before.actions, ...mark.actions])];
       before.more += 1;
@@ -242,21 +242,19 @@ function onclick(event: MouseEvent): void {
     at: { x: event.clientX, y: event.clientY },
     entries: clickedActions.flatMap((action) => [
       { heading: `${action.label}, ${formatTime(action.time)}` },
-      ...recoveryAfter(action),
+      { name: 'Show the steps', run: () => showSteps(action) },
       { name: 'Go to just before it', run: () => session.playback.goTo(action.time - 1) },
       { name: 'Take it back', run: () => session.actions.removeAction(action.id) },
     ]),
   };
 }
 
-function recoveryAfter(action: ActionView): Item[] {
-  return recoveries
-    .filter(({ server, time }) => leadsTo(action, { kind: 'restart', node: server, time }))
-    .slice(0, 1)
-    .map(({ server, time }) => ({
-      name: 'Show the steps',
-      run: () => page.recovery.show(server, time),
-    }));
+/** A restart that finds a damaged or foreign disk has the steps of its recovery. */
+function showSteps(action: ActionView): Promise<void> {
+  const found = recoveries.find(({ server, time }) =>
+    leadsTo(action, { kind: 'restart', node: server, time }),
+  );
+  return found ? page.recovery.show(found.server, found.time) : page.sequel.show(action);
 }
 
 function release(): void {

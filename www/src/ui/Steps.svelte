@@ -6,7 +6,7 @@ import type { StepList } from '../app/steps';
 import PanelBody from './PanelBody.svelte';
 import PanelHeader from './PanelHeader.svelte';
 
-/** The panel of a story, a recovery or a lesson: its numbered steps, and the buttons that go through them. */
+/** The panel of a story, an action, a recovery or a lesson: its numbered steps, and the buttons that go through them. */
 interface Props {
   title: string;
   /** Closes it, if it is not one of the open panels. */
@@ -57,7 +57,14 @@ function reveal(item: HTMLElement): () => void {
               {place + 1}
             {/if}
           </span>
-          <h3>{name} <span class="of soft">step {place + 1} of {titles.length}</span></h3>
+          <h3>
+            {#if list.goTo && place !== at}
+              <button onclick={() => list.goTo?.(place)}>{name}</button>
+            {:else}
+              {name}
+            {/if}
+            <span class="of soft">step {place + 1} of {titles.length}</span>
+          </h3>
           {@render step(place)}
         </li>
       {:else}
@@ -84,6 +91,7 @@ ol {
   gap: 12px;
 }
 li {
+  position: relative;
   display: grid;
   grid-template-columns: 22px minmax(0, 1fr);
   gap: 6px 12px;
@@ -95,6 +103,28 @@ li > :global(:not(.mark)) {
 }
 h3 {
   font-weight: 400;
+}
+h3 button,
+h3 button:hover:not(:disabled) {
+  display: block;
+  height: auto;
+  min-height: 0;
+  padding: 0;
+  background: none;
+  color: inherit;
+  font: inherit;
+  text-align: left;
+  white-space: normal;
+}
+h3 button:hover {
+  text-decoration: underline;
+  text-underline-offset: 3px;
+}
+/* The whole row can be clicked, with its number. */
+h3 button::after {
+  content: "";
+  position: absolute;
+  inset: -6px 0;
 }
 .now h3 {
   font-weight: 600;

@@ -1,0 +1,197 @@
+/** The steps that follow an action. Native tests hold their choice and their words. */
+import type { Page } from '@playwright/test';
+import {
+  accessibleInBothThemes,
+  atStep,
+  cached,
+  choose,
+  command,
+  drop,
+  expect,
+  FIRST_VISIT,
+  fits,
+  goTo,
+  notice,
+  open,
+  panel,
+  play,
+  present,
+  SMALL,
+  server,
+  settled,
+  test,
+  time,
+} from './cluster';
+
+const current = (page: Page) => page.locator('[aria-current="step"]');
+const figure = (page: Page) => page.locator('[data-figure]');
+const heading = (page: Page) => panel(page).getByRole('heading', { level: 2 });
+
+async function press(page: Page, name: string | RegExp): Promise<void> {
+  await page.getByRole('button', { name, exact: true }).last().click();
+  await settled(page);
+}
+
+async function toLastStep(page: Page): Promise<void> {
+  await settled(page);
+  await page.locator('[data-phase] h3 button').last().click();
+  await settled(page);
+}
+
+async function openLink(page: Page): Promise<void> {
+  await press(page, 'Share');
+  await press(page, /^Copy link/);
+  const link = await page.evaluate(() => navigator.clipboard.readText());
+  await drop(page, 'other.toml', SMALL);
+  await page.evaluate((hash) => {
+    location.hash = hash;
+  }, new URL(link).hash);
+}
+
+test.describe('a first visit', () => {
+  // Without motion, the first screen waits at the same moment in every test.
+  test.use({ ...FIRST_VISIT, reducedMotion: 'reduce' });
+
+  test('Send a write shows its steps, while the built-in client rests', async ({ page }) => {
+    await open(page);
+    await press(page, 'Send a write');
+    await expect(heading(page)).toHaveText('You sent SET pet cat');
+    await atStep(page, 1);
+
+    await press(page, /^n1 commits entry/);
+    await expect(figure(page)).toContainText('So it is committed');
+    await expect(cached(page, 1, 'pet')).toHaveText('cat');
+    await expect(cached(page, 2, 'pet')).toHaveText('no key');
+    await expect(current(page).getByRole('button', { name: 'Show the rule' })).toBeVisible();
+    await accessibleInBothThemes(page);
+
+    await toLastStep(page);
+    await expect(current(page)).toContainText('The caches agree.');
+    await expect(cached(page, 2, 'pet')).toHaveText('cat');
+    await expect(panel(page).getByRole('button', { name: 'Send a write' })).toBeVisible();
+    await expect(cached(page, 1, 'visits')).toHaveText('4');
+    await press(page, 'Let c1 write again');
+    await expect(cached(page, 1, 'visits')).not.toHaveText('4');
+  });
+
+  test('a second action continues the steps, and undo, reload and a link keep the step', async ({
+    page,
+  }) => {
+    await open(page);
+    await page.keyboard.press('Shift+2');
+    await panel(page).getByLabel('Command', { exact: true }).fill('SET pet cat');
+    await page.keyboard.press('Enter');
+    await expect(heading(page)).toHaveText('You sent SET pet cat');
+    await expect(play(page, 'Play')).toBeVisible();
+
+    await press(page, /accepts? entry/);
+    await command(page, 'Crash the leader');
+    await expect(current(page)).toContainText('n1 crashes');
+    await press(page, 'You get the answer: OK');
+    await page.keyboard.press('ControlOrMeta+z');
+    await expect(heading(page)).toHaveText('You sent SET pet cat');
+    await expect(current(page)).toContainText(/accepts? entry/);
+
+    await press(page, 'Next');
+    await expect(current(page)).toContainText('n1 commits');
+    await page.reload();
+    await expect(current(page)).toContainText('n1 commits');
+    await openLink(page);
+    await expect(current(page)).toContainText('n1 commits');
+    await expect(heading(page)).toHaveText('You sent SET pet cat');
+  });
+
+  test('only the first action pauses a run, and later ones offer their steps', async ({ page }) => {
+    await open(page);
+    await play(page, 'Play').click();
+    await command(page, 'Crash n3');
+    await expect(heading(page)).toHaveText('You crashed n3');
+    await expect(play(page, 'Play')).toBeVisible();
+
+    await press(page, 'Play on');
+    await command(page, 'Crash n1');
+    await expect(page.getByRole('button', { name: 'Step by step' })).toBeVisible();
+    await expect(play(page, 'Pause')).toBeVisible();
+    await press(page, 'Step by step');
+    await expect(current(page)).toContainText('n1 crashes');
+    await toLastStep(page);
+    await expect(current(page)).toContainText("so n2 can't win. Restart one.");
+    await expect(page.getByRole('link', { name: 'a rescue' })).toHaveAttribute('href', /#rescue$/);
+  });
+
+  test('a server that has missed a snapshot gets it', async ({ page }) => {
+    await open(page);
+    await command(page, 'Crash n3');
+    await atStep(page, 1);
+    await goTo(page, 750_000);
+    await server(page, 1).click({ button: 'right' });
+    await choose(page, 'Take snapshot');
+    await expect(heading(page)).toHaveText('You took a snapshot on n1');
+    await toLastStep(page);
+    await command(page, 'Restart n3');
+    await expect(panel(page)).toContainText('n3 installs the snapshot');
+  });
+
+  test('on a phone, a fault from the menu continues the steps', async ({ page }) => {
+    await page.setViewportSize({ width: 390, height: 780 });
+    await open(page);
+    await press(page, 'Crash the leader');
+    await press(page, 'Next');
+    await atStep(page, 2);
+    await press(page, 'Break something');
+    await choose(page, 'Pause');
+    await server(page, 3).click();
+    await atStep(page, 3);
+    await expect(current(page)).toContainText('n3 pauses');
+    await fits(page);
+  });
+});
+
+const RESTART = `${SMALL.replace('60s', '4s').replace('seed = 5', 'seed = 856')}
+actions = [
+  { at = "500ms", do = "crash", node = 3 },
+  { at = "1500ms", do = "put", client = 1, key = "a", value = "1" },
+  { at = "2500ms", do = "restart", node = 3 },
+]`;
+
+test('without a panel, the buttons follow a write, and N skips it', async ({ page }) => {
+  await open(page);
+  await drop(page, 'restart.toml', RESTART);
+  await goTo(page, 1_000_000);
+  await press(page, 'One step forward');
+  await expect(present(page)).toHaveText('c1 sends SET a 1.');
+
+  await page.keyboard.press('n');
+  expect(await time(page)).toBe(2_500_000);
+  await press(page, 'One step forward');
+  await expect(figure(page)).toContainText('So I reject the message');
+  await press(page, 'One step back');
+  expect(await time(page)).toBe(2_500_000);
+
+  await goTo(page, 3_000_000);
+  await page.keyboard.press('n');
+  await expect(notice(page)).toContainText('Nothing follows but heartbeats');
+});
+
+test("an action's mark on the timeline offers its steps", async ({ page }) => {
+  await open(page);
+  await drop(page, 'restart.toml', RESTART);
+  await goTo(page, 3_500_000);
+  const mark = await page.locator('[data-mark="n3 restarted"]').boundingBox();
+  await page.mouse.click(mark?.x ?? 0, (mark?.y ?? 0) + 4);
+  await choose(page, 'Show the steps');
+  await expect(heading(page)).toHaveText('n3 restarted');
+  await expect(current(page)).toContainText('n3 restarts, and reads its disk');
+});
+
+test("a recovery's steps can be clicked, and a link opens the same one", async ({ page }) => {
+  await open(page);
+  await drop(page, 'restart.toml', RESTART);
+  await goTo(page, 3_000_000);
+  await command(page, 'Restart n2 with a snapshot of another cluster');
+  await press(page, 'Decide what to use');
+  const caption = await present(page).textContent();
+  await openLink(page);
+  await atStep(page, 3);
+  await expect(present(page)).toHaveText(caption ?? '');
+});
