@@ -80,8 +80,10 @@ export class FaultTool {
       session.feedback.notice = actions;
       return;
     }
-    if (!(await session.actions.act(...actions))) return;
-    const recovery = fault.id === 'foreign' ? this.#recovery.of(node.id) : undefined;
+    // A recovery has steps of its own.
+    const recovers = fault.id === 'foreign';
+    if (!(await session.actions[recovers ? 'carryOut' : 'act'](...actions))) return;
+    const recovery = recovers ? this.#recovery.of(node.id) : undefined;
     if (recovery) await this.#recovery.show(node.id, recovery.time);
     // Each link is healed by an action of its own, and the caption tells only the last one.
     if (actions.length > 1 && fault.id === 'isolate')

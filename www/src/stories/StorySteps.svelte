@@ -53,13 +53,16 @@ function done(): void {
       {/if}
       {#if hasEnded && sequel.resting}
         {@const id = sequel.resting}
-        <p><button class="link" onclick={() => sequel.wake(id)}>Let c{id} write again</button></p>
+        <p class="soft">
+          c{id} has stopped, so that you see only your own writes.
+          <button class="link" onclick={() => sequel.wake(id)}>Let c{id} write again</button>
+        </p>
       {/if}
       {#if hasEnded && sequel.needsRescue}
         <p>
-          If their data is gone for good, only
+          If their data is gone for good,
           <a href="docs/operate/backup.html#rescue" target="_blank" rel="noopener">a rescue</a>
-          helps.
+          can make a new cluster from one remaining disk.
         </p>
       {/if}
     {/if}
@@ -77,13 +80,13 @@ function done(): void {
   {#snippet forward()}
     {#if sequel.isOpen}
       <span class="row">
-        <button class="quiet" onclick={() => sequel.playOn()}>Play on</button>
-        {#if !story.isOver}
-          <button class="solid" onclick={() => story.forward()}>Next</button>
-        {:else if sequel.isIdle && !session.shown.exercise}
+        <!-- One click too many on Next must not change the run. -->
+        {#if hasEnded && sequel.isIdle && !session.shown.exercise}
           <button class="solid" onclick={() => sequel.sendWrite()}>Send a write</button>
-        {:else}
-          <button class="quiet" onclick={() => sequel.close()}>Done</button>
+        {/if}
+        <button class="quiet" onclick={() => sequel.playOn()}>Play on</button>
+        {#if !hasEnded}
+          <button class="solid" onclick={() => story.forward()}>Next</button>
         {/if}
       </span>
     {:else if !story.isOver || whatIf}

@@ -41,7 +41,8 @@ export class Figure {
   readonly additions: Additions = $derived.by(() => ({
     figure: this.#coming ? evidenceSize(this.#coming) : this.lag && chartSize(this.lag),
     keys: this.#coming || this.lag ? this.#keys : 0,
-    tellsOfClients: this.story.isTold,
+    // The steps of an action tell of its client themselves.
+    tellsOfClients: this.story.isTold && !this.story.generated,
   }));
 
   constructor(

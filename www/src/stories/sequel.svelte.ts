@@ -8,6 +8,7 @@ import { readSetting, writeSetting } from '../app/stored-setting';
 import type { Action, ActionView, SequelView } from '../core/core';
 import type { ActionListener } from '../session/actions.svelte';
 import { REPLACED } from '../session/replaced';
+import { phone } from '../ui/phone';
 
 /** The core answers other questions after so many steps of the simulator. */
 const STEPS_PER_CALL = 1_000;
@@ -66,6 +67,11 @@ export class Sequel implements ActionListener {
       untrack(() => {
         if (this.followed && actions.pending.length === 0) void this.#list(this.followed);
       });
+    });
+    // A recovery takes the place of the steps that have ended before it.
+    $effect(() => {
+      const { view } = page.recovery;
+      if (view && untrack(() => this.isOpen && page.story.isOver)) untrack(() => this.close());
     });
     // The last step describes its own moment, so it goes when the run plays past it.
     $effect(() => {
@@ -143,9 +149,11 @@ export class Sequel implements ActionListener {
     const { session, panel } = this.page;
     this.#offered = [];
     if (!(await this.#list(followed))) return false;
-    // The next fault would hit what is selected, although the steps cover its card.
-    const { selected } = session.shown;
-    if (selected && ('node' in selected || 'message' in selected)) panel.drop('card');
+    // A fault would hit what is selected, unseen. Only a client's card stays, for its next command.
+    const { selected, actionFacts } = session.shown;
+    const actor = actionFacts.get(followed.ids.at(-1) ?? 0)?.place;
+    const isSender = selected && 'client' in selected && actor === `c${selected.client}`;
+    if (!isSender || phone.current) panel.drop('card');
     panel.drop('about');
     panel.open('story');
     return true;

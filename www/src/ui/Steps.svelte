@@ -206,7 +206,7 @@ footer :global(.link:hover:not(:disabled)) {
     z-index: 1;
     padding-left: 0;
   }
-  .repeats > :global(header .title) {
+  .repeats > :global(header :is(.title, .back)) {
     display: none;
   }
   .repeats > :global(.body) {

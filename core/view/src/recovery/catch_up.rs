@@ -59,7 +59,7 @@ fn done(replica: &Replica, was_on_hold: bool, trusted: bool) -> (String, String)
         ),
         (false, false) => (
             format!("{node} has caught up."),
-            format!("It has every committed entry up to {commit}. Its vote was never on hold."),
+            format!("It has every committed entry up to {commit}, and takes part as before."),
         ),
     }
 }

@@ -4,7 +4,7 @@
 
 use super::Moment;
 use super::note::{Note, Rank};
-use crate::explain::{actions, ends_at, explain, list, weight};
+use crate::explain::{actions, ends_at, entries, explain, list, weight};
 use crate::model::Weight;
 use crate::recovery;
 use flotilla_replica::RoleKind;
@@ -145,7 +145,14 @@ fn crash(moment: &Moment, node: NodeId) -> Note {
         Some(RoleKind::Leader) => " The others are not told: they only miss its heartbeats.",
         _ => "",
     };
-    let text = format!("It loses its cache, and keeps only what its disk has stored.{others}");
+    let unstored = match moment.before(node).filter(|it| it.stored < it.last) {
+        Some(it) => format!(
+            " It had not finished storing {}.",
+            entries(it.stored.next(), it.last)
+        ),
+        None => String::new(),
+    };
+    let text = format!("It loses its cache, and keeps only what is on its disk.{unstored}{others}");
     let of_all = "They lose their caches, and keep only what their disks have stored.";
     Note::new(format!("{node} crashes"), text).plural(node, "crash", of_all)
 }
@@ -158,7 +165,8 @@ fn start(moment: &Moment, node: NodeId) -> Option<Note> {
 
     let Some(finding) = recovery::key_event(moment.step) else {
         let text = format!(
-            "It finds term {}, and a log that {}. Every server starts as a follower.",
+            "It finds term {}, and a log that {}. It starts as a follower, and rebuilds its \
+             cache from what it knows to be committed.",
             raft.term(),
             ends_at(last)
         );

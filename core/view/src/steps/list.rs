@@ -74,6 +74,9 @@ impl StepList {
         let last = self.steps.last();
         let recent = last.filter(|it| step.time.since(it.time) < raft.election_timeout_min);
         if let Some(shared) = recent.and_then(|it| shared(&it.note, &step.note)) {
+            if let Some(event) = &mut step.event {
+                event.caption = format!("{}.", shared.title);
+            }
             step.note = shared;
             self.steps.pop();
         }
@@ -151,6 +154,7 @@ fn joined(mut notes: Vec<Note>) -> Option<Note> {
             return first;
         }
         first.plural = None;
+        first.may_end |= other.may_end;
         let named = first.and(format_args!("{}.", other.title));
         named.mark_all(other.marks)
     })

@@ -72,6 +72,7 @@ struct Moment<'a> {
 struct Before {
     role: RoleKind,
     last: Index,
+    stored: Index,
 }
 
 impl Before {
@@ -80,6 +81,7 @@ impl Before {
         Some(Before {
             role: RoleKind::of(raft.role()),
             last: raft.log().last().index,
+            stored: raft.durable_last(),
         })
     }
 }

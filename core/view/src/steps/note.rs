@@ -11,7 +11,7 @@ pub(super) enum Rank {
     Minor,
     /// Its repetitions are only counted. Every note of a higher rank is told.
     Usual,
-    /// A catch-up or a write is complete, so the steps can end here.
+    /// A catch-up or a write is complete.
     Completion,
     Request,
     Major,
@@ -31,6 +31,8 @@ pub(super) struct Note {
     /// A later note with the same subject is a repetition.
     pub subject: String,
     pub plural: Option<Plural>,
+    /// Whether its step can be the last one, and also say how it ended.
+    pub may_end: bool,
 }
 
 /// The words for a step that several like notes share. Notes are alike if their `verb` is.
@@ -55,6 +57,7 @@ impl Note {
             marks: Vec::new(),
             event: None,
             plural: None,
+            may_end: false,
         }
     }
 
@@ -77,6 +80,13 @@ impl Note {
 
     pub fn ranked(self, rank: Rank) -> Note {
         Note { rank, ..self }
+    }
+
+    pub fn may_end(self) -> Note {
+        Note {
+            may_end: true,
+            ..self
+        }
     }
 
     pub fn about(self, subject: String) -> Note {

@@ -10,6 +10,7 @@ use super::note::{Note, Rank};
 use crate::explain::cache::{told, told_reply};
 use crate::explain::{explain, span};
 use crate::key::{Key, requests};
+use crate::reach::are_linked;
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Command, Sequence, SessionId};
 use flotilla_replica::{ClientId, RequestBody, RoleKind};
@@ -160,9 +161,9 @@ impl Request {
                 }
                 (Place::Node(node), _) => {
                     let write = self.in_log(moment, node, event);
-                    let write = write.map(|it| it.at(Some(place)));
+                    let write = write.map(|it| it.at(Some(place)).ranked(Rank::Request));
                     let stage = write.or_else(|| self.read(moment, node, event));
-                    stage.map(|it| it.mark(node).ranked(Rank::Request))
+                    stage.map(|it| it.mark(node))
                 }
                 _ => None,
             });
@@ -175,29 +176,49 @@ impl Request {
         notes
     }
 
+    /// The server that asks the cluster for its client, if one does.
+    fn server(&self, moment: &Moment) -> Option<NodeId> {
+        let is_connected = matches!(self.source, Source::Connection(_));
+        moment.world.server_of(self.client).filter(|_| is_connected)
+    }
+
+    /// Says whether a server can take it: `leads`, `is down`.
+    fn state_of(&self, moment: &Moment, to: NodeId) -> &'static str {
+        let is_cut = |from| !are_linked(moment.world, from, to);
+        match moment.role(to) {
+            None if moment.world.is_replay() => "is down or not recorded",
+            None => "is down",
+            _ if self.server(moment).is_some_and(is_cut) => "is cut off from it",
+            _ if moment.world.node(to).input_queue().is_paused() => "is paused",
+            Some(RoleKind::Leader) => "leads",
+            Some(_) => "doesn't lead",
+        }
+    }
+
     fn sending(&self, moment: &Moment) -> Note {
         let Request {
             client, command, ..
         } = self;
         let asked = moment.observer.open_causes.asked(*client);
-        let leads = |server| moment.role(server) == Some(RoleKind::Leader);
-        let text = match (&self.source, moment.world.server_of(*client), asked) {
-            (Source::Connection(_), Some(server), _) if self.is_answered => {
+        let text = match (self.server(moment), asked) {
+            (Some(server), _) if self.is_answered => {
                 format!("{server} answers this without the other servers.")
             }
-            (Source::Connection(_), Some(server), _) if leads(server) => {
-                format!("{client} is connected to {server}, which leads.")
-            }
-            (Source::Connection(_), Some(server), _) => format!(
-                "{client} is connected to {server}, which doesn't lead. So {server} turns to the \
-                 leader for it."
-            ),
-            (_, _, Some(server)) if self.operation.is_some() => match leads(server) {
-                true => format!("It goes to {server}, which leads."),
-                false => {
-                    format!("It goes to {server}, which doesn't lead. {client} can't know that.")
+            (Some(server), _) => {
+                let connected = format!("{client} is connected to {server}");
+                match moment.replica(server).and_then(|it| it.raft().leader()) {
+                    Some(leader) if leader == server => format!("{connected}, which leads."),
+                    Some(leader) => {
+                        let state = self.state_of(moment, leader);
+                        format!("{connected}, a follower. That turns to {leader}, which {state}.")
+                    }
+                    None => format!("{connected}, which knows no leader. So the command waits."),
                 }
-            },
+            }
+            (None, Some(server)) if self.operation.is_some() => {
+                let state = self.state_of(moment, server);
+                format!("A client can only guess who leads. It tries {server}, which {state}.")
+            }
             _ => format!("It waits until {client} has the answers to its earlier requests."),
         };
         let note = Note::new(format!("{client} sends {command}"), text);
@@ -217,7 +238,10 @@ impl Request {
                 return None;
             }
             SimEventKind::Client(ClientEvent::SessionOpened(_)) if has_begun => Note::new(
-                format!("{client} first gets a session"),
+                match self.server(moment) {
+                    Some(server) => format!("{server} first opens a session for its connections"),
+                    None => format!("{client} first gets a session"),
+                },
                 "A session numbers a client's writes, so that none is applied twice. Opening it \
                  took an entry of its own.",
             ),
@@ -291,22 +315,33 @@ impl Request {
                 }
             )
         });
-        let client = self.client;
-        let text = match why {
-            RetryReason::Redirected if has_response => {
-                let text =
-                    format!("The server that it asked doesn't lead, and names {to} as leader.");
+        let Request {
+            client, command, ..
+        } = self;
+        let server = self.server(moment);
+        let state = self.state_of(moment, to);
+
+        let why = match why {
+            RetryReason::Redirected if has_response && server.is_none() => {
+                let text = format!("The server that it asked names {to}, which {state}.");
                 return Note::new(format!("{client} is redirected to {to}"), text);
             }
             RetryReason::Redirected => {
-                format!("It has no answer yet, and {to} is the last known leader.")
+                "It has no answer yet, and turns to the last leader that it knows.".into()
             }
             RetryReason::TimedOut => format!("No answer came in time{because}."),
-            RetryReason::NoLeader => "The last server knew no leader.".into(),
+            RetryReason::NoLeader => "The last attempt found no leader.".into(),
             _ => Note::of(&explain(event)).text,
         };
-        let note = Note::new(format!("{} is sent again, to {to}", self.command), text);
-        note.about(format!("the request of {} is sent again", self.sent))
+        let note = match server {
+            Some(server) if server == to => {
+                Note::new(format!("{server} tries {command} again"), why)
+            }
+            Some(server) => Note::new(format!("{server} sends {command} to {to}"), why),
+            None => Note::new(format!("{client} sends {command} again, to {to}"), why),
+        };
+        let subject = format!("the request of {} is sent again", self.sent);
+        note.and(format_args!("{to} {state}.")).about(subject)
     }
 
     fn on_connection(&mut self, moment: &Moment, number: u32, traffic: &Traffic) -> Option<Note> {
@@ -348,7 +383,7 @@ impl Request {
 
     fn end(&mut self, note: Note) -> Note {
         self.is_answered = true;
-        note.ranked(Rank::Request).mark(self.client)
+        note.ranked(Rank::Request).may_end().mark(self.client)
     }
 
     /// Tells that the cluster's answer leaves a connection waiting. Otherwise its reply is told.

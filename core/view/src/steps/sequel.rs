@@ -136,7 +136,7 @@ impl Sequel {
         if last.time == world.now() {
             self.end = None;
             self.awaited = Index::ZERO;
-            if last.note.rank != Rank::Completion {
+            if !last.note.may_end {
                 let running = world.nodes().iter().filter_map(Node::replica);
                 let commits = running.map(|it| it.raft().commit());
                 self.awaited = commits.max().unwrap_or(Index::ZERO);
@@ -188,17 +188,12 @@ impl Sequel {
 
         let is_settled = self.end.as_ref().is_some_and(|it| it.is_settled);
         let note = note.and(match stop {
-            Stop::Calm(until)
-                if is_settled && steps.iter().all(|it| it.note.rank == Rank::Action) =>
-            {
-                let quiet = span(until.since(steps.last()?.time));
-                format!(
-                    "Raft needs only a leader and a majority, so nothing follows within {quiet}."
-                )
+            Stop::Calm(_) if is_settled && steps.iter().all(|it| it.note.rank == Rank::Action) => {
+                "The cluster carries on, because a leader and a majority are enough.".into()
             }
             Stop::Calm(_) if is_settled => String::new(),
             Stop::Calm(until) => format!(
-                "Looking {} ahead shows nothing new.",
+                "Left alone, it stays like this for at least {}.",
                 span(until.since(time))
             ),
             Stop::Bound => format!(

@@ -61,16 +61,16 @@ fn a_write_has_only_its_own_steps_among_other_writes() {
     check(
         &[TRAFFIC, (1_000, SET)],
         &expect![[r#"
-        # You sent SET pet cat
-        c2 sends SET pet cat
-        c2 first gets a session
-        n1 adds SET pet cat as entry 35
-        n2 and n3 accept entry 35 [card]
-        n1 commits entry 35 [card]
-        You get the answer: OK
-        All three caches have the write
-        > A follower applies SET pet cat once it hears of the commit. n1 leads, with a majority. The caches agree.
-    "#]],
+            # You sent SET pet cat
+            c2 sends SET pet cat
+            n2 first opens a session for its connections
+            n1 adds SET pet cat as entry 35
+            n2 and n3 accept entry 35 [card]
+            n1 commits entry 35 [card]
+            You get the answer: OK
+            All three caches have the write
+            > A follower applies SET pet cat once it hears of the commit. n1 leads, with a majority. The caches agree.
+        "#]],
     );
 }
 
@@ -79,14 +79,13 @@ fn a_read_asks_a_majority() {
     check(
         &[(1_000, "'get', client = 1, key = 'pet'")],
         &expect![[r#"
-        # You sent GET pet
-        c1 sends GET pet
-        n1 checks that it still leads [card]
-        n1 reads its cache [card]
-        You get the answer: nil
-        n1 leads, with a majority
-        > The caches agree.
-    "#]],
+            # You sent GET pet
+            c1 sends GET pet
+            n1 checks that it still leads [card]
+            n1 reads its cache [card]
+            You get the answer: nil
+            > GET pet took 14 ms. n1 leads, with a majority. The caches agree.
+        "#]],
     );
 }
 
@@ -126,11 +125,11 @@ fn nothing_follows_a_crash_of_a_follower() {
     check(
         &[TRAFFIC, (1_000, "'crash', node = 3")],
         &expect![[r#"
-        # You crashed n3
-        n3 crashes
-        n1 leads, with a majority
-        > n3 is down until you restart it. The running servers' caches agree. Raft needs only a leader and a majority, so nothing follows within 900 ms.
-    "#]],
+            # You crashed n3
+            n3 crashes
+            n1 leads, with a majority
+            > n3 is down until you restart it. The running servers' caches agree. The cluster carries on, because a leader and a majority are enough.
+        "#]],
     );
 }
 
@@ -146,9 +145,9 @@ fn a_restarted_follower_catches_up_by_the_log() {
             # You restarted n3
             n3 restarts, and reads its disk
             n3 is six entries behind [card]
-            n1 goes back to entry 27 for n3
+            n1 sends n3 entries 27 to 33
             n3 has caught up
-            > It has what it missed, and has applied everything up to entry 32. n1 leads, with a majority. The caches agree.
+            > It has received what it missed, and has applied everything up to entry 32. n1 leads, with a majority. The caches agree.
         "#]],
     );
 }
@@ -171,8 +170,7 @@ fn after_a_snapshot_it_catches_up_by_that() {
             n3 is seven entries behind [card]
             n1 sends n3 its snapshot
             n3 installs the snapshot
-            n1 leads, with a majority
-            > The caches agree.
+            > The snapshot replaces its cache, and its log continues after entry 8. n3 has caught up. n1 leads, with a majority. The caches agree.
         "#]],
     );
 }
@@ -202,12 +200,12 @@ fn without_a_majority_the_last_step_says_what_helps() {
     check(
         &crashes,
         &expect![[r#"
-        # You crashed n1, and crashed n2
-        n1 and n2 crash
-        n3 times out
-        No server leads
-        > Two of three servers are down, so n3 can't win. Restart one. Looking 8 s ahead shows nothing new.
-    "#]],
+            # You crashed n1, and crashed n2
+            n1 and n2 crash
+            n3 times out
+            No server leads
+            > Two of three servers are down, so n3 can't win. Restart one. Left alone, it stays like this for at least 8 s.
+        "#]],
     );
     assert!(sequel(&crashes).needs_rescue);
     assert!(!sequel(&crashes[..1]).needs_rescue);
@@ -223,7 +221,7 @@ fn a_write_is_followed_across_a_crash_and_a_split_vote() {
             n1 adds SET pet cat as entry 4
             n2 and n3 accept entry 4 [card]
             n1 crashes
-            SET pet cat is sent again, to n1
+            n2 sends SET pet cat to n1
             n2 and n3 time out
             n3 starts an election
             n2 starts an election
@@ -233,13 +231,11 @@ fn a_write_is_followed_across_a_crash_and_a_split_vote() {
             n3 starts an election
             n2 votes for n3 [card]
             n3 wins, and leads term 3 [card]
-            SET pet cat is sent again, to n3
             n3 commits entry 4 [card]
             Two of three caches have the write
             n3 skips entry 6
             You get the answer: OK
-            n3 leads, with a majority
-            > n1 is down until you restart it. The running servers' caches agree.
+            > SET pet cat took 429 ms. Entry 4 is on a majority of the disks, so it outlasts a crash of the leader. n3 leads, with a majority. n1 is down until you restart it. The running servers' caches agree.
         "#]],
     );
 }
@@ -261,7 +257,7 @@ fn an_isolated_leader_loses_its_entry() {
             n2 wins, and leads term 2 [card]
             n2 commits its log without SET pet cat [card]
             n1 steps down
-            SET pet cat is sent again, to n2
+            c1 sends SET pet cat again, to n2
             n2 adds SET pet cat as entry 5
             n3 accepts entry 5 [card]
             n2 commits entry 5 [card]
@@ -270,9 +266,9 @@ fn an_isolated_leader_loses_its_entry() {
             n1 times out
             The network is healed
             n1 follows n2
+            n2 sends n1 entries 4 and 5
             n1 removes entry 4 [card]
-            n2 leads, with a majority
-            > The caches agree.
+            > Its entry 4 was from term 1, and the leader's is from term 2. Where two logs differ, the leader's wins. n1 has caught up. n2 leads, with a majority. The caches agree.
         "#]],
     );
 }
@@ -288,17 +284,17 @@ fn a_new_server_catches_up_before_it_votes() {
     check(
         &[(1_000, "'add_server'")],
         &expect![[r#"
-        # You added a server
-        n4 starts with an empty disk
-        n4 is two entries behind [card]
-        New voters must catch up before they may vote
-        n1 goes back to entry 1 for n4
-        n4 has caught up
-        Old and new voters must now agree on every decision
-        The voters are now n1, n2, n3 and n4
-        n1 leads, with a majority
-        > The caches agree.
-    "#]],
+            # You added a server
+            n4 starts with an empty disk
+            n4 is two entries behind [card]
+            The cluster takes in n4
+            n1 sends n4 entries 1 and 2
+            n4 has caught up
+            Old and new voters decide together
+            The voters are now n1, n2, n3 and n4
+            n1 leads, with a majority
+            > The caches agree.
+        "#]],
     );
 }
 
@@ -434,6 +430,7 @@ fn a_recording_has_the_same_kinds_of_steps() {
         n1 wins, and leads term 2 [card]
         n1 commits its first entry [card]
         n2 restarts, and reads its disk
+        n1 sends n2 entries 79 to 122
         n2 has caught up
     "#]]
     .assert_eq(&(titles(&writes) + &titles(&others)));

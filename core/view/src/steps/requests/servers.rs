@@ -37,7 +37,7 @@ impl Request {
         let note = match self.entries.is_empty() {
             true => Note::new(
                 format!("{node} adds {} as entry {index}", self.command),
-                "It stores the entry on its disk, and sends it to the followers. No cache changes \
+                "It begins to store the entry, and sends it to the followers. No cache changes \
                  until a majority has stored it.",
             ),
             false => Note::new(
@@ -85,10 +85,13 @@ impl Request {
                 last,
             }) if is_open => {
                 let index = self.entry_in(moment, node, first.index, last.index)?;
-                let does = format!(
-                    "has the entry before it, so the new one fits. It tells {leader} when its disk \
-                     has stored it."
-                );
+                let then = match moment.replica(*leader) {
+                    None if !moment.world.is_replay() => {
+                        format!("{leader} had sent it before it stopped.")
+                    }
+                    _ => "A follower confirms an entry only once its disk has stored it.".into(),
+                };
+                let does = format!("has the entry before it, so the new one fits. {then}");
                 let note = Note::new(
                     format!("{node} accepts entry {index}"),
                     format!("It {does}"),
@@ -117,8 +120,8 @@ impl Request {
                 ..
             } if !self.is_answered && moment.role(node) == Some(RoleKind::Leader) => {
                 self.entry_in(moment, node, *index, *index)?;
-                let text = "The session shows that this request is applied already. So the cache \
-                            stays as it is, and the first answer is repeated.";
+                let text = "That entry is the same request, sent again. Its number shows that it is \
+                            applied already, so only the first answer is repeated.";
                 Some(Note::new(format!("{node} skips entry {index}"), text).mark_entry(*index))
             }
             _ => None,
@@ -190,8 +193,10 @@ impl Request {
                 let waits = is_own && find(|_| true).is_none();
                 let text = "A newer leader could have newer values. So it asks a majority before \
                             the read is answered. A read needs no entry.";
-                (waits && moment.role(node) == Some(RoleKind::Leader))
-                    .then(|| Note::new(format!("{node} checks that it still leads"), text))
+                (waits && moment.role(node) == Some(RoleKind::Leader)).then(|| {
+                    Note::new(format!("{node} checks that it still leads"), text)
+                        .about(format!("{node} confirms the read of {}", self.sent))
+                })
             }
             SimEventKind::Replica(Event::ReadServed {
                 client,
@@ -209,7 +214,8 @@ impl Request {
                     _ => "The leader has said how much of the log this read needs.",
                 };
                 let note = Note::new(format!("{node} reads its cache"), why).at(lease.or(majority));
-                Some(note.and(format_args!("Its cache has applied entry {index}.")))
+                let note = note.and(format_args!("Its cache has applied entry {index}."));
+                Some(note.ranked(Rank::Request))
             }
             _ => None,
         }
@@ -239,7 +245,7 @@ impl Request {
                 "A follower applies {} once it hears of the commit.",
                 self.command
             );
-            let note = Note::new(title, text).ranked(Rank::Completion);
+            let note = Note::new(title, text).ranked(Rank::Completion).may_end();
             note.mark_all(holders).mark_entry(index)
         })
     }

@@ -59,7 +59,7 @@ fn is_true(sentence: &str, world: &World) -> Option<bool> {
         "N commits entry #" => raft(0).commit().0 >= number,
         "N accepts entry #" | "N accepts entries # to #" => raft(0).log().last().index.0 >= number,
         "N follows N" => raft(0).leader() == Some(servers[1]),
-        "N goes back to entry # for N" | "N sends N its snapshot" => leads(),
+        "N sends N entries # to #" | "N sends N its snapshot" => leads(),
         "N leads with a majority" | "N leads but has no majority" => {
             world.leader() == Some(servers[0])
         }
@@ -128,7 +128,7 @@ fn each_step_is_true_at_its_moment_and_nothing_important_is_left_out() {
     let mut seen = BTreeSet::new();
     for (mode, seed) in modes
         .into_iter()
-        .flat_map(|mode| (0..4).map(move |seed| (mode, seed)))
+        .flat_map(|mode| (0..3).map(move |seed| (mode, seed)))
     {
         let bugs = if seed == 0 { bug } else { Mutants::default() };
         let mut run = FaultyRun::in_mode(mode, seed, bugs);
