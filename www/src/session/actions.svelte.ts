@@ -18,6 +18,7 @@ export interface ActionListener {
   onActed(ids: readonly number[], actions: readonly Action[]): Promise<void>;
   /** Returns the moment to show once an action is taken back, if not the present one. */
   momentWithout(action: ActionView): number | undefined;
+  close(): void;
 }
 
 export class Actions {
@@ -41,7 +42,7 @@ export class Actions {
   async act(...actions: Action[]): Promise<boolean> {
     const first = this.listener?.actionsBefore(actions) ?? [];
     const { isReplay } = this.shown;
-    if (!(await this.carryOut(...first, ...actions))) return false;
+    if (!(await this.#actAll([...first, ...actions]))) return false;
 
     const ids = this.#byHand.map(({ id }) => id).sort((a, b) => a - b);
     if (!isReplay && actions.length > 0)
@@ -49,8 +50,14 @@ export class Actions {
     return true;
   }
 
-  /** Makes one change by hand of several actions, without steps. Stops at the first that fails. */
-  async carryOut(...actions: Action[]): Promise<boolean> {
+  /** Does the same without steps. Those that are open would no longer be true. */
+  carryOut(...actions: Action[]): Promise<boolean> {
+    this.listener?.close();
+    return this.#actAll(actions);
+  }
+
+  /** Makes one change by hand of several actions. Stops at the first one that fails. */
+  async #actAll(actions: readonly Action[]): Promise<boolean> {
     if (this.playback.isHeld()) return false;
     this.feedback.clear();
     for (const action of actions) if (!(await this.#actOnce(action))) return false;

@@ -61,17 +61,12 @@ export class Sequel implements ActionListener {
       void shown.run;
       untrack(() => this.close());
     });
-    // An action was added, taken back or moved, or another branch is shown.
+    // An action was taken back or moved, or another branch is shown.
     $effect(() => {
       void shown.scenario;
       untrack(() => {
         if (this.followed && actions.pending.length === 0) void this.#list(this.followed);
       });
-    });
-    // A recovery takes the place of the steps that have ended before it.
-    $effect(() => {
-      const { view } = page.recovery;
-      if (view && untrack(() => this.isOpen && page.story.isOver)) untrack(() => this.close());
     });
     // The last step describes its own moment, so it goes when the run plays past it.
     $effect(() => {

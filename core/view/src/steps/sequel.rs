@@ -11,7 +11,7 @@ use crate::model::SequelView;
 use flotilla_sim::{Node, World};
 use flotilla_types::{Duration, Index, Instant};
 
-/// After the last action, at most so many moments are read, and so many steps are listed.
+/// After an action, at most so many moments are read. After the last, so many steps are listed.
 const MAX_MOMENTS: u64 = 30_000;
 const MAX_STEPS: usize = 20;
 /// A cluster that doesn't settle is watched for so many reaction times after its last step.
@@ -20,7 +20,7 @@ const PATIENCE: u64 = 10;
 #[derive(Debug)]
 pub(crate) struct Sequel {
     chooser: Chooser,
-    /// How many moments and steps there were at the last of the followed actions.
+    /// How many moments and steps there were at the latest of the followed actions.
     moments_before: u64,
     steps_before: usize,
     /// The entry that all must apply before the cluster counts as settled.
@@ -62,8 +62,8 @@ impl Sequel {
     /// `chooser` stands before the first of its followed actions.
     pub fn new(chooser: Chooser) -> Sequel {
         Sequel {
+            moments_before: chooser.world().steps(),
             chooser,
-            moments_before: 0,
             steps_before: 0,
             awaited: Index::ZERO,
             end: None,
@@ -111,8 +111,10 @@ impl Sequel {
         }
         let moments = chooser.world().steps();
         let steps = chooser.steps.all().len();
-        if awaits_action {
+        if chooser.world().actions_done() > done && chooser.followed.actions.contains(&(done + 1)) {
             self.moments_before = moments;
+        }
+        if awaits_action {
             self.steps_before = steps;
         }
         self.update_end();
