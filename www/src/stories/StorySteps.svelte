@@ -54,7 +54,7 @@ function done(): void {
       {#if hasEnded && sequel.resting}
         {@const id = sequel.resting}
         <p class="soft">
-          c{id} has stopped, so that you see only your own writes.
+          c{id} rests, so you see only your own writes.
           <button class="link" onclick={() => sequel.wake(id)}>Let c{id} write again</button>
         </p>
       {/if}
@@ -82,7 +82,9 @@ function done(): void {
       <span class="row">
         <!-- One click too many on Next must not change the run. -->
         {#if hasEnded && sequel.isIdle && !session.shown.exercise}
-          <button class="solid" onclick={() => sequel.sendWrite()}>Send a write</button>
+          <button class={sequel.needsRescue ? 'quiet' : 'solid'} onclick={() => sequel.sendWrite()}>
+            Send a write
+          </button>
         {/if}
         <button class="quiet" onclick={() => sequel.playOn()}>Play on</button>
         {#if !hasEnded}
@@ -110,6 +112,9 @@ function done(): void {
 </Steps>
 
 <style>
+a {
+  color: inherit;
+}
 .row {
   flex: none;
 }

@@ -4,6 +4,7 @@
 use super::note::Note;
 use crate::explain::{list, number, sentence};
 use crate::reach::{NoWinner, are_linked, working};
+use crate::screen::stored_last;
 use crate::stage::caches::newest;
 use flotilla_raft::{Membership, Standing};
 use flotilla_replica::Replica;
@@ -46,13 +47,14 @@ fn has_majority(world: &World, leader: &Replica) -> bool {
         && leader.raft().membership().quorum().is_quorum(counts)
 }
 
-/// Whether a leader has a majority, and all that it reaches follow it and have applied `entry`.
+/// Whether a leader has a majority, and all that it reaches follow it and have `entry` in
+/// their caches and on their disks.
 pub(super) fn is_settled(world: &World, entry: Index) -> bool {
     leader(world).is_some_and(|leader| {
         let follows = |it: &Replica| {
             it.raft().leader() == Some(leader.id())
                 && it.applied().term == leader.term()
-                && it.applied().index >= entry
+                && it.applied().index.min(stored_last(it.raft())) >= entry
         };
         has_majority(world, leader) && served(world, leader).all(follows)
     })

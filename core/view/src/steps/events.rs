@@ -12,8 +12,8 @@ use crate::causes::Reason;
 use crate::explain::membership::on_hold;
 use crate::explain::{count, list, span, weight};
 use crate::model::Weight;
-use flotilla_raft::Membership;
 use flotilla_raft::internal::Event;
+use flotilla_raft::{ClockJump, Membership};
 use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::Place;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
@@ -40,6 +40,14 @@ fn note(moment: &Moment, node: NodeId, event: &SimEvent) -> Option<Note> {
         SimEventKind::AlertRaised { .. }
         | SimEventKind::AlertCleared { .. }
         | SimEventKind::Replica(ReplicaEvent::ParametersChanged { .. }) => None,
+        SimEventKind::Replica(ReplicaEvent::MakesWay { waited, .. }) => Some(Note::new(
+            format!("{node} gives up leading"),
+            format!(
+                "It has got nothing done for {}, while other servers still work. One of those can \
+                 lead better.",
+                span(*waited)
+            ),
+        )),
         SimEventKind::Sent { message, .. } => logs::missed_entries(moment, node, *message),
         SimEventKind::Replica(ReplicaEvent::Raft(raft)) => match raft {
             Event::MembershipCommitted {
@@ -47,7 +55,10 @@ fn note(moment: &Moment, node: NodeId, event: &SimEvent) -> Option<Note> {
                 membership,
                 leads: true,
             } => members(*index, membership),
-            Event::TimersContinued { skipped, .. } => Some(late(node, *skipped)),
+            Event::ClockJumped {
+                jump: ClockJump::Forward { late: skipped },
+            }
+            | Event::TimersContinued { skipped, .. } => Some(late(node, *skipped)),
             _ => elections::election(moment, node, raft, event)
                 .or_else(|| elections::role(moment, node, raft))
                 .or_else(|| logs::repair(moment, node, raft))
@@ -78,7 +89,7 @@ pub(super) fn known_cause(moment: &Moment) -> Option<String> {
 fn late(node: NodeId, by: Duration) -> Note {
     let text = format!(
         "By its clock, {} have passed in which it did nothing. It blames no other server for that \
-         silence, so its timers go on from where they were.",
+         silence, so it postpones its timers.",
         span(by)
     );
     Note::new(format!("{node} notices that it has missed time"), text).ranked(Rank::Minor)

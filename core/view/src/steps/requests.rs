@@ -10,6 +10,7 @@ use super::note::{Note, Rank};
 use crate::explain::cache::{told, told_reply};
 use crate::explain::{explain, span};
 use crate::key::{Key, requests};
+use crate::model::Tone;
 use crate::reach::are_linked;
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Command, Sequence, SessionId};
@@ -210,7 +211,9 @@ impl Request {
                     Some(leader) if leader == server => format!("{connected}, which leads."),
                     Some(leader) => {
                         let state = self.state_of(moment, leader);
-                        format!("{connected}, a follower. That turns to {leader}, which {state}.")
+                        format!(
+                            "{connected}, a follower. So {server} has to ask {leader}, which {state}."
+                        )
                     }
                     None => format!("{connected}, which knows no leader. So the command waits."),
                 }
@@ -239,7 +242,7 @@ impl Request {
             }
             SimEventKind::Client(ClientEvent::SessionOpened(_)) if has_begun => Note::new(
                 match self.server(moment) {
-                    Some(server) => format!("{server} first opens a session for its connections"),
+                    Some(server) => format!("{server} first gets a session for {client}"),
                     None => format!("{client} first gets a session"),
                 },
                 "A session numbers a client's writes, so that none is applied twice. Opening it \
@@ -256,7 +259,7 @@ impl Request {
                     (_, OperationResult::GivenUp { .. } | OperationResult::Refused(_)) => {
                         self.end(Note::of(&explain(event)))
                     }
-                    (_, result) => self.answer(moment, &told(result).0),
+                    (_, result) => self.answer(moment, &told(result)),
                 }
             }
             _ => return None,
@@ -330,7 +333,10 @@ impl Request {
                 "It has no answer yet, and turns to the last leader that it knows.".into()
             }
             RetryReason::TimedOut => format!("No answer came in time{because}."),
-            RetryReason::NoLeader => "The last attempt found no leader.".into(),
+            RetryReason::NoLeader => "It tries each server in turn, to find a leader.".into(),
+            RetryReason::Unknown => {
+                "The leader that had it has stepped down without a result.".into()
+            }
             _ => Note::of(&explain(event)).text,
         };
         let note = match server {
@@ -349,7 +355,7 @@ impl Request {
             return None;
         }
         match traffic {
-            Traffic::Reply(reply) => Some(self.answer(moment, &told_reply(reply).0)),
+            Traffic::Reply(reply) => Some(self.answer(moment, &told_reply(reply))),
             Traffic::Closed(_) => Some(self.end(Note::new(
                 format!("{} loses its connection, and gets no answer", self.client),
                 format!("It can't know whether {} has run.", self.command),
@@ -358,25 +364,29 @@ impl Request {
         }
     }
 
-    fn answer(&mut self, moment: &Moment, reply: &str) -> Note {
+    fn answer(&mut self, moment: &Moment, (reply, tone): &(String, Tone)) -> Note {
         let gets = match self.is_own {
             true => "You get".into(),
             false => format!("{} gets", self.client),
         };
         let took = span(moment.step.time.since(self.sent));
         let short = match reply.split_once(' ') {
-            Some((code, _)) if quoted(reply) != reply => quoted(code),
+            Some((code, _)) if quoted(reply) != *reply => quoted(code),
             _ => quoted(reply),
         };
         let note = Note::new(
             format!("{gets} the answer: {short}"),
             format!("{} took {took}.", self.command),
         );
+        let note = match short == *reply {
+            true => note,
+            false => note.and(format_args!("The whole answer is “{reply}”.")),
+        };
         self.end(match self.committed {
-            Some(index) => note.mark_entry(index).and(format_args!(
+            Some(index) if *tone == Tone::Plain => note.mark_entry(index).and(format_args!(
                 "Entry {index} is on a majority of the disks, so it outlasts a crash of the leader."
             )),
-            None if short != reply => note.and(format_args!("The whole answer is “{reply}”.")),
+            Some(index) => note.mark_entry(index),
             None => note,
         })
     }

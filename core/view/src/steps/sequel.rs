@@ -23,7 +23,7 @@ pub(crate) struct Sequel {
     /// How many moments and steps there were at the latest of the followed actions.
     moments_before: u64,
     steps_before: usize,
-    /// The entry that all must apply before the cluster counts as settled.
+    /// The entry that all must have before the cluster counts as settled.
     awaited: Index,
     /// How it has ended, unless another step comes.
     end: Option<End>,
@@ -137,11 +137,10 @@ impl Sequel {
         let world = replay.world();
         if last.time == world.now() {
             self.end = None;
-            self.awaited = Index::ZERO;
+            let running = world.nodes().iter().filter_map(Node::replica);
+            let commits = running.map(|it| it.raft().commit());
+            self.awaited = commits.max().unwrap_or(Index::ZERO);
             if !last.note.may_end {
-                let running = world.nodes().iter().filter_map(Node::replica);
-                let commits = running.map(|it| it.raft().commit());
-                self.awaited = commits.max().unwrap_or(Index::ZERO);
                 return;
             }
         }
@@ -195,7 +194,7 @@ impl Sequel {
             }
             Stop::Calm(_) if is_settled => String::new(),
             Stop::Calm(until) => format!(
-                "Left alone, it stays like this for at least {}.",
+                "The steps have looked {} ahead, and nothing changes.",
                 span(until.since(time))
             ),
             Stop::Bound => format!(

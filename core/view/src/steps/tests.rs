@@ -63,12 +63,12 @@ fn a_write_has_only_its_own_steps_among_other_writes() {
         &expect![[r#"
             # You sent SET pet cat
             c2 sends SET pet cat
-            n2 first opens a session for its connections
+            n2 first gets a session for c2
             n1 adds SET pet cat as entry 35
             n2 and n3 accept entry 35 [card]
             n1 commits entry 35 [card]
             You get the answer: OK
-            All three caches have the write
+            All three caches have applied entry 35
             > A follower applies SET pet cat once it hears of the commit. n1 leads, with a majority. The caches agree.
         "#]],
     );
@@ -147,7 +147,8 @@ fn a_restarted_follower_catches_up_by_the_log() {
             n3 is six entries behind [card]
             n1 sends n3 entries 27 to 33
             n3 has caught up
-            > It has received what it missed, and has applied everything up to entry 32. n1 leads, with a majority. The caches agree.
+            n1 leads, with a majority
+            > The caches agree.
         "#]],
     );
 }
@@ -170,7 +171,8 @@ fn after_a_snapshot_it_catches_up_by_that() {
             n3 is seven entries behind [card]
             n1 sends n3 its snapshot
             n3 installs the snapshot
-            > The snapshot replaces its cache, and its log continues after entry 8. n3 has caught up. n1 leads, with a majority. The caches agree.
+            n1 leads, with a majority
+            > The caches agree.
         "#]],
     );
 }
@@ -204,7 +206,7 @@ fn without_a_majority_the_last_step_says_what_helps() {
             n1 and n2 crash
             n3 times out
             No server leads
-            > Two of three servers are down, so n3 can't win. Restart one. Left alone, it stays like this for at least 8 s.
+            > Two of three servers are down, so n3 can't win. Restart one. The steps have looked 8 s ahead, and nothing changes.
         "#]],
     );
     assert!(sequel(&crashes).needs_rescue);
@@ -232,10 +234,11 @@ fn a_write_is_followed_across_a_crash_and_a_split_vote() {
             n2 votes for n3 [card]
             n3 wins, and leads term 3 [card]
             n3 commits entry 4 [card]
-            Two of three caches have the write
+            Two of three caches have applied entry 4
             n3 skips entry 6
             You get the answer: OK
-            > SET pet cat took 429 ms. Entry 4 is on a majority of the disks, so it outlasts a crash of the leader. n3 leads, with a majority. n1 is down until you restart it. The running servers' caches agree.
+            n3 leads, with a majority
+            > n1 is down until you restart it. The running servers' caches agree.
         "#]],
     );
 }
@@ -262,13 +265,14 @@ fn an_isolated_leader_loses_its_entry() {
             n3 accepts entry 5 [card]
             n2 commits entry 5 [card]
             You get the answer: OK
-            Two of three caches have the write
+            Two of three caches have applied entry 5
             n1 times out
             The network is healed
             n1 follows n2
             n2 sends n1 entries 4 and 5
             n1 removes entry 4 [card]
-            > Its entry 4 was from term 1, and the leader's is from term 2. Where two logs differ, the leader's wins. n1 has caught up. n2 leads, with a majority. The caches agree.
+            n2 leads, with a majority
+            > The caches agree.
         "#]],
     );
 }
@@ -303,17 +307,17 @@ fn a_hanging_disk_is_watched_until_its_leader_makes_way() {
     check(
         &[TRAFFIC, (1_000, "'hang_disk', node = 1")],
         &expect![[r#"
-        # n1's disk hung
-        n1's disk hangs
-        n1 makes way
-        n3 starts an election
-        n1 steps down [card]
-        n2 votes for n3 [card]
-        n3 wins, and leads term 2 [card]
-        n3 commits its first entry [card]
-        n3 leads, with a majority
-        > n1 can store nothing until you resume the disk. The caches agree.
-    "#]],
+            # n1's disk hung
+            n1's disk hangs
+            n1 gives up leading
+            n3 starts an election
+            n1 steps down [card]
+            n2 votes for n3 [card]
+            n3 wins, and leads term 2 [card]
+            n3 commits its first entry [card]
+            n3 leads, with a majority
+            > n1 can store nothing until you resume the disk. The caches agree.
+        "#]],
     );
 }
 
@@ -324,7 +328,7 @@ fn a_clock_that_jumps_is_noticed() {
         &expect![[r#"
             # n2's clock changed
             n2's clock is set forward by 1 s
-            n2 postpones its timers
+            n2 notices that it has missed time
             n1 leads, with a majority
             > The caches agree.
         "#]],
@@ -388,7 +392,7 @@ fn the_buttons_meet_the_same_steps_both_ways_and_follow_writes_in_between() {
         n3 accepts entry 5 [card]
         n2 commits entry 5 [card]
         c2 gets the answer: OK
-        Two of three caches have the write
+        Two of three caches have applied entry 5
     "#]]
     .assert_eq(&titles(&forward[skipping.len()..]));
 
@@ -417,7 +421,7 @@ fn a_recording_has_the_same_kinds_of_steps() {
         n1 and n3 accept entry 5 [card]
         n2 commits entry 5 [card]
         c1 gets the answer: 1
-        All three caches have the write
+        All three caches have applied entry 5
         c3 sends RPUSH mail job:2
         n2 adds RPUSH mail job:2 as entry 7
         n1 and n3 accept entry 7 [card]

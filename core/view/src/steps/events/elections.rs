@@ -9,6 +9,7 @@ use flotilla_raft::{
     CampaignReason, CommitReason, FollowReason, Role, StickinessReason, VoteRefusal,
 };
 use flotilla_replica::RoleKind;
+use flotilla_sim::Node;
 use flotilla_sim::internal::SimEvent;
 use flotilla_types::{Index, NodeId, Term};
 use std::collections::BTreeSet;
@@ -49,8 +50,8 @@ pub(super) fn election(
         }
         Event::BecameLeader { term, votes, .. } => {
             let text = format!(
-                "The votes of {} have reached it, which is a majority. It adds an empty entry, \
-                 because it may commit older entries only with one of its own term.",
+                "The votes of {} have reached it, which is a majority. It begins its term with an \
+                 entry that has no command.",
                 in_order(votes)
             );
             Note::new(format!("{node} wins, and leads term {term}"), text).ranked(Rank::Major)
@@ -108,8 +109,19 @@ fn candidate(moment: &Moment, node: NodeId, term: Term, why: &CampaignReason) ->
             return timeout(moment, node, why, does);
         }
     };
-    let title = format!("{node} starts an election");
-    Note::new(title, format!("{cause}. So it {does}"))
+    let note = Note::new(
+        format!("{node} starts an election"),
+        format!("{cause}. So it {does}"),
+    );
+
+    let mut running = moment.world.nodes().iter().filter_map(Node::replica);
+    let rival = running.find(|it| {
+        it.id() != node && it.term() == term && matches!(it.raft().role(), Role::Candidate(_))
+    });
+    match rival {
+        Some(rival) => note.and(format_args!("It competes with {}.", rival.id())),
+        None => note,
+    }
 }
 
 /// Tells a refused vote. Several share a step, which has the reason of the last one.
@@ -145,7 +157,7 @@ fn first_commit(moment: &Moment, node: NodeId, from: Index, to: Index) -> Option
     (from < first && first <= to).then(|| {
         let earlier = match first {
             Index(1) => "",
-            _ => " That also commits every entry before it.",
+            _ => " That commits every entry before it too, so it now knows that those are safe.",
         };
         let text = format!("A majority has stored entry {first}, the first of its term.{earlier}");
         Note::new(format!("{node} commits its first entry"), text).mark_entry(first)

@@ -85,7 +85,7 @@ fn rejection(node: NodeId, leader: NodeId, why: &AppendRefusal) -> Note {
             let lacks = count(previous.index.since(*last), "entry", "entries");
             let gap = "A log may have no gap.";
             let text = format!(
-                "{leader} sends what follows entry {}, but {node}'s log {}. {gap} So {node} rejects \
+                "{leader}'s message expects entry {}, but {node}'s log {}. {gap} So {node} rejects \
                  the message, and says where its log ends.",
                 previous.index,
                 ends_at(*last)
@@ -136,7 +136,7 @@ pub(super) fn snapshot(node: NodeId, raft: &Event) -> Option<Note> {
             ..
         } => Note::new(
             format!("{node} drops old entries"),
-            format!("Its snapshot is stored, and stands for all entries before entry {first}."),
+            format!("Its snapshot is stored, and takes their place. The log goes on at {first}."),
         )
         .plural(
             node,

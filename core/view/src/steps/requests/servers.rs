@@ -46,6 +46,21 @@ impl Request {
                  from being applied twice.",
             ),
         };
+        let mut others = moment.replica(node)?.raft().membership().members();
+        others.retain(|it| {
+            moment
+                .world
+                .network()
+                .is_cut(Address::Node(node), Address::Node(*it))
+        });
+        let note = match others.is_empty() {
+            true => note,
+            false => note.and(format_args!(
+                "But its messages don't reach {}.",
+                list(others)
+            )),
+        };
+
         let is_repeated = self.entries.iter().any(|it| it.term == entry.term);
         self.entries.push(entry);
         let rank = if is_repeated {
@@ -238,7 +253,7 @@ impl Request {
         let holders = Vec::from_iter(members.iter().filter(has_it));
         (holders.len() > 1).then(|| {
             let title = format!(
-                "{} caches have the write",
+                "{} caches have applied entry {index}",
                 share(holders.len(), members.len())
             );
             let text = format!(
