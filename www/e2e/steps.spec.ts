@@ -52,7 +52,7 @@ test.describe('a first visit', () => {
   // Without motion, the first screen waits at the same moment in every test.
   test.use({ ...FIRST_VISIT, reducedMotion: 'reduce' });
 
-  test('Send a write shows its steps, while the built-in client rests', async ({ page }) => {
+  test('Send a write shows its steps, while the built-in client rests @main', async ({ page }) => {
     await open(page);
     await press(page, 'Send a write');
     await expect(heading(page)).toHaveText('You sent SET pet cat');

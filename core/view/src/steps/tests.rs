@@ -5,7 +5,7 @@ use crate::session::{Session, StepQuery};
 use expect_test::{Expect, expect};
 use flotilla_sim::Recording;
 use flotilla_types::Instant;
-const HEADER: &str = "flotilla = 5";
+use flotilla_types::internal::HEADER;
 
 const SET: &str = "'send', client = 2, lines = ['SET pet cat']";
 const TRAFFIC: (u64, &str) = (500, "'write', client = 1, keys = 60, prefix = 'k'");
