@@ -273,7 +273,7 @@ mod tests {
     use crate::security::certificates;
     use std::net::TcpListener;
 
-    /// As for a paused server, the system accepts the connection, and nobody answers the handshake.
+    /// As for a paused server, the system accepts the connection, and the handshake gets no answer.
     #[test]
     fn a_server_that_does_not_answer_a_connection_is_named() -> Result<()> {
         let dir = tempfile::tempdir()?;

@@ -24,7 +24,7 @@ pub(super) struct Chosen {
 
 #[derive(Debug, Default)]
 pub(super) struct StepList {
-    /// In the order of their times.
+    /// The steps, in the order of their times.
     steps: Vec<Chosen>,
     told: Vec<Told>,
 }

@@ -37,7 +37,7 @@ use requests::Request;
 /// A card needs the state before its decision. That is replayed from a copy of at most this age,
 /// in moments.
 const COPY_EVERY: u64 = 32;
-/// Of more open requests, the oldest is no longer followed.
+/// At most so many open requests are followed. The oldest gives way.
 const MAX_REQUESTS: usize = 8;
 
 /// The time in which a cluster reacts to a fault. A leader takes up to two election timeouts to
