@@ -111,7 +111,7 @@ pub(crate) static STAGES: [Stage; 14] = [
         name: "wasm-long",
         about: "random runs in WebAssembly",
         needs: &[&NODE],
-        run: |sh, _| optimized_wasm(sh, &["--node", "tests", "--locked", "--", LONG_WASM_TEST]),
+        run: |sh, _| optimized_wasm(sh, &["--node", "tests"], &["--", LONG_WASM_TEST]),
     },
     Stage {
         name: "wasm-browser",
@@ -119,7 +119,7 @@ pub(crate) static STAGES: [Stage; 14] = [
         needs: &[&CHROMIUM],
         run: |sh, _| {
             let driver = format!("--chromedriver={}", system::chromedriver()?.display());
-            optimized_wasm(sh, &["--headless", "--chrome", &driver, "web", "--locked"])
+            optimized_wasm(sh, &["--headless", "--chrome", &driver, "web"], &[])
         },
     },
     Stage {
@@ -328,11 +328,16 @@ fn wasm_node(sh: &Shell) -> Result<()> {
 
 /// Runs `wasm-pack test` in the profile `dev`, which optimizes the core. Otherwise random runs take
 /// minutes, and a test can exceed the 30 s that ChromeDriver waits for a page.
-fn optimized_wasm(sh: &Shell, args: &[&str]) -> Result<()> {
+fn optimized_wasm(sh: &Shell, args: &[&str], filter: &[&str]) -> Result<()> {
     // In the usual folder, Cargo would wait for the native build, which has the same profile.
     let target = sh.current_dir().join("target/wasm-tests");
     let test = install::wasm_pack(sh)?.env("CARGO_TARGET_DIR", target);
-    Ok(test.args(args).run()?)
+
+    // Optimizing these would take longer than the tests spend in them.
+    let unoptimized = ["view", "trace", "tests"]
+        .map(|name| format!("--config=profile.dev.package.flotilla-{name}.opt-level=0"));
+    let test = test.args(args).arg("--locked").args(unoptimized);
+    Ok(test.args(filter).run()?)
 }
 
 fn page_check(sh: &Shell, plan: &Plan) -> Result<()> {
