@@ -82,7 +82,7 @@ test('a first visitor can read while the core loads, and act when it runs', asyn
   await expect(crash).toBeDisabled();
   (await held).finish();
   await crash.click();
-  await expect(page.getByRole('region', { name: 'Lesson' })).toBeVisible();
+  await expect(page.getByRole('region', { name: 'Steps after the action' })).toBeVisible();
 });
 
 test('a story that is chosen while the core loads opens when it is there', async ({

@@ -264,6 +264,9 @@ test.describe('on a phone, at the first visit', () => {
     await open(page);
     await page.locator('[data-client="1"]').tap();
     await panel(page).getByRole('button', { name: 'INCR visits' }).tap();
+    // A first action opens its steps.
+    await panel(page).getByRole('button', { name: 'Play on' }).tap();
+    await page.locator('[data-client="1"]').tap();
     await expect(replies(page)).toHaveText([/^\(integer\) \d+$/]);
     await settled(page);
     await useRealSpeed(page);

@@ -257,14 +257,14 @@ export const COMMANDS: readonly Command[] = [
     id: 'step-back',
     name: 'One step back',
     icon: ChevronLeft,
-    key: ',',
+    key: '<',
     run: ({ steps }) => steps.move(false),
   },
   {
     id: 'step-forward',
     name: 'One step forward',
     icon: ChevronRight,
-    key: '.',
+    key: '>',
     run: ({ steps }) => steps.move(true),
   },
   {
