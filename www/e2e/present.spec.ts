@@ -35,12 +35,13 @@ test('Present enlarges the run, hides the controls, and turns from step to step'
   await expect(page.locator('[data-log]').last()).toBeInViewport({ ratio: 0.99 });
 
   await page.keyboard.press('PageDown');
-  await expect(present(page)).toContainText('asks for pre-votes');
   const election = await time(page);
+  await expect(present(page)).toContainText('asks for pre-votes');
   // A quick second press is not lost.
   await page.keyboard.press('PageDown');
   await page.keyboard.press('PageDown');
-  await expect(present(page)).toContainText('votes for');
+  expect(await time(page)).toBeGreaterThan(election);
+  await expect(present(page)).toHaveText('n1 and n3 vote for n2.');
   await page.keyboard.press('PageUp');
   await page.keyboard.press('PageUp');
   await expect.poll(() => time(page)).toBe(election);
