@@ -1,4 +1,5 @@
-//! Builds the page into the program. It takes the first of these, and without any the program has no page:
+//! Builds the page into the program. It takes the first of these, and without any the program has
+//! no page:
 //!
 //! 1. the folder that `FLOTILLA_PAGE` names, as for a release
 //! 2. the folder `page`, which only a package has
@@ -114,7 +115,8 @@ fn build(copy: &Path) -> Result<PathBuf> {
     xtask
         .args(["xtask", "build", "--if-changed"])
         .current_dir(copy);
-    // Microsoft's linker opens no path of more than 259 characters, and those below `OUT_DIR` would be longer.
+    // Microsoft's linker opens no path of more than 259 characters, and those below `OUT_DIR` would
+    // be longer.
     let target = tempfile::TempDir::with_prefix("flotilla-")?;
     xtask.env("CARGO_TARGET_DIR", target.path());
     if env::var_os("XTASK_TOOLS").is_none() {

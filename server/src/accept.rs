@@ -24,7 +24,8 @@ const OWN_FILES: u64 = 48;
 /// Connections beyond `maxclients`, for `flotilla status`.
 pub const SPARE_CLIENTS: usize = 4;
 
-/// How many connections one server accepts from each other one, also those that are about to be replaced.
+/// How many connections one server accepts from each other one, also those that are about to be
+/// replaced.
 pub const PER_SERVER: usize = 8;
 
 /// How many it opens to each.
@@ -48,7 +49,8 @@ pub async fn next(listener: &TcpListener, who: &str) -> (TcpStream, SocketAddr) 
     }
 }
 
-/// The connections that wait now. It asks the system, because the runtime may not have heard of them yet.
+/// The connections that wait now. It asks the system, because the runtime may not have heard of
+/// them yet.
 pub fn backlog(listener: &TcpListener) -> impl Iterator<Item = (TcpStream, SocketAddr)> {
     let accept = move |_| {
         let (socket, address) = SockRef::from(listener).accept()?;

@@ -1,7 +1,8 @@
 //! Redis clients. Start with `connection.rs`.
 //!
-//! `connection.rs` reads and writes a socket. The core's `Connections` has all rules between commands and replies, and
-//! leaves the commands about this server to `session.rs`, `config.rs`, `registry.rs` and `slowlog.rs`.
+//! `connection.rs` reads and writes a socket. The core's `Connections` has all rules between
+//! commands and replies, and leaves the commands about this server to `session.rs`, `config.rs`,
+//! `registry.rs` and `slowlog.rs`.
 
 pub(crate) mod announce;
 pub(crate) mod budget;

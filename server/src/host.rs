@@ -183,7 +183,8 @@ impl Host {
             }
             self.threads.repeater.turn();
             if is_due {
-                // A heartbeat that came during the last step must count before the election timer does.
+                // A heartbeat that came during the last step must count before the election timer
+                // does.
                 events.urgent().for_each(|event| self.on_event(event));
                 self.inputs.push(Input::Deadline);
             }

@@ -62,7 +62,8 @@ pub fn random() -> u64 {
 fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
-        // Tasks run in the order in which they are woken. The loop must not wait behind a thousand clients.
+        // Tasks run in the order in which they are woken. The loop must not wait behind a thousand
+        // clients.
         .max_io_events_per_tick(32)
         .build()
 }

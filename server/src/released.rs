@@ -1,4 +1,5 @@
-//! What only callers of released versions need: their views of [`ServerSettings`], and the functions that take them.
+//! What only callers of released versions need: their views of [`ServerSettings`], and the
+//! functions that take them.
 
 pub(crate) mod record;
 
@@ -14,7 +15,8 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use tokio::sync::watch;
 
-/// Declares [`Settings`] with these fields of [`ServerSettings`], and the conversions between the two.
+/// Declares [`Settings`] with these fields of [`ServerSettings`], and the conversions between the
+/// two.
 macro_rules! released_settings {
     ($($(#[$doc:meta])* pub $field:ident: $type:ty,)*) => {
         /// What a server needs to start.
@@ -42,7 +44,8 @@ released_settings! {
     pub dir: PathBuf,
     /// For Redis clients.
     pub listen: SocketAddr,
-    /// Where each server listens for the others, n1 first. Of a server in `names`, only the port counts.
+    /// Where each server listens for the others, n1 first. Of a server in `names`, only the port
+    /// counts.
     pub servers: Vec<SocketAddr>,
     pub reads: Consistency,
     /// How long a request waits, for example during an election.

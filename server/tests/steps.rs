@@ -1,5 +1,5 @@
-//! No step of a server takes long, however many keys there are: not while keys arrive, and not while a
-//! snapshot is written, sent to an empty server and installed there.
+//! No step of a server takes long, however many keys there are: not while keys arrive, and not
+//! while a snapshot is written, sent to an empty server and installed there.
 //!
 //! What counts is the memory that a step allocates. It is the same on every machine, and everything
 //! that takes long here builds something: entries, pieces of a snapshot, parts of the store.

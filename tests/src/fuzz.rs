@@ -1,5 +1,6 @@
-//! The fuzz targets: every reader of bytes from elsewhere. Each function accepts any bytes and panics if
-//! a property fails. `fuzz/` calls them with a fuzzer's bytes, `tests/all/corpus.rs` with `fuzz/corpus/`.
+//! The fuzz targets: every reader of bytes from elsewhere. Each function accepts any bytes and
+//! panics if a property fails. `fuzz/` calls them with a fuzzer's bytes, `tests/all/corpus.rs` with
+//! `fuzz/corpus/`.
 
 // It uses the libraries as programs do, through their released names.
 #![allow(deprecated)]
@@ -184,8 +185,8 @@ pub fn logs(bytes: &[u8]) {
     }
 }
 
-/// On any disk, recovery either refuses to start or ends in a log without gaps. It removes nothing, and
-/// the next recovery finds the same state.
+/// On any disk, recovery either refuses to start or ends in a log without gaps. It removes nothing,
+/// and the next recovery finds the same state.
 pub fn recovery(bytes: &[u8]) {
     let mut disk = Image::described(bytes);
     let surveyed = survey(&disk).expect("this disk can be read");
@@ -230,8 +231,8 @@ pub fn recovery(bytes: &[u8]) {
     );
 }
 
-/// The identity that a host would restart this server with: a new incarnation. `None` if the numbers
-/// are used up.
+/// The identity that a host would restart this server with: a new incarnation. `None` if the
+/// numbers are used up.
 fn next_identity(survey: &Survey) -> Option<Identity> {
     let headers = survey
         .segments

@@ -1,5 +1,6 @@
-//! The core in WebAssembly, with the assertions and overflow checks that the published build lacks: `usize` has
-//! only 32 bits here. `www/e2e/fingerprints.spec.ts` runs every scenario in the published build.
+//! The core in WebAssembly, with the assertions and overflow checks that the published build lacks:
+//! `usize` has only 32 bits here. `www/e2e/fingerprints.spec.ts` runs every scenario in the
+//! published build.
 
 #![cfg(target_arch = "wasm32")]
 

@@ -30,7 +30,8 @@ pub struct Cli {
 pub enum Command {
     /// Try random runs until a check fails, then shrink that run
     ///
-    /// Exit code 0: all passed. 1: a failure was found, or required coverage is missing. 2: wrong command line.
+    /// Exit code 0: all passed. 1: a failure was found, or required coverage is missing. 2: wrong
+    /// command line.
     Sweep(SweepArgs),
     /// Try random runs with each known bug until a check catches it
     ///
@@ -38,40 +39,42 @@ pub enum Command {
     Mutants(MutantsArgs),
     /// Run one cluster for days of simulated time, in constant memory
     ///
-    /// Exit code 0: all checks passed, and the cluster became idle. 1: a failure. 2: wrong command line.
+    /// Exit code 0: all checks passed, and the cluster became idle. 1: a failure. 2: wrong command
+    /// line.
     Long(LongArgs),
     /// Run one scenario file and print what happens
     ///
-    /// Exit code 0: all expectations are met, and no other check failed. 1: a failure. 2: the file can't
-    /// be read.
+    /// Exit code 0: all expectations are met, and no other check failed. 1: a failure. 2: the file
+    /// can't be read.
     Run(RunArgs),
     /// Print the incidents of a recording or a scenario, the worst first
     ///
     /// Exit code 0: it was printed. 2: the file can't be read.
     Summary(SummaryArgs),
-    /// Run a scenario or the incident of a recording in two variants, 20 seeds each, and print what differs
+    /// Run a scenario or the incident of a recording in two variants, 20 seeds each, and print what
+    /// differs
     ///
     /// Exit code 0: it was printed. 2: the file can't be read, or a setting is wrong.
     Compare(CompareArgs),
     /// Print what a server's data directory contains, without changing it
     ///
-    /// Exit code 0: the data is sound. 1: it is damaged, or can't be trusted. 2: it can't be read, or is
-    /// no data directory.
+    /// Exit code 0: the data is sound. 1: it is damaged, or can't be trusted. 2: it can't be read,
+    /// or is no data directory.
     Inspect(InspectArgs),
     /// Say whether a history of any key-value store is linearizable
     ///
-    /// Exit code 0: it is. 1: some answers contradict each other. 2: the file can't be read, its meaning is
-    /// in doubt, or the search takes too long.
+    /// Exit code 0: it is. 1: some answers contradict each other. 2: the file can't be read, its
+    /// meaning is in doubt, or the search takes too long.
     CheckHistory(CheckHistoryArgs),
     /// Say whether Raft can produce some logs, who can win, and which entries are safe
     ///
-    /// Exit code 0: the answers were printed, also for impossible logs. 2: the file can't be read, or its
-    /// meaning is in doubt.
+    /// Exit code 0: the answers were printed, also for impossible logs. 2: the file can't be read,
+    /// or its meaning is in doubt.
     Logs(LogsArgs),
     /// Replay the students' answers against your copy of an exercise, and print their points
     ///
-    /// Exit code 0: every answer was graded, right or wrong. 1: some could not be graded. 2: the exercise
-    /// or the folder can't be read.
+    /// Exit code 0: every answer was graded, right or wrong. 1: some could not be graded. 2: the
+    /// exercise or the folder can't be read.
     Grade(GradeArgs),
     /// Run your own Raft, in any language, as a cluster with faults, and shrink its first failure
     ///
@@ -134,10 +137,12 @@ pub struct SweepArgs {
     /// Only this kind of faults; repeat for several
     #[arg(long, value_name = "MODE", value_parser = mode())]
     pub mode: Vec<RunMode>,
-    /// The highest level of the clusters of --seeds. Without it, two of three seeds have the newest, and the others an older one
+    /// The highest level of the clusters of --seeds. Without it, two of three seeds have the
+    /// newest, and the others an older one
     #[arg(long, value_parser = crate::pool::read_level)]
     pub level: Option<Level>,
-    /// Also the runs in this file, which has a mode, a seed and maybe a level in each line; repeat for several
+    /// Also the runs in this file, which has a mode, a seed and maybe a level in each line; repeat
+    /// for several
     #[arg(long, value_name = "FILE")]
     pub also: Vec<PathBuf>,
     /// Fail if one of the counted situations came up in no run
@@ -240,7 +245,8 @@ pub struct CompareArgs {
     /// A scenario file, or a file of `flotilla record save`; `-` reads standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// What B has, such as raft.election_timeout=500ms, nodes=5, reads=lease or link.n1-n2.loss=5%; repeat for several
+    /// What B has, such as raft.election_timeout=500ms, nodes=5, reads=lease or link.n1-n2.loss=5%;
+    /// repeat for several
     #[arg(long, value_name = "PATH=VALUE", value_parser = setting, required_unless_present = "with")]
     pub set: Vec<SettingChange>,
     /// What A and B both have, such as load=steady or fault=crash-leader; --set overrides it for B
@@ -288,7 +294,8 @@ pub struct InspectArgs {
 
 #[derive(Debug, Args)]
 pub struct CheckHistoryArgs {
-    /// Operations in JSON, or Jepsen's history.edn, history.txt or jepsen.log; `-` reads standard input
+    /// Operations in JSON, or Jepsen's history.edn, history.txt or jepsen.log; `-` reads standard
+    /// input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     #[command(flatten)]
@@ -301,8 +308,8 @@ pub struct LogsArgs {
     /// maybe the present term, as `term 7`; `-` reads standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// Print only JSON: `possible` (null if undecided), `can_win` (the names of running servers) and
-    /// `safe_through` (the highest safe index, or 0)
+    /// Print only JSON: `possible` (null if undecided), `can_win` (the names of running servers)
+    /// and `safe_through` (the highest safe index, or 0)
     #[arg(long)]
     pub json: bool,
 }

@@ -1,4 +1,5 @@
-//! `compare`: runs a scenario or the incident of a recording in two variants, and prints the page's result.
+//! `compare`: runs a scenario or the incident of a recording in two variants, and prints the page's
+//! result.
 
 use crate::cli::CompareArgs;
 use crate::output::{println, warn};

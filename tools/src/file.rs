@@ -5,7 +5,8 @@ use std::fs;
 use std::io::{self, Read};
 use std::path::Path;
 
-/// The text without byte order marks, with `\n` at the end of each line. `-` stands for standard input.
+/// The text without byte order marks, with `\n` at the end of each line. `-` stands for standard
+/// input.
 pub fn read(file: &Path) -> Result<String> {
     let text = bytes(file).map_err(Into::into).and_then(text);
     text.with_context(|| format!("can't read {}", file.display()))

@@ -1,13 +1,16 @@
-//! Runs simulated clusters from the command line: `sweep` tries seeds until a check fails and shrinks
-//! that run; `mutants` tries seeds until each known bug is caught; `long` runs one cluster for days;
-//! `run` prints one scenario; `inspect` shows a data directory; `check-history` checks the answers of any store;
-//! `grade` grades the answers to an exercise; `summary` prints the incidents of a recording; `compare` runs two settings;
-//! `logs` answers questions about typed logs; `test-raft`, in `own/`, tests a Raft of the user's own.
+//! Runs simulated clusters from the command line: `sweep` tries seeds until a check fails and
+//! shrinks that run; `mutants` tries seeds until each known bug is caught; `long` runs one cluster
+//! for days; `run` prints one scenario; `inspect` shows a data directory; `check-history` checks
+//! the answers of any store; `grade` grades the answers to an exercise; `summary` prints the
+//! incidents of a recording; `compare` runs two settings; `logs` answers questions about typed
+//! logs; `test-raft`, in `own/`, tests a Raft of the user's own.
 //!
 //! Read `cli.rs` (the command line), `pool.rs` (many runs at once), `sweep.rs`,
-//! `mutants.rs`, `long.rs`, `report.rs` (what is printed), `link.rs` (how a scenario becomes a link to the page).
+//! `mutants.rs`, `long.rs`, `report.rs` (what is printed), `link.rs` (how a scenario becomes a link
+//! to the page).
 //!
-//! Print with `output.rs`. Colored text uses the macros of `anstream`, and `one_line` for each value from a file.
+//! Print with `output.rs`. Colored text uses the macros of `anstream`, and `one_line` for each
+//! value from a file.
 
 mod address;
 mod check_history;
@@ -64,7 +67,8 @@ pub fn main() -> ExitCode {
             // The generator panics if a write fails.
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Cli::command(), "flotilla-tools", &mut script);
-            // For Bash, clap_complete 4.6 spells a program's hyphen in two ways, so that no command would match.
+            // For Bash, clap_complete 4.6 spells a program's hyphen in two ways, so that no command
+            // would match.
             let script = String::from_utf8_lossy(&script);
             output::print_lines(&script.replace("flotilla__subcmd__tools", "flotilla__tools"));
             Ok(true)

@@ -172,8 +172,8 @@ pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
     (outcome, (**world.current_scenario()).clone())
 }
 
-/// Makes these runs until one fails. Reports the first failure in the order of `jobs`, whichever thread
-/// found one first.
+/// Makes these runs until one fails. Reports the first failure in the order of `jobs`, whichever
+/// thread found one first.
 pub fn run(
     jobs: &[Job],
     mutants: Mutants,

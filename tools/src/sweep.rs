@@ -34,7 +34,8 @@ pub struct Found {
     pub link: Result<String>,
 }
 
-/// Returns false if a check failed, a required situation never came up, or too many answers stay undecided.
+/// Returns false if a check failed, a required situation never came up, or too many answers stay
+/// undecided.
 pub fn run(args: &SweepArgs) -> Result<bool> {
     let mutants = Mutants::named(&args.mutant)?;
     let jobs = jobs(args)?;

@@ -1,4 +1,5 @@
-//! `cargo xtask check-history` says whether a history is linearizable, or what is wrong with the file.
+//! `cargo xtask check-history` says whether a history is linearizable, or what is wrong with the
+//! file.
 
 use std::fs;
 use std::process::Command;
@@ -164,7 +165,8 @@ fn maps(events: &str) -> Vec<String> {
     events.lines().map(map).collect()
 }
 
-/// The events of operations that client 0 completes one after the other: function, request and answer.
+/// The events of operations that client 0 completes one after the other: function, request and
+/// answer.
 fn in_turn(operations: &[(&str, &str, &str)]) -> String {
     let events = operations.iter().map(|(f, request, answer)| {
         format!("0\t:invoke\t:{f}\t{request}\n0\t:ok\t:{f}\t{answer}\n")

@@ -1,7 +1,7 @@
 //! Browser bindings of `flotilla-core`, without logic of their own.
 //!
-//! [`Playground`] is the run on the screen; it passes every call on to `Session` of the core, where the
-//! methods are described. [`failure_search`] is for workers that search random runs. Times are
+//! [`Playground`] is the run on the screen; it passes every call on to `Session` of the core, where
+//! the methods are described. [`failure_search`] is for workers that search random runs. Times are
 //! microseconds of simulated time.
 
 use js_sys::JSON;

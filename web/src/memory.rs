@@ -1,7 +1,7 @@
 //! Lets the memory of the core grow in large steps, and not much beyond a limit.
 //!
-//! The allocator asks for one page of 64 KiB whenever it needs one, and each time the browser's engine
-//! creates its view of the memory again. That took half the time of a busy run.
+//! The allocator asks for one page of 64 KiB whenever it needs one, and each time the browser's
+//! engine creates its view of the memory again. That took half the time of a busy run.
 
 use cap::Cap;
 use std::alloc::System;

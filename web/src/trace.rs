@@ -6,8 +6,8 @@ use flotilla_core::view::internal::TraceSession;
 use serde_wasm_bindgen::from_value;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
-/// It takes the place of `Playground`, and the page calls both alike. All its work is done at the first call, so it
-/// needs no limit of steps.
+/// It takes the place of `Playground`, and the page calls both alike. All its work is done at the
+/// first call, so it needs no limit of steps.
 #[wasm_bindgen]
 pub struct TracePlayground(TraceSession);
 

@@ -1,7 +1,7 @@
 //! `cargo xtask address`: says where the project is published.
 //!
-//! Packages, programs, the page and the manual read that from the workspace's manifest. Markdown on GitHub can't, so
-//! its links and commands are rewritten.
+//! Packages, programs, the page and the manual read that from the workspace's manifest. Markdown on
+//! GitHub can't, so its links and commands are rewritten.
 
 use anyhow::{Context, Result, ensure};
 use xshell::Shell;

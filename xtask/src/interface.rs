@@ -1,9 +1,9 @@
-//! `cargo xtask interface`: fails if a change to the public Rust interface breaks programs that were
-//! written for a release.
+//! `cargo xtask interface`: fails if a change to the public Rust interface breaks programs that
+//! were written for a release.
 //!
 //! `cargo-semver-checks` compares names, variants, fields, traits and the numbers of parameters. It
-//! compares no types and no values, and does not follow a re-export into another crate. So the programs of
-//! a release are also compiled with today's core.
+//! compares no types and no values, and does not follow a re-export into another crate. So the
+//! programs of a release are also compiled with today's core.
 
 use std::fs;
 use std::path::Path;
@@ -35,7 +35,8 @@ const PACKAGES: [&str; 14] = [
 /// The packages of `server`, `tools` and `web`.
 const PROGRAMS: [&str; 3] = ["flotilla", "flotilla-tools", "flotilla-web"];
 
-/// The last release whose [`PROGRAMS`] use only what is promised. Later ones use the modules `internal`.
+/// The last release whose [`PROGRAMS`] use only what is promised. Later ones use the modules
+/// `internal`.
 const RELEASE_OF_PROGRAMS: &Release = &RELEASES[2];
 
 /// Without `only`, it compares with each release whose Rust types are promised: all but the first.
@@ -64,7 +65,8 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
         let mut broken = Vec::new();
         for package in PACKAGES {
             let file = format!("{}.json", package.replace('-', "_"));
-            // Below 1.0, a higher second number counts as a major release, which may break anything.
+            // Below 1.0, a higher second number counts as a major release, which may break
+            // anything.
             let check = cmd!(sh, "{checker} semver-checks --release-type minor");
             let check = check.arg("--baseline-rustdoc").arg(old.join(&file));
             let check = check.arg("--current-rustdoc").arg(new.join(&file));
@@ -88,10 +90,12 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
 
 /// Writes rustdoc's JSON for the libraries of a workspace into the folder `to`.
 ///
-/// The checker could do that, but it would compile the dependencies for each library and version again.
+/// The checker could do that, but it would compile the dependencies for each library and version
+/// again.
 fn describe(workspace: &Shell, target: &Path, to: &Path) -> Result<()> {
     let packages = PACKAGES.iter().flat_map(|name| ["--package", name]);
-    // Together, these packages switch on every other feature but `page`, which adds nothing to a library.
+    // Together, these packages switch on every other feature but `page`, which adds nothing to a
+    // library.
     let options = [
         "--locked",
         "--lib",

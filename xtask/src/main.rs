@@ -144,8 +144,8 @@ fn main() -> ExitCode {
     }
 }
 
-/// `cargo run` describes this package in variables. The build script of `ring` watches them, so the server would be
-/// compiled again whenever `cargo xtask` and a plain `cargo test` take turns.
+/// `cargo run` describes this package in variables. The build script of `ring` watches them, so the
+/// server would be compiled again whenever `cargo xtask` and a plain `cargo test` take turns.
 #[allow(unsafe_code, reason = "there is no other way to remove a variable")]
 fn forget_own_package() {
     for (name, _) in env::vars_os() {

@@ -1,5 +1,5 @@
-//! `cargo xtask package`: packages the server with the built page, installs it from the packages, and tries
-//! it. Publishes nothing.
+//! `cargo xtask package`: packages the server with the built page, installs it from the packages,
+//! and tries it. Publishes nothing.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -11,7 +11,8 @@ use crate::running::{Running, ask, ask_redis, free_port};
 use crate::{files, site};
 
 const SERVER: &str = "flotilla";
-/// On crates.io, `flotilla` and `flotilla-raft` belong to other projects. So all packages begin with this instead.
+/// On crates.io, `flotilla` and `flotilla-raft` belong to other projects. So all packages begin
+/// with this instead.
 const PUBLISHED: &str = "flotilla-server";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The build script of the server looks for the page there.
@@ -43,7 +44,8 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Packs a copy of the workspace, in which the server has the built page. Returns the names of the packages.
+/// Packs a copy of the workspace, in which the server has the built page. Returns the names of the
+/// packages.
 fn pack(sh: &Shell, copy: &Path, target: &Path) -> Result<Vec<String>> {
     sh.remove_path(copy)?;
     for (from, to) in [("core", "core"), ("server", "server"), ("dist", PAGE)] {
@@ -59,7 +61,8 @@ fn pack(sh: &Shell, copy: &Path, target: &Path) -> Result<Vec<String>> {
     let members = "[workspace]\nresolver = \"3\"\nmembers = [\"server\"]\n";
     let workspace = replace_table(&sh.read_file("Cargo.toml")?, "[workspace]", members)?;
     sh.write_file("Cargo.toml", workspace)?;
-    // The server's tests need the rest of the workspace. Its program would be named after the package.
+    // The server's tests need the rest of the workspace. Its program would be named after the
+    // package.
     let program = format!("[[bin]]\nname = \"{SERVER}\"\npath = \"src/main.rs\"\n");
     let server = sh.read_file("server/Cargo.toml")?;
     let server = replace_table(&server, "[dev-dependencies]", &program)?;
@@ -80,8 +83,8 @@ fn pack(sh: &Shell, copy: &Path, target: &Path) -> Result<Vec<String>> {
     Ok(names)
 }
 
-/// Gives a manifest's package, and those that the workspace lists, their published names. Libraries keep theirs, so
-/// no source changes.
+/// Gives a manifest's package, and those that the workspace lists, their published names. Libraries
+/// keep theirs, so no source changes.
 fn renamed(manifest: &str) -> String {
     let published = |name: &str| name.replacen(SERVER, PUBLISHED, 1);
     let (mut text, mut library) = (String::new(), String::new());

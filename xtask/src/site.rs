@@ -12,7 +12,8 @@ use xshell::{Shell, cmd};
 use crate::files;
 use crate::install::{self, Packages, WASM_TARGET};
 
-/// On Windows, npm is a batch file, and a program is found without its extension only if that is `.exe`.
+/// On Windows, npm is a batch file, and a program is found without its extension only if that is
+/// `.exe`.
 pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 
 const BINDINGS: &str = "www/src/wasm";
@@ -194,7 +195,8 @@ fn bind(sh: &Shell, core: Core, compiled: &Path, bindgen: &Path) -> Result<PathB
     Ok(folder)
 }
 
-/// Programs for release 0.2.0 import the failure search and the lists from `flotilla_search`. The site doesn't.
+/// Programs for release 0.2.0 import the failure search and the lists from `flotilla_search`. The
+/// site doesn't.
 fn write_released_names(sh: &Shell, folder: &Path) -> Result<()> {
     let exports =
         format!("export * from './{CORE}.js';\nexport {{ default }} from './{CORE}.js';\n");

@@ -59,7 +59,8 @@ pub(crate) const PYTHON: Need = Need {
     },
 };
 
-/// For the adapter of `test-raft --new go-6.5840`. The Go of Debian 12 and of Ubuntu 24.04 is too old.
+/// For the adapter of `test-raft --new go-6.5840`. The Go of Debian 12 and of Ubuntu 24.04 is too
+/// old.
 pub(crate) const GO: Need = Need {
     name: "Go 1.25 or later, or micromamba to install it with",
     packages: &[],
@@ -205,7 +206,8 @@ fn find(variable: &str, names: &[&str]) -> Option<PathBuf> {
     given.or_else(|| on_path(names))
 }
 
-/// Fails with all that is missing, and the one command that installs it. Root gets the packages installed.
+/// Fails with all that is missing, and the one command that installs it. Root gets the packages
+/// installed.
 pub(crate) fn require(sh: &Shell, needs: &[&Need]) -> Result<()> {
     let system = System::here();
     let mut lacking = missing(sh, needs);

@@ -151,7 +151,8 @@ pub(crate) static STAGES: [Stage; 14] = [
     },
 ];
 
-/// These run beside the native stages, much of which leaves a processor idle. Their output follows in their turn.
+/// These run beside the native stages, much of which leaves a processor idle. Their output follows
+/// in their turn.
 const BACKGROUND_STAGES: [&[&str]; 2] = [&["wasm-node", "wasm-long"], &["wasm-size", "page-check"]];
 
 pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
@@ -249,7 +250,8 @@ fn print_left_out(plan: &Plan) {
     }
 }
 
-/// The core is checked twice: natively without the feature `typescript`, and for WebAssembly with it.
+/// The core is checked twice: natively without the feature `typescript`, and for WebAssembly with
+/// it.
 fn clippy(sh: &Shell) -> Result<()> {
     install::component(sh, "clippy")?;
     let wasm = format!("--target={WASM_TARGET}");

@@ -1,4 +1,5 @@
-//! `cargo xtask upgrade`: builds each release, replaces a cluster of it, and compares the Rust interface.
+//! `cargo xtask upgrade`: builds each release, replaces a cluster of it, and compares the Rust
+//! interface.
 
 use anyhow::Result;
 use xshell::{Shell, cmd};
@@ -8,7 +9,8 @@ use crate::release::RELEASES;
 
 /// All servers are built with their debug assertions.
 pub(crate) fn run(sh: &Shell) -> Result<()> {
-    // Each release has a target folder of its own, or cargo would take its crates for those of another.
+    // Each release has a target folder of its own, or cargo would take its crates for those of
+    // another.
     let build = ["build", "--locked", "--target-dir=target", "-p", "flotilla"];
     cmd!(sh, "cargo {build...} -p flotilla-soak").run()?;
     let server = "target/debug/flotilla";

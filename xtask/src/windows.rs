@@ -1,6 +1,7 @@
 //! `cargo xtask windows`: builds both programs for Windows, and tries them under Wine.
 //!
-//! This runs the code that only Windows has. It says nothing about Microsoft's compiler and linker, or about NTFS.
+//! This runs the code that only Windows has. It says nothing about Microsoft's compiler and linker,
+//! or about NTFS.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
@@ -22,7 +23,8 @@ unsigned char SystemFunction036(void *bytes, unsigned long count);
 int ProcessPrng(void *bytes, unsigned long long count) { return SystemFunction036(bytes, count); }
 ";
 
-/// Every use of a socket goes through one process of Wine. On a busy machine, that is too slow for the default timers.
+/// Every use of a socket goes through one process of Wine. On a busy machine, that is too slow for
+/// the default timers.
 const TIMERS: [&str; 4] = [
     "--set=raft.heartbeat_interval=500ms",
     "--set=raft.election_timeout_min=3s",
@@ -59,7 +61,8 @@ fn build(sh: &Shell, target: &Path) -> Result<PathBuf> {
     }
     // Not the profile `dev`, which optimizes the core.
     let flags = ["--locked", "--profile", "quick", "--target", TARGET];
-    // One at a time, or the server would get the known bugs, which are a feature that the tools switch on.
+    // One at a time, or the server would get the known bugs, which are a feature that the tools
+    // switch on.
     for package in ["flotilla", "flotilla-tools"] {
         let build = cmd!(
             sh,
@@ -70,7 +73,8 @@ fn build(sh: &Shell, target: &Path) -> Result<PathBuf> {
     Ok(target.join(TARGET).join("quick"))
 }
 
-/// A Wine of this clone's own, with the programs and Python on its path. Its processes end when it is dropped.
+/// A Wine of this clone's own, with the programs and Python on its path. Its processes end when it
+/// is dropped.
 struct Wine<'a>(&'a Shell);
 
 impl<'a> Wine<'a> {
@@ -97,7 +101,8 @@ impl Drop for Wine<'_> {
 }
 
 fn dev_command(sh: &Shell, port: u16) -> Result<Cmd<'_>> {
-    // `dev` locks and unlocks these files if they exist, and Wine 8 fails at Rust's way of unlocking.
+    // `dev` locks and unlocks these files if they exist, and Wine 8 fails at Rust's way of
+    // unlocking.
     for node in 1..=3 {
         sh.remove_path(format!("flotilla-data/n{node}/LOCK"))?;
     }

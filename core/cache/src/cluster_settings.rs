@@ -1,11 +1,13 @@
-//! All replicated settings, by their names. Which names and values a change accepts depends on the level.
+//! All replicated settings, by their names. Which names and values a change accepts depends on the
+//! level.
 
 use crate::config::{AddedConfig, CAPACITIES, Config, level_needed};
 use crate::policy::EvictionPolicy;
 use crate::{NamedSettings, Refusal};
 use flotilla_types::{ConfigError, Level, Settings, check_range, nearest};
 
-/// As the value of `capacity_bytes`, from level 3 on: the capacity is `maxmemory`, and at least 1 GiB.
+/// As the value of `capacity_bytes`, from level 3 on: the capacity is `maxmemory`, and at least
+/// 1 GiB.
 pub const AUTO_CAPACITY: &str = "auto";
 const MIN_AUTO_CAPACITY: u64 = 1 << 30;
 
@@ -76,8 +78,8 @@ pub fn known_at(level: Level, mut named: NamedSettings) -> NamedSettings {
     with_policy_of(level, named)
 }
 
-/// The level whose settings the stored list of a founding or a server has. The list does not store that level, but it
-/// has the order of the table, so its last name needs the highest.
+/// The level whose settings the stored list of a founding or a server has. The list does not store
+/// that level, but it has the order of the table, so its last name needs the highest.
 #[must_use]
 pub fn level_of_list(named: &[(String, String)]) -> Level {
     let last = named.last().and_then(|(name, _)| level_needed(name));
@@ -105,7 +107,8 @@ impl ClusterSettings {
         named
     }
 
-    /// The same without the added settings that have their defaults, so it is also right for level 2.
+    /// The same without the added settings that have their defaults, so it is also right for
+    /// level 2.
     pub(crate) fn stored(&self) -> NamedSettings {
         let (mut named, defaults) = (self.named(), AddedConfig::default().named());
         named.retain(|setting| !defaults.contains(setting));
@@ -158,7 +161,8 @@ impl ClusterSettings {
             return self.added.set(name, value);
         }
         self.config.set(name, value).map_err(|mut error| {
-            // The text is the result of an entry, so it names the nearest setting as every release does.
+            // The text is the result of an entry, so it names the nearest setting as every release
+            // does.
             let nearest = nearest(name, self.config.settings().iter().map(|it| it.name));
             if nearest != name {
                 error.accepted = format!("a known name, perhaps {nearest}");

@@ -1,5 +1,5 @@
-//! The forms in which commands are stored and sent. They never change, so some commands have the bytes of an older one,
-//! which only this file knows.
+//! The forms in which commands are stored and sent. They never change, so some commands have the
+//! bytes of an older one, which only this file knows.
 
 use crate::eviction::Parameters;
 use crate::log_command::{LogCommand, Raise, StampedCommand};
@@ -77,7 +77,8 @@ impl StampedCommand {
     /// Reads what [`StampedCommand::encode`] wrote.
     ///
     /// # Errors
-    /// The bytes are not a command, or they raise the cluster to a level that this version does not know.
+    /// The bytes are not a command, or they raise the cluster to a level that this version does not
+    /// know.
     pub fn decode(bytes: &[u8]) -> Result<StampedCommand, DecodeError> {
         let error = DecodeError { len: bytes.len() };
         let Ok((mut stamped, rest)) = postcard::take_from_bytes::<StampedCommand>(bytes) else {

@@ -1,8 +1,9 @@
 //! The values with many members: hashes, lists, sets, sorted sets and streams.
 //!
-//! Each is a [tree](tree) of [`Item`]s, so finding, adding or removing one by its name or its rank takes logarithmic
-//! time, also while a snapshot or a transaction has a clone. No result depends on the shape of a tree, which differs
-//! between servers. What Redis's commands mean is not known here.
+//! Each is a [tree](tree) of [`Item`]s, so finding, adding or removing one by its name or its rank
+//! takes logarithmic time, also while a snapshot or a transaction has a clone. No result depends on
+//! the shape of a tree, which differs between servers. What Redis's commands mean is not known
+//! here.
 
 mod groups;
 mod item;
@@ -25,8 +26,8 @@ use packed::Slot;
 use serde::{Deserialize, Serialize};
 use tree::Tree;
 
-/// What a collection needs without items, and an item in a tree besides its bytes. They decide what is evicted, so
-/// they change only with the level.
+/// What a collection needs without items, and an item in a tree besides its bytes. They decide what
+/// is evicted, so they change only with the level.
 const EMPTY_BYTES: u64 = 192;
 const ITEM_BYTES: u64 = 56;
 
@@ -56,7 +57,8 @@ impl Kind {
         }
     }
 
-    /// What so many items count towards the capacity, if their names and values have `bytes` together.
+    /// What so many items count towards the capacity, if their names and values have `bytes`
+    /// together.
     #[must_use]
     pub fn size(self, items: usize, bytes: u64) -> u64 {
         let trees = if self == Kind::SortedSet { 2 } else { 1 };
@@ -66,12 +68,13 @@ impl Kind {
 
 /// Cloning is cheap.
 ///
-/// Lists and streams pack their items. A method that returns `&Item` keeps an unpacked copy of them, so use those that
-/// return [`ItemRef`] for these two kinds.
+/// Lists and streams pack their items. A method that returns `&Item` keeps an unpacked copy of
+/// them, so use those that return [`ItemRef`] for these two kinds.
 #[derive(Clone, Debug)]
 pub struct Collection {
     kind: Kind,
-    /// A list in its order, a stream in that of its ids, and the others in that of the hashes of their names.
+    /// A list in its order, a stream in that of its ids, and the others in that of the hashes of
+    /// their names.
     items: Tree,
     /// The members of a sorted set again, by score; or the [records] of a stream.
     second: Tree,
@@ -223,13 +226,15 @@ impl Collection {
         id.next().map_or(self.len(), |next| self.below_id(next))
     }
 
-    /// The items from this [cursor](Item::cursor) on. An item keeps its cursor, and several may have the same one.
+    /// The items from this [cursor](Item::cursor) on. An item keeps its cursor, and several may
+    /// have the same one.
     pub fn scan(&self, cursor: u64) -> impl Iterator<Item = &Item> {
         let (first, _) = self.items.search(cursor, &|_| false);
         self.items.items(first..self.len())
     }
 
-    /// Sets a field of a hash, or with an empty value adds to a set. Returns whether the name is new.
+    /// Sets a field of a hash, or with an empty value adds to a set. Returns whether the name is
+    /// new.
     pub fn put(&mut self, name: &[u8], value: &[u8]) -> bool {
         let item = Item::new(self.order(name), name, value);
         let (rank, known) = place(&self.items, item.order, name);

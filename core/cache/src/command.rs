@@ -116,7 +116,8 @@ pub enum Operation {
         key: Bytes,
         value: Bytes,
     },
-    /// Writes a key if the condition holds. Otherwise it writes nothing, which does not end a batch.
+    /// Writes a key if the condition holds. Otherwise it writes nothing, which does not end a
+    /// batch.
     PutWhen {
         key: Bytes,
         value: Bytes,
@@ -130,7 +131,8 @@ pub enum Operation {
         version: Option<u64>,
     },
     /// Executes the operations as if each had come alone, one after the other. It ends early once
-    /// they have found `found_bytes`, or Redis commands among them have taken long; the number of answers shows how many were executed.
+    /// they have found `found_bytes`, or Redis commands among them have taken long; the number of
+    /// answers shows how many were executed.
     Series(Vec<Operation>),
     /// Lets a key expire at a calendar time. Value and version stay. Level 2.
     ExpireAt {
@@ -139,12 +141,14 @@ pub enum Operation {
     },
     /// Changes settings for all later entries. It can't be part of a batch or a series. Level 2.
     Configure(NamedSettings),
-    /// The leader raises the cluster to level 2 before it proposes this, or refuses it. It can't be part
-    /// of a batch or a series.
+    /// The leader raises the cluster to level 2 before it proposes this, or refuses it. It can't be
+    /// part of a batch or a series.
     RaiseLevel,
-    /// Runs when it is applied. In a batch, a reply that is an error undoes the whole batch. Level 2.
+    /// Runs when it is applied. In a batch, a reply that is an error undoes the whole batch.
+    /// Level 2.
     Redis(RedisCommand),
-    /// Only for a batch: nothing changes if the key has changed since [`Query::Watch`] saw it. Level 2.
+    /// Only for a batch: nothing changes if the key has changed since [`Query::Watch`] saw it.
+    /// Level 2.
     Unchanged {
         database: u8,
         key: Bytes,

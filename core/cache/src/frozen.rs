@@ -1,10 +1,13 @@
-//! A digest of what clients can learn from a cache, which is computed in parts while the cache goes on changing.
+//! A digest of what clients can learn from a cache, which is computed in parts while the cache goes
+//! on changing.
 //!
-//! Servers of different releases compare it, so its order and its encoding never change within a level. The order is
-//! that of the numbers and names which the log has given: neither a hash secret nor the shape of a tree matters.
+//! Servers of different releases compare it, so its order and its encoding never change within a
+//! level. The order is that of the numbers and names which the log has given: neither a hash secret
+//! nor the shape of a tree matters.
 //!
-//! It leaves out the settings, to which a release may add, and the state of eviction. A server that differs in those
-//! gets other results from an entry before a client can see it, and the digest of results shows that.
+//! It leaves out the settings, to which a release may add, and the state of eviction. A server that
+//! differs in those gets other results from an entry before a client can see it, and the digest of
+//! results shows that.
 
 use super::command::{EntryId, SessionId};
 use super::scripts::{Rank, Scripts};
@@ -18,8 +21,8 @@ use flotilla_types::{Fingerprint, NumberMap};
 /// What it costs to reach a key, an item or another row, as so many bytes.
 const ROW_WORK: u64 = 64;
 
-/// The keys, sessions, scripts and subscriptions of a cache at one entry. It shares them with that cache, so it keeps
-/// only what has been replaced since: see [`Cache::memory_written`].
+/// The keys, sessions, scripts and subscriptions of a cache at one entry. It shares them with that
+/// cache, so it keeps only what has been replaced since: see [`Cache::memory_written`].
 #[derive(Clone, Debug)]
 pub struct FrozenContents {
     entries: NumberMap<Entry>,
@@ -93,8 +96,8 @@ impl FrozenContents {
         self.rows.work
     }
 
-    /// Reads on for this much [work](FrozenContents::work), and finishes the row that it is in. Returns the digest
-    /// once it has read everything.
+    /// Reads on for this much [work](FrozenContents::work), and finishes the row that it is in.
+    /// Returns the digest once it has read everything.
     pub fn read(&mut self, work: u64) -> Option<u64> {
         let until = self.rows.work.saturating_add(work);
         while self.rows.work < until {

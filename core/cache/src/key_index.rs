@@ -1,7 +1,7 @@
 //! Finds entries by the hashes of their keys.
 //!
-//! The hashes stand in shards, and the index grows and shrinks by one shard at a time, so no step moves all of them
-//! (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980).
+//! The hashes stand in shards, and the index grows and shrinks by one shard at a time, so no step
+//! moves all of them (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980).
 
 use super::command::EntryId;
 use ecow::EcoVec;
@@ -14,8 +14,8 @@ const PER_SHARD: usize = 32;
 /// Almost always, the place of a hash is this near to its [`guess`].
 const NEAR: usize = 8;
 
-/// Hashes keys for the index. A client that knew it could search for keys of one shard, and make that shard slow. It
-/// influences no result, so each server may have its own.
+/// Hashes keys for the index. A client that knew it could search for keys of one shard, and make
+/// that shard slow. It influences no result, so each server may have its own.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct HashSecret(pub [u64; 2]);
 
@@ -127,7 +127,8 @@ impl KeyIndex {
         self.shards.get_or_insert_with(number, Shard::new)
     }
 
-    /// The new shard takes about half of the one whose number differs from its own in the first bit.
+    /// The new shard takes about half of the one whose number differs from its own in the first
+    /// bit.
     fn add_shard(&mut self) {
         let new = self.shards.len() as u64;
         let bit = 1 << new.ilog2();

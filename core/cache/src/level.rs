@@ -1,4 +1,5 @@
-//! What the log decides from level 2 on: the level, the settings, and how log time relates to the calendar.
+//! What the log decides from level 2 on: the level, the settings, and how log time relates to the
+//! calendar.
 
 use super::cluster_settings::ClusterSettings;
 use super::codec::Command;
@@ -15,8 +16,9 @@ use serde::{Deserialize, Serialize};
 /// fields, names stay the same when settings are added.
 pub type NamedSettings = Vec<(String, String)>;
 
-/// The first entry of a new cluster, or one that raises the level of an older cluster. The first in a log
-/// gives the cluster its identity, its epoch and its settings. Of a later one, only the level counts.
+/// The first entry of a new cluster, or one that raises the level of an older cluster. The first in
+/// a log gives the cluster its identity, its epoch and its settings. Of a later one, only the level
+/// counts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Founding {
@@ -25,8 +27,8 @@ pub struct Founding {
     /// The calendar time at which log time was 0.
     pub epoch: CalendarTime,
     pub settings: NamedSettings,
-    /// At least 2. In a log entry, a higher one follows the encoded command as one byte, so that a release
-    /// which lacks the level can't decode the entry, and stops before it.
+    /// At least 2. In a log entry, a higher one follows the encoded command as one byte, so that a
+    /// release which lacks the level can't decode the entry, and stops before it.
     #[serde(skip, default = "lowest_founded")]
     pub level: Level,
 }
@@ -91,8 +93,8 @@ impl Founding {
         Some(())
     }
 
-    /// `None` for the payload of any other entry. A level that this version does not know reads as 2: the server
-    /// needs the identity to follow the leader up to that entry.
+    /// `None` for the payload of any other entry. A level that this version does not know reads as
+    /// 2: the server needs the identity to follow the leader up to that entry.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Founding> {
         let rest = bytes.strip_prefix(&FOUNDING_PREFIX)?;
@@ -174,7 +176,8 @@ impl Command {
 }
 
 impl Operation {
-    /// The lowest level whose servers can all decode it. A Redis command may need a higher one, by its row.
+    /// The lowest level whose servers can all decode it. A Redis command may need a higher one, by
+    /// its row.
     #[must_use]
     pub fn level(&self) -> Level {
         match self {

@@ -4,8 +4,8 @@
 //! [`Cache::apply`] applies the commands of the log in order. Log indexes are its version numbers
 //! and log time is its clock. It does not know terms, servers or wall-clock time.
 //!
-//! Start with `log_command.rs`, `command.rs` and `query.rs`, then `state.rs`, `session.rs` and `snapshot.rs`. Redis
-//! commands get their meaning from an [`Interpreter`], and see a [`Keyspace`].
+//! Start with `log_command.rs`, `command.rs` and `query.rs`, then `state.rs`, `session.rs` and
+//! `snapshot.rs`. Redis commands get their meaning from an [`Interpreter`], and see a [`Keyspace`].
 
 mod candidate;
 mod cluster_settings;

@@ -9,11 +9,11 @@ open! {
     /// What a log entry contains: a command, and what only the leader knows.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
     pub struct StampedCommand {
-        /// Log time as the leader estimated it when it proposed the command. Log time never goes back:
-        /// the state machine keeps the later of this stamp and its own time.
+        /// Log time as the leader estimated it when it proposed the command. Log time never goes
+        /// back: the state machine keeps the later of this stamp and its own time.
         pub time: LogTime,
-        /// Reads that did not go through the log. All servers count them, so that all evict the same
-        /// keys.
+        /// Reads that did not go through the log. All servers count them, so that all evict the
+        /// same keys.
         pub reads: Vec<ReadCount>,
         pub command: LogCommand,
     }
@@ -34,15 +34,18 @@ open! {
         /// Evicts the entries that a model chose. An entry that was written since then stays.
         Evict(Vec<Victim>),
         Configure(Configure),
-        /// Raises the cluster to [`Founding::level`]. This command and the following ones need level 2.
+        /// Raises the cluster to [`Founding::level`]. This command and the following ones need
+        /// level 2.
         Found(Box<Founding>),
         Restarted(Box<Restarted>),
         /// Sets [`Calendar::ahead`](crate::Calendar::ahead).
         Ahead(Duration),
         [later]
-        /// Servers compare their [contents](crate::FrozenContents) at this entry. The cache only advances time. Level 3.
+        /// Servers compare their [contents](crate::FrozenContents) at this entry. The cache only
+        /// advances time. Level 3.
         Compare,
-        /// All servers evict by them, if the policy [has parameters](crate::Cache::parameters) then. Level 3.
+        /// All servers evict by them, if the policy [has parameters](crate::Cache::parameters)
+        /// then. Level 3.
         SetParameters(Parameters),
     }
 }
@@ -66,6 +69,7 @@ impl From<Founding> for StampedCommand {
     }
 }
 
-/// A client's request that the leader raise the cluster to at least this level. The leader proposes a [`Founding`].
+/// A client's request that the leader raise the cluster to at least this level. The leader proposes
+/// a [`Founding`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Raise(pub Level);

@@ -1,5 +1,5 @@
-//! How known bugs (see [`KnownBug`](flotilla_types::KnownBug)) corrupt the cache. None of this comes
-//! from the log.
+//! How known bugs (see [`KnownBug`](flotilla_types::KnownBug)) corrupt the cache. None of this
+//! comes from the log.
 
 use super::command::{Sequence, SessionId};
 use super::session::Sessions;
@@ -15,7 +15,8 @@ impl Cache {
         self.state.sessions = Sessions::default();
     }
 
-    /// Changes the last byte of a string, as failing memory might. Returns false if the key has none.
+    /// Changes the last byte of a string, as failing memory might. Returns false if the key has
+    /// none.
     #[doc(hidden)]
     pub fn flip_bit(&mut self, key: &[u8]) -> bool {
         let Some((id, entry)) = self.state.store.find(0, key) else {

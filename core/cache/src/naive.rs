@@ -38,9 +38,9 @@ struct NaiveSession {
 pub enum Incomparable {
     /// The real cache removed a key that it must keep, or kept too much.
     Wrong(String),
-    /// A batch failed after it had evicted keys, which are back, and what it found then is not known.
-    /// Or a scan follows the order in which entries were created. Or `maxmemory` counts what a policy remembers.
-    /// Or it is a Redis command, whose meaning is written only once.
+    /// A batch failed after it had evicted keys, which are back, and what it found then is not
+    /// known. Or a scan follows the order in which entries were created. Or `maxmemory` counts what
+    /// a policy remembers. Or it is a Redis command, whose meaning is written only once.
     Unknown,
 }
 

@@ -4,14 +4,16 @@ use super::command::{EntryId, SessionId};
 use super::subscriptions::{Scope, SubscriptionChange};
 use bytes::Bytes;
 
-/// Every server gets the same ones, in the order of the log. What is undone or a duplicate gives none.
+/// Every server gets the same ones, in the order of the log. What is undone or a duplicate gives
+/// none.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Notice {
     /// A list, a sorted set or a stream was written.
     Written {
         entry: EntryId,
-        /// False if it had something to take before. Then clients wait for it only behind other ones.
+        /// False if it had something to take before. Then clients wait for it only behind other
+        /// ones.
         may_end_waits: bool,
     },
     /// Only if the message has a subscriber.

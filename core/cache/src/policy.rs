@@ -35,8 +35,9 @@ open! {
 }
 
 released! {
-    /// An eviction policy of levels 1 to 3, as [`Config`](crate::Config) has it. In the place of a later one stands the
-    /// one that may evict the same keys, and [`ClusterSettings::named`](crate::ClusterSettings::named) has its real name.
+    /// An eviction policy of levels 1 to 3, as [`Config`](crate::Config) has it. In the place of a
+    /// later one stands the one that may evict the same keys, and
+    /// [`ClusterSettings::named`](crate::ClusterSettings::named) has its real name.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
     #[derive(IntoStaticStr, VariantArray, strum::VariantNames)]
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]

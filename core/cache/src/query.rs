@@ -17,8 +17,8 @@ pub enum Query {
     GetMany {
         keys: Vec<Bytes>,
     },
-    /// Lists the keys with a prefix in order, one page at a time. Each page looks at all keys of the
-    /// cache, so [`Query::Scan`] suits large ones.
+    /// Lists the keys with a prefix in order, one page at a time. Each page looks at all keys of
+    /// the cache, so [`Query::Scan`] suits large ones.
     List {
         /// An empty prefix lists all keys.
         prefix: Bytes,
@@ -32,8 +32,8 @@ pub enum Query {
         keys: Vec<Bytes>,
     },
     Count,
-    /// All keys in the order in which they came into the cache, one page at a time. A key that stays
-    /// there meanwhile is on exactly one page.
+    /// All keys in the order in which they came into the cache, one page at a time. A key that
+    /// stays there meanwhile is on exactly one page.
     Scan {
         /// Continues after this entry; 0 starts.
         after: EntryId,
@@ -125,8 +125,9 @@ pub enum Found {
     /// `None` if the key is absent, and `Some(None)` if it does not expire.
     Expiry(Option<Option<CalendarTime>>),
     Settings(Level, NamedSettings),
-    /// To the first commands, encoded. The others were not run, because these took long or found much. Each
-    /// is in pieces, so that it shares long values with the cache until its client reads it.
+    /// To the first commands, encoded. The others were not run, because these took long or found
+    /// much. Each is in pieces, so that it shares long values with the cache until its client reads
+    /// it.
     Replies(Vec<Vec<Bytes>>),
     Watched(Vec<Seen>),
     Copies(u64),

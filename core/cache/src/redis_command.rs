@@ -1,5 +1,5 @@
-//! The encoding of a [`RedisCommand`]. Its switches share the byte in which level 2 has only `resp3`, so a command
-//! of that level keeps its bytes and its hash.
+//! The encoding of a [`RedisCommand`]. Its switches share the byte in which level 2 has only
+//! `resp3`, so a command of that level keeps its bytes and its hash.
 
 use crate::RedisCommand;
 use bytes::Bytes;

@@ -1,4 +1,5 @@
-//! The entries of release 0.3.0, whose commands are in their stored form, and the functions that take them.
+//! The entries of release 0.3.0, whose commands are in their stored form, and the functions that
+//! take them.
 
 use crate::codec::PARAMETERS_SETTING;
 use crate::eviction::Parameters;
@@ -46,7 +47,8 @@ impl StampedCommand {
         self.to_open().encode()
     }
 
-    /// The payload of an entry at which servers compare their [contents](crate::FrozenContents). It needs level 3.
+    /// The payload of an entry at which servers compare their [contents](crate::FrozenContents). It
+    /// needs level 3.
     ///
     /// # Panics
     /// The command is not [`Command::Advance`].
@@ -72,7 +74,8 @@ impl StampedCommand {
     /// Reads what [`StampedCommand::encode`] wrote.
     ///
     /// # Errors
-    /// The bytes are not a command, or they raise the cluster to a level that this version does not know.
+    /// The bytes are not a command, or they raise the cluster to a level that this version does not
+    /// know.
     pub fn decode(bytes: &[u8]) -> Result<StampedCommand, DecodeError> {
         let stamped = open::StampedCommand::decode(bytes)?;
         stamped.convert().ok_or(DecodeError { len: bytes.len() })
@@ -159,7 +162,8 @@ impl Parameters {
     /// Their name in an entry and in events. It is no setting that clients can change.
     pub const SETTING: &str = PARAMETERS_SETTING;
 
-    /// Makes all servers evict by them, if the policy [has parameters](crate::Cache::parameters) then.
+    /// Makes all servers evict by them, if the policy [has parameters](crate::Cache::parameters)
+    /// then.
     #[must_use]
     pub fn command(self) -> Command {
         open::LogCommand::SetParameters(self)

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use flotilla_types::Map;
 
-/// Beyond these, the oldest script goes: first those of EVAL, then those of SCRIPT LOAD. They change only with
-/// the level.
+/// Beyond these, the oldest script goes: first those of EVAL, then those of SCRIPT LOAD. They
+/// change only with the level.
 const MAX_SCRIPTS: usize = 10_000;
 const MAX_BYTES: u64 = 32 << 20;
 

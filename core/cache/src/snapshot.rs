@@ -1,13 +1,14 @@
 //! Snapshots of the cache, written and read piece by piece.
 //!
-//! A snapshot is a format number and rows: the head, the settings, the keys with their metadata (the one that came
-//! first is first), the sessions in order, what eviction remembers of keys that left, the scripts, the subscriptions, and the end. Each
-//! row is its length in four bytes, little-endian, followed by its postcard encoding. Indexes that the
-//! rows determine, such as the order of expiry, are not stored. Equal states give equal bytes, whatever
-//! the size of the pieces.
+//! A snapshot is a format number and rows: the head, the settings, the keys with their metadata
+//! (the one that came first is first), the sessions in order, what eviction remembers of keys that
+//! left, the scripts, the subscriptions, and the end. Each row is its length in four bytes,
+//! little-endian, followed by its postcard encoding. Indexes that the rows determine, such as the
+//! order of expiry, are not stored. Equal states give equal bytes, whatever the size of the pieces.
 //!
-//! [`SnapshotWriter`] has a clone of all that it writes, which shares its structure with the cache, and
-//! encodes only what the next piece needs. [`SnapshotReader`] buffers at most one incomplete row.
+//! [`SnapshotWriter`] has a clone of all that it writes, which shares its structure with the cache,
+//! and encodes only what the next piece needs. [`SnapshotReader`] buffers at most one incomplete
+//! row.
 
 mod collections;
 mod former;
@@ -30,8 +31,9 @@ use flotilla_types::{Level, LogTime, NumberMap};
 use serde::{Deserialize, Serialize, Serializer};
 use std::sync::Arc;
 
-/// The rows of level 1, with the keys in their own order. Each level has one of the formats above this one, so a
-/// snapshot's format stores the level, and a release refuses the snapshots of a level that it lacks.
+/// The rows of level 1, with the keys in their own order. Each level has one of the formats above
+/// this one, so a snapshot's format stores the level, and a release refuses the snapshots of a
+/// level that it lacks.
 const ORDERED_BY_KEY: u16 = 4;
 
 fn format_of(level: Level) -> u16 {
@@ -76,7 +78,8 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
         key: KeyRow<'a>,
         kept: K,
     },
-    /// Follows the settings once a Redis command was applied. `scripts` counts all that were ever kept.
+    /// Follows the settings once a Redis command was applied. `scripts` counts all that were ever
+    /// kept.
     Commands {
         removed: Vec<(u64, u64)>,
         forgotten: u64,

@@ -357,7 +357,8 @@ impl Cache {
         self.state.time
     }
 
-    /// Reads the present state. `now` is the present log time, at or after that of the last command.
+    /// Reads the present state. `now` is the present log time, at or after that of the last
+    /// command.
     ///
     /// # Errors
     /// The result is larger than one answer may be.
@@ -365,8 +366,8 @@ impl Cache {
         self.state.find(query, (now, &self.config))
     }
 
-    /// Like [`Cache::find`], without the keys that have expired at `now`, though no entry says so yet.
-    /// Another server may still find them, so this is for stale reads.
+    /// Like [`Cache::find`], without the keys that have expired at `now`, though no entry says so
+    /// yet. Another server may still find them, so this is for stale reads.
     ///
     /// # Errors
     /// The result is larger than one answer may be.

@@ -81,7 +81,8 @@ impl Entry {
         }
     }
 
-    /// In place, if the value is as long as before and no clone has it. Otherwise returns what it had apart.
+    /// In place, if the value is as long as before and no clone has it. Otherwise returns what it
+    /// had apart.
     pub(super) fn overwrite(&mut self, content: Content<'_>) -> Option<Arc<Apart>> {
         let (value, version, expires) = content;
         let is_as_long = value.len() == self.value().len();
@@ -189,7 +190,8 @@ impl Entry {
     }
 }
 
-/// Redis's databases are numbered from 0. Operations and queries use database 0, unless they name another one.
+/// Redis's databases are numbered from 0. Operations and queries use database 0, unless they name
+/// another one.
 pub const DATABASES: u8 = 16;
 
 /// The keys of one database.
@@ -217,8 +219,8 @@ impl eviction::Entries for Entries {
 
 /// All keys, including expired ones that are not removed yet. Cloning is cheap.
 ///
-/// Invariants: `hashes`, `expiries` and `counts` are indexes of `entries`, and `bytes` is the sum of the
-/// lengths of all keys and values.
+/// Invariants: `hashes`, `expiries` and `counts` are indexes of `entries`, and `bytes` is the sum
+/// of the lengths of all keys and values.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Store {
     pub(super) entries: Entries,
@@ -229,7 +231,8 @@ pub(super) struct Store {
     counts: [KeyCount; DATABASES as usize],
     /// See [`Cache::memory_written`](super::Cache::memory_written).
     pub(super) written: u64,
-    /// The long strings whose copy `written` has counted since [`Cache::expect_copies`](super::Cache::expect_copies).
+    /// The long strings whose copy `written` has counted since
+    /// [`Cache::expect_copies`](super::Cache::expect_copies).
     pub(super) patched: Set<EntryId>,
     /// See [`Cache::evicted_queues`](super::Cache::evicted_queues).
     pub(super) evicted_queues: u64,
@@ -237,7 +240,8 @@ pub(super) struct Store {
     pub(super) garbage: Leaves,
 }
 
-/// Without `hashes`, `secret`, `written`, `patched`, `evicted_queues` and `garbage`, which depend on the server and on how the keys came there.
+/// Without `hashes`, `secret`, `written`, `patched`, `evicted_queues` and `garbage`, which depend
+/// on the server and on how the keys came there.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
         (&*self.entries, &self.expiries, self.bytes)

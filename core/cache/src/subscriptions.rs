@@ -1,7 +1,7 @@
 //! Who has subscribed to what, on all servers.
 //!
-//! A subscription belongs to the session that made it, and ends with it. The connections themselves are known only
-//! to their servers, which follow the [notices](crate::Notice).
+//! A subscription belongs to the session that made it, and ends with it. The connections themselves
+//! are known only to their servers, which follow the [notices](crate::Notice).
 
 use super::command::SessionId;
 use super::refusal::Refusal;

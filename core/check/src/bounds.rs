@@ -70,8 +70,8 @@ fn state(cache: &Cache) -> [Measure; 2] {
     [keys, sessions]
 }
 
-/// The log in memory, right after old entries were dropped. For a follower that lacks them, a leader may keep those since
-/// its previous snapshot.
+/// The log in memory, right after old entries were dropped. For a follower that lacks them, a
+/// leader may keep those since its previous snapshot.
 fn log(world: &World, replica: &Replica) -> Option<Measure> {
     let covers = replica.raft().snapshot()?.covers.index;
     let first = replica.raft().log().first();

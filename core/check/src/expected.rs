@@ -5,7 +5,8 @@ use super::invariants::Checker;
 use flotilla_sim::{Expectation, World};
 use flotilla_types::internal::Release;
 
-/// All expectations of the scenario about the cluster and the checks. The checker may have seen later steps.
+/// All expectations of the scenario about the cluster and the checks. The checker may have seen
+/// later steps.
 #[must_use]
 pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
     let mut all = flotilla_sim::expectations(world);

@@ -1,7 +1,7 @@
 //! The [`Checker`]: it remembers facts about a run and compares new events with them.
 //!
-//! This file passes each event on: `raft.rs` has Raft's properties, `clients.rs` the answers of clients, and
-//! `restarts.rs` what a server has when it starts.
+//! This file passes each event on: `raft.rs` has Raft's properties, `clients.rs` the answers of
+//! clients, and `restarts.rs` what a server has when it starts.
 
 mod clients;
 mod raft;
@@ -273,7 +273,8 @@ impl Checker {
         &self.contradictions
     }
 
-    /// Redis commands whose replies contradict each other, with the step that has shown it, in order of time.
+    /// Redis commands whose replies contradict each other, with the step that has shown it, in
+    /// order of time.
     #[must_use]
     #[doc(hidden)]
     pub fn wrong_replies(&self) -> &List<(u64, Contradiction)> {

@@ -4,8 +4,8 @@
 //! run. It sees every log, vote and answer, which no server does. A failed check is a bug of the
 //! core, whatever the network, the disks and the users did.
 //!
-//! Start with `checks.rs` (the list), then `invariants.rs`, `linear/`, `replies.rs` and `failure_search/`. `kv/`
-//! checks histories of other stores.
+//! Start with `checks.rs` (the list), then `invariants.rs`, `linear/`, `replies.rs` and
+//! `failure_search/`. `kv/` checks histories of other stores.
 
 mod answers;
 mod bounds;

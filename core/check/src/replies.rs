@@ -1,14 +1,16 @@
-//! Compares the replies to Redis commands with those of a single cache that applies the log. The log is then the order
-//! that makes them linearizable, if no reply comes from before an earlier one.
+//! Compares the replies to Redis commands with those of a single cache that applies the log. The
+//! log is then the order that makes them linearizable, if no reply comes from before an earlier
+//! one.
 //!
-//! It judges what the cluster answers. What a connection makes of that, it doesn't see: the checks of applications do.
+//! It judges what the cluster answers. What a connection makes of that, it doesn't see: the checks
+//! of applications do.
 //!
 //! `single_cache.rs` knows the right replies, and `contradiction.rs` explains a wrong one.
 //!
-//! The single cache runs the same functions as the servers. So this finds faults of replication, sessions and
-//! transactions, but not a wrong meaning of a command. It compares no stale reads, no reads of times or random members,
-//! no scripts that run as reads, and nothing in a recording. Of a reply that is over 300 entries late, it checks only
-//! the order.
+//! The single cache runs the same functions as the servers. So this finds faults of replication,
+//! sessions and transactions, but not a wrong meaning of a command. It compares no stale reads, no
+//! reads of times or random members, no scripts that run as reads, and nothing in a recording. Of a
+//! reply that is over 300 entries late, it checks only the order.
 
 mod contradiction;
 mod single_cache;
@@ -30,7 +32,8 @@ use std::sync::Arc;
 pub(crate) struct Replies {
     /// It begins with the first command.
     single: Option<SingleCache>,
-    /// Commands without a reply, and their number. Of those that a client sends at the same time, the first one counts.
+    /// Commands without a reply, and their number. Of those that a client sends at the same time,
+    /// the first one counts.
     open: SmallMap<(ClientId, Instant), (Known, u32)>,
     newest: Option<Told>,
 }
@@ -63,7 +66,8 @@ pub fn is_command(operation: &Operation) -> bool {
     }
 }
 
-/// `None` for a stale read, and for what a server asks for itself, such as the versions for WATCH or a change of settings.
+/// `None` for a stale read, and for what a server asks for itself, such as the versions for WATCH
+/// or a change of settings.
 fn reply(answered: &Answered) -> Option<(Index, &Answer)> {
     let is_stale =
         matches!(*answered.operation, Operation::Redis { path, .. } if path == ReadPath::Stale);

@@ -8,7 +8,8 @@ use flotilla_types::{Incarnation, Index, NodeId, Position, SmallMap, Term};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Acknowledged {
     entries: SmallMap<NodeId, Acknowledgement>,
-    /// The newest term that each server has named in a message that waits for its disk, and its vote then.
+    /// The newest term that each server has named in a message that waits for its disk, and its
+    /// vote then.
     terms: SmallMap<NodeId, (Term, Option<NodeId>)>,
 }
 

@@ -61,8 +61,8 @@ open! {
     }
 }
 
-/// Judges the rules of `scenario` on at most `max_runs` random clusters. Nothing else of the scenario
-/// matters. Without rules, it tests Raft's own.
+/// Judges the rules of `scenario` on at most `max_runs` random clusters. Nothing else of the
+/// scenario matters. Without rules, it tests Raft's own.
 #[must_use]
 pub fn test_rules(scenario: &Scenario, max_runs: u64) -> RuleVerdict {
     let mut test = RuleTest::new(scenario, max_runs);

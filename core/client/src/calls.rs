@@ -1,9 +1,9 @@
 //! What the connections of one server ask the cluster.
 //!
-//! One [`Client`] serves them all, with one session. Questions that arrive together become one request:
-//! writes form a series in one entry of the log, and reads of values one read of many keys. So a thousand
-//! connections cost the cluster little more than one. If they write more than it can commit, they wait here: see
-//! `write_window.rs`.
+//! One [`Client`] serves them all, with one session. Questions that arrive together become one
+//! request: writes form a series in one entry of the log, and reads of values one read of many
+//! keys. So a thousand connections cost the cluster little more than one. If they write more than
+//! it can commit, they wait here: see `write_window.rs`.
 
 mod cost;
 mod level_one;
@@ -33,7 +33,8 @@ const MAX_TOGETHER: usize = 100;
 /// The same for the bytes of the operations.
 const MAX_TOGETHER_BYTES: u64 = 512 << 10;
 
-/// The cluster keeps an answer until a later write acknowledges it. After one of this size, a write follows soon.
+/// The cluster keeps an answer until a later write acknowledges it. After one of this size, a write
+/// follows soon.
 const RELEASED_BYTES: u64 = 4 << 10;
 const RELEASE_AFTER: Duration = Duration::millis(500);
 
@@ -41,8 +42,9 @@ const NOT_SENT: CallError = CallError::DeadlineExceeded {
     may_have_been_applied: false,
 };
 
-/// What a connection asks at once. It is not empty, and reads are of one [`ReadKind`]. Each [`Query::Redis`]
-/// has one command, and gets an [`Answer::Reply`], or [`Found::Replies`] if its reply is in pieces.
+/// What a connection asks at once. It is not empty, and reads are of one [`ReadKind`]. Each
+/// [`Query::Redis`] has one command, and gets an [`Answer::Reply`], or [`Found::Replies`] if its
+/// reply is in pieces.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Asked {
@@ -50,7 +52,8 @@ pub enum Asked {
     Read(Vec<Query>),
 }
 
-/// The answers to the first operations or queries, maybe to none. The rest was not executed: ask again.
+/// The answers to the first operations or queries, maybe to none. The rest was not executed: ask
+/// again.
 pub type Answers = Result<Vec<Answer>, CallError>;
 
 #[derive(Clone, Debug)]
@@ -69,7 +72,8 @@ pub struct Answered<W> {
 pub struct Calls<W> {
     client: Client,
     consistency: Consistency,
-    /// As far as this server knows. From level 2 on they may be outdated, so only the cluster refuses.
+    /// As far as this server knows. From level 2 on they may be outdated, so only the cluster
+    /// refuses.
     limits: Config,
     /// What its replica had when it was last asked.
     replica_limits: Config,
@@ -85,7 +89,8 @@ pub struct Calls<W> {
     too_large: VecDeque<Question<Operation, W>>,
     reads: SmallMap<ReadKind, VecDeque<Question<Query, W>>>,
     in_flight: SmallMap<CallId, InFlight<W>>,
-    /// The most operations in a series. It falls when one has ended early, because the rest is sent again.
+    /// The most operations in a series. It falls when one has ended early, because the rest is sent
+    /// again.
     series_length: usize,
     /// See [`RELEASED_BYTES`].
     release_at: Option<Instant>,
@@ -210,8 +215,9 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Learns the level, the limits and the leader from this server's replica, after each of its steps.
-    /// The former leader may be paused or cut off, so it may never say that it lost its leadership.
+    /// Learns the level, the limits and the leader from this server's replica, after each of its
+    /// steps. The former leader may be paused or cut off, so it may never say that it lost its
+    /// leadership.
     pub fn follow(&mut self, now: Instant, replica: &Replica) {
         self.level = replica.level();
         self.own = Some((replica.id(), replica.applied().index));

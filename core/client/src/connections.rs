@@ -1,11 +1,13 @@
 //! The connections of Redis clients to one server: commands in; replies, requests and closings out.
 //!
-//! A client may send many commands before it reads a reply. They take effect in their order, whatever happens to
-//! the cluster meanwhile: a connection asks one question at a time, and the commands that arrive before its answer
-//! form the next one. [`Calls`] combines the questions of all connections into requests.
+//! A client may send many commands before it reads a reply. They take effect in their order,
+//! whatever happens to the cluster meanwhile: a connection asks one question at a time, and the
+//! commands that arrive before its answer form the next one. [`Calls`] combines the questions of
+//! all connections into requests.
 //!
-//! It knows nothing of sockets, passwords or statistics: those belong to a [`ConnectionHost`]. Start with
-//! `connection.rs` (the order of commands and replies), then `commands.rs` and `asking.rs`.
+//! It knows nothing of sockets, passwords or statistics: those belong to a [`ConnectionHost`].
+//! Start with `connection.rs` (the order of commands and replies), then `commands.rs` and
+//! `asking.rs`.
 
 mod asking;
 mod commands;
@@ -69,9 +71,9 @@ pub struct ConnectionsConfig {
     pub master_name: String,
     #[doc(hidden)]
     pub release: Release,
-    /// Whether the host passes requests on over connections such as TCP's: it duplicates none, and it calls
-    /// [`Connections::on_disconnected`] if it may have lost a request or an answer. Only then can an overloaded leader
-    /// be told from a lost request.
+    /// Whether the host passes requests on over connections such as TCP's: it duplicates none, and
+    /// it calls [`Connections::on_disconnected`] if it may have lost a request or an answer. Only
+    /// then can an overloaded leader be told from a lost request.
     pub has_reliable_links: bool,
 }
 
@@ -106,7 +108,8 @@ impl ConnectionsConfig {
     }
 }
 
-/// The host passes in what has happened, calls [`Connections::advance`], and takes the requests and the output.
+/// The host passes in what has happened, calls [`Connections::advance`], and takes the requests and
+/// the output.
 #[derive(Clone, Debug)]
 pub struct Connections<H> {
     all: BTreeMap<ConnectionId, Box<Connection<H>>>,
@@ -227,7 +230,8 @@ impl<H: ConnectionHost> Connections<H> {
         self.change(id, |one, _| one.received.push_back(Err(error)));
     }
 
-    /// The client has closed its sending side, and may be gone. Its commands still run, but none waits.
+    /// The client has closed its sending side, and may be gone. Its commands still run, but none
+    /// waits.
     pub fn end_input(&mut self, id: ConnectionId) {
         self.change(id, Connection::end_input);
     }
@@ -326,15 +330,16 @@ impl<H: ConnectionHost> Connections<H> {
         self.shared.calls.on_disconnected(now, server);
     }
 
-    /// This server begins to shut down: its subscribers are closed, and blocking commands take nothing.
+    /// This server begins to shut down: its subscribers are closed, and blocking commands take
+    /// nothing.
     pub fn shut_down(&mut self) {
         self.is_shutting_down = true;
         let session = self.shared.calls.client().session();
         self.shared.subscribers.shut_down(session);
     }
 
-    /// Whether other `Connections` follow the same replica. Their subscriptions look like those of an earlier run,
-    /// so all of them are left to end with their sessions.
+    /// Whether other `Connections` follow the same replica. Their subscriptions look like those of
+    /// an earlier run, so all of them are left to end with their sessions.
     pub fn set_neighbors(&mut self, has_neighbors: bool) {
         self.has_neighbors = has_neighbors;
     }
@@ -392,7 +397,8 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Requests to send to these servers.
     pub fn take_requests(&mut self) -> Vec<(NodeId, Request)> {
-        // An answer that waited during a standstill may have caused a retry, before the deadline was noticed.
+        // An answer that waited during a standstill may have caused a retry, before the deadline
+        // was noticed.
         if std::mem::take(&mut self.shared.unread.may_have_expired_requests) {
             self.shared.calls.drop_expired_requests();
         }
@@ -404,7 +410,8 @@ impl<H: ConnectionHost> Connections<H> {
         std::mem::take(&mut self.output)
     }
 
-    /// No read begins while the replies that the host has not [taken](Connections::take_output) have more bytes.
+    /// No read begins while the replies that the host has not [taken](Connections::take_output)
+    /// have more bytes.
     #[doc(hidden)]
     pub fn set_reply_room(&mut self, bytes: u64) {
         self.shared.calls.reply_room.set(bytes);
@@ -429,7 +436,8 @@ impl<H: ConnectionHost> Connections<H> {
 }
 
 impl<H: ConnectionHost> Connections<H> {
-    /// A client that has closed its sending side may be gone. So its pop does not wait for a leader.
+    /// A client that has closed its sending side may be gone. So its pop does not wait for a
+    /// leader.
     fn end_last_tries(&mut self) {
         while let Some(id) = self.shared.last_tries.pop_first() {
             self.change(id, Connection::end_wait);
@@ -452,7 +460,8 @@ impl<H: ConnectionHost> Connections<H> {
         }
     }
 
-    /// Ends the waits and subscriptions of a server that follows no log, and else those that are left over.
+    /// Ends the waits and subscriptions of a server that follows no log, and else those that are
+    /// left over.
     fn review(&mut self, replica: &Replica) {
         let (shared, cache) = (&mut self.shared, replica.cache());
         let metrics = replica.metrics(shared.now);

@@ -60,7 +60,8 @@ impl Purpose {
         }
     }
 
-    /// How long one attempt may take. A large write takes longer, and each copy of it would be another large entry.
+    /// How long one attempt may take. A large write takes longer, and each copy of it would be
+    /// another large entry.
     pub(super) fn timeout(&self, config: &Config) -> Duration {
         let Purpose::Write { operation, .. } = self else {
             return config.timeout;

@@ -9,8 +9,8 @@ use flotilla_replica::internal::encoded_size;
 use flotilla_replica::{Outcome, Response};
 use serde::Serialize;
 
-/// Replaces replies by errors that name `limit`, until the response has at most so many bytes. The limit has room for
-/// an error in place of each reply.
+/// Replaces replies by errors that name `limit`, until the response has at most so many bytes. The
+/// limit has room for an error in place of each reply.
 pub fn fit_response(response: &mut Response, limit: u64) {
     while encoded_size(response) > limit {
         match &mut response.outcome {

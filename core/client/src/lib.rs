@@ -10,7 +10,8 @@
 //!   an answer. It also sends the number below which it has all answers (`acknowledged`), so that
 //!   the cluster can forget those.
 //! - It *keeps its session alive* while it has nothing to write, and opens another one if the
-//!   cluster has closed it. It repeats a write in another session only if no copy can have been applied.
+//!   cluster has closed it. It repeats a write in another session only if no copy can have been
+//!   applied.
 //! - It *gives up* at a deadline, and then says whether the write may have been applied.
 //!
 //! Several requests may be in flight at once, up to the window. The cluster may apply them in any
@@ -19,8 +20,9 @@
 //! The client knows nothing of networks, keys or workloads. Start with `call.rs`, then `machine.rs`
 //! and `in_flight.rs`.
 //!
-//! [`Connections`] serves Redis clients with one such client. Its parts are [`Calls`], which combines
-//! their questions, and [`Waits`] and [`Subscribers`] for those that wait in a blocking command or for messages.
+//! [`Connections`] serves Redis clients with one such client. Its parts are [`Calls`], which
+//! combines their questions, and [`Waits`] and [`Subscribers`] for those that wait in a blocking
+//! command or for messages.
 
 // Tests apply commands in their stored form.
 #![cfg_attr(test, allow(deprecated))]

@@ -123,8 +123,9 @@ impl Client {
         self
     }
 
-    /// A server that refuses a write for its level speaks only for that copy: it may be a former leader, which has missed a
-    /// raise. So the client goes on asking until every copy was turned away, or the write has its answer or its deadline.
+    /// A server that refuses a write for its level speaks only for that copy: it may be a former
+    /// leader, which has missed a raise. So the client goes on asking until every copy was turned
+    /// away, or the write has its answer or its deadline.
     pub(super) fn doubt_refusals(&mut self) {
         self.doubts_refusals = true;
     }
@@ -166,7 +167,8 @@ impl Client {
         self.servers = self.servers.max(server.0);
     }
 
-    /// What the client sends for a write from now on. Its session applies one of the copies at most, whichever it is.
+    /// What the client sends for a write from now on. Its session applies one of the copies at
+    /// most, whichever it is.
     pub(super) fn operation_mut(&mut self, call: CallId) -> Option<&mut Operation> {
         if let Some(at) = self.waiting.iter().position(|waiting| waiting.id == call) {
             return match &mut self.waiting.get_mut(at)?.call {

@@ -1,8 +1,9 @@
 //! The connections of one server that have subscribed to something.
 //!
-//! A change goes through the log, and takes effect here when this server applies its entry. So a connection gets
-//! exactly the messages of the entries between its SUBSCRIBE and its UNSUBSCRIBE, and those are the ones that have
-//! counted it. Whenever that can't be kept up, the connection is closed.
+//! A change goes through the log, and takes effect here when this server applies its entry. So a
+//! connection gets exactly the messages of the entries between its SUBSCRIBE and its UNSUBSCRIBE,
+//! and those are the ones that have counted it. Whenever that can't be kept up, the connection is
+//! closed.
 
 mod local;
 #[cfg(test)]
@@ -185,7 +186,8 @@ impl<W: Clone> Subscribers<W> {
         }
     }
 
-    /// No connection of any run or server has the same `subscriber`. Its changes are delivered in their order.
+    /// No connection of any run or server has the same `subscriber`. Its changes are delivered in
+    /// their order.
     pub fn change(&mut self, subscriber: u64, wanted: Subscribing, waiter: W) {
         self.change_at_port(subscriber, wanted, waiter, false);
     }
@@ -312,8 +314,8 @@ impl<W: Clone> Subscribers<W> {
         }
     }
 
-    /// While this server follows the log. Asks to end the subscriptions of its former runs, and of servers that
-    /// `was_removed`. Otherwise they would count until their sessions expire.
+    /// While this server follows the log. Asks to end the subscriptions of its former runs, and of
+    /// servers that `was_removed`. Otherwise they would count until their sessions expire.
     pub fn end_former(
         &mut self,
         session: Option<SessionId>,
@@ -395,7 +397,8 @@ impl<W: Clone> Subscribers<W> {
                 self.apply(*subscriber, (false, *scope), names);
                 self.ask_next(*subscriber);
             }
-            // Requests may overtake each other, so the connection's last one may be applied already.
+            // Requests may overtake each other, so the connection's last one may be applied
+            // already.
             (Change::Add { subscriber, .. }, None) if Some(of) == session => {
                 self.remove_from_cluster(*subscriber);
             }
@@ -435,8 +438,8 @@ impl<W: Clone> Subscribers<W> {
         self.deliveries.push((own.waiter.clone(), changed));
     }
 
-    /// All changes that wait become one batch. One by one they would fall behind the client's other connections, and
-    /// Celery, which does not wait for the reply to SUBSCRIBE, would miss results.
+    /// All changes that wait become one batch. One by one they would fall behind the client's other
+    /// connections, and Celery, which does not wait for the reply to SUBSCRIBE, would miss results.
     fn ask_next(&mut self, subscriber: u64) {
         while let Some(own) = self
             .all

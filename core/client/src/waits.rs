@@ -1,11 +1,12 @@
 //! The connections of one server that wait in a blocking command.
 //!
-//! Waiting is not in the log. The server looks at the state that it has applied, and sends a command only when there
-//! is something to take. That *attempt* never waits, and finds nothing if another client was faster. Until the server
-//! has applied it, it *claims* its elements, so that no more clients try than can succeed.
+//! Waiting is not in the log. The server looks at the state that it has applied, and sends a
+//! command only when there is something to take. That *attempt* never waits, and finds nothing if
+//! another client was faster. Until the server has applied it, it *claims* its elements, so that no
+//! more clients try than can succeed.
 //!
-//! The server's state may be behind. So before it says that there was nothing, the cluster must have confirmed that
-//! for some moment of the wait: by a read, or by an attempt.
+//! The server's state may be behind. So before it says that there was nothing, the cluster must
+//! have confirmed that for some moment of the wait: by a read, or by an attempt.
 
 mod queues;
 mod streams;
@@ -195,8 +196,9 @@ impl<W> Waits<W> {
         }
     }
 
-    /// The client has left. Returns the wait if it has an attempt, which the host [withdraws](crate::Calls::withdraw).
-    /// It ends without an answer, unless that attempt has taken something.
+    /// The client has left. Returns the wait if it has an attempt, which the host
+    /// [withdraws](crate::Calls::withdraw). It ends without an answer, unless that attempt has
+    /// taken something.
     pub fn leave(&mut self, connection: i64) -> Option<u64> {
         let number = *self.numbers.get(&connection)?;
         let wait = self.all.get_mut(&number)?;
@@ -208,8 +210,9 @@ impl<W> Waits<W> {
         None
     }
 
-    /// The client sends nothing more, and may be gone. As in Redis, a wait that has just begun still takes what is there.
-    /// Returns false if the cluster has said that there was nothing: then the client [leaves](Waits::leave).
+    /// The client sends nothing more, and may be gone. As in Redis, a wait that has just begun
+    /// still takes what is there. Returns false if the cluster has said that there was nothing:
+    /// then the client [leaves](Waits::leave).
     pub(crate) fn try_once(&mut self, connection: i64) -> bool {
         let Some(&number) = self.numbers.get(&connection) else {
             return false;
@@ -226,7 +229,8 @@ impl<W> Waits<W> {
         true
     }
 
-    /// For CLIENT UNBLOCK: with this reply, or as by its timeout. False if it does not wait, or may have taken something.
+    /// For CLIENT UNBLOCK: with this reply, or as by its timeout. False if it does not wait, or may
+    /// have taken something.
     pub fn unblock(&mut self, connection: i64, reply: Option<Value>) -> bool {
         let can_end = |number: &u64| self.all[number].phase != Phase::Trying;
         let Some(number) = self.numbers.get(&connection).copied().filter(can_end) else {
@@ -388,7 +392,8 @@ impl<W> Waits<W> {
         });
     }
 
-    /// Queues the wait. A key of another type is an error only before the keys were seen empty, and the attempt says so.
+    /// Queues the wait. A key of another type is an error only before the keys were seen empty, and
+    /// the attempt says so.
     fn look(&mut self, number: u64, cache: &Cache) {
         let Some(wait) = self.all.get_mut(&number) else {
             return;
@@ -423,7 +428,8 @@ impl<W> Waits<W> {
         self.attempt(number, Some(claim));
     }
 
-    /// Asks the cluster about a new wait that has found nothing here, and ends one whose time is over.
+    /// Asks the cluster about a new wait that has found nothing here, and ends one whose time is
+    /// over.
     fn confirm(&mut self, number: u64, cache: &Cache, applied: Index) {
         let Some(wait) = self.all.get(&number).filter(|it| it.phase != Phase::Trying) else {
             return;

@@ -1,12 +1,12 @@
 //! When an entry is committed (Raft paper, sections 5.3 and 5.4.2).
 //!
-//! A committed entry will be in the log of every later leader, so a server may apply it and answer its
-//! client. Only the leader can tell: `advance_commit` asks [`rules::leader_commit`] whenever a disk has
-//! stored more. The leader's own disk counts like any other.
+//! A committed entry will be in the log of every later leader, so a server may apply it and answer
+//! its client. Only the leader can tell: `advance_commit` asks [`rules::leader_commit`] whenever a
+//! disk has stored more. The leader's own disk counts like any other.
 //!
-//! A majority alone is not enough. A server whose last entry has a later term can win without the entry,
-//! and replace it (figure 8). That can't happen to an entry of the leader's own term. So a new leader
-//! appends an empty entry at once, and commits the older ones with it.
+//! A majority alone is not enough. A server whose last entry has a later term can win without the
+//! entry, and replace it (figure 8). That can't happen to an entry of the leader's own term. So a
+//! new leader appends an empty entry at once, and commits the older ones with it.
 //!
 //! Followers learn the commit index from the next append, and `follow_commit` asks
 //! [`rules::follower_commit`] how much of it holds for their own log.

@@ -21,9 +21,11 @@ settings! {
         /// The most entries in one append message.
         append_entries: u64 = 256, in 1..=65_536, "entries";
         /// How many append messages may be in flight to one follower before the leader waits for an
-        /// acknowledgement. A distant follower gets this many more for each eighth of `election_timeout_min` in its round trip.
+        /// acknowledgement. A distant follower gets this many more for each eighth of
+        /// `election_timeout_min` in its round trip.
         inflight_appends: u64 = 64, in 1..=65_536, "messages";
-        /// The most payload bytes in flight to one follower. A slow link gets fewer. A single append always fits.
+        /// The most payload bytes in flight to one follower. A slow link gets fewer. A single
+        /// append always fits.
         inflight_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
         /// The most uncommitted payload bytes before a leader answers that it is busy. A single
         /// batch always fits, and a write above `append_bytes` waits for its turn.
@@ -64,7 +66,8 @@ settings! {
         /// committed. It refuses proposals meanwhile.
         transfer_timeout: Duration = Duration::millis(300),
             in Duration::millis(1)..=Duration::secs(600);
-        /// How many entries a learner may lack and still count as caught up. It may lack more that are two round trips old at most.
+        /// How many entries a learner may lack and still count as caught up. It may lack more that
+        /// are two round trips old at most.
         promotion_lag: u64 = 16, in 0..=1_000_000, "entries";
         /// Whether, of two servers with equal logs that ask each other for a pre-vote at the same
         /// time, only the one with the lower id gets it. Otherwise they may split the vote. It

@@ -5,15 +5,16 @@
 //! effect as a slow network: entries that were overwritten meanwhile are never acknowledged in a
 //! later term.
 //!
-//! A leader's appends don't wait for its own disk, so disk and network work at the same time. It only must
-//! not count its own copy before that is stored (dissertation, section 10.2.1).
+//! A leader's appends don't wait for its own disk, so disk and network work at the same time. It
+//! only must not count its own copy before that is stored (dissertation, section 10.2.1).
 
 use crate::Message;
 use flotilla_types::{Index, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// While a disk hangs, each heartbeat can add a message. Further ones are dropped, as a network may do.
+/// While a disk hangs, each heartbeat can add a message. Further ones are dropped, as a network may
+/// do.
 pub(super) const MAX_WAITING: usize = 10_000;
 
 // Checkpoints store its fields by position.

@@ -1,15 +1,16 @@
 //! How a server becomes the leader (Raft paper, section 5.2). `voting.rs` has the voter's side.
 //!
-//! 1. A follower hears from no leader until its election timer runs out: `campaign`. Each timer has a
-//!    random length, so that one server is usually first.
-//! 2. It asks the others whether they would vote for it: `become_pre_candidate`. Such a **pre-vote**
-//!    changes no term, so a server that can't win disturbs nobody (dissertation, section 9.6).
+//! 1. A follower hears from no leader until its election timer runs out: `campaign`. Each timer has
+//!    a random length, so that one server is usually first.
+//! 2. It asks the others whether they would vote for it: `become_pre_candidate`. Such
+//!    a **pre-vote** changes no term, so a server that can't win disturbs nobody (dissertation,
+//!    section 9.6).
 //! 3. With a majority of pre-votes, it begins the next term, votes for itself, and asks for votes:
 //!    `become_candidate`.
 //! 4. `count_vote` asks [`rules::election`] after each answer. With a majority, the server leads.
 //!
-//! A candidate that hears from the leader of its term follows it. If the votes are split, nobody wins,
-//! and the timers run out again.
+//! A candidate that hears from the leader of its term follows it. If the votes are split, nobody
+//! wins, and the timers run out again.
 
 use crate::durability::After;
 use crate::internal::{Event, Output};
@@ -244,8 +245,8 @@ impl Raft {
         self.may_campaign().then_some(timer)
     }
 
-    /// Such a candidate waits only for its disk. Each further election would wait as long again, so a
-    /// disk that is slower than the timer would keep it from ever leading.
+    /// Such a candidate waits only for its disk. Each further election would wait as long again, so
+    /// a disk that is slower than the timer would keep it from ever leading.
     pub(super) fn needs_no_other_vote(&self) -> bool {
         let quorum = self.membership().quorum();
         quorum.is_quorum(|node| node == self.id)

@@ -1,6 +1,7 @@
 //! What happened, and by which rule: facts and numbers, never sentences.
 //!
-//! No decision depends on an event. Hosts count and log them, and the page turns them into explanations.
+//! No decision depends on an event. Hosts count and log them, and the page turns them into
+//! explanations.
 
 use crate::internal::BugEffect;
 use crate::{Membership, RuleDecision, StickinessReason};
@@ -188,8 +189,8 @@ open! {
         TransferStarted {
             to: NodeId,
         },
-        /// The successor has every entry, so the leader asked it to start an election, and gave up its
-        /// own lease.
+        /// The successor has every entry, so the leader asked it to start an election, and gave up
+        /// its own lease.
         SuccessorAsked {
             to: NodeId,
             last: Index,
@@ -197,8 +198,8 @@ open! {
         /// The successor did not take over in time. The leader accepts proposals again.
         TransferAborted {
             to: NodeId,
-            /// Whether the successor was asked to start an election. If so, the leader has no lease for
-            /// the rest of its term.
+            /// Whether the successor was asked to start an election. If so, the leader has no lease
+            /// for the rest of its term.
             asked: bool,
         },
         /// The clock jumped, or the server was suspended. Its lease ends.
@@ -219,8 +220,8 @@ open! {
             from: Address,
             known: Incarnation,
         },
-        /// A follower's log ends before an entry that it acknowledged, so its disk lost entries without
-        /// a trace.
+        /// A follower's log ends before an entry that it acknowledged, so its disk lost entries
+        /// without a trace.
         AcknowledgedEntriesLost {
             follower: Address,
             matched: Index,
@@ -254,7 +255,8 @@ open! {
             /// How long a heartbeat takes while nothing waits on the link.
             shortest: Duration,
         },
-        /// The follower has answered a heartbeat that followed `sent` bytes of a snapshot, and has only `received`.
+        /// The follower has answered a heartbeat that followed `sent` bytes of a snapshot, and has
+        /// only `received`.
         SnapshotPiecesLost {
             follower: NodeId,
             sent: u64,

@@ -1,11 +1,12 @@
 //! How much a leader sends to each follower, and what it does about links that are slow.
 //!
-//! The settings are upper limits. Below them, each follower has a [`Window`]. No timer makes the leader repeat anything,
-//! because a slow link looks like a lossy one to a timer. A link keeps its order, so the answer to a later heartbeat
-//! shows what was lost.
+//! The settings are upper limits. Below them, each follower has a [`Window`]. No timer makes the
+//! leader repeat anything, because a slow link looks like a lossy one to a timer. A link keeps its
+//! order, so the answer to a later heartbeat shows what was lost.
 //!
-//! An entry is never split. While a large one is on its way, the host also sends heartbeats over a second connection.
-//! These name only what the follower has acknowledged, so they may overtake other messages.
+//! An entry is never split. While a large one is on its way, the host also sends heartbeats over a
+//! second connection. These name only what the follower has acknowledged, so they may overtake
+//! other messages.
 
 use crate::internal::{Event, Output};
 use crate::window::{TimedHeartbeat, Window};
@@ -13,7 +14,8 @@ use crate::{AppendRequest, Message, Progress, ProgressState, Raft, Role, Snapsho
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
-/// The entries that a host reads at once are fewer than a real server's message could carry, by this factor.
+/// The entries that a host reads at once are fewer than a real server's message could carry, by
+/// this factor.
 const READS_PER_APPEND: u64 = 8;
 
 /// What a leader knows beyond [`Progress`].
@@ -37,7 +39,8 @@ pub(crate) struct Link {
     pub(crate) window: Window,
     /// The last entry that was sent although it is larger than a message should be.
     large: Index,
-    /// The last entry that the host was told to read, and when such a read last began or was acknowledged.
+    /// The last entry that the host was told to read, and when such a read last began or was
+    /// acknowledged.
     read: (Index, Instant),
     read_until: Index,
 }
@@ -121,7 +124,8 @@ impl Raft {
             bytes: config.inflight_bytes,
             message_bytes: config.append_bytes,
         };
-        // At level 1, the answer to a heartbeat waits for the follower's disk, which looks like a slow link.
+        // At level 1, the answer to a heartbeat waits for the follower's disk, which looks like a
+        // slow link.
         match self.level {
             Level::ONE => limits,
             _ => self.flow_policy().limits(limits, window),
@@ -186,7 +190,8 @@ impl Raft {
         link.is_some_and(|link| link.window.is_late(self.latest))
     }
 
-    /// Whether the host may still be reading entries for the follower. Messages that need no read would overtake them.
+    /// Whether the host may still be reading entries for the follower. Messages that need no read
+    /// would overtake them.
     pub(crate) fn is_reading(&self, follower: &Progress, link: &Link) -> bool {
         let (last, moved_at) = link.read;
         matches!(follower.state, ProgressState::Replicate { .. })
@@ -195,13 +200,15 @@ impl Raft {
             && self.latest.since(moved_at) < self.config.election_timeout_min
     }
 
-    /// The host will call [`Raft::read_ahead`] after each input. Otherwise entries from the disk leave one message at a time.
+    /// The host will call [`Raft::read_ahead`] after each input. Otherwise entries from the disk
+    /// leave one message at a time.
     #[doc(hidden)]
     pub fn expect_read_ahead(&mut self) {
         self.flow.reads_ahead = self.flow_policy().helps_to_catch_up();
     }
 
-    /// Sends entries that are only on the disk, as far as each window allows. `locate` says where an entry is.
+    /// Sends entries that are only on the disk, as far as each window allows. `locate` says where
+    /// an entry is.
     #[doc(hidden)]
     pub fn read_ahead(&mut self, locate: &dyn Fn(Index) -> StoredEntries, out: &mut Output) {
         let first = self.log.first();
@@ -211,8 +218,8 @@ impl Raft {
         }
         let stored = self.durable_last().min(self.commit);
         self.for_each_follower(|raft, follower, link| {
-            // Entries from memory follow only once the reads are acknowledged, and meanwhile further ones leave memory. So
-            // the reads go on through what is stored now.
+            // Entries from memory follow only once the reads are acknowledged, and meanwhile
+            // further ones leave memory. So the reads go on through what is stored now.
             let is_on_disk = (first..=disk_only).contains(&follower.next);
             if is_on_disk {
                 link.read_until = stored;
@@ -273,8 +280,9 @@ impl Raft {
             && self.flow_policy().adapts_to_links()
     }
 
-    /// A heartbeat that may overtake all others, because it names only an entry and a round that the follower has
-    /// acknowledged. It keeps the follower from starting an election, and extends no lease.
+    /// A heartbeat that may overtake all others, because it names only an entry and a round that
+    /// the follower has acknowledged. It keeps the follower from starting an election, and extends
+    /// no lease.
     #[doc(hidden)]
     #[must_use]
     pub fn repeatable_heartbeat(&self, node: NodeId) -> Option<AppendRequest> {

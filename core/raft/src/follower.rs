@@ -2,9 +2,10 @@
 //!
 //! `on_append` is the receiver of AppendEntries in figure 2. Step 1, the term, is already done.
 //!
-//! - Step 2: [`rules::append`] checks that this log has the entry before the new ones. By induction,
-//!   both logs are then equal up to there.
-//! - Steps 3 and 4: [`rules::merge`] finds the first entry that is new, and says whether it replaces others.
+//! - Step 2: [`rules::append`] checks that this log has the entry before the new ones. By
+//!   induction, both logs are then equal up to there.
+//! - Steps 3 and 4: [`rules::merge`] finds the first entry that is new, and says whether it
+//!   replaces others.
 //! - Step 5: [`rules::follower_commit`] raises the commit index.
 //!
 //! The answer waits until the disk has stored the entries, because the leader counts it as a copy.

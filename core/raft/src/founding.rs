@@ -1,7 +1,8 @@
 //! What a host needs to tell two foundings of a cluster apart.
 //!
-//! Log Matching holds within one cluster. If its servers begin anew, they use the same terms and indexes
-//! for other entries. So a host may let the first entry name the founding, and compare these names.
+//! Log Matching holds within one cluster. If its servers begin anew, they use the same terms and
+//! indexes for other entries. So a host may let the first entry name the founding, and compare
+//! these names.
 
 use crate::rules::Merge;
 use crate::{AppendRefusal, Entry, Payload, Raft};
@@ -9,13 +10,14 @@ use bytes::Bytes;
 use flotilla_types::{Index, Position};
 
 impl Raft {
-    /// If this server is elected with an empty log, its first entry has this command instead of none.
+    /// If this server is elected with an empty log, its first entry has this command instead of
+    /// none.
     pub fn set_founding_command(&mut self, command: Bytes) {
         self.founding_command = Some(command);
     }
 
-    /// The leader whose message comes next has other entries from this index on, whatever their terms.
-    /// They must not be committed here.
+    /// The leader whose message comes next has other entries from this index on, whatever their
+    /// terms. They must not be committed here.
     pub fn set_foreign_from(&mut self, index: Option<Index>) {
         self.foreign_from = index;
     }
@@ -26,7 +28,8 @@ impl Raft {
         command.map_or(Payload::Noop, Payload::Command)
     }
 
-    /// Whether this log's entry at `index` differs from the leader's, even if their terms are equal.
+    /// Whether this log's entry at `index` differs from the leader's, even if their terms are
+    /// equal.
     pub(super) fn is_foreign(&self, index: Index) -> bool {
         self.foreign_from
             .is_some_and(|from| from <= index && self.commit < from)

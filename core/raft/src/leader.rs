@@ -4,11 +4,12 @@
 //! `propose_commands` adds those of clients. `replication.rs` copies them to the followers, and
 //! `commit.rs` says when they are safe.
 //!
-//! `heartbeat` keeps the followers from starting an election. Each heartbeat begins a numbered **round**,
-//! and each answer names its round. So the leader knows that a follower still followed it after a certain
-//! moment, which reads and leases rest on. If no majority answers for an election timeout,
-//! `step_down_without_quorum` ends the leadership. A leader that reaches a majority and still gets nothing
-//! done can't be recognized here, so the layer above calls `step_down`.
+//! `heartbeat` keeps the followers from starting an election. Each heartbeat begins a
+//! numbered **round**, and each answer names its round. So the leader knows that a follower still
+//! followed it after a certain moment, which reads and leases rest on. If no majority answers for
+//! an election timeout, `step_down_without_quorum` ends the leadership. A leader that reaches a
+//! majority and still gets nothing done can't be recognized here, so the layer above calls
+//! `step_down`.
 
 use crate::flow_control::Links;
 use crate::internal::{Event, Output};
@@ -158,8 +159,8 @@ impl Raft {
         self.stop_sending_to_removed(now);
     }
 
-    /// Ends this leadership, and lets the others elect a successor. The server still votes. Later it campaigns
-    /// again, because its log may be the only one that can win.
+    /// Ends this leadership, and lets the others elect a successor. The server still votes. Later
+    /// it campaigns again, because its log may be the only one that can win.
     ///
     /// Its lease ends here, and its followers stick to it for as long as ever.
     #[doc(hidden)]

@@ -5,8 +5,8 @@
 //! from then on. So the lease counts from when the round's messages were *sent*.
 //! [`Config::lease`](crate::Config::lease) is short enough to end first even with the worst clocks.
 //!
-//! `renew_lease` follows the answers, and `reads_by_lease` asks [`rules::lease`] for each read. This is
-//! the only part of Raft whose safety depends on clocks.
+//! `renew_lease` follows the answers, and `reads_by_lease` asks [`rules::lease`] for each read.
+//! This is the only part of Raft whose safety depends on clocks.
 
 use crate::internal::{Event, Output};
 use crate::{Leader, Raft, Role, rules};

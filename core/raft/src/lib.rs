@@ -30,8 +30,8 @@
 //!
 //! # Where to start
 //!
-//! Read `rules.rs` beside figure 2 of the paper. Each rule there is a short, pure function. The other
-//! modules ask a rule and do what it says, and each opens with a tutorial on its part:
+//! Read `rules.rs` beside figure 2 of the paper. Each rule there is a short, pure function. The
+//! other modules ask a rule and do what it says, and each opens with a tutorial on its part:
 //!
 //! | what is decided | rule | who asks it |
 //! |---|---|---|
@@ -47,13 +47,14 @@
 //! | what a snapshot does to the log | `install` | `handle_snapshot_stored` in `snapshot.rs` |
 //! | how a change of members begins | `change` | `begin_change` in `membership_change.rs` |
 //!
-//! To follow one write, begin with `propose_commands` in `leader.rs`, and go on to `replication.rs`,
-//! `follower.rs`, `durability.rs` and `commit.rs`. `rejoin.rs` goes beyond the papers: it lets a server
-//! that lost data return without breaking any rule.
+//! To follow one write, begin with `propose_commands` in `leader.rs`, and go on to
+//! `replication.rs`, `follower.rs`, `durability.rs` and `commit.rs`. `rejoin.rs` goes beyond the
+//! papers: it lets a server that lost data return without breaking any rule.
 //!
-//! On a first reading, skip `mutants.rs`, `own_rules.rs` and every call of a function `bug_*`. They let
-//! the playground break the rules, and do nothing in a real server. Skip `released.rs` too. It has the
-//! functions that programs call, such as [`Raft::on_message`], which only pass their arguments on.
+//! On a first reading, skip `mutants.rs`, `own_rules.rs` and every call of a function `bug_*`. They
+//! let the playground break the rules, and do nothing in a real server. Skip `released.rs` too. It
+//! has the functions that programs call, such as [`Raft::on_message`], which only pass their
+//! arguments on.
 //!
 //! # What is missing
 //!

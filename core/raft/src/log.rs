@@ -1,7 +1,8 @@
 //! The log of entries, from the end of the last dropped ones on.
 //!
-//! An index and a term name an entry in the whole cluster, because a term has one leader, which writes each
-//! index once. So the rules compare only such positions, and never what entries contain.
+//! An index and a term name an entry in the whole cluster, because a term has one leader, which
+//! writes each index once. So the rules compare only such positions, and never what entries
+//! contain.
 
 use crate::{Entry, Payload};
 use flotilla_types::{Index, List, Position, Term};
@@ -110,8 +111,8 @@ impl Log {
         known.then(|| self.terms[self.term_place(index)].term)
     }
 
-    /// The place in `terms` that tells the term of an entry or of the base. Nearly all questions are
-    /// about the newest terms.
+    /// The place in `terms` that tells the term of an entry or of the base. Nearly all questions
+    /// are about the newest terms.
     fn term_place(&self, index: Index) -> usize {
         let starts = |first: &Position| first.index <= index;
         self.terms.iter().rposition(starts).unwrap_or(0)

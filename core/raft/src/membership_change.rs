@@ -1,12 +1,14 @@
 //! How a running server changes its membership: which one counts, and how the leader completes a
 //! change (Raft paper, section 6; dissertation, sections 4.2 and 4.3).
 //!
-//! Servers can't all switch at the same moment. If they went straight from the old voters to the new ones,
-//! a majority of each could elect a leader for the same term (figure 10). So a change has stages, which
-//! `membership.rs` describes, and the quorums of two neighboring stages always share a server.
+//! Servers can't all switch at the same moment. If they went straight from the old voters to the
+//! new ones, a majority of each could elect a leader for the same term (figure 10). So a change has
+//! stages, which `membership.rs` describes, and the quorums of two neighboring stages always share
+//! a server.
 //!
-//! `begin_change` asks [`rules::change`] for the first stage. `advance_membership_change` appends each
-//! further one when the one before is committed. It needs only the log, so a new leader finishes a change.
+//! `begin_change` asks [`rules::change`] for the first stage. `advance_membership_change` appends
+//! each further one when the one before is committed. It needs only the log, so a new leader
+//! finishes a change.
 
 use crate::internal::{Event, Output};
 use crate::rules::{self, Members, Stage};

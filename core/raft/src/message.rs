@@ -197,8 +197,8 @@ pub enum AppendOutcome {
     Accepted { matched: Index },
     /// The follower's log does not have the previous entry.
     Rejected(Conflict),
-    /// From level 2 on, for a heartbeat whose answer waits for the disk. It confirms the round, and says
-    /// nothing about the log.
+    /// From level 2 on, for a heartbeat whose answer waits for the disk. It confirms the round, and
+    /// says nothing about the log.
     Storing,
 }
 
@@ -228,8 +228,8 @@ pub struct SnapshotRequest {
     /// The CRC-32C of the whole snapshot. Equal snapshots of two leaders have equal pieces.
     pub checksum: u32,
     pub data: Bytes,
-    /// How many bytes the host must still read from the snapshot's file into `data`, before it sends
-    /// the message. 0 if the leader has the bytes in memory.
+    /// How many bytes the host must still read from the snapshot's file into `data`, before it
+    /// sends the message. 0 if the leader has the bytes in memory.
     #[serde(skip)]
     pub to_read: u64,
 }

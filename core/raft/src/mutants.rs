@@ -1,8 +1,9 @@
 //! What the known bugs change (see [`KnownBug`]).
 //!
-//! No bug stands inside a rule. A function `bug_*` gets a rule's input or its answer, and returns it
-//! unchanged unless its bug is on. One that returns a `bool` is false without its bug. A bug reports
-//! what it did wrong as a `BugEffect`. In a build without the feature `mutants`, no bug is ever on.
+//! No bug stands inside a rule. A function `bug_*` gets a rule's input or its answer, and returns
+//! it unchanged unless its bug is on. One that returns a `bool` is false without its bug. A bug
+//! reports what it did wrong as a `BugEffect`. In a build without the feature `mutants`, no bug is
+//! ever on.
 
 use crate::internal::{Event, Output};
 use crate::quorum::majority;
@@ -127,7 +128,8 @@ impl Raft {
         self
     }
 
-    /// For a server that was decoded, or that a simulation takes over. Timers that run keep their ends.
+    /// For a server that was decoded, or that a simulation takes over. Timers that run keep their
+    /// ends.
     pub fn configure(&mut self, config: std::sync::Arc<crate::Config>, mutants: Mutants) {
         (self.config, self.mutants) = (config, mutants);
     }
@@ -185,8 +187,8 @@ impl Raft {
 
 /// Elections.
 impl Raft {
-    /// Asks [`voting::judge`] until it grants the vote, or has a reason that no known bug ignores. With
-    /// the vote comes the first reason that was ignored.
+    /// Asks [`voting::judge`] until it grants the vote, or has a reason that no known bug ignores.
+    /// With the vote comes the first reason that was ignored.
     pub(super) fn judge_with_bugs(
         &self,
         mut me: Voter,
@@ -468,7 +470,8 @@ impl Raft {
         }
     }
 
-    /// The readers of the round under way, if a new read joins them although that round began before it.
+    /// The readers of the round under way, if a new read joins them although that round began
+    /// before it.
     pub(super) fn bug_joining_round(&mut self, out: &mut Output) -> Option<&mut Vec<Reader>> {
         let bug = KnownBug::ReadJoinsEarlierRound;
         let (true, Role::Leader(leader)) = (self.has_mutant(bug), &mut self.role) else {

@@ -1,7 +1,8 @@
 //! What the host must do after an input.
 //!
-//! A server does no I/O. It adds messages, records and answers to an `Output`, and the host carries them out.
-//! Every message there may leave at once: one that needs the disk appears only when its record is durable.
+//! A server does no I/O. It adds messages, records and answers to an `Output`, and the host carries
+//! them out. Every message there may leave at once: one that needs the disk appears only when its
+//! record is durable.
 
 use crate::internal::Event;
 use crate::{Entry, Message};
@@ -27,8 +28,8 @@ open! {
     pub struct Output {
         /// Messages that may leave now.
         pub messages: Vec<(NodeId, Message)>,
-        /// Records to write, in order. A host counts them from 1 over the whole run, and reports that
-        /// number to [`Raft::on_durable`](super::Raft::on_durable).
+        /// Records to write, in order. A host counts them from 1 over the whole run, and reports
+        /// that number to [`Raft::on_durable`](super::Raft::on_durable).
         pub records: Vec<Persist>,
         pub reads: Vec<(ReadId, ReadOutcome)>,
         /// A complete snapshot from the leader. Store it, then call

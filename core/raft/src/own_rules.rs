@@ -1,7 +1,7 @@
 //! Where a reader's expression decides in place of Raft (see [`Rules`](flotilla_types::Rules)).
 //!
-//! Each function here asks both, and returns a [`RuleDecision`] only if they differ. So a right rule
-//! gives the run of Raft itself, event for event.
+//! Each function here asks both, and returns a [`RuleDecision`] only if they differ. So a right
+//! rule gives the run of Raft itself, event for event.
 
 use crate::internal::{Event, Output};
 use crate::rules::{self, Ask};
@@ -85,7 +85,8 @@ impl Output {
 
 impl Raft {
     /// The rule replaces the reasons of the Raft paper's figure 2. Sticking to a leader, a vote on
-    /// hold and a tie still come first. A pre-vote is judged as the vote that the candidate would ask for next.
+    /// hold and a tie still come first. A pre-vote is judged as the vote that the candidate would
+    /// ask for next.
     pub(super) fn vote_decision(&self, now: Instant, ask: &Ask) -> Option<RuleDecision> {
         let rule = self.mutants.rules().get(RuleKind::Vote)?;
         let me = self.voter(now, ask);

@@ -1,7 +1,7 @@
 //! What a leader knows about each follower, and how much it may send.
 //!
-//! The paper's nextIndex is a guess, which goes back when the follower rejects an append. Its matchIndex
-//! is knowledge, which only an acknowledgement raises. Commits count only the second.
+//! The paper's nextIndex is a guess, which goes back when the follower rejects an append. Its
+//! matchIndex is knowledge, which only an acknowledgement raises. Commits count only the second.
 
 use crate::ClockReadings;
 use flotilla_types::{Index, Instant, NodeId, Position};
@@ -24,8 +24,8 @@ pub struct Progress {
     pub round: u64,
     /// When the leader last heard from it, or when the leadership began.
     pub heard_at: Instant,
-    /// The leader's newest round when it last received an acknowledgement of `matched`. The follower
-    /// receives messages of later rounds after it sent that.
+    /// The leader's newest round when it last received an acknowledgement of `matched`. The
+    /// follower receives messages of later rounds after it sent that.
     pub matched_round: u64,
     /// The round in which the latest probe left, if its entries came from the disk.
     pub read_round: Option<u64>,
@@ -97,7 +97,8 @@ pub struct SnapshotTransfer {
     pub sent: u64,
     pub total: u64,
     /// The follower says that it has fewer bytes than it acknowledged. Either the answer is old, or
-    /// the follower lost data. The leader believes it if it answers a heartbeat that followed those bytes.
+    /// the follower lost data. The leader believes it if it answers a heartbeat that followed those
+    /// bytes.
     pub claimed: Option<u64>,
     /// When a piece was last sent or acknowledged. `None` if one is due.
     pub moved_at: Option<Instant>,

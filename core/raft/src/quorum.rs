@@ -1,7 +1,7 @@
 //! Quorum arithmetic: majorities, and the two majorities of joint consensus.
 //!
-//! Any two majorities of the same voters share a server. So what one majority has stored or promised, every
-//! later one knows. All of Raft's safety rests on this.
+//! Any two majorities of the same voters share a server. So what one majority has stored or
+//! promised, every later one knows. All of Raft's safety rests on this.
 //!
 //! During a change of voters, a majority of the old ones and a majority of the new ones must agree
 //! (Raft paper, section 6).

@@ -1,15 +1,16 @@
 //! The state of one server, and the path of each input through it.
 //!
-//! Raft divides time into numbered **terms**, each with at most one leader. Terms tell a server that it,
-//! or another one, is out of date (Raft paper, section 5.1). Three inputs drive a server:
+//! Raft divides time into numbered **terms**, each with at most one leader. Terms tell a server
+//! that it, or another one, is out of date (Raft paper, section 5.1). Three inputs drive a server:
 //!
-//! - `handle_message` first asks [`rules::message_term`]. A higher term makes any server a follower, and
-//!   a message with a lower one is rejected. Then `dispatch` calls the one function for that message.
+//! - `handle_message` first asks [`rules::message_term`]. A higher term makes any server a
+//!   follower, and a message with a lower one is rejected. Then `dispatch` calls the one function
+//!   for that message.
 //! - `handle_deadline` starts an election, or lets the leader send heartbeats.
 //! - `handle_durable` sends the messages that waited for the disk, and counts what is now stored.
 //!
-//! Each ends with `after_input`, in which a leader sends what its followers lack. Only the `become_*`
-//! functions change the role.
+//! Each ends with `after_input`, in which a leader sends what its followers lack. Only the
+//! `become_*` functions change the role.
 
 use super::slow_disk::VoteTimes;
 use crate::durability::{After, Durability};
@@ -406,7 +407,8 @@ impl Raft {
         self.after_input(now, out);
     }
 
-    /// The host has applied everything up to `applied`, so it needs these entries only for followers.
+    /// The host has applied everything up to `applied`, so it needs these entries only for
+    /// followers.
     pub fn unload_log(&mut self, applied: Index) {
         // Some known bugs replace committed entries.
         if self.has_no_mutants() {
@@ -415,7 +417,8 @@ impl Raft {
         }
     }
 
-    /// The host has applied the entries up to this one from its disk, and never gave their payloads.
+    /// The host has applied the entries up to this one from its disk, and never gave their
+    /// payloads.
     pub fn unload_applied(&mut self, applied: Index) {
         self.log.unload_all(applied);
     }

@@ -1,7 +1,7 @@
 //! Linearizable reads without a log entry: ReadIndex (dissertation, section 6.4).
 //!
-//! A leader can't just answer from its state: it may have been replaced without knowing it, and would miss
-//! the new leader's writes. [`rules::read`] says when it may answer.
+//! A leader can't just answer from its state: it may have been replaced without knowing it, and
+//! would miss the new leader's writes. [`rules::read`] says when it may answer.
 //!
 //! When a read arrives, the leader remembers its commit index. One round of messages proves that it
 //! still leads. It answers once the state machine has applied that index. Reads that arrive during
@@ -135,8 +135,8 @@ impl Raft {
         response: &ReadIndexResponse,
         out: &mut Output,
     ) {
-        // The leader wrote the entries of its term, so the log matches up to there. The read need not wait for
-        // the next heartbeat.
+        // The leader wrote the entries of its term, so the log matches up to there. The read need
+        // not wait for the next heartbeat.
         if let Some(commit) = response.index
             && self.level > Level::ONE
             && self.log.term_at(commit) == Some(response.term)
@@ -198,8 +198,8 @@ impl Raft {
         Some(rules::read(&me, answered))
     }
 
-    /// Starts a round for the queued reads. Waits if a round is in progress, if more reads are about to
-    /// come, or if the leader does not know yet what is committed.
+    /// Starts a round for the queued reads. Waits if a round is in progress, if more reads are
+    /// about to come, or if the leader does not know yet what is committed.
     pub(super) fn begin_read_round(&mut self, now: Instant, out: &mut Output) {
         let is_due = matches!(&self.role, Role::Leader(leader)
             if leader.reads.confirming.is_none() && !leader.reads.queued.is_empty());

@@ -154,13 +154,15 @@ impl Raft {
         self.too_many_votes_on_hold_besides(&|_| false)
     }
 
-    /// The same, if some servers are known to have their votes. A log that lags lacks the entries that restored them.
+    /// The same, if some servers are known to have their votes. A log that lags lacks the entries
+    /// that restored them.
     #[doc(hidden)]
     #[must_use]
     pub fn too_many_votes_on_hold_besides(&self, has_vote: &dyn Fn(NodeId) -> bool) -> bool {
         let mut on_hold = self.votes_on_hold();
         if !self.release.has(FormerBehavior::OutdatedVotesOnHold) {
-            // A server that lost its log can't judge others by it. One that has a leader will learn from that.
+            // A server that lost its log can't judge others by it. One that has a leader will learn
+            // from that.
             let follows = self.recent_leader().is_some_and(|leader| leader != self.id);
             let judges_others = !follows && !self.is_vote_on_hold();
             on_hold.retain(|node| *node == self.id || (judges_others && !has_vote(*node)));
@@ -172,8 +174,8 @@ impl Raft {
                 .is_none()
     }
 
-    /// Records the incarnation of a message's sender. Returns false if it is outdated: the server may
-    /// have lost what it said under it.
+    /// Records the incarnation of a message's sender. Returns false if it is outdated: the server
+    /// may have lost what it said under it.
     pub(super) fn record_incarnation(
         &mut self,
         now: Instant,
@@ -255,7 +257,8 @@ impl Raft {
     }
 
     /// What an older incarnation acknowledged says nothing about the new one, which would never get
-    /// those entries again. Safety doesn't need this: they are committed before the vote is restored.
+    /// those entries again. Safety doesn't need this: they are committed before the vote is
+    /// restored.
     fn reset_progress(&mut self, now: Instant, node: NodeId) {
         let next = self.log.last().index.next();
         let Role::Leader(leader) = &mut self.role else {
@@ -295,15 +298,16 @@ fn needs_own_vote(message: &Message) -> bool {
 impl Raft {
     /// The next membership on the way to count every vote again. The present one must be committed.
     ///
-    /// Safety needs only that a vote is restored after the entry that put it on hold is committed. It
-    /// doesn't need:
+    /// Safety needs only that a vote is restored after the entry that put it on hold is committed.
+    /// It doesn't need:
     ///
     /// - the naming of a new incarnation: until the log names it, it counts nowhere.
     /// - the restoring: a vote that stays on hold only makes quorums harder to find.
     /// - that only voters are restored: quorums ask nobody else.
     /// - the order of the servers, or one at a time: each quorum is a majority of the same voters.
-    /// - the wait until a server has caught up: a server that counts its vote has the entry that restored
-    ///   it, and so all earlier ones. The wait makes sure that a restored voter can help to commit at once.
+    /// - the wait until a server has caught up: a server that counts its vote has the entry that
+    ///   restored it, and so all earlier ones. The wait makes sure that a restored voter can help
+    ///   to commit at once.
     pub(super) fn next_rejoin_step(&self, now: Instant, out: &mut Output) -> Option<Membership> {
         if self.knows_only_first_incarnations() {
             return None;

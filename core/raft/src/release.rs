@@ -8,7 +8,8 @@ use flotilla_types::Instant;
 use flotilla_types::internal::{FormerBehavior, Release};
 use serde::{Deserialize, Serialize};
 
-/// What decides effects since release 0.4.0. The encoding of [`Raft`] lacks it, so checkpoints store it apart.
+/// What decides effects since release 0.4.0. The encoding of [`Raft`] lacks it, so checkpoints
+/// store it apart.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ReleaseFour {
@@ -39,12 +40,14 @@ impl FlowPolicy {
         }
     }
 
-    /// Whether heartbeats are timed, and large entries are kept from delaying probes and heartbeats.
+    /// Whether heartbeats are timed, and large entries are kept from delaying probes and
+    /// heartbeats.
     pub(crate) fn adapts_to_links(self) -> bool {
         matches!(self, FlowPolicy::Measured)
     }
 
-    /// Whether entries are read ahead from the disk, and kept with their snapshot while a follower needs them.
+    /// Whether entries are read ahead from the disk, and kept with their snapshot while a follower
+    /// needs them.
     pub(crate) fn helps_to_catch_up(self) -> bool {
         matches!(self, FlowPolicy::Measured)
     }
@@ -66,8 +69,8 @@ impl Raft {
         }
     }
 
-    /// For [`FormerBehavior::StallsByCause`]: steps down if the round trip to every majority is longer than the election
-    /// timeout.
+    /// For [`FormerBehavior::StallsByCause`]: steps down if the round trip to every majority is
+    /// longer than the election timeout.
     #[doc(hidden)]
     pub fn step_down_if_far(&mut self, now: Instant, out: &mut Output) {
         let waited = self.config.election_timeout_max;

@@ -73,8 +73,8 @@ impl Raft {
         out.fill(|out| self.propose_commands(now, commands, out))
     }
 
-    /// Tells followers the commit index before the next heartbeat, except those that `is_told` names. Does nothing
-    /// unless this server leads.
+    /// Tells followers the commit index before the next heartbeat, except those that `is_told`
+    /// names. Does nothing unless this server leads.
     pub fn announce_commit(&self, is_told: &dyn Fn(NodeId) -> bool, out: &mut Output) {
         out.fill(|out| self.send_commit(is_told, out))
     }
@@ -135,7 +135,8 @@ impl Raft {
         out.fill(|out| self.handle_snapshot_taken(snapshot, out))
     }
 
-    /// Drops the entries that the newest snapshot covers. A follower that lacks one gets the snapshot.
+    /// Drops the entries that the newest snapshot covers. A follower that lacks one gets the
+    /// snapshot.
     pub fn drop_trailing_entries(&mut self, now: Instant, out: &mut Output) {
         out.fill(|out| self.drop_covered_entries(now, out))
     }

@@ -1,12 +1,13 @@
 //! How a leader copies its log to the followers (Raft paper, section 5.3).
 //!
-//! Each append names the entry before its own, and a follower that lacks this entry rejects it. A new
-//! leader doesn't know where the logs match, so each follower's [`Progress`] has one of three states:
+//! Each append names the entry before its own, and a follower that lacks this entry rejects it. A
+//! new leader doesn't know where the logs match, so each follower's [`Progress`] has one of three
+//! states:
 //!
-//! - **Probe.** The leader sends one append at a time. A rejection names the conflicting term and its
-//!   first index, so `on_append_rejected` goes back by a whole term, and not by one entry.
-//! - **Replicate.** The logs match. `send_entries` doesn't wait for answers, as far as `flow_control.rs`
-//!   allows.
+//! - **Probe.** The leader sends one append at a time. A rejection names the conflicting term and
+//!   its first index, so `on_append_rejected` goes back by a whole term, and not by one entry.
+//! - **Replicate.** The logs match. `send_entries` doesn't wait for answers, as far as
+//!   `flow_control.rs` allows.
 //! - **Snapshot.** The leader has dropped what the follower needs: see `snapshot_sending.rs`.
 //!
 //! A heartbeat is an append without entries, so its answer also shows whether an earlier append was
@@ -107,7 +108,8 @@ impl Raft {
         self.append_from(next, count, bytes)
     }
 
-    /// At most `count` entries from `next` on, and of those in memory at most `bytes`. A single entry always fits.
+    /// At most `count` entries from `next` on, and of those in memory at most `bytes`. A single
+    /// entry always fits.
     pub(super) fn append_from(&self, next: Index, count: u64, bytes: u64) -> AppendRequest {
         let before = next.prev().unwrap_or(Index::ZERO);
         let term = self
@@ -158,8 +160,8 @@ impl Raft {
         }
     }
 
-    /// The followers whose links are full, if the others are a majority. Rounds for reads can follow each other faster
-    /// than such a link carries them.
+    /// The followers whose links are full, if the others are a majority. Rounds for reads can
+    /// follow each other faster than such a link carries them.
     pub(super) fn followers_to_skip_for_reads(&self) -> Vec<NodeId> {
         let Role::Leader(leader) = &self.role else {
             return Vec::new();
@@ -176,8 +178,8 @@ impl Raft {
         late
     }
 
-    /// Tells followers the commit index before the next heartbeat, except those that `is_told` names. Does nothing
-    /// unless this server leads.
+    /// Tells followers the commit index before the next heartbeat, except those that `is_told`
+    /// names. Does nothing unless this server leads.
     #[doc(hidden)]
     pub fn send_commit(&self, is_told: &dyn Fn(NodeId) -> bool, out: &mut Output) {
         let Role::Leader(leader) = &self.role else {
@@ -213,7 +215,8 @@ impl Raft {
                 if follower.acknowledge(*matched, round) {
                     self.advance_commit(now, out);
                 } else if awaits_read {
-                    // If each repeated answer started a read, each would be repeated for all later entries.
+                    // If each repeated answer started a read, each would be repeated for all later
+                    // entries.
                     follower.state = ProgressState::Probe { waiting: true };
                 }
             }

@@ -1,8 +1,8 @@
 //! From level 2 on, a slow disk causes no election, and prevents none.
 //!
-//! A follower answers a heartbeat before its log is stored. No election timer ends while a vote is being
-//! stored, and a candidate waits as much longer as votes take. The time for which a follower sticks to its
-//! leader stays the same, and so does the lease.
+//! A follower answers a heartbeat before its log is stored. No election timer ends while a vote is
+//! being stored, and a candidate waits as much longer as votes take. The time for which a follower
+//! sticks to its leader stays the same, and so does the lease.
 
 use super::durability::After;
 use super::message::{AppendOutcome, AppendResponse, Message};
@@ -41,8 +41,8 @@ impl Raft {
         self.level = level;
     }
 
-    /// Confirms the round of a heartbeat at once if `response` must wait. Returns whether an answer that
-    /// waits already says the same about the log.
+    /// Confirms the round of a heartbeat at once if `response` must wait. Returns whether an answer
+    /// that waits already says the same about the log.
     pub(super) fn confirm_heartbeat(
         &self,
         leader: NodeId,
@@ -92,8 +92,8 @@ impl Raft {
                 .max(std::mem::take(&mut self.vote_times.late))
                 .0;
             let took = took.min(MAX_TIMEOUTS * self.config.election_timeout_max.0);
-            // A voter may first finish another write. Candidates that begin within one write of each other
-            // split the vote, so the range grows too.
+            // A voter may first finish another write. Candidates that begin within one write of
+            // each other split the vote, so the range grows too.
             let more = self.rng.between(2 * took, 6 * took);
             candidate.timer.fires_at = candidate.timer.fires_at + Duration(more);
             self.vote_times.asked = Some((self.term, now));

@@ -1,12 +1,14 @@
-//! How a follower receives a snapshot, and how servers drop entries that a snapshot covers (Raft paper, section 7).
-//! `snapshot_sending.rs` has the leader's side.
+//! How a follower receives a snapshot, and how servers drop entries that a snapshot covers (Raft
+//! paper, section 7). `snapshot_sending.rs` has the leader's side.
 //!
-//! A log can't grow for ever. So each server saves its state now and then, and `handle_snapshot_taken` drops
-//! the entries that led to it. A follower that needs one of those gets the leader's snapshot instead:
+//! A log can't grow for ever. So each server saves its state now and then, and
+//! `handle_snapshot_taken` drops the entries that led to it. A follower that needs one of those
+//! gets the leader's snapshot instead:
 //!
 //! 1. `on_snapshot` collects the pieces, and gives the whole to the host if its checksum is right.
 //! 2. The host stores it. Meanwhile the log may grow.
-//! 3. `handle_snapshot_stored` asks [`rules::install`] what stays of the log, and answers the leader.
+//! 3. `handle_snapshot_stored` asks [`rules::install`] what stays of the log, and answers the
+//!    leader.
 
 use crate::durability::After;
 use crate::internal::{Event, Output};
@@ -250,7 +252,8 @@ impl Raft {
         self.compact_log(cut, covers, out);
     }
 
-    /// Drops the entries that the newest snapshot covers. A follower that lacks one gets the snapshot.
+    /// Drops the entries that the newest snapshot covers. A follower that lacks one gets the
+    /// snapshot.
     #[doc(hidden)]
     pub fn drop_covered_entries(&mut self, now: Instant, out: &mut Output) {
         if let Some(covers) = self.snapshot.as_ref().map(|held| held.covers) {

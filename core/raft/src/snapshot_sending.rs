@@ -1,11 +1,14 @@
-//! How a leader sends its snapshot to a follower that needs dropped entries (Raft paper, section 7).
+//! How a leader sends its snapshot to a follower that needs dropped entries (Raft paper, section
+//! 7).
 //!
-//! A snapshot travels in pieces, and each heartbeat is an empty piece. The follower answers how many bytes it has without a
-//! gap. If that is less than was sent before the heartbeat, the leader continues from there.
+//! A snapshot travels in pieces, and each heartbeat is an empty piece. The follower answers how
+//! many bytes it has without a gap. If that is less than was sent before the heartbeat, the leader
+//! continues from there.
 //!
-//! A transfer goes on when the leader takes its next snapshot, because the disk keeps two snapshots and the entries
-//! since the older one. If the leader takes a further one before the follower is past those, the follower begins again
-//! with the newest. So a slow follower never makes the leader's disk exceed its bound.
+//! A transfer goes on when the leader takes its next snapshot, because the disk keeps two snapshots
+//! and the entries since the older one. If the leader takes a further one before the follower is
+//! past those, the follower begins again with the newest. So a slow follower never makes the
+//! leader's disk exceed its bound.
 
 use crate::flow_control::Link;
 use crate::internal::{Event, Output};
@@ -57,9 +60,9 @@ impl Raft {
         previous.unwrap_or_else(|| self.newest_snapshot())
     }
 
-    /// Whether a follower that answers would need a snapshot again if this server dropped all old entries
-    /// that a new one covers. A leader that took snapshots faster than it can send them would never
-    /// finish.
+    /// Whether a follower that answers would need a snapshot again if this server dropped all old
+    /// entries that a new one covers. A leader that took snapshots faster than it can send them
+    /// would never finish.
     #[must_use]
     pub fn is_follower_in_need(&self, covered: Index) -> bool {
         let slowest = self.answering().map(|one| one.matched).min();
@@ -84,8 +87,9 @@ impl Raft {
         }
     }
 
-    /// A newer snapshot is about to replace the newest one. The disk keeps that one, and the entries after it, until the next.
-    /// So followers that catch up may go on using them. Returns up to which entry none needs the log.
+    /// A newer snapshot is about to replace the newest one. The disk keeps that one, and the
+    /// entries after it, until the next. So followers that catch up may go on using them. Returns
+    /// up to which entry none needs the log.
     pub(super) fn keep_for_followers(&mut self, out: &mut Output) -> Option<Index> {
         if !self.flow_policy().helps_to_catch_up() {
             return None;
@@ -135,7 +139,8 @@ impl Raft {
         }
     }
 
-    /// Stops sending the snapshot before the newest, if it ends before `index`. Its followers get the newest one.
+    /// Stops sending the snapshot before the newest, if it ends before `index`. Its followers get
+    /// the newest one.
     #[doc(hidden)]
     pub fn drop_snapshot_before(&mut self, index: Index) {
         self.flow
@@ -143,8 +148,8 @@ impl Raft {
             .take_if(|it| it.covers.index < index);
     }
 
-    /// Whether the follower may be down. It gets no pieces then, which would take the bandwidth from
-    /// others.
+    /// Whether the follower may be down. It gets no pieces then, which would take the bandwidth
+    /// from others.
     fn is_silent(&self, follower: &Progress) -> bool {
         self.latest.since(follower.heard_at) >= self.config.election_timeout_min
     }
@@ -193,8 +198,8 @@ impl Raft {
         waits.then(|| self.flow_policy().piece_due(paced_until, self.latest))
     }
 
-    /// How many bytes of its snapshot a heartbeat would follow on the link. Those from a file may still be at the host, so
-    /// they count only once nothing has moved for a while.
+    /// How many bytes of its snapshot a heartbeat would follow on the link. Those from a file may
+    /// still be at the host, so they count only once nothing has moved for a while.
     pub(super) fn bytes_on_link(&self, now: Instant, follower: &Progress) -> u64 {
         let ProgressState::Snapshot(transfer) = &follower.state else {
             return 0;
@@ -256,8 +261,8 @@ impl Raft {
         })
     }
 
-    /// How many bytes of the snapshot must have arrived before the message that the follower answers with this round.
-    /// `None` if the leader doesn't tell answers apart.
+    /// How many bytes of the snapshot must have arrived before the message that the follower
+    /// answers with this round. `None` if the leader doesn't tell answers apart.
     #[doc(hidden)]
     #[must_use]
     pub fn snapshot_bytes_due(&self, node: NodeId, round: u64) -> Option<u64> {
@@ -322,7 +327,8 @@ impl Raft {
     }
 }
 
-/// Whether the window has room, or the last piece must be repeated to ask the follower how much it has.
+/// Whether the window has room, or the last piece must be repeated to ask the follower how much it
+/// has.
 fn may_send_piece(transfer: &SnapshotTransfer, window: u64) -> bool {
     let more = transfer.sent < transfer.total && transfer.in_flight() < window;
     more || transfer.moved_at.is_none()

@@ -22,7 +22,8 @@ pub enum StickinessReason {
     },
     /// The server may have heard from a leader just before it restarted.
     Restarted,
-    /// The server no longer knows how long ago it heard from a leader, only how long it has run since.
+    /// The server no longer knows how long ago it heard from a leader, only how long it has run
+    /// since.
     ClockJumped,
 }
 

@@ -1,15 +1,15 @@
 //! How a server answers a request for its vote (Raft paper, sections 5.2 and 5.4.1).
 //!
-//! [`rules::vote`] protects two things. A server votes once in a term, so a term has at most one leader.
-//! And it votes only for a log that is as up to date as its own. A committed entry is on a majority, of
-//! which every winner needs a vote, so every leader has all committed entries.
+//! [`rules::vote`] protects two things. A server votes once in a term, so a term has at most one
+//! leader. And it votes only for a log that is as up to date as its own. A committed entry is on a
+//! majority, of which every winner needs a vote, so every leader has all committed entries.
 //!
-//! [`judge`] adds three steps that figure 2 lacks: sticking to a leader, a vote on hold, and breaking a
-//! tie. A pre-vote is judged in the same way, but binds nobody. A vote does, so its answer leaves only
-//! when the disk has stored it.
+//! [`judge`] adds three steps that figure 2 lacks: sticking to a leader, a vote on hold, and
+//! breaking a tie. A pre-vote is judged in the same way, but binds nobody. A vote does, so its
+//! answer leaves only when the disk has stored it.
 //!
-//! A vote request is judged twice. `ignored_vote_request` comes before the server adopts the request's
-//! term, and `on_vote_request` after that.
+//! A vote request is judged twice. `ignored_vote_request` comes before the server adopts the
+//! request's term, and `on_vote_request` after that.
 
 use crate::durability::After;
 use crate::internal::{BugEffect, Event, Output};

@@ -1,8 +1,9 @@
 //! How many bytes a link to a follower can carry in one round trip: its *window*.
 //!
-//! The leader times one heartbeat after the other. If it takes hardly longer than the fastest one, nothing waits on the
-//! link, and a window that was too small doubles. If it takes much longer, the window shrinks by as much (TCP Vegas;
-//! Brakmo and Peterson, 1995). So a slow link stays busy, and still a heartbeat arrives well within the election timeout.
+//! The leader times one heartbeat after the other. If it takes hardly longer than the fastest one,
+//! nothing waits on the link, and a window that was too small doubles. If it takes much longer, the
+//! window shrinks by as much (TCP Vegas; Brakmo and Peterson, 1995). So a slow link stays busy, and
+//! still a heartbeat arrives well within the election timeout.
 
 use flotilla_types::{Duration, Index, Instant};
 use serde::{Deserialize, Serialize};
@@ -80,7 +81,8 @@ impl Window {
         self.shortest() + self.allowed_wait
     }
 
-    /// How many messages fit on the link at once, if each takes half of the allowed wait. It is 1 for a near follower.
+    /// How many messages fit on the link at once, if each takes half of the allowed wait. It is 1
+    /// for a near follower.
     pub(crate) fn messages(&self) -> u64 {
         1 + 2 * self.shortest().0 / self.allowed_wait.0
     }
@@ -89,12 +91,14 @@ impl Window {
         (self.bytes / (self.messages() + 1)).max(MIN_MESSAGE_BYTES)
     }
 
-    /// Whether the follower lacked only what was appended during the last two round trips. `None` before there were two.
+    /// Whether the follower lacked only what was appended during the last two round trips. `None`
+    /// before there were two.
     pub(crate) fn keeps_up(&self) -> Option<bool> {
         self.keeps_up
     }
 
-    /// Whether messages wait on the link for longer than they should, or the follower doesn't answer.
+    /// Whether messages wait on the link for longer than they should, or the follower doesn't
+    /// answer.
     pub(crate) fn is_late(&self, now: Instant) -> bool {
         let waited = self.timed.map(|timed| now.since(timed.sent_at));
         self.latest.max(waited.unwrap_or_default()) > self.longest_allowed()
@@ -110,17 +114,20 @@ impl Window {
         self.timed.get_or_insert(heartbeat);
     }
 
-    /// The timed heartbeat, if an answer that names `round` follows it. A later round also does, if it was lost.
+    /// The timed heartbeat, if an answer that names `round` follows it. A later round also does, if
+    /// it was lost.
     pub(crate) fn answered_by(&self, round: u64) -> Option<TimedHeartbeat> {
         self.timed.filter(|timed| timed.round <= round)
     }
 
-    /// The clock has jumped, or the timed heartbeat is about a snapshot that the leader no longer sends.
+    /// The clock has jumped, or the timed heartbeat is about a snapshot that the leader no longer
+    /// sends.
     pub(crate) fn forget_heartbeat(&mut self) {
         self.timed = None;
     }
 
-    /// The follower answers `round`, and has stored the log up to `matched`. Returns whether the window shrinks.
+    /// The follower answers `round`, and has stored the log up to `matched`. Returns whether the
+    /// window shrinks.
     pub(crate) fn on_answer(&mut self, now: Instant, round: u64, matched: Index) -> bool {
         let Some(timed) = self.timed.take_if(|timed| timed.round <= round) else {
             return false;
@@ -156,7 +163,8 @@ mod tests {
     use super::{TimedHeartbeat, Window};
     use flotilla_types::{Duration, Index, Instant};
 
-    /// Times a heartbeat that takes `ms`, behind `in_flight` KiB and before more. Returns the window in KiB.
+    /// Times a heartbeat that takes `ms`, behind `in_flight` KiB and before more. Returns the
+    /// window in KiB.
     fn round_trip(window: &mut Window, in_flight: u64, ms: u64) -> u64 {
         window.time(TimedHeartbeat {
             round: 2,

@@ -169,7 +169,8 @@ pub(crate) fn bitfield(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         return Ok(read(before, &all));
     };
     let len = padded_len(keyspace, before, len)?;
-    // The actions run on a copy of only those bytes that they use, in which each field's bytes are still adjacent.
+    // The actions run on a copy of only those bytes that they use, in which each field's bytes are
+    // still adjacent.
     let mut places = Vec::from_iter(all.iter().flat_map(|(field, _)| field.places()));
     places.sort_unstable();
     places.dedup();

@@ -1,5 +1,5 @@
-//! The commands that wait for an element. Their functions make one attempt, as Redis does in a transaction. The server
-//! of the client waits between attempts.
+//! The commands that wait for an element. Their functions make one attempt, as Redis does in a
+//! transaction. The server of the client waits between attempts.
 
 use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float};
 use crate::command::{Family, Flag, Keys, find};

@@ -20,7 +20,8 @@ pub struct Command {
     /// The lowest level of a cluster that has it.
     pub level: Level,
     pub family: Family,
-    /// The arguments: `NAME` stands for itself, `[a|b]` is optional, `<a|b>` is not, and `...` repeats.
+    /// The arguments: `NAME` stands for itself, `[a|b]` is optional, `<a|b>` is not, and `...`
+    /// repeats.
     pub syntax: &'static str,
     pub summary: &'static str,
     pub run: Run,
@@ -52,11 +53,13 @@ pub enum Flag {
     Fast,
     /// The order of its reply has no meaning.
     Unordered,
-    /// The same data may give another reply: it depends on time or chance, or on how keys are stored.
+    /// The same data may give another reply: it depends on time or chance, or on how keys are
+    /// stored.
     Varies,
     /// Its client may [wait](crate::blocking) for an element.
     Blocking,
-    /// It is there to add data, so a full cache refuses it. From level 3 on, other writes may exceed the limits.
+    /// It is there to add data, so a full cache refuses it. From level 3 on, other writes may
+    /// exceed the limits.
     DenyOom,
 }
 
@@ -140,7 +143,8 @@ pub(crate) fn find_at(level: Level, words: &[Bytes]) -> Result<&'static Command,
     }
 }
 
-/// The places in [`COMMANDS`], by the hashes of the names; a taken slot passes a row on to the next one.
+/// The places in [`COMMANDS`], by the hashes of the names; a taken slot passes a row on to the next
+/// one.
 static INDEX: [u16; SLOTS] = {
     let (mut index, mut row) = ([EMPTY; SLOTS], 0);
     while row < COMMANDS.len() {

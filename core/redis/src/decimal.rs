@@ -1,5 +1,5 @@
-//! The numbers of INCRBYFLOAT. Redis adds with 64 binary digits, and prints 17 decimal places. With the 53 of an
-//! `f64`, 0.1 and 0.2 would not give 0.3. So they are added in decimal.
+//! The numbers of INCRBYFLOAT. Redis adds with 64 binary digits, and prints 17 decimal places. With
+//! the 53 of an `f64`, 0.1 and 0.2 would not give 0.3. So they are added in decimal.
 
 const PLACES: i32 = 17;
 /// Significant ones. The sum of two such numbers fits an `i128`.

@@ -3,7 +3,8 @@
 /// Up to here, Redis writes a whole number with all its digits.
 const WHOLE_MAX: f64 = (1_u64 << 62) as f64;
 
-/// The shortest digits that give the number again, in the layout of Redis 7.2 (`d2string` and `fpconv_dtoa`).
+/// The shortest digits that give the number again, in the layout of Redis 7.2 (`d2string` and
+/// `fpconv_dtoa`).
 #[must_use]
 pub fn double_text(number: f64) -> String {
     if number.fract() == 0.0 && number != 0.0 && number.abs() <= WHOLE_MAX {

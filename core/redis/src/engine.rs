@@ -8,8 +8,8 @@ use flotilla_cache::AddedConfig;
 use flotilla_types::Level;
 use serde::{Deserialize, Serialize};
 
-/// Runs scripts when their entries are applied. All servers of a cluster need the same engine, and its
-/// results, its calls and its charges must depend on nothing but the script and the replies.
+/// Runs scripts when their entries are applied. All servers of a cluster need the same engine, and
+/// its results, its calls and its charges must depend on nothing but the script and the replies.
 pub trait ScriptEngine: Debug + Send + Sync + RefUnwindSafe {
     /// Only compiles, for SCRIPT LOAD.
     fn compile(&self, source: &[u8], context: &mut dyn ScriptContext) -> Result<(), ScriptError>;
@@ -60,7 +60,8 @@ impl<'a> Script<'a> {
 
 /// What a script can reach.
 pub trait ScriptContext {
-    /// Runs a command, and charges its work. `words` is not empty. The reply has the shape of `version`.
+    /// Runs a command, and charges its work. `words` is not empty. The reply has the shape of
+    /// `version`.
     fn call(&mut self, words: &[Bytes], version: Version) -> Result<Value, Stopped>;
 
     /// Counts work towards [`MAX_WORK`](crate::MAX_WORK).

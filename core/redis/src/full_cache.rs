@@ -1,9 +1,9 @@
 //! Which writes may exceed the limits of a cache, from level 3 on.
 //!
-//! A script that has taken a job from one key must be able to put it into another, or the job is lost. So the rules are
-//! those of Redis: only commands with [`Flag::DenyOom`] are refused, and in a script only until it has written. Unlike
-//! in Redis, the excess has a bound, and a script that would go beyond it is undone. A cache that evicts does so
-//! after the script.
+//! A script that has taken a job from one key must be able to put it into another, or the job is
+//! lost. So the rules are those of Redis: only commands with [`Flag::DenyOom`] are refused, and in
+//! a script only until it has written. Unlike in Redis, the excess has a bound, and a script that
+//! would go beyond it is undone. A cache that evicts does so after the script.
 
 use crate::arguments::Error;
 use crate::command::{Command, Flag, Run};
@@ -40,8 +40,8 @@ pub(crate) enum Declared {
 
 /// The room of one run of a script.
 pub(crate) struct Room {
-    /// [`Keyspace::beyond_excess`] at the start: a script that frees memory runs however full the cache is.
-    /// `None` below level 3.
+    /// [`Keyspace::beyond_excess`] at the start: a script that frees memory runs however full the
+    /// cache is. `None` below level 3.
     before: Option<u64>,
     may_exceed: bool,
 }
@@ -83,7 +83,8 @@ impl Room {
         if !denies(row, words) {
             self.allow_excess(keyspace);
         }
-        // Also if it would add nothing: a producer that first counts its job must not use up the excess.
+        // Also if it would add nothing: a producer that first counts its job must not use up the
+        // excess.
         if self.before.is_some() && !self.may_exceed && keyspace.is_over_limit() {
             return Err(keyspace.refuse(Refusal::OutOfMemory).into());
         }

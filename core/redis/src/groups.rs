@@ -1,5 +1,6 @@
-//! Consumer groups: a group hands each entry of a stream to one of its consumers, and keeps it *pending* until that is
-//! acknowledged. This file manages groups, `delivery.rs` hands entries out, and `info.rs` describes both.
+//! Consumer groups: a group hands each entry of a stream to one of its consumers, and keeps
+//! it *pending* until that is acknowledged. This file manages groups, `delivery.rs` hands entries
+//! out, and `info.rs` describes both.
 
 pub(crate) mod claims;
 pub(crate) mod delivery;

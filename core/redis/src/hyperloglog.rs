@@ -1,6 +1,8 @@
-//! HyperLogLog: a string of at most 12 kB that estimates how many different elements were added to it.
+//! HyperLogLog: a string of at most 12 kB that estimates how many different elements were added to
+//! it.
 //!
-//! The hash, the estimate and the [bytes](sketch) are those of Redis, so a value can move between the two.
+//! The hash, the estimate and the [bytes](sketch) are those of Redis, so a value can move between
+//! the two.
 
 mod sketch;
 
@@ -68,7 +70,8 @@ fn tau(mut share: f64) -> f64 {
     sum / 3.0
 }
 
-/// Otmar Ertl's estimator (arXiv:1702.01284). IEEE 754 fixes the result of each operation, also of the square root.
+/// Otmar Ertl's estimator (arXiv:1702.01284). IEEE 754 fixes the result of each operation, also of
+/// the square root.
 fn estimate(registers: &[u8]) -> i64 {
     let mut counts = [0_u32; 64];
     registers
@@ -109,7 +112,8 @@ fn union(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Result<(Vec<u8>, bool), Err
     Ok((registers, is_dense))
 }
 
-/// Calls `raise` with the register and the value of each element. Returns whether any call returned true.
+/// Calls `raise` with the register and the value of each element. Returns whether any call returned
+/// true.
 fn add(
     keyspace: &Keyspace<'_>,
     elements: &[Bytes],

@@ -10,7 +10,8 @@ use bytes::Bytes;
 use flotilla_cache::{Cache, Keyspace, RedisCommand, Refusal};
 use flotilla_types::{Level, LogTime};
 
-/// Runs a command whose entry is applied, and returns the encoded reply. Without an engine, scripts get an error.
+/// Runs a command whose entry is applied, and returns the encoded reply. Without an engine, scripts
+/// get an error.
 pub fn execute(
     keyspace: &mut Keyspace<'_>,
     command: &RedisCommand,

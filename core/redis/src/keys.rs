@@ -252,8 +252,8 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(Value::Array(found))
 }
 
-/// A cursor is this plus the entry where the next page begins. Lower ones are from level 1, which scans in the
-/// other direction: below level 6, they begin again. JavaScript can hold the sum.
+/// A cursor is this plus the entry where the next page begins. Lower ones are from level 1, which
+/// scans in the other direction: below level 6, they begin again. JavaScript can hold the sum.
 pub(crate) const CURSORS: u64 = 1 << 52;
 
 /// How many entries a page passes at most for each that it may return.

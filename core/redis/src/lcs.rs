@@ -69,7 +69,8 @@ pub(crate) fn lcs(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 
 /// The last one first. Among equally long subsequences, it chooses the one that Redis does.
 fn runs(a: &[u8], b: &[u8]) -> Vec<Run> {
-    // The lengths for all beginnings of both values. The charge keeps the shorter value below 65,536 bytes.
+    // The lengths for all beginnings of both values. The charge keeps the shorter value below
+    // 65,536 bytes.
     let width = b.len() + 1;
     let mut table = vec![0_u16; (a.len() + 1) * width];
     for (i, in_a) in a.iter().enumerate() {

@@ -1,5 +1,6 @@
-//! The level that a request needs for its Redis commands. The leader refuses one above the cluster's level before it
-//! reaches the log, so that the client learns what to do. In a script, such a command gets the older level's error.
+//! The level that a request needs for its Redis commands. The leader refuses one above the
+//! cluster's level before it reaches the log, so that the client learns what to do. In a script,
+//! such a command gets the older level's error.
 
 use crate::command::find_at;
 use flotilla_cache::{Operation, Query, RedisCommand};

@@ -1,11 +1,13 @@
 //! The commands of Redis: [one table](COMMANDS), and one function for each.
 //!
-//! A command travels through the log as its arguments. When its entry is applied, [`execute`] runs its function
-//! against the cache's [`Keyspace`](flotilla_cache::Keyspace). One that only reads may also run outside the log, with
-//! [`read`]. The functions know nothing of versions, eviction, sessions or connections.
+//! A command travels through the log as its arguments. When its entry is applied, [`execute`] runs
+//! its function against the cache's [`Keyspace`](flotilla_cache::Keyspace). One that only reads may
+//! also run outside the log, with [`read`]. The functions know nothing of versions, eviction,
+//! sessions or connections.
 //!
-//! To add a command, add a row to `table.rs`, and its function and test to the file of its family, such as
-//! `strings.rs`. `COMMAND`, `docs/reference/commands.md` and random commands follow from the row.
+//! To add a command, add a row to `table.rs`, and its function and test to the file of its family,
+//! such as `strings.rs`. `COMMAND`, `docs/reference/commands.md` and random commands follow from
+//! the row.
 
 // Tests apply commands in their stored form.
 #![cfg_attr(test, allow(deprecated))]

@@ -46,7 +46,8 @@ fn random_operation(tester: &Tester, rng: &mut Rng) -> Operation {
     }
 }
 
-/// The digests of what clients see, and of all that servers count and store. The cache is often full.
+/// The digests of what clients see, and of all that servers count and store. The cache is often
+/// full.
 fn digests(level: Level) -> [u64; 2] {
     let (mut rng, mut seen, mut counted) =
         (Rng::new(1), Fingerprint::default(), Fingerprint::default());

@@ -128,7 +128,8 @@ pub(crate) fn random_item<'a>(keyspace: &Keyspace<'_>, all: &'a Collection) -> O
     all.get(keyspace.random().checked_rem(all.len() as u64)? as usize)
 }
 
-/// At most `count` different ranks, ascending. Each choice is as likely as any other (Floyd's algorithm).
+/// At most `count` different ranks, ascending. Each choice is as likely as any other (Floyd's
+/// algorithm).
 pub(crate) fn random_ranks(
     keyspace: &Keyspace<'_>,
     count: u64,

@@ -30,8 +30,8 @@ pub(crate) fn publish(keyspace: &mut Keyspace<'_>, args: &[Bytes], scope: Scope)
         }
     }
     if receivers > 0 {
-        // A server keeps one copy for the channel and one for each pattern. At a unit for each byte, the limit of
-        // work also bounds that memory.
+        // A server keeps one copy for the channel and one for each pattern. At a unit for each
+        // byte, the limit of work also bounds that memory.
         let bytes = channel.len() + message.len();
         let copies = patterns.iter().map(|it| (it.len() + bytes) as u64);
         keyspace.charge(DELIVERY_WORK * receivers + bytes as u64 + copies.sum::<u64>())?;

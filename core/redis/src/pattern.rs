@@ -1,4 +1,5 @@
-//! The patterns of KEYS, SCAN and CONFIG GET: `*`, `?`, `[a-z]`, `[^a]`, and `\` before any of these.
+//! The patterns of KEYS, SCAN and CONFIG GET: `*`, `?`, `[a-z]`, `[^a]`, and `\` before any of
+//! these.
 
 use flotilla_cache::MAX_WORK;
 
@@ -10,8 +11,8 @@ pub fn matches(pattern: &[u8], text: &[u8]) -> bool {
     matches_with_work(pattern, text).0
 }
 
-/// Gives up after [`MAX_WORK`]. After a mismatch it only goes back to the last `*`, so it takes no longer than the
-/// product of both lengths.
+/// Gives up after [`MAX_WORK`]. After a mismatch it only goes back to the last `*`, so it takes no
+/// longer than the product of both lengths.
 pub(crate) fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
     if pattern == b"*" || text.is_empty() {
         return (matches!(pattern, b"*" | b""), 0);

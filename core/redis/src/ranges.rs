@@ -61,7 +61,8 @@ impl Bound<'_> {
     }
 }
 
-/// The set of `key start stop`, and the ranks that those select. `from` is the end where `start` is.
+/// The set of `key start stop`, and the ranks that those select. `from` is the end where `start`
+/// is.
 fn select<'a>(
     keyspace: &'a Keyspace<'_>,
     args: &[Bytes],

@@ -89,8 +89,9 @@ pub(crate) fn is_eval(row: &Command) -> bool {
     matches!(row.run, Run::Script(_)) && row.keys != Keys::None
 }
 
-/// Whether the command runs a script that can't write, as far as `known` tells. From level 3 on, it may be asked as a
-/// read. That gets NOSCRIPT unless the cluster has kept the script, and then the command must go through the log.
+/// Whether the command runs a script that can't write, as far as `known` tells. From level 3 on, it
+/// may be asked as a read. That gets NOSCRIPT unless the cluster has kept the script, and then the
+/// command must go through the log.
 #[must_use]
 pub fn is_reading_script(row: &Command, words: &[Bytes], known: &Scripts) -> bool {
     let source = match row.name {

@@ -11,7 +11,8 @@ use core::ops::Range;
 use flotilla_cache::{Collection, ItemRef, Keyspace, Kind::Stream, StreamId};
 use flotilla_types::{Duration, Level};
 
-/// With `~`, Redis removes whole blocks of this many entries, and by default at most a hundred blocks.
+/// With `~`, Redis removes whole blocks of this many entries, and by default at most a hundred
+/// blocks.
 pub(crate) const BLOCK: usize = 100;
 
 /// More than the length of a word takes in an entry, or the id with the number of words.

@@ -1,8 +1,9 @@
-//! All commands. A row has the name, the arity, the keys, the flags, the level and the function, and in its
-//! second line the syntax and a summary.
+//! All commands. A row has the name, the arity, the keys, the flags, the level and the function,
+//! and in its second line the syntax and a summary.
 //!
-//! A released level never changes. A new command names the next level in its row. A row that changes leaves a
-//! copy in [`REPLACED`], and a function that changes asks [`Keyspace::level`](flotilla_cache::Keyspace::level).
+//! A released level never changes. A new command names the next level in its row. A row that
+//! changes leaves a copy in [`REPLACED`], and a function that changes asks
+//! [`Keyspace::level`](flotilla_cache::Keyspace::level).
 
 use crate::blocking::{timeout_first, timeout_last};
 use crate::combine::Combination::{Difference, Intersection, Union};
@@ -506,8 +507,8 @@ pub static COMMANDS: &[Command] = table! {
     }
 };
 
-/// Rows as they are below the level that replaced them, by rising level. A level that changes any row also replaces
-/// `command`, which lists that level's rows.
+/// Rows as they are below the level that replaced them, by rising level. A level that changes any
+/// row also replaces `command`, which lists that level's rows.
 pub(crate) static REPLACED: &[(Level, &[Command])] =
     &[(Level::THREE, BELOW_THREE), (Level::SIX, BELOW_SIX)];
 
@@ -541,8 +542,8 @@ const BELOW_SIX: &[Command] = table! {
     }
 };
 
-/// The commands of Redis 7.2 that level 2 lacks. Their error is part of that level, so a name stays here when it
-/// gets a row.
+/// The commands of Redis 7.2 that level 2 lacks. Their error is part of that level, so a name stays
+/// here when it gets a row.
 pub(crate) const LACKING: &str = "\
     acl asking bgrewriteaof bgsave cluster debug dump failover fcall fcall_ro function geoadd geodist geohash geopos \
     georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore lastsave latency lolwut \

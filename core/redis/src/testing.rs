@@ -9,7 +9,8 @@ use flotilla_cache::{
 };
 use flotilla_types::{CalendarTime, Duration, Index, Level, LogTime};
 
-/// Its scripts are commands with `;` between them. They end at the first error, and return the last reply.
+/// Its scripts are commands with `;` between them. They end at the first error, and return the last
+/// reply.
 #[derive(Debug)]
 struct Calls;
 
@@ -128,7 +129,8 @@ impl Tester {
         Value::decode(&mut &reply[..]).expect("RESP").to_string()
     }
 
-    /// Each line is `command => reply`, `wait MILLISECONDS` or `select DATABASE`. A reply may end with `…`.
+    /// Each line is `command => reply`, `wait MILLISECONDS` or `select DATABASE`. A reply may end
+    /// with `…`.
     #[track_caller]
     pub(crate) fn steps(&mut self, lines: &str) {
         for line in lines.lines().map(str::trim).filter(|line| !line.is_empty()) {

@@ -30,7 +30,8 @@ pub enum Value {
     Array(Vec<Value>),
     Map(Vec<(Value, Value)>),
     Set(Vec<Value>),
-    /// Each second value belongs to the one before it. RESP3 has an array for each pair, and RESP2 one for all.
+    /// Each second value belongs to the one before it. RESP3 has an array for each pair, and RESP2
+    /// one for all.
     Pairs(Vec<Value>),
     /// A map, for which RESP2 has an array for each pair.
     NestedMap(Vec<(Value, Value)>),

@@ -1,8 +1,9 @@
-//! No command grows faster with the size of a value, or with the number of keys, than Redis documents.
+//! No command grows faster with the size of a value, or with the number of keys, than Redis
+//! documents.
 //!
-//! Each line of `cost.txt` runs on a small cache and on a large one. The test compares the bytes that it allocates, and
-//! its work, which counts the keys, items and bytes that it visits. It is a program of its own with one test, because
-//! the allocator counts for all threads.
+//! Each line of `cost.txt` runs on a small cache and on a large one. The test compares the bytes
+//! that it allocates, and its work, which counts the keys, items and bytes that it visits. It is a
+//! program of its own with one test, because the allocator counts for all threads.
 
 #[allow(dead_code, deprecated)]
 #[path = "../src/testing.rs"]
@@ -27,7 +28,8 @@ const FACTOR: u64 = 100;
 const STRING_BYTES_PER_ITEM: u64 = 50;
 /// What a logarithm may add, as a factor.
 const LOGARITHM: u64 = 3;
-/// For the longer paths that a change copies in the trees of a clone. It is less than a byte for each item.
+/// For the longer paths that a change copies in the trees of a clone. It is less than a byte for
+/// each item.
 const PATH_BYTES: u64 = 8_192;
 
 const FAILING: &str = "LSET absent 0 x";

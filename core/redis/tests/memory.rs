@@ -14,18 +14,19 @@ use std::alloc::System;
 #[global_allocator]
 static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
-/// docs/operate/memory.md plans 1.5 times the counted bytes. The rest is for the allocator, and for a snapshot.
+/// docs/operate/memory.md plans 1.5 times the counted bytes. The rest is for the allocator, and for
+/// a snapshot.
 const MOST: f64 = 1.2;
-/// A small key takes more if none of the keys that were created just before and after it has stayed. docs/operate/memory.md
-/// names this limit.
+/// A small key takes more if none of the keys that were created just before and after it has
+/// stayed. docs/operate/memory.md names this limit.
 const MOST_FOR_SCATTERED_KEYS: f64 = 1.7;
 /// For the keys that left last, which WATCH remembers.
 const WATCH_BYTES: usize = 48 << 10;
 /// For the indexes of an almost empty cache.
 const FIXED_BYTES: usize = 32 << 10;
 
-/// The commands that add the member `{m}` with the number `{n}` to the key `{k}`, and those that remove it. Reads stand
-/// between them, because a read may keep an unpacked copy.
+/// The commands that add the member `{m}` with the number `{n}` to the key `{k}`, and those that
+/// remove it. Reads stand between them, because a read may keep an unpacked copy.
 const TYPES: [(&str, &str, &str); 8] = [
     ("string", "APPEND {k} {m}", "SET {k} {m}"),
     ("hash", "HSET {k} {m} {n}", "HSCAN {k} 0;HDEL {k} {m}"),

@@ -1,7 +1,7 @@
 //! Digests of what a server has applied. Servers and checks compare them.
 //!
-//! From level 2 on, they cover the bytes that files and messages have, so that every release and every
-//! target gets the same ones.
+//! From level 2 on, they cover the bytes that files and messages have, so that every release and
+//! every target gets the same ones.
 
 use flotilla_cache::Cache;
 use flotilla_cache::internal::Applied;

@@ -1,8 +1,8 @@
 //! Whether a server with an empty folder may found a cluster, and who the first voters are.
 //!
-//! It may once every listed server has said that its log is empty. Whatever an earlier life of this server helped to
-//! commit is also in another log, unless a majority has lost its data. If any server has entries, this one joins as a
-//! server that has lost its data, or as a future member.
+//! It may once every listed server has said that its log is empty. Whatever an earlier life of this
+//! server helped to commit is also in another log, unless a majority has lost its data. If any
+//! server has entries, this one joins as a server that has lost its data, or as a future member.
 //!
 //! All of this comes before the first entry. `founding.rs` continues from there.
 
@@ -38,8 +38,8 @@ impl Bootstrap {
         }
     }
 
-    /// For a server that bootstraps with a list of so many. An empty server can't know that its list lacks members, so
-    /// the operator must hear of it while the data is there.
+    /// For a server that bootstraps with a list of so many. An empty server can't know that its
+    /// list lacks members, so the operator must hear of it while the data is there.
     #[must_use]
     #[doc(hidden)]
     pub fn unsafe_list_alert(server: NodeId, listed: u32, members: &[NodeId]) -> Option<Alert> {
@@ -73,8 +73,9 @@ impl Bootstrap {
     }
 }
 
-/// How many servers founded the cluster. Until a log or a snapshot says otherwise, they are its members. With another
-/// number, servers would disagree on what a majority is. So the first start decides, and the host stores the number.
+/// How many servers founded the cluster. Until a log or a snapshot says otherwise, they are its
+/// members. With another number, servers would disagree on what a majority is. So the first start
+/// decides, and the host stores the number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Founders(u32);
 
@@ -110,8 +111,9 @@ impl Founders {
         self.0 as usize <= listed
     }
 
-    /// A server whose log is empty has its number only from its list, so that of a server with entries replaces it.
-    /// The host then passes no further message to the replica, stores the number, and starts the server again.
+    /// A server whose log is empty has its number only from its list, so that of a server with
+    /// entries replaces it. The host then passes no further message to the replica, stores the
+    /// number, and starts the server again.
     #[must_use]
     pub fn corrected_by(self, report: &PeerReport, own_last: Index) -> Option<Founders> {
         let knows_better = own_last == Index::ZERO && report.has_entries();

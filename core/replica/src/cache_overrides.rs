@@ -1,26 +1,30 @@
 //! A server's own settings of the cache, where they depend on the cluster's level.
 //!
-//! [`Config::cache`](crate::Config::cache) has the values for levels 1 and 2. A cluster that rises from there keeps
-//! its limits, so other defaults hold only in one that was founded at level 3 or later.
+//! [`Config::cache`](crate::Config::cache) has the values for levels 1 and 2. A cluster that rises
+//! from there keeps its limits, so other defaults hold only in one that was founded at level 3 or
+//! later.
 
 use flotilla_cache::internal::{HIGHEST_TTL_MAX, later_policy, level_of_list};
 use flotilla_cache::{AUTO_CAPACITY, ClusterSettings, Config, NamedSettings};
 use flotilla_types::Level;
 use std::slice;
 
-/// Changes to [`Config::cache`](crate::Config::cache). They are ignored unless the cache accepts them all.
+/// Changes to [`Config::cache`](crate::Config::cache). They are ignored unless the cache accepts
+/// them all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CacheOverrides {
     pub in_new_cluster: NamedSettings,
-    /// They replace those above. The `policy` `volatile-lru` stands here too. From level 4 on, it replaces `volatile-ttl`.
+    /// They replace those above. The `policy` `volatile-lru` stands here too. From level 4 on, it
+    /// replaces `volatile-ttl`.
     pub from_level_three: NamedSettings,
 }
 
 const TABLES: [&str; 2] = ["new_cluster.", "level_three."];
 
 impl CacheOverrides {
-    /// What completes [`Config::for_servers`](crate::Config::for_servers): limits above what applications send.
+    /// What completes [`Config::for_servers`](crate::Config::for_servers): limits above what
+    /// applications send.
     #[must_use]
     pub fn for_servers() -> CacheOverrides {
         let defaults = [
@@ -88,7 +92,8 @@ fn changed(config: &Config, changes: &[(String, String)]) -> ClusterSettings {
     own.with(Level::NEWEST, &changes).unwrap_or(own)
 }
 
-/// Whether these settings of a founding or a server were made with overrides. Only those have the settings of level 3.
+/// Whether these settings of a founding or a server were made with overrides. Only those have the
+/// settings of level 3.
 pub(super) fn are_overridden(settings: &NamedSettings) -> bool {
     level_of_list(settings) >= Level::THREE
 }

@@ -48,7 +48,8 @@ impl Replica {
         (applied, work)
     }
 
-    /// Keys that expire by `expired_by` are absent. The next entry reports the keys that were found to all servers.
+    /// Keys that expire by `expired_by` are absent. The next entry reports the keys that were found
+    /// to all servers.
     pub(super) fn read_commands(
         &mut self,
         now: Instant,

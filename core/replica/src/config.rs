@@ -24,8 +24,8 @@ pub struct Config {
     pub digest: DigestConfig,
     pub model: ModelConfig,
     pub alerts: AlertsConfig,
-    /// The level at which a new cluster starts. It is not encoded, because release 0.1.0 reads these
-    /// settings by position.
+    /// The level at which a new cluster starts. It is not encoded, because release 0.1.0 reads
+    /// these settings by position.
     #[serde(skip)]
     pub level: Level,
     /// A host with real clients draws it at random.
@@ -36,12 +36,12 @@ pub struct Config {
 settings! {
     /// When a server takes snapshots, and how it writes them.
     pub struct SnapshotConfig {
-        /// A server takes a snapshot after it has applied this many entries since the last one. From level 3 on, a
-        /// large cache waits for this many for each 64 MiB that it has.
+        /// A server takes a snapshot after it has applied this many entries since the last one.
+        /// From level 3 on, a large cache waits for this many for each 64 MiB that it has.
         entries: u64 = 1_000, in 1..=100_000_000, "entries";
         /// It also takes one after it has applied this many payload bytes, because a start has to
-        /// apply them again. From level 2 on, 4/9 of the largest snapshot are added, and writers are
-        /// slowed so that the log grows by little more during a snapshot.
+        /// apply them again. From level 2 on, 4/9 of the largest snapshot are added, and writers
+        /// are slowed so that the log grows by little more during a snapshot.
         log_bytes: u64 = 1 << 30, in 1_024..=1 << 40, "bytes";
         /// A server encodes and writes a snapshot in pieces of this size, each once the one before
         /// is written. So a step copies at most one piece and one value.
@@ -52,15 +52,17 @@ settings! {
 }
 
 impl Config {
-    /// The defaults of real servers. Those of [`Config::default`] suit a simulation in which every file and message is
-    /// looked at. A new cluster also has those of [`CacheOverrides::for_servers`](crate::CacheOverrides::for_servers).
+    /// The defaults of real servers. Those of [`Config::default`] suit a simulation in which every
+    /// file and message is looked at. A new cluster also has those of
+    /// [`CacheOverrides::for_servers`](crate::CacheOverrides::for_servers).
     #[must_use]
     pub fn for_servers() -> Config {
         let mut config = Config {
             level: Level::NEWEST,
             ..Config::default()
         };
-        // After one of three servers was killed, the others answer again within one election timeout.
+        // After one of three servers was killed, the others answer again within one election
+        // timeout.
         config.raft.break_ties = true;
         config.raft.heartbeat_interval = Duration::millis(25);
         config.raft.election_timeout_min = Duration::millis(100);
@@ -70,7 +72,8 @@ impl Config {
         config.raft.append_entries = 1_024;
         // Enough for 200 Mbit/s with round trips of 300 ms.
         config.raft.inflight_bytes = 8 << 20;
-        // A follower that writes could do nothing with more. So requests gather, and leave together.
+        // A follower that writes could do nothing with more. So requests gather, and leave
+        // together.
         config.raft.inflight_appends = 1;
         config.raft.snapshot_chunk_bytes = 256 << 10;
         config.raft.snapshot_inflight = 32;

@@ -49,7 +49,8 @@ impl DiskStall {
 }
 
 impl Replica {
-    /// At the end of a step. A server with a timer takes a step in each election timeout, so a longer span was a pause.
+    /// At the end of a step. A server with a timer takes a step in each election timeout, so a
+    /// longer span was a pause.
     pub(super) fn measure_writes(&mut self, now: Instant) {
         let (shared, stall) = (&self.shared, &mut self.disk_stall);
         let span = now.since(shared.called_at);
@@ -65,7 +66,8 @@ impl Replica {
         }
     }
 
-    /// How long the oldest write in progress has taken. A server without a timer takes no step while it waits for that.
+    /// How long the oldest write in progress has taken. A server without a timer takes no step
+    /// while it waits for that.
     pub(super) fn longest_write(&self, now: Instant) -> Option<Duration> {
         let longest = self
             .disk_stall

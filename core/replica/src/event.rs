@@ -72,7 +72,8 @@ open! {
             /// The last entry that the snapshot covers.
             covers: Position,
         },
-        /// The server removed files that recovery had set aside, because they were too large together.
+        /// The server removed files that recovery had set aside, because they were too large
+        /// together.
         QuarantineTrimmed {
             files: u64,
             bytes: u64,
@@ -93,8 +94,8 @@ open! {
             covers: Position,
             error: String,
         },
-        /// The cluster continues without this incarnation: the disk is an old copy or has lost data.
-        /// The server stops, and the host starts it again.
+        /// The cluster continues without this incarnation: the disk is an old copy or has lost
+        /// data. The server stops, and the host starts it again.
         Superseded {
             /// The lowest incarnation that the cluster still accepts.
             by: Incarnation,
@@ -151,8 +152,8 @@ open! {
             /// The last entry that the snapshot covers.
             covers: Position,
         },
-        /// The leader contradicts entries that are committed here. The server stops and leaves its disk
-        /// unchanged.
+        /// The leader contradicts entries that are committed here. The server stops and leaves its
+        /// disk unchanged.
         CommittedConflict {
             error: flotilla_raft::CommittedConflict,
         },
@@ -183,7 +184,8 @@ open! {
         },
         /// The leader finds no majority of calendar clocks that agree, so keys may expire late.
         CalendarsDisagree,
-        /// Calendar clocks went back. Lifetimes still run down, but downtime counts only beyond this.
+        /// Calendar clocks went back. Lifetimes still run down, but downtime counts only beyond
+        /// this.
         LogTimeAhead {
             by: Duration,
         },
@@ -192,7 +194,8 @@ open! {
             server: NodeId,
             index: Index,
         },
-        /// The same entries had other results on this server than on a majority. It sets its data aside.
+        /// The same entries had other results on this server than on a majority. It sets its data
+        /// aside.
         Diverged {
             index: Index,
         },
@@ -223,27 +226,32 @@ open! {
             server: NodeId,
             index: Index,
         },
-        /// The leader's disk has stored nothing of the log for so long. This entry will show how fast the others are.
+        /// The leader's disk has stored nothing of the log for so long. This entry will show how
+        /// fast the others are.
         DisksProbed {
             index: Index,
             waited: Duration,
         },
-        /// A majority has stored that entry much sooner than the leader's disk ends one write. The leader hands over.
+        /// A majority has stored that entry much sooner than the leader's disk ends one write. The
+        /// leader hands over.
         OwnDiskStalled {
             index: Index,
             own: Duration,
             others: Duration,
         },
-        /// The server has just stood still, so it does not follow this leader's request to take over.
+        /// The server has just stood still, so it does not follow this leader's request to take
+        /// over.
         LateTransferIgnored {
             leader: NodeId,
         },
-        /// The leader's work has made no progress, although the other voters could serve. It hands over or steps down.
+        /// The leader's work has made no progress, although the other voters could serve. It hands
+        /// over or steps down.
         MakesWay {
             work: Work,
             waited: Duration,
         },
-        /// A follower that answers and stores makes no progress under this leader, so another one gets a try.
+        /// A follower that answers and stores makes no progress under this leader, so another one
+        /// gets a try.
         MakesWayFor {
             follower: NodeId,
             waited: Duration,
@@ -336,7 +344,8 @@ pub enum SnapshotReason {
         limit: u64,
     },
     EntriesUnreadable,
-    /// What earlier entries do depends on the server's own settings, so they must not be applied again.
+    /// What earlier entries do depends on the server's own settings, so they must not be applied
+    /// again.
     LevelRaised,
     ServerDiffers,
     /// Followers find a wrong checksum in the one before.

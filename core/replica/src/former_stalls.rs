@@ -1,7 +1,8 @@
 //! [`FormerBehavior::StallsByCause`]: how a leader of release 0.4.0 makes way. `progress.rs` has today's rule.
 //!
-//! If its log's write takes long, the leader appends an entry, the *probe*, and measures how long its commit takes. It
-//! hands over leadership if only its own disk is that slow. It also steps down if it is far from all others.
+//! If its log's write takes long, the leader appends an entry, the *probe*, and measures how long
+//! its commit takes. It hands over leadership if only its own disk is that slow. It also steps down
+//! if it is far from all others.
 
 use super::disk_stall::{DiskStall, STALL, WriteTime};
 use super::event::{BugEffect, Event};
@@ -72,7 +73,8 @@ impl Replica {
         self.judge_probe(out);
         let shared = &mut self.shared;
         if self.disk_stall.former.is_slower {
-            // A transfer that runs out of time is repeated before any write can make it longer. It is refused while one runs.
+            // A transfer that runs out of time is repeated before any write can make it longer. It
+            // is refused while one runs.
             let _ = shared.raft.begin_transfer(now, None, &mut shared.output);
             return;
         }

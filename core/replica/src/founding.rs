@@ -1,8 +1,10 @@
-//! The identity of a founding: what tells a cluster from one that began anew with the same settings.
+//! The identity of a founding: what tells a cluster from one that began anew with the same
+//! settings.
 //!
-//! The leader draws it, and writes it into the first entry of a new cluster, or into the one that raises
-//! the level. A server whose log has that entry names it in its messages, in place of the cluster's id.
-//! Once the entry is committed, it binds the server, which then follows no leader of another founding.
+//! The leader draws it, and writes it into the first entry of a new cluster, or into the one that
+//! raises the level. A server whose log has that entry names it in its messages, in place of the
+//! cluster's id. Once the entry is committed, it binds the server, which then follows no leader of
+//! another founding.
 
 use super::cache_overrides::CacheOverrides;
 use super::config::Setup;
@@ -19,8 +21,8 @@ use flotilla_raft::{CommittedConflict, Entry, Message, Payload, Persist};
 use flotilla_types::{CalendarTime, ClusterId, Index, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
-/// The highest 24 bits of an identity come from the cluster's id, so that a server without data knows
-/// which foundings it may join. All bits that are not named here are random.
+/// The highest 24 bits of an identity come from the cluster's id, so that a server without data
+/// knows which foundings it may join. All bits that are not named here are random.
 const OF_CLUSTER: u64 = !(u64::MAX >> 24);
 
 /// The founding is the first entry of its log.
@@ -76,7 +78,8 @@ impl Founded {
 }
 
 impl Founded {
-    /// Of a cluster that begins with a state of another one. `settings` are those that this server starts with.
+    /// Of a cluster that begins with a state of another one. `settings` are those that this server
+    /// starts with.
     pub(super) fn restored(
         cluster: ClusterId,
         (index, digest): (Index, u64),
@@ -164,7 +167,8 @@ impl Shared {
         (entry.index <= self.raft.commit()).then_some(ClusterId(entry.id))
     }
 
-    /// The founding that this server would propose as its next entry. A cluster keeps the identity that it has.
+    /// The founding that this server would propose as its next entry. A cluster keeps the identity
+    /// that it has.
     pub(super) fn draw_founding(
         &self,
         level: Level,
@@ -317,7 +321,8 @@ impl Shared {
         })
     }
 
-    /// Whether a leader's snapshot continues what this server has applied. If not, the server stops.
+    /// Whether a leader's snapshot continues what this server has applied. If not, the server
+    /// stops.
     pub(super) fn admits_snapshot(&mut self, theirs: Option<&Founded>, out: &mut Effects) -> bool {
         let own = self.founded.as_ref().filter(|_| self.has_guards());
         let difference = own.zip(theirs).and_then(|(own, theirs)| {

@@ -7,12 +7,12 @@ use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{CalendarTime, Instant};
 use std::collections::VecDeque;
 
-/// The replica hears of its calendar clock again when that has moved this far from the monotonic one, in
-/// microseconds.
+/// The replica hears of its calendar clock again when that has moved this far from the monotonic
+/// one, in microseconds.
 const CALENDAR_PRECISION: u64 = 500;
 
-/// Gathers inputs for [`Replica::step_all`]. It holds back the pieces of a leader's snapshot while the
-/// replica stores earlier ones, so that the snapshot is never whole in memory.
+/// Gathers inputs for [`Replica::step_all`]. It holds back the pieces of a leader's snapshot while
+/// the replica stores earlier ones, so that the snapshot is never whole in memory.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Inputs {
@@ -63,8 +63,9 @@ impl Inputs {
     }
 }
 
-/// This heartbeat overtakes pieces. If its answer named its round, the leader would send them again, and the copies
-/// would fill the memory. Released leaders know no answer that says that pieces wait, and round 0 confirms nothing.
+/// This heartbeat overtakes pieces. If its answer named its round, the leader would send them
+/// again, and the copies would fill the memory. Released leaders know no answer that says that
+/// pieces wait, and round 0 confirms nothing.
 fn forget_round(input: &mut Input) {
     if let Input::Message(envelope) = input
         && let Message::SnapshotRequest(heartbeat) = &mut envelope.message

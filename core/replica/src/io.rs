@@ -34,8 +34,9 @@ open! {
         /// The model service answered, or is unreachable.
         Model(ModelResponse),
         ReadFailed(ReadError),
-        /// What the machine's calendar clock shows now. At level 2, a host passes it in at the start and
-        /// whenever the clock was set, as [`Inputs`](crate::internal::Inputs) does, or else never.
+        /// What the machine's calendar clock shows now. At level 2, a host passes it in at the
+        /// start and whenever the clock was set, as [`Inputs`](crate::internal::Inputs) does, or
+        /// else never.
         Calendar(CalendarTime),
         [later]
         /// From [`Health::take_inputs`](crate::internal::Health::take_inputs).
@@ -43,7 +44,8 @@ open! {
             from: NodeId,
             progress: PeerProgress,
         },
-        /// The host could not read a piece of this server's snapshot. The leader then writes a new one.
+        /// The host could not read a piece of this server's snapshot. The leader then writes a new
+        /// one.
         #[serde(skip)]
         SnapshotUnreadable {
             /// The last entry that the snapshot covers.
@@ -137,7 +139,8 @@ open! {
         /// never come.
         pub questions: Vec<ModelRequest>,
         pub events: Vec<Event>,
-        /// To drop where it delays nothing: a large state may take as long as thousands of requests.
+        /// To drop where it delays nothing: a large state may take as long as thousands of
+        /// requests.
         pub discarded: Vec<Discarded>,
     }
 }
@@ -187,8 +190,8 @@ impl Effects {
         events.clear();
     }
 
-    /// Leaves out each acknowledgement that the next message includes: one write to the disk often stores
-    /// the entries of several appends.
+    /// Leaves out each acknowledgement that the next message includes: one write to the disk often
+    /// stores the entries of several appends.
     pub fn merge_acknowledgements(&mut self) {
         self.messages.dedup_by(|later, earlier| {
             let includes = later.includes(earlier);
@@ -250,8 +253,9 @@ pub struct EntryRead {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
 #[error("can't read the log from entry {first} on: {error}")]
 pub struct ReadError {
-    /// The first entry of the message. In [`Input::ReadFailed`](crate::internal::Input::ReadFailed), a host may also report a piece
-    /// of a snapshot, with the last entry that the snapshot covers. The leader then writes a new one.
+    /// The first entry of the message. In
+    /// [`Input::ReadFailed`](crate::internal::Input::ReadFailed), a host may also report a piece of
+    /// a snapshot, with the last entry that the snapshot covers. The leader then writes a new one.
     pub first: Index,
     pub error: DiskError,
 }

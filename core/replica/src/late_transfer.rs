@@ -1,5 +1,6 @@
-//! A request to take over may have waited while this server stood still, and the leader may have given up since. An
-//! election would then depose it for nothing. A leader that still hands over repeats its request with each heartbeat.
+//! A request to take over may have waited while this server stood still, and the leader may have
+//! given up since. An election would then depose it for nothing. A leader that still hands over
+//! repeats its request with each heartbeat.
 
 use crate::server::Replica;
 use flotilla_raft::ClockJump;

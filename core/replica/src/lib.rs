@@ -1,11 +1,13 @@
 //! One server: consensus, storage and cache behind one function, [`Replica::step`].
 //!
-//! This crate connects the three and knows none of their rules. Start with `io.rs` (inputs and effects) and
-//! `server.rs` (the order in which a step works). Then `serving.rs` (client requests), `applying.rs`, `commands.rs`,
-//! `log_queue.rs` (writes to the log), `progress.rs` (when a leader makes way) and `shutdown.rs`.
+//! This crate connects the three and knows none of their rules. Start with `io.rs` (inputs and
+//! effects) and `server.rs` (the order in which a step works). Then `serving.rs` (client requests),
+//! `applying.rs`, `commands.rs`, `log_queue.rs` (writes to the log), `progress.rs` (when a leader
+//! makes way) and `shutdown.rs`.
 //!
-//! A replica has five parts, and each folder can be read without the others. A part has a struct with private fields.
-//! Its methods get what all parts read, which is in `shared.rs`, and return what they want from another part.
+//! A replica has five parts, and each folder can be read without the others. A part has a struct
+//! with private fields. Its methods get what all parts read, which is in `shared.rs`, and return
+//! what they want from another part.
 //!
 //! | folder | what the part decides |
 //! |---|---|
@@ -15,11 +17,12 @@
 //! | `eviction/` | which reads the log reports, and what the learned policy learns |
 //! | `monitoring/` | metrics, alerts, and whether the server is healthy |
 //!
-//! Level 2 adds `founding.rs`, `replicated_settings.rs`, and `status/`, through which the parts of different servers
-//! hear of each other. [`recording`] has the format in which a host keeps all that a replica got.
+//! Level 2 adds `founding.rs`, `replicated_settings.rs`, and `status/`, through which the parts of
+//! different servers hear of each other. [`recording`] has the format in which a host keeps all
+//! that a replica got.
 //!
-//! A host asks `bootstrap.rs` whether it may found a cluster, `readiness.rs` whether its server is ready, and
-//! `member_order.rs` whether the members may change.
+//! A host asks `bootstrap.rs` whether it may found a cluster, `readiness.rs` whether its server is
+//! ready, and `member_order.rs` whether the members may change.
 
 mod applied_digest;
 mod applying;

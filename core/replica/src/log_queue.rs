@@ -3,8 +3,9 @@
 //! One write is in progress at a time. Records that arrive meanwhile form the next write, so one
 //! flush serves many entries (group commit).
 //!
-//! Each write takes the commit index along, which needs no further sync. A commit index that has waited for 750 ms gets
-//! a write of its own: after a restart, a server refuses to give up only the entries that its disk calls committed.
+//! Each write takes the commit index along, which needs no further sync. A commit index that has
+//! waited for 750 ms gets a write of its own: after a restart, a server refuses to give up only the
+//! entries that its disk calls committed.
 
 use super::event::Event;
 use super::io::{DiskQueue, Effects, Write, WriteId};
@@ -14,8 +15,8 @@ use flotilla_storage::{DiskOp, Record, Wal};
 use flotilla_types::{Duration, Index, Instant, Level, Position};
 use serde::{Deserialize, Serialize};
 
-/// From level 3 on, the commit index waits this long for a write that takes it along, and then gets one of its own.
-/// The rest of a second is for the sync.
+/// From level 3 on, the commit index waits this long for a write that takes it along, and then gets
+/// one of its own. The rest of a second is for the sync.
 const COMMIT_WAITS: Duration = Duration::millis(750);
 
 /// The two snapshots that are kept, and two that are to replace them.
@@ -102,7 +103,8 @@ impl LogQueue {
         self.queued_bytes
     }
 
-    /// Whether too many snapshots stay on the disk until the record that names the newest is durable.
+    /// Whether too many snapshots stay on the disk until the record that names the newest is
+    /// durable.
     pub(super) fn has_too_many_snapshots(&self) -> bool {
         let names_one = |record: &&Record| matches!(record, Record::Snapshot(_) | Record::Reset(_));
         let queued = self.queue.iter().filter(names_one);
@@ -185,8 +187,8 @@ impl LogQueue {
 }
 
 impl Replica {
-    /// After a restart, a server defends only the entries that its disk calls committed. Without this, it would give
-    /// up the last write before a silence to a majority that has lost it.
+    /// After a restart, a server defends only the entries that its disk calls committed. Without
+    /// this, it would give up the last write before a silence to a majority that has lost it.
     pub(super) fn record_commit_if_idle(&mut self, now: Instant) {
         let commit = self.shared.raft.commit();
         if commit <= self.shared.log_queue.commit_recorded || self.level() < Level::THREE {

@@ -1,5 +1,5 @@
-//! Starts with a log that is longer than `raft.memory_bytes`: committed entries are applied from the disk, a few at a
-//! time.
+//! Starts with a log that is longer than `raft.memory_bytes`: committed entries are applied from
+//! the disk, a few at a time.
 
 use super::codec;
 use super::config::{Config, Member};
@@ -39,7 +39,8 @@ pub(super) fn recover(
 }
 
 impl Replica {
-    /// Applies the entries up to `last`. It reports no event for each, which would hold its command.
+    /// Applies the entries up to `last`. It reports no event for each, which would hold its
+    /// command.
     pub(super) fn apply_from_disk(
         &mut self,
         (disk, last): (&dyn Disk, Index),

@@ -1,6 +1,7 @@
 //! An operator's order to add and remove members, and why a leader refuses one.
 //!
-//! Raft accepts every change that is safe. These rules also refuse one that would leave the cluster without a majority.
+//! Raft accepts every change that is safe. These rules also refuse one that would leave the cluster
+//! without a majority.
 
 use super::monitoring::{Health, Impaired};
 use super::server::Replica;
@@ -18,7 +19,8 @@ pub struct MemberOrder {
     pub remove: Vec<NodeId>,
     /// Those to add from which the host has a recent report. Raft knows nothing of them yet.
     pub connected: Vec<NodeId>,
-    /// The members from which it has none. After an election or a pause, Raft counts all of them as just heard.
+    /// The members from which it has none. After an election or a pause, Raft counts all of them as
+    /// just heard.
     pub unreachable: Vec<NodeId>,
     /// Those to add whose release lacks the cluster's level. They would stop at its first entry.
     pub too_old: Vec<NodeId>,
@@ -98,8 +100,9 @@ impl Replica {
         }
     }
 
-    /// The change to pass to [`OperatorCommand::ChangeMembership`](crate::OperatorCommand::ChangeMembership), which
-    /// Raft may still refuse.
+    /// The change to pass to
+    /// [`OperatorCommand::ChangeMembership`](crate::OperatorCommand::ChangeMembership), which Raft
+    /// may still refuse.
     ///
     /// # Errors
     /// Why the change would be wrong.
@@ -150,7 +153,8 @@ impl Replica {
         let wanted = membership.wanted.as_ref().map(|wanted| &wanted.voters);
         let waiting = Vec::from_iter(membership.learners_to_promote());
         if !waiting.is_empty() && !self.shared.release.has(FormerBehavior::OrdersMerge) {
-            // To remove those that an order still waits for cancels all of it, also what it would remove.
+            // To remove those that an order still waits for cancels all of it, also what it would
+            // remove.
             let cancels = order.add.is_empty()
                 && waiting.iter().all(|node| order.remove.contains(node))
                 && order.remove.iter().all(|node| waiting.contains(node));

@@ -13,7 +13,8 @@ pub(super) struct Notices {
 }
 
 impl Notices {
-    /// Ends the notices from `first` on. Returns whether clients of other servers may wait for one of them.
+    /// Ends the notices from `first` on. Returns whether clients of other servers may wait for one
+    /// of them.
     fn finish(&mut self, first: usize) -> bool {
         let is_awaited = |notice: &Notice| match notice {
             Notice::Written { may_end_waits, .. } => *may_end_waits,
@@ -28,7 +29,8 @@ impl Notices {
 }
 
 impl Replica {
-    /// Since the last call. A replica keeps none before the first one, and does the same with or without them.
+    /// Since the last call. A replica keeps none before the first one, and does the same with or
+    /// without them.
     pub fn take_notices(&mut self) -> Vec<Notice> {
         self.notices.are_wanted = true;
         std::mem::take(&mut self.notices.all)
@@ -38,8 +40,8 @@ impl Replica {
         self.notices.all.push(Notice::Skipped);
     }
 
-    /// After entries have given the notices from `first` on. Without the leader's message, a follower's clients
-    /// would wait for the next heartbeat.
+    /// After entries have given the notices from `first` on. Without the leader's message, a
+    /// follower's clients would wait for the next heartbeat.
     pub(super) fn finish_notices(&mut self, first: usize, out: &mut Effects) {
         if !self.notices.finish(first) {
             return;

@@ -3,8 +3,9 @@
 use super::server::Replica;
 use flotilla_types::{ClusterId, Duration, Index};
 
-/// The part of another server's report on which [`Bootstrap`](crate::Bootstrap), [`Founders`](crate::Founders),
-/// [`Readiness`](crate::Readiness) and [`Monitor`](crate::internal::Monitor) decide. The default is that of a server that bootstraps.
+/// The part of another server's report on which [`Bootstrap`](crate::Bootstrap),
+/// [`Founders`](crate::Founders), [`Readiness`](crate::Readiness) and
+/// [`Monitor`](crate::internal::Monitor) decide. The default is that of a server that bootstraps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PeerReport {

@@ -1,8 +1,9 @@
-//! A leader keeps its place by progress. If it has work and gets none of it done, it makes way, whatever the cause.
+//! A leader keeps its place by progress. If it has work and gets none of it done, it makes way,
+//! whatever the cause.
 //!
-//! Heartbeats only show that a leader runs. So it looks at each kind of [`Work`] ten times a second. A wait counts against
-//! the leader only while the other voters could do better: they answer, their disks work, and they are a majority.
-//! Start with [`Replica::make_way_if_stalled`].
+//! Heartbeats only show that a leader runs. So it looks at each kind of [`Work`] ten times a
+//! second. A wait counts against the leader only while the other voters could do better: they
+//! answer, their disks work, and they are a majority. Start with [`Replica::make_way_if_stalled`].
 
 use crate::disk_stall::STALL;
 use crate::event::{BugEffect, Event};
@@ -25,7 +26,8 @@ const REPORT_LASTS: Duration = Duration::secs(2);
 
 /// A disk that needs this long for a write may be as slow as the leader's.
 pub(crate) const SLOW_WRITE: Duration = Duration::millis(500);
-/// The leader's own write may have begun just before that one ended. With [`PATIENCE`], this stays below 10 s.
+/// The leader's own write may have begun just before that one ended. With [`PATIENCE`], this stays
+/// below 10 s.
 const LONGEST_EXCUSE: Duration = Duration::secs(5);
 
 /// What may wait at a server.
@@ -107,7 +109,8 @@ struct Peer {
     slow_for: Duration,
     /// Of that time.
     slowest_write: Duration,
-    /// For so long it has answered this leader and stored. What it could not do before that is not the leader's fault.
+    /// For so long it has answered this leader and stored. What it could not do before that is not
+    /// the leader's fault.
     able_for: Duration,
     stall: Option<PeerStall>,
 }
@@ -315,7 +318,8 @@ impl Replica {
         }
     }
 
-    /// Those that answer and store, with votes that are not on hold. The best successor is the last.
+    /// Those that answer and store, with votes that are not on hold. The best successor is the
+    /// last.
     fn able_followers(&self, now: Instant) -> Vec<NodeId> {
         let raft = &self.shared.raft;
         let Role::Leader(leader) = raft.role() else {
@@ -419,7 +423,8 @@ impl Replica {
             return;
         }
         out.events.push(event);
-        // A follower's stall may be its own fault, so a hand-over that fails then ends no leadership.
+        // A follower's stall may be its own fault, so a hand-over that fails then ends no
+        // leadership.
         if own.is_some() {
             self.waits.is_leaving = true;
             self.note_stalled_leader();
@@ -430,7 +435,8 @@ impl Replica {
         let _ = (self.shared.raft).begin_transfer(now, to, &mut self.shared.output);
     }
 
-    /// A leader does not see the requests that never reach it, or that a follower gets no entries although it answers.
+    /// A leader does not see the requests that never reach it, or that a follower gets no entries
+    /// although it answers.
     fn take_stalled_follower(&mut self, able: &[NodeId]) -> Option<(NodeId, Duration)> {
         let patience = self.patience();
         able.iter().find_map(|node| {

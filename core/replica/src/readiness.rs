@@ -1,4 +1,5 @@
-//! Whether a server is ready: clients can use it, and a rolling restart may go on to the next server.
+//! Whether a server is ready: clients can use it, and a rolling restart may go on to the next
+//! server.
 
 use super::disk_stall::STALL;
 use super::peer_report::PeerReport;
@@ -7,10 +8,12 @@ use flotilla_raft::{Role, Standing};
 use flotilla_types::{Duration, Index, Instant, Level};
 use std::collections::VecDeque;
 
-/// A server has caught up if it has applied what the leader had committed this many reports ago, or in its first one.
+/// A server has caught up if it has applied what the leader had committed this many reports ago, or
+/// in its first one.
 const CATCH_UP_REPORTS: usize = 6;
 
-/// If the leader's commits are slow, all disks may be. A follower may then take this many times as long as they did.
+/// If the leader's commits are slow, all disks may be. A follower may then take this many times as
+/// long as they did.
 const SLACK_FACTOR: usize = 8;
 /// In reports: two minutes.
 const MAX_SLACK: usize = 240;
@@ -105,7 +108,8 @@ impl Readiness {
         }
     }
 
-    /// A server that was down during its removal never gets that entry, and learns of it from a report.
+    /// A server that was down during its removal never gets that entry, and learns of it from a
+    /// report.
     #[must_use]
     pub fn is_removed(&self, replica: &Replica) -> bool {
         self.is_reported_removed || replica.removed_members().contains(&replica.id())

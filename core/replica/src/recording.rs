@@ -1,13 +1,14 @@
 //! The recording of a cluster, as `flotilla record save` writes it and the page opens it.
 //!
-//! A replica is a function of its state and its inputs. So a recording has a [`Begin`] for each run of a server, and
-//! then each [`Step`], with a digest of its effects that shows whether a replay does the same.
+//! A replica is a function of its state and its inputs. So a recording has a [`Begin`] for each run
+//! of a server, and then each [`Step`], with a digest of its effects that shows whether a replay
+//! does the same.
 //!
-//! The file is [`MAGIC`] and [frames](frame): a [`Header`], then [`Timed`] records in the order of one common clock, the
-//! last of which is [`Record::End`]. All are in postcard's format.
+//! The file is [`MAGIC`] and [frames](frame): a [`Header`], then [`Timed`] records in the order of
+//! one common clock, the last of which is [`Record::End`]. All are in postcard's format.
 //!
-//! `records.rs` has the records, `checkpoint.rs` encodes a running replica, `scripts.rs` repeats scripts without their engine, and `notes.rs` has the
-//! commands of clients.
+//! `records.rs` has the records, `checkpoint.rs` encodes a running replica, `scripts.rs` repeats
+//! scripts without their engine, and `notes.rs` has the commands of clients.
 
 mod checkpoint;
 mod codec;
@@ -95,7 +96,8 @@ pub fn header(file: &[u8]) -> Result<(Header, usize), RecordingError> {
     }
 }
 
-/// Appends what `write` appends, behind its length and its CRC-32C as four little-endian bytes each.
+/// Appends what `write` appends, behind its length and its CRC-32C as four little-endian bytes
+/// each.
 pub fn frame(out: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
     let start = out.len() + 8;
     out.resize(start, 0);
@@ -148,7 +150,8 @@ fn take<T: DeserializeOwned>(bytes: &mut &[u8]) -> Option<T> {
     Some(value)
 }
 
-/// The same for a message as a replica sends it and as it arrives, although a host may add data from its disk.
+/// The same for a message as a replica sends it and as it arrives, although a host may add data
+/// from its disk.
 #[must_use]
 pub fn message_key(envelope: &Envelope) -> u32 {
     let key = match &envelope.message {

@@ -1,8 +1,8 @@
-//! From level 2 on, the cache's settings are in the log. A server's own settings change them only if they
-//! are new since its last start, and all voters name the same value.
+//! From level 2 on, the cache's settings are in the log. A server's own settings change them only
+//! if they are new since its last start, and all voters name the same value.
 //!
-//! The log remembers what each server was last started with. So a restart with unchanged settings does
-//! not undo what a client has set meanwhile.
+//! The log remembers what each server was last started with. So a restart with unchanged settings
+//! does not undo what a client has set meanwhile.
 
 use super::cache_overrides::are_overridden;
 use super::event::Event;
@@ -13,8 +13,8 @@ use flotilla_cache::internal::{LogCommand, known_at, with_policy_of};
 use flotilla_cache::{AddedConfig, NamedSettings, Restarted};
 use flotilla_types::{Instant, Level, NodeId};
 
-/// From level 4 on, a server's list begins with this. Lower levels have `volatile-ttl` in the place of
-/// `volatile-lru`, so only the mark tells an edited file from a raised level.
+/// From level 4 on, a server's list begins with this. Lower levels have `volatile-ttl` in the place
+/// of `volatile-lru`, so only the mark tells an edited file from a raised level.
 const MARK: (&str, &str) = ("level", "4");
 
 pub(super) fn marked(level: Level, mut settings: NamedSettings) -> NamedSettings {
@@ -85,7 +85,8 @@ impl Replica {
     pub(super) fn record_restarts(&mut self, now: Instant) {
         let voters = self.shared.raft.membership().all_voters();
         let founded = self.shared.founded.as_ref();
-        // A server that has not reached the cluster's level yet does not know which of its defaults count.
+        // A server that has not reached the cluster's level yet does not know which of its defaults
+        // count.
         let has_overrides = self.shared.overrides.apply_at(self.level());
         let said = self.status.settings(self.shared.member.node);
         let expected = (has_overrides, self.level() >= Level::FOUR);
@@ -134,7 +135,8 @@ mod tests {
     use flotilla_cache::{ClusterSettings, Config, Founding};
     use flotilla_types::{CalendarTime, Index, Level, NodeId};
 
-    /// The one server starts with each of these levels and policies. Returns the policies that the cluster is given.
+    /// The one server starts with each of these levels and policies. Returns the policies that the
+    /// cluster is given.
     fn changes(starts: &[(Level, &str)]) -> Vec<String> {
         let founding = Founding::new(0, CalendarTime(0), &Config::default());
         let (mut founded, mut agreed) = (Founded::new(Index(1), &founding), Vec::new());

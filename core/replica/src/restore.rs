@@ -1,4 +1,5 @@
-//! Begins a new cluster with the state of another one: from a backup, or from the one disk that is left.
+//! Begins a new cluster with the state of another one: from a backup, or from the one disk that is
+//! left.
 
 use super::applied_digest::AppliedDigest;
 use super::codec::{SnapshotEncoder, SnapshotHead};
@@ -17,9 +18,9 @@ use std::sync::Arc;
 
 const PIECE_BYTES: usize = 1 << 20;
 
-/// Writes the files of a server of a new cluster to an empty disk. `cache` has applied the entries up to `index`, which
-/// is not 0. Every first voter needs the same cache: at level 2, another one gives another founding, and they refuse each
-/// other. `progress` gets the bytes written so far.
+/// Writes the files of a server of a new cluster to an empty disk. `cache` has applied the entries
+/// up to `index`, which is not 0. Every first voter needs the same cache: at level 2, another one
+/// gives another founding, and they refuse each other. `progress` gets the bytes written so far.
 ///
 /// # Errors
 /// The disk fails.
@@ -65,8 +66,8 @@ pub fn restore_disk(
 }
 
 impl Replica {
-    /// The cache after all entries of the log, and the index of the last one. Those that this server does not know to be
-    /// committed may have been acknowledged.
+    /// The cache after all entries of the log, and the index of the last one. Those that this
+    /// server does not know to be committed may have been acknowledged.
     ///
     /// # Errors
     /// An entry has a command that this release does not know.

@@ -1,5 +1,5 @@
-//! How messages leave a server, and what every host knows about its connections to other servers: how large a message is,
-//! how much may wait, and which heartbeat may overtake.
+//! How messages leave a server, and what every host knows about its connections to other servers:
+//! how large a message is, how much may wait, and which heartbeat may overtake.
 
 use crate::io::{Effects, EntryRead, Envelope};
 use crate::server::Replica;
@@ -25,7 +25,8 @@ pub fn encoded_size(message: &impl Serialize) -> u64 {
     FRAME_BYTES + size.expect("every message can be encoded") as u64
 }
 
-/// Whether a further message may wait behind `unsent` bytes. Its own size doesn't count, so that the largest one fits.
+/// Whether a further message may wait behind `unsent` bytes. Its own size doesn't count, so that
+/// the largest one fits.
 #[must_use]
 pub fn has_room_behind(unsent: u64) -> bool {
     unsent < MAX_UNSENT

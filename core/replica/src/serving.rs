@@ -11,7 +11,8 @@ use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Index, Instant, Level, LogTime, Position};
 
-/// After so many bytes of replies, confirmed reads wait for the next step. The host counts and sends the replies first.
+/// After so many bytes of replies, confirmed reads wait for the next step. The host counts and
+/// sends the replies first.
 const STEP_REPLY_BYTES: u64 = 8 << 20;
 
 impl Replica {
@@ -56,7 +57,8 @@ impl Replica {
         }
     }
 
-    /// A follower's log may not have reached the cluster's level yet. But a stale read can't go to the leader.
+    /// A follower's log may not have reached the cluster's level yet. But a stale read can't go to
+    /// the leader.
     fn refuse_for_level(&mut self, request: &Request, needed: Level, out: &mut Effects) {
         let origin = RequestOrigin::of(request);
         let is_stale = matches!(
@@ -112,7 +114,8 @@ impl Replica {
         }
     }
 
-    /// After a pause, they also wait until the leader knows the time again. Otherwise a key would expire early.
+    /// After a pause, they also wait until the leader knows the time again. Otherwise a key would
+    /// expire early.
     pub(super) fn may_release_writes(&self) -> bool {
         let shared = &self.shared;
         let needs_time = shared.leads_in().is_some()

@@ -1,4 +1,5 @@
-//! What all parts of a server read: its settings, consensus, the log and the cache. It knows none of the parts.
+//! What all parts of a server read: its settings, consensus, the log and the cache. It knows none
+//! of the parts.
 
 use super::applied_digest::AppliedDigest;
 use super::cache_overrides::CacheOverrides;

@@ -1,8 +1,10 @@
-//! Where the terms of the applied entries began. It stays when the log is compacted, so a server notices
-//! that a leader contradicts entries which it has only in a snapshot, or that a snapshot does.
+//! Where the terms of the applied entries began. It stays when the log is compacted, so a server
+//! notices that a leader contradicts entries which it has only in a snapshot, or that a snapshot
+//! does.
 //!
-//! That can happen only if a majority has lost entries. Such a majority may even use a term twice, so the
-//! history also has a digest after the first command of each term, which has a time of its own.
+//! That can happen only if a majority has lost entries. Such a majority may even use a term twice,
+//! so the history also has a digest after the first command of each term, which has a time of its
+//! own.
 
 use flotilla_raft::{Entry, Payload};
 use flotilla_types::{Index, Position, Term};

@@ -341,7 +341,8 @@ impl World {
         })
     }
 
-    /// Resumes the paused clients whose sessions have expired. A server may learn that from a snapshot.
+    /// Resumes the paused clients whose sessions have expired. A server may learn that from a
+    /// snapshot.
     pub(super) fn resume_clients(&mut self) {
         let paused = self
             .clients

@@ -1,8 +1,9 @@
 //! The alerts that servers raise and clear.
 //!
 //! A server is checked after every step that concerns it, and after the first step at or beyond the
-//! time at which waiting alone changes its alerts. Like a real one, it hears the reports of the others twice
-//! a second. No extra steps are added for that, so a run takes the same course whatever the thresholds are.
+//! time at which waiting alone changes its alerts. Like a real one, it hears the reports of the
+//! others twice a second. No extra steps are added for that, so a run takes the same course
+//! whatever the thresholds are.
 
 use super::network::Address;
 use super::node::{Node, Status};

@@ -20,14 +20,14 @@ impl Branch {
         &self.scenario
     }
 
-    /// The actions in the order of time, with their ids. An action that is moved keeps its id, and no
-    /// other action gets it.
+    /// The actions in the order of time, with their ids. An action that is moved keeps its id, and
+    /// no other action gets it.
     pub fn actions(&self) -> impl Iterator<Item = (u32, &TimedAction)> {
         self.ids.iter().copied().zip(&self.scenario.actions)
     }
 
-    /// Removes an action and returns it. All others stay, also those that it made possible: they are
-    /// refused when their time comes.
+    /// Removes an action and returns it. All others stay, also those that it made possible: they
+    /// are refused when their time comes.
     ///
     /// # Errors
     /// The branch has no action with this id.

@@ -47,8 +47,8 @@ settings! {
         /// How long a client lets its session rest before it sends a keep-alive. If that is not
         /// well below cache.session_timeout, sessions expire.
         keep_alive: Duration = Duration::secs(20), in Duration::millis(1)..=Duration::secs(7 * 86_400);
-        /// Above 0, each client goes through a server with this many connections, as Redis clients do.
-        /// Requests that wait there share an entry or a read, and all reads ask a majority.
+        /// Above 0, each client goes through a server with this many connections, as Redis clients
+        /// do. Requests that wait there share an entry or a read, and all reads ask a majority.
         connections: u32 = 0, in 0..=1_024, "connections";
     }
 }
@@ -262,8 +262,8 @@ impl Client {
         }
     }
 
-    /// The cluster has closed the session. The client handles its unread answers and then its overdue
-    /// timers.
+    /// The cluster has closed the session. The client handles its unread answers and then its
+    /// overdue timers.
     pub(super) fn resume(&mut self, now: Instant, out: &mut ClientOutput) {
         let Some(paused) = self.paused.take() else {
             return;

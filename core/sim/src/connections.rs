@@ -1,10 +1,12 @@
-//! The connections of simulated Redis clients. The server's side is [`flotilla_client::Connections`], as in a real one.
+//! The connections of simulated Redis clients. The server's side is
+//! [`flotilla_client::Connections`], as in a real one.
 //!
-//! All connections of a client end at one server. They run on its machine: they share its clock, its links and its
-//! pauses, and end with its process. Their requests to the cluster have the client's name.
+//! All connections of a client end at one server. They run on its machine: they share its clock,
+//! its links and its pauses, and end with its process. Their requests to the cluster have the
+//! client's name.
 //!
-//! Start with `served.rs` (one client and its server). `applications.rs` decides what to send, `scripts.rs` stands
-//! in for Lua, and `host.rs` for the rest of a real server.
+//! Start with `served.rs` (one client and its server). `applications.rs` decides what to send,
+//! `scripts.rs` stands in for Lua, and `host.rs` for the rest of a real server.
 
 mod applications;
 mod broken;
@@ -37,7 +39,8 @@ use std::sync::Arc;
 #[non_exhaustive]
 pub struct ConnectionEvent {
     pub client: ClientId,
-    /// As in actions. Those of applications are above 100. After [`Traffic::Closed`], a new connection may have it.
+    /// As in actions. Those of applications are above 100. After [`Traffic::Closed`], a new
+    /// connection may have it.
     pub connection: u32,
     pub traffic: Traffic,
 }
@@ -93,14 +96,16 @@ pub enum ClosedBy {
     Client,
     /// After its last command.
     Server,
-    /// The server has cut off a subscriber that would miss messages, or a client of Sentinel, for this reason.
+    /// The server has cut off a subscriber that would miss messages, or a client of Sentinel, for
+    /// this reason.
     CutOff(&'static str),
     /// The server's process has ended.
     ServerDown,
 }
 
 impl World {
-    /// The server at which this client's connections end. `None` if it has never had one, or that server is down.
+    /// The server at which this client's connections end. `None` if it has never had one, or that
+    /// server is down.
     #[must_use]
     pub fn server_of(&self, client: ClientId) -> Option<NodeId> {
         self.served.get(&client)?.server()
@@ -171,7 +176,8 @@ impl World {
         Behavior::of(self.current_scenario()).has_reliable_links
     }
 
-    /// The client for which a server passes on this request or gets this answer, if it relies on a connection for that.
+    /// The client for which a server passes on this request or gets this answer, if it relies on a
+    /// connection for that.
     fn passed_on_for(&self, payload: &Payload) -> Option<ClientId> {
         let (client, request) = match payload {
             Payload::Request(request) => (request.client, request.id),

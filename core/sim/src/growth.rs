@@ -1,4 +1,5 @@
-//! Servers that are added during a run. Each gets the next number, and stays part of the world to its end.
+//! Servers that are added during a run. Each gets the next number, and stays part of the world to
+//! its end.
 
 use super::node::Node;
 use super::scenario::{Action, bounds};

@@ -16,7 +16,8 @@ use flotilla_types::{Duration, Incarnation, NodeId};
 use std::sync::Arc;
 
 impl World {
-    /// A server handles its oldest queued input, or all of them if it gathers them, or else its timer.
+    /// A server handles its oldest queued input, or all of them if it gathers them, or else its
+    /// timer.
     pub(super) fn wake(&mut self, id: NodeId) -> Cause {
         let now = self.now();
         let Some(QueuedInput { input, since }) = self.node_mut(id).input_queue.pop(now) else {

@@ -9,7 +9,8 @@
 //!
 //! Costly commands keep any server busy for a while, and inputs and timers wait for that too.
 //!
-//! With `network.gather`, inputs always wait a little, and the server handles all that are there in one step.
+//! With `network.gather`, inputs always wait a little, and the server handles all that are there in
+//! one step.
 
 use super::network::InFlight;
 use flotilla_replica::internal::Input;

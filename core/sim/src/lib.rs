@@ -4,10 +4,11 @@
 //! no invariants.
 //!
 //! Start with `scenario/` (what a run is made of) and `world.rs` (the order of events). The parts
-//! are `host.rs`, `network.rs`, `disk.rs` and `device.rs`, `clock.rs`, `input_queue.rs`, `client.rs`,
-//! `connections.rs` and `service.rs`. `actions.rs`, `faults.rs`, `growth.rs`, `operators.rs` and `timers.rs` carry out actions, and `step.rs`
-//! declares the events. `timeline.rs` goes back in time, `expect.rs` compares a run with its
-//! expectations, and `nemesis/` draws faults from a seed. In `recorded/`, a world repeats what a real cluster did.
+//! are `host.rs`, `network.rs`, `disk.rs` and `device.rs`, `clock.rs`, `input_queue.rs`,
+//! `client.rs`, `connections.rs` and `service.rs`. `actions.rs`, `faults.rs`, `growth.rs`,
+//! `operators.rs` and `timers.rs` carry out actions, and `step.rs` declares the events.
+//! `timeline.rs` goes back in time, `expect.rs` compares a run with its expectations, and
+//! `nemesis/` draws faults from a seed. In `recorded/`, a world repeats what a real cluster did.
 //! `log_table/` reads logs that a person typed, and says what Raft can do with them.
 
 mod actions;

@@ -1,8 +1,9 @@
 //! The simulated network. Each message in flight can be dropped, delayed, duplicated or delivered
 //! now.
 //!
-//! A message takes its link's delay. If the link's bandwidth is limited (`limits.rs`), it first waits for those before it,
-//! and for the time of its own bytes (`queues.rs`). A link may also pass only small messages (`stalls.rs`).
+//! A message takes its link's delay. If the link's bandwidth is limited (`limits.rs`), it first
+//! waits for those before it, and for the time of its own bytes (`queues.rs`). A link may also pass
+//! only small messages (`stalls.rs`).
 
 mod bandwidth;
 mod delivery;
@@ -47,8 +48,8 @@ settings! {
         /// How many messages in a million keep no order: each may overtake earlier messages, and
         /// delays none behind it.
         reordering_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// How long inputs gather at a server before it handles them in one step, as a real one does
-        /// under load. With 0, each input has a step of its own.
+        /// How long inputs gather at a server before it handles them in one step, as a real one
+        /// does under load. With 0, each input has a step of its own.
         gather: Duration = Duration::ZERO, in Duration::ZERO..=Duration::millis(10);
     }
 }
@@ -183,7 +184,8 @@ pub struct Network {
     stalls: Stalls,
 }
 
-/// The two servers whose link a message uses; `None` for a client or the model that has a machine of its own.
+/// The two servers whose link a message uses; `None` for a client or the model that has a machine
+/// of its own.
 type Servers = Option<(NodeId, NodeId)>;
 
 /// One direction between two addresses. It has its own random streams, so one link never changes
@@ -260,7 +262,8 @@ impl Network {
         &self.limits.routes
     }
 
-    /// Of its busiest queue. `None` unless its bandwidth is limited, and was used since the limits last changed.
+    /// Of its busiest queue. `None` unless its bandwidth is limited, and was used since the limits
+    /// last changed.
     #[doc(hidden)]
     #[must_use]
     pub fn usage(&self, route: &Route, now: Instant) -> Option<LinkUsage> {
@@ -272,8 +275,8 @@ impl Network {
         self.queues.is_busy_until((from, to), now + SLOW_MESSAGE)
     }
 
-    /// Follows a change of the limits: messages that have not left use the new bandwidth. Returns each with its old
-    /// and its new time of arrival.
+    /// Follows a change of the limits: messages that have not left use the new bandwidth. Returns
+    /// each with its old and its new time of arrival.
     fn requeue(&mut self, now: Instant) -> Vec<(MessageId, Instant, Instant)> {
         let unsent = self.queues.take(now);
         let unsent = Vec::from_iter(

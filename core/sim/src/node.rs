@@ -22,7 +22,8 @@ use std::sync::Arc;
 pub struct Node {
     pub(super) id: NodeId,
     pub(super) status: Status,
-    /// That of the replica, by its own clock. It is kept here because the world asks for it at every step.
+    /// That of the replica, by its own clock. It is kept here because the world asks for it at
+    /// every step.
     deadline: Option<Instant>,
     changes: u64,
     pub(super) device: Device,
@@ -279,8 +280,8 @@ impl Node {
         self.runs
     }
 
-    /// Keeps what the latest recovery found. A server that restarts by itself because its incarnation was
-    /// superseded adds to what it found before: that is the cause.
+    /// Keeps what the latest recovery found. A server that restarts by itself because its
+    /// incarnation was superseded adds to what it found before: that is the cause.
     pub(super) fn add_recovery(&mut self, findings: Vec<Finding>) {
         let continues = |finding: &Finding| matches!(finding, Finding::Superseded { .. });
         if !findings.iter().any(continues) {

@@ -1,4 +1,5 @@
-//! What operators do to one machine, rightly or not: its files of settings, its calendar clock, and `init`.
+//! What operators do to one machine, rightly or not: its files of settings, its calendar clock, and
+//! `init`.
 
 use super::scenario::set_cache_setting;
 use super::step::{Place, SimEventKind};

@@ -1,11 +1,12 @@
 //! A world that repeats what a real cluster did, until an action lets the simulation take over.
 //!
-//! The servers are real replicas, and get the recorded inputs at the recorded times. Their effects go to simulated
-//! disks and into the simulated network, so all that shows a simulation shows a recording too. But no timer, disk or
-//! message has any effect of its own: only the next record moves a server.
+//! The servers are real replicas, and get the recorded inputs at the recorded times. Their effects
+//! go to simulated disks and into the simulated network, so all that shows a simulation shows a
+//! recording too. But no timer, disk or message has any effect of its own: only the next record
+//! moves a server.
 //!
-//! `file.rs` reads the recording, `clients.rs` shows requests as operations of clients, and `take_over.rs` continues
-//! as a simulation. `rerun.rs` plays a part of it in a new cluster.
+//! `file.rs` reads the recording, `clients.rs` shows requests as operations of clients, and
+//! `take_over.rs` continues as a simulation. `rerun.rs` plays a part of it in a new cluster.
 
 mod clients;
 mod file;
@@ -89,8 +90,8 @@ impl Playback {
 }
 
 impl World {
-    /// The cluster at time 0 of a recording. `scenario` is [`Recording::scenario`], maybe with actions, and with other
-    /// settings for the time after the first one.
+    /// The cluster at time 0 of a recording. `scenario` is [`Recording::scenario`], maybe with
+    /// actions, and with other settings for the time after the first one.
     #[must_use]
     #[doc(hidden)]
     pub fn of_recording(scenario: Arc<Scenario>, recording: Arc<Recording>) -> World {
@@ -141,8 +142,8 @@ impl World {
         self.playback.as_ref().map(|playback| &playback.recording)
     }
 
-    /// The encoded notes with this number, from 0, if the replay has passed them. It passes those of a command
-    /// no later than it shows its request.
+    /// The encoded notes with this number, from 0, if the replay has passed them. It passes those
+    /// of a command no later than it shows its request.
     #[must_use]
     pub fn recorded_notes(&self, number: usize) -> Option<(Instant, NodeId, &[u8])> {
         let playback = self.playback.as_ref()?;
@@ -188,7 +189,8 @@ impl World {
             .expect("only a recorded world repeats records")
     }
 
-    /// `None` also while a live recording waits for its next record. Then nothing else may happen either.
+    /// `None` also while a live recording waits for its next record. Then nothing else may happen
+    /// either.
     pub(crate) fn next_record(&self) -> Option<Instant> {
         let playback = self.playback.as_ref()?;
         match playback.state {
@@ -323,7 +325,8 @@ impl World {
         found.map(|message| message.id)
     }
 
-    /// Sends the inputs of a step that no recorded step has sent, such as requests. Returns the first sender.
+    /// Sends the inputs of a step that no recorded step has sent, such as requests. Returns the
+    /// first sender.
     fn send_unrecorded(&mut self, id: NodeId, step: &Step) -> Option<Address> {
         let (mut first, servers) = (None, 1..=self.nodes.len() as u32);
         for input in &step.inputs {
@@ -473,8 +476,8 @@ impl World {
         }
     }
 
-    /// `delay` is in microseconds, and `None` if the message never arrived. It is scheduled unless a recorded step
-    /// takes it.
+    /// `delay` is in microseconds, and `None` if the message never arrived. It is scheduled unless
+    /// a recorded step takes it.
     fn send_recorded(
         &mut self,
         (from, to): (Address, Address),

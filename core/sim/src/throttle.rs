@@ -1,6 +1,7 @@
 //! A process that is paused again and again, as by a limit on its CPU time.
 //!
-//! Each pause is an ordinary one (see `input_queue.rs`). The throttle belongs to the machine, so it outlasts a restart.
+//! Each pause is an ordinary one (see `input_queue.rs`). The throttle belongs to the machine, so it
+//! outlasts a restart.
 
 use super::step::{ActionRefusal, Place, SimEventKind};
 use super::world::{Due, World};

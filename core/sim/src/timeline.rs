@@ -3,8 +3,8 @@
 //! The cursor is a time and may lie between two steps: everything up to it has happened. Going back
 //! keeps the explored future, because it will happen again. A new action discards it.
 //!
-//! Once memory must be saved, checkpoints stay close together only near the moment shown and near the
-//! latest one (`checkpoints.rs`). So the way to a distant moment may be long:
+//! Once memory must be saved, checkpoints stay close together only near the moment shown and near
+//! the latest one (`checkpoints.rs`). So the way to a distant moment may be long:
 //! [`Timeline::go_towards`] goes it in parts.
 
 mod checkpoints;
@@ -279,8 +279,8 @@ impl<O: Observer> Timeline<O> {
         Some(max_steps - replayed)
     }
 
-    /// Goes to a time in parts: each call replays or simulates at most `max_steps` steps, and returns
-    /// whether it has arrived. Until then, the moment shown is one on the way.
+    /// Goes to a time in parts: each call replays or simulates at most `max_steps` steps, and
+    /// returns whether it has arrived. Until then, the moment shown is one on the way.
     pub fn go_towards(
         &mut self,
         time: Instant,
@@ -347,14 +347,14 @@ impl<O: Observer> Timeline<O> {
         )
     }
 
-    /// Keeps fewer checkpoints from now on, to save memory. Returns false if there are as few as possible
-    /// already.
+    /// Keeps fewer checkpoints from now on, to save memory. Returns false if there are as few as
+    /// possible already.
     pub fn save_memory(&mut self) -> bool {
         self.checkpoints.spread(self.present.replay_cost)
     }
 
-    /// Going back to a moment before this time takes longer, because checkpoints are far apart there.
-    /// `None` if no moment is so far away.
+    /// Going back to a moment before this time takes longer, because checkpoints are far apart
+    /// there. `None` if no moment is so far away.
     #[must_use]
     pub fn thinned_before(&self) -> Option<Instant> {
         let step = self.checkpoints.thinned_before()?;
@@ -451,8 +451,8 @@ impl<O: Observer> Timeline<O> {
         self.head_step() > self.world().steps() || later.any(|id| *id > self.last_opened)
     }
 
-    /// Whether an action was done by hand since the run was opened. `number` counts the actions of this
-    /// branch from 1.
+    /// Whether an action was done by hand since the run was opened. `number` counts the actions of
+    /// this branch from 1.
     #[must_use]
     pub fn is_by_hand(&self, number: usize) -> bool {
         let id = number.checked_sub(1).and_then(|place| self.ids.get(place));
@@ -468,8 +468,8 @@ impl<O: Observer> Timeline<O> {
         }
     }
 
-    /// A branch with other actions, known bugs or settings of Raft. The actions that this one lacks count as done by
-    /// hand.
+    /// A branch with other actions, known bugs or settings of Raft. The actions that this one lacks
+    /// count as done by hand.
     pub fn branch_with(&mut self, scenario: Scenario) -> Branch {
         let shown = self.branch();
         let mut known = Vec::from_iter(shown.actions());
@@ -487,7 +487,8 @@ impl<O: Observer> Timeline<O> {
         }
     }
 
-    /// Gives the actions the ids that they had on a branch of another timeline, which has this one's scenario.
+    /// Gives the actions the ids that they had on a branch of another timeline, which has this
+    /// one's scenario.
     pub fn number_as(&mut self, branch: &Branch) {
         self.ids.clone_from(&branch.ids);
         self.last_opened = branch.last_opened;

@@ -1,16 +1,17 @@
 //! The world: servers with their disks, the network, the clients, and the order of all events.
 //!
-//! This is a discrete-event simulation: [`World::take_step`] handles the earliest event that is due.
-//! Nothing happens between steps, so skipping simulated time costs nothing. All randomness comes
-//! from the scenario's seed. Each link, disk, client and server has a random stream of its own.
+//! This is a discrete-event simulation: [`World::take_step`] handles the earliest event that is
+//! due. Nothing happens between steps, so skipping simulated time costs nothing. All randomness
+//! comes from the scenario's seed. Each link, disk, client and server has a random stream of its
+//! own.
 //!
 //! The order of events that are due together is part of the format of scenarios:
 //! 1. Simulated time grows by at least a microsecond with each step, so a time names a step.
 //! 2. An action that is due goes before everything else. So an action by hand happens right after
 //!    the step that the person sees.
 //! 3. Of all other events the earliest goes first. At equal times, scheduled events go first in the
-//!    order of their scheduling, then servers' timers by id, then clients' timers by id, then those of
-//!    their connections.
+//!    order of their scheduling, then servers' timers by id, then clients' timers by id, then those
+//!    of their connections.
 
 use super::client::{Behavior, Client, ClientOutput};
 use super::connections::{ConnectionEvent, Served};
@@ -196,7 +197,8 @@ impl World {
         Some(step)
     }
 
-    /// Leaves out the events that name a known bug from now on. The run and its fingerprint stay the same.
+    /// Leaves out the events that name a known bug from now on. The run and its fingerprint stay
+    /// the same.
     pub fn hide_bugs(&mut self) {
         self.hides_bugs = true;
     }
@@ -418,7 +420,8 @@ impl World {
 
     /// The new scenario may differ only in future actions.
     pub(super) fn set_scenario(&mut self, scenario: Arc<Scenario>) {
-        // Servers get their settings when the world is made. Branches that differ in them share no step.
+        // Servers get their settings when the world is made. Branches that differ in them share no
+        // step.
         if self.steps() == 0
             && (&scenario.server, scenario.release, &scenario.logs)
                 != (

@@ -1,8 +1,9 @@
 //! All cases that recovery distinguishes.
 //!
 //! [`recover`](super::recover) names one of them for each finding, and the case decides what the
-//! server does. The table in `docs/reference/recovery.md`, the page's explanations and the test that reaches
-//! every case read this table. The page also quotes the rows as they stand in this file.
+//! server does. The table in `docs/reference/recovery.md`, the page's explanations and the test
+//! that reaches every case read this table. The page also quotes the rows as they stand in this
+//! file.
 
 use serde::Serialize;
 

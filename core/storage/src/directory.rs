@@ -76,8 +76,9 @@ struct OpenFile {
     handle: File,
     /// Whether it has bytes that no sync has covered.
     unsynced: bool,
-    /// Bytes that were written since the system was last told to free its copy. `None` for a segment that began as
-    /// zeros: its next writes, and the next such segment, use the same memory again.
+    /// Bytes that were written since the system was last told to free its copy. `None` for a
+    /// segment that began as zeros: its next writes, and the next such segment, use the same memory
+    /// again.
     cached: Option<u64>,
     zeros_ahead: Option<ZerosAhead>,
 }
@@ -126,7 +127,8 @@ impl Directory {
         })
     }
 
-    /// Another handle, so that two threads can write different files without waiting for each other.
+    /// Another handle, so that two threads can write different files without waiting for each
+    /// other.
     #[must_use]
     pub fn handle(&self) -> Directory {
         Directory {
@@ -136,7 +138,8 @@ impl Directory {
         }
     }
 
-    /// Makes the syncs of this handle's new segments quicker. Like prepared ones, they are longer than the listing says.
+    /// Makes the syncs of this handle's new segments quicker. Like prepared ones, they are longer
+    /// than the listing says.
     #[doc(hidden)]
     #[must_use]
     pub fn with_zeros_ahead(mut self) -> Directory {
@@ -165,8 +168,8 @@ impl Directory {
         state.expect("no thread panics while it holds the lock")
     }
 
-    /// Creates only the last part of the path: if more is missing, the disk is probably not mounted.
-    /// The sync of the parent makes the new name durable.
+    /// Creates only the last part of the path: if more is missing, the disk is probably not
+    /// mounted. The sync of the parent makes the new name durable.
     pub fn create(path: &Path) -> Result<(), DirectoryError> {
         match fs::create_dir(path) {
             Ok(()) => {
@@ -390,8 +393,9 @@ fn private() -> OpenOptions {
     options
 }
 
-/// Tells the system to free its copy of what is on the disk. Those bytes are seldom read, and the next ones are
-/// written up to three times as fast into memory that was just in use. The last page stays, for the next write.
+/// Tells the system to free its copy of what is on the disk. Those bytes are seldom read, and the
+/// next ones are written up to three times as fast into memory that was just in use. The last page
+/// stays, for the next write.
 #[cfg(target_os = "linux")]
 fn free_cached(file: &mut File) {
     if let Ok(Some(len)) = file

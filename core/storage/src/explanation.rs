@@ -1,5 +1,5 @@
-//! What recovery found and decided, in words: the numbers from the finding, the rest of the reason from
-//! its row of the table of cases.
+//! What recovery found and decided, in words: the numbers from the finding, the rest of the reason
+//! from its row of the table of cases.
 
 use super::cases::Outcome;
 use super::record::Identity;

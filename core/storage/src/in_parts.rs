@@ -38,8 +38,9 @@ impl Unloading<'_> {
     }
 }
 
-/// Like [`recover`]. But if the log has more than `bytes`, committed entries up to the returned index lack their
-/// payloads, unless `is_needed` wants them. [`Wal::find`](super::Wal::find) says where they are.
+/// Like [`recover`]. But if the log has more than `bytes`, committed entries up to the returned
+/// index lack their payloads, unless `is_needed` wants them. [`Wal::find`](super::Wal::find) says
+/// where they are.
 ///
 /// If recovery must rename or write the log again, nothing is left out.
 ///

@@ -9,10 +9,10 @@
 //! | `snapshot-INDEX-TERM.snap` | one snapshot; it counts once a [`Record::Snapshot`] names it |
 //! | `*.quarantine` | files that recovery could not use; deleted only by [`Quarantine::trim`] |
 //!
-//! Start with `disk.rs`, `record.rs`, `wal.rs` and `snapshot.rs`, which write. `entry_range.rs` reads
-//! old entries for other servers. Recovery is
-//! `cases.rs`, `replay.rs`, `segments.rs`, `recover.rs` and `take_back.rs`. With the feature `directory`,
-//! `directory.rs` is a real disk. `survey.rs` describes every file, and [`inspection`] judges a disk.
+//! Start with `disk.rs`, `record.rs`, `wal.rs` and `snapshot.rs`, which write. `entry_range.rs`
+//! reads old entries for other servers. Recovery is `cases.rs`, `replay.rs`, `segments.rs`,
+//! `recover.rs` and `take_back.rs`. With the feature `directory`, `directory.rs` is a real disk.
+//! `survey.rs` describes every file, and [`inspection`] judges a disk.
 
 pub mod cases;
 mod config;

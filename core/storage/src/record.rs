@@ -81,7 +81,8 @@ pub enum Record {
 
 /// The position of a write. A server begins a write only once the one before is durable. So
 /// everything before a readable mark was durable, and a bad record there is damage. A bad record
-/// after the last mark belongs to a write that a crash interrupted, and that was never acknowledged.
+/// after the last mark belongs to a write that a crash interrupted, and that was never
+/// acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct WriteMark {
     pub sequence: u64,

@@ -4,8 +4,8 @@
 //! same segment, or the header of a later segment. Otherwise it belongs to the write that the crash
 //! interrupted, and the server never acknowledged that one.
 //!
-//! A host may reuse the file of a removed segment. Release 0.1.0 sometimes left its records in it, with
-//! valid checksums. Behind the last write, they count as torn bytes.
+//! A host may reuse the file of a removed segment. Release 0.1.0 sometimes left its records in it,
+//! with valid checksums. Behind the last write, they count as torn bytes.
 
 use super::disk::Disk;
 use super::disk::DiskError;
@@ -288,8 +288,8 @@ impl Reading {
         }
     }
 
-    /// Decides whether a bad record is a torn write or damage. Returns `None` if it is intact, and only
-    /// does not fit into the log.
+    /// Decides whether a bad record is a torn write or damage. Returns `None` if it is intact, and
+    /// only does not fit into the log.
     fn classify_fault(
         &mut self,
         (file, whole): (&SegmentFile, &[u8]),
@@ -313,7 +313,8 @@ impl Reading {
         Some(Ending::Damaged { offset, what })
     }
 
-    /// Applies the records up to the first bad one. `is_open`: no later segment says where this one ends.
+    /// Applies the records up to the first bad one. `is_open`: no later segment says where this one
+    /// ends.
     fn read_records(
         &mut self,
         segment: &mut Segment,
@@ -342,8 +343,8 @@ impl Reading {
         (records, None)
     }
 
-    /// Whether the record, with which `rest` begins, belongs to a segment that had the file before. Only
-    /// segments that a snapshot covers are removed.
+    /// Whether the record, with which `rest` begins, belongs to a segment that had the file before.
+    /// Only segments that a snapshot covers are removed.
     fn is_left_over(&self, sequence: u64, record: &Record, mut rest: &[u8]) -> bool {
         let is_older = |record: &Record| match (record, &self.current) {
             (Record::Write(mark), _) => mark.sequence < sequence,

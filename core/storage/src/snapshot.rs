@@ -154,7 +154,8 @@ impl SnapshotFile {
     }
 }
 
-/// Reads `len` bytes, from `offset` on, of the finished snapshot that covers `covers` and has `total` bytes.
+/// Reads `len` bytes, from `offset` on, of the finished snapshot that covers `covers` and has
+/// `total` bytes.
 pub fn read_piece(
     disk: &dyn Disk,
     (covers, total): (Position, u64),

@@ -1,16 +1,19 @@
 //! The write-ahead log: writes records to segment files, and removes segments that snapshots cover.
 //!
-//! - Each segment starts with a header that repeats the state of the older ones: identity, term, vote, commit index,
-//!   snapshots, and how much of each earlier segment is valid. So older segments can be removed. Removals may become
-//!   durable in any order, so recovery finds a gap by these headers, and not by the numbers of the files.
-//! - Only one write is in progress at a time, and each starts with a *mark*, which proves that all before it was
-//!   durable. A readable record after a bad one proves nothing, because a later page of a write can survive alone.
-//! - After a restart, writing continues in a new segment. No file is truncated, and zeros after the last write are
-//!   unused space.
-//! - The newest two snapshots are kept, with all entries after the older one, which can so replace a damaged newer one.
-//!   Older files are removed once the record that names the newest is durable.
-//! - A follower may have an uncommitted entry of a later term, and then install a snapshot that ends in an earlier one.
-//!   It writes a `Reset` record, so that recovery can tell this from a contradiction.
+//! - Each segment starts with a header that repeats the state of the older ones: identity, term,
+//!   vote, commit index, snapshots, and how much of each earlier segment is valid. So older
+//!   segments can be removed. Removals may become durable in any order, so recovery finds a gap by
+//!   these headers, and not by the numbers of the files.
+//! - Only one write is in progress at a time, and each starts with a *mark*, which proves that all
+//!   before it was durable. A readable record after a bad one proves nothing, because a later page
+//!   of a write can survive alone.
+//! - After a restart, writing continues in a new segment. No file is truncated, and zeros after the
+//!   last write are unused space.
+//! - The newest two snapshots are kept, with all entries after the older one, which can so replace
+//!   a damaged newer one. Older files are removed once the record that names the newest is durable.
+//! - A follower may have an uncommitted entry of a later term, and then install a snapshot that
+//!   ends in an earlier one. It writes a `Reset` record, so that recovery can tell this from a
+//!   contradiction.
 
 use super::config::Config;
 use super::disk::DiskOp;
@@ -53,7 +56,8 @@ pub struct Segment {
     /// Where readers can begin, in order: the index of an entry and its offset. The entries up to
     /// the next such place are contiguous, unless later ones have replaced them.
     pub(super) places: Vec<(Index, u64)>,
-    /// The entry that was written last. The log may end earlier, if a snapshot has replaced it since.
+    /// The entry that was written last. The log may end earlier, if a snapshot has replaced it
+    /// since.
     newest: Index,
 }
 
@@ -307,7 +311,8 @@ impl Wal {
         None
     }
 
-    /// The first and the last of the entries that [`Wal::find`] reads together with this one, and about their bytes.
+    /// The first and the last of the entries that [`Wal::find`] reads together with this one, and
+    /// about their bytes.
     #[doc(hidden)]
     #[must_use]
     pub fn stretch(&self, index: Index) -> Option<(Index, Index, u64)> {

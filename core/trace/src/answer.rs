@@ -13,7 +13,8 @@ pub const SHARED_FIELDS: [&str; 9] = [
     "send", "apply", "term", "role", "vote", "commit", "log", "base", "match",
 ];
 
-/// They are for the runner. A step of a trace may have them, so that a harness can print a whole answer.
+/// They are for the runner. A step of a trace may have them, so that a harness can print a whole
+/// answer.
 pub const RUNNER_FIELDS: [&str; 7] = [
     "done", "store", "wake", "reusable", "network", "advice", "hangs",
 ];

@@ -7,10 +7,12 @@ use crate::trace::{Message, Trace};
 use flotilla_types::words::{self, entries, list};
 use flotilla_types::{Index, Instant};
 
-/// In bytes. A larger body is not searched for its `type`, because any number of lines can receive one message.
+/// In bytes. A larger body is not searched for its `type`, because any number of lines can receive
+/// one message.
 const MAX_NAMED_BODY: usize = 16 << 10;
 
-/// What a part of a caption is about. A story leaves out the parts that don't matter to its failure.
+/// What a part of a caption is about. A story leaves out the parts that don't matter to its
+/// failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Topic {
     Input,

@@ -75,7 +75,8 @@ pub struct Indented {
 }
 
 impl Indented {
-    /// Whether a line has a field that marks those of a trace. It fails if the object then has all that one needs.
+    /// Whether a line has a field that marks those of a trace. It fails if the object then has all
+    /// that one needs.
     pub fn take(&mut self, line: &str) -> Result<bool, String> {
         let Some((before, _)) = line
             .split_once("\":")
@@ -143,7 +144,8 @@ fn resembles(object: &Object) -> bool {
     (says_what && 2 * known() >= all) || (hints && 2 * known() > all)
 }
 
-/// For text that is no JSON: a line that is cut off or indented, or an object as Python or JavaScript prints it.
+/// For text that is no JSON: a line that is cut off or indented, or an object as Python or
+/// JavaScript prints it.
 fn resembles_text(text: &str) -> bool {
     let quotes = ['"', '\'', '“', '”', '‘', '’'];
     let (mut has_place, mut says_what) = (false, false);

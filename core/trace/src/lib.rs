@@ -1,11 +1,12 @@
 //! A run of any Raft, as a **trace**: a header, and a line of JSON for each step or fault.
 //!
-//! `flotilla-tools test-raft` writes traces, and so can any test harness. `docs/reference/traces.md` has the
-//! format. This crate knows nothing of Flotilla's own Raft, and never looks inside a message.
+//! `flotilla-tools test-raft` writes traces, and so can any test harness.
+//! `docs/reference/traces.md` has the format. This crate knows nothing of Flotilla's own Raft, and
+//! never looks inside a message.
 //!
-//! Read `line.rs` (what a line says), `state.rs` (a server after a line), `check.rs` (the checks, and
-//! the fields that each needs), `checker.rs`, `trace.rs` (a whole run) and `story.rs` (a failure in a
-//! few sentences).
+//! Read `line.rs` (what a line says), `state.rs` (a server after a line), `check.rs` (the checks,
+//! and the fields that each needs), `checker.rs`, `trace.rs` (a whole run) and `story.rs` (a
+//! failure in a few sentences).
 //!
 //! A trace is foreign input. Reading and checking take time in proportion to its size, and all its
 //! names, commands and notes are text that may contain anything.

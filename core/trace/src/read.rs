@@ -78,7 +78,8 @@ impl Trace {
         &self.source.warnings
     }
 
-    /// Without the other output. A trace in doubt stays as it was written, so that its copy is in doubt too.
+    /// Without the other output. A trace in doubt stays as it was written, so that its copy is in
+    /// doubt too.
     #[must_use]
     pub fn text(&self) -> String {
         self.source.text.clone().unwrap_or_else(|| self.to_string())

@@ -86,7 +86,8 @@ impl Server {
         self.leads() && !(before.leads() && before.term == self.term)
     }
 
-    /// Whether `node`, which this server is, has started an election. Some programs report only who leads.
+    /// Whether `node`, which this server is, has started an election. Some programs report only who
+    /// leads.
     #[must_use]
     pub fn is_candidate_since(&self, before: &Server, node: usize) -> bool {
         self.term > before.term && (self.role == Some(Role::Candidate) || self.vote == Some(node))

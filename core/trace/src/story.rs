@@ -176,7 +176,8 @@ impl Trace {
         })
     }
 
-    /// The step whose message makes a leader count an entry at `end`, if its server lacked that entry.
+    /// The step whose message makes a leader count an entry at `end`, if its server lacked that
+    /// entry.
     fn answer_without(&self, end: usize, index: Index) -> Option<(usize, String)> {
         let message = self.received_in(end)?;
         let leader = Some(self.after(message.to, end)).filter(|server| server.leads())?;
@@ -207,7 +208,8 @@ impl Trace {
         })
     }
 
-    /// The votes of earlier terms that a candidate got before it won at `end`, from servers that sent it no newer one.
+    /// The votes of earlier terms that a candidate got before it won at `end`, from servers that
+    /// sent it no newer one.
     fn old_votes(&self, end: usize) -> Vec<(usize, String)> {
         let node_of = |line: usize| self.lines()[line].step().map(|step| step.node);
         let Some(node) = node_of(end) else {
@@ -264,7 +266,8 @@ impl Trace {
         })
     }
 
-    /// Adds the faults, restarts and elections before `end` to `lines`, and ends with the step `last`.
+    /// Adds the faults, restarts and elections before `end` to `lines`, and ends with the step
+    /// `last`.
     fn story(
         &self,
         mut lines: Vec<usize>,

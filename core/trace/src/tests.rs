@@ -1,4 +1,5 @@
-//! Small traces, written by hand. In them `'` stands for `"`, and each line gets its number as its time.
+//! Small traces, written by hand. In them `'` stands for `"`, and each line gets its number as its
+//! time.
 
 mod checks;
 mod reading;
@@ -8,7 +9,8 @@ use crate::internal::Trace;
 
 const HEADER: &str = r#"{"raft_trace":1,"nodes":["n1","n2","n3"]}"#;
 
-/// A line is a server's name and its fields, or the fields of a fault or a verdict. A step without `do` is a wake.
+/// A line is a server's name and its fields, or the fields of a fault or a verdict. A step without
+/// `do` is a wake.
 fn text(lines: &[&str]) -> String {
     let line = |(line, at): (&&str, usize)| match line.split_once(' ') {
         _ if line.starts_with('\'') => format!("{{'at':{at},{line}}}"),

@@ -13,8 +13,8 @@ pub struct Message {
     pub to: usize,
     /// The line that sends it.
     pub sent: usize,
-    /// The lines that receive it: several if it was copied. With none it was lost, or the trace ends
-    /// before it arrives.
+    /// The lines that receive it: several if it was copied. With none it was lost, or the trace
+    /// ends before it arrives.
     pub received: Vec<usize>,
     /// The line of the fault that delays or copies it.
     pub fault: Option<usize>,
@@ -52,8 +52,8 @@ impl Trace {
         }
     }
 
-    /// The order of the lines is what counts, so a time that goes back becomes that of the line before.
-    /// After an error, the trace is of no use.
+    /// The order of the lines is what counts, so a time that goes back becomes that of the line
+    /// before. After an error, the trace is of no use.
     pub fn push(&mut self, mut line: Line) -> Result<(), String> {
         let number = self.lines.len();
         if let Some(last) = self.lines.last() {

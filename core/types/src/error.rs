@@ -55,7 +55,8 @@ pub fn nearest<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> &'k
 /// A longer list of names would hide the error.
 const MAX_LISTED: usize = 20;
 
-/// The known name that `given` probably stands for: at most a third of the letters differ, or one contains the other.
+/// The known name that `given` probably stands for: at most a third of the letters differ, or one
+/// contains the other.
 pub fn similar<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> Option<&'k str> {
     let given = String::from_iter(given.chars().take(40)).to_ascii_lowercase();
     let close = known.into_iter().filter_map(|name| {
@@ -68,7 +69,8 @@ pub fn similar<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> Opt
     close.min_by_key(|it| it.0).map(|(_, name)| name)
 }
 
-/// What follows "there is no field `x`": a full stop and the [`similar`] name, or else all names if they are few.
+/// What follows "there is no field `x`": a full stop and the [`similar`] name, or else all names if
+/// they are few.
 pub fn did_you_mean<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> String {
     let known = Vec::from_iter(known);
     match (similar(given, known.iter().copied()), &known[..]) {

@@ -14,7 +14,8 @@ impl Level {
     pub const TWO: Level = Level(2);
     /// Further commands and corrected results. Servers of release 0.2.0 can't be members.
     pub const THREE: Level = Level(3);
-    /// The policy `volatile-lru`, and reads that evict nothing. Servers of release 0.3.0 can't be members.
+    /// The policy `volatile-lru`, and reads that evict nothing. Servers of release 0.3.0 can't be
+    /// members.
     pub const FOUR: Level = Level(4);
     /// Partial writes count as less work. Servers of release 0.4.0 can't be members.
     pub const FIVE: Level = Level(5);

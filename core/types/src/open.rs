@@ -1,11 +1,11 @@
 //! Types that grow, although a release has promised them closed.
 //!
-//! [`open!`](crate::open) declares the type that working code uses. What follows `[later]` in it was added after release
-//! 0.3.0. In the crate's `released.rs`, [`released!`](crate::released) makes the closed type from the rest, with
-//! conversions in both directions.
+//! [`open!`](crate::open) declares the type that working code uses. What follows `[later]` in it
+//! was added after release 0.3.0. In the crate's `released.rs`, [`released!`](crate::released)
+//! makes the closed type from the rest, with conversions in both directions.
 //!
-//! For clippy, each module `released` is deprecated, so that working code can't use it by mistake. Where released bytes
-//! store a new case as an old one, only a file `codec.rs` knows that.
+//! For clippy, each module `released` is deprecated, so that working code can't use it by mistake.
+//! Where released bytes store a new case as an old one, only a file `codec.rs` knows that.
 
 use std::any::Any;
 use std::ops::{Deref, DerefMut};
@@ -69,8 +69,8 @@ macro_rules! open {
     };
 }
 
-/// Declares the released part of an [open](crate::open) type as a closed type. The names of its fields' types are those
-/// of the place where this stands.
+/// Declares the released part of an [open](crate::open) type as a closed type. The names of its
+/// fields' types are those of the place where this stands.
 ///
 /// ```text
 /// released! {
@@ -81,7 +81,8 @@ macro_rules! open {
 /// }
 /// ```
 ///
-/// A later case is left out, unless `to_released` has an arm for it. For a struct, `to_open` gives the later fields.
+/// A later case is left out, unless `to_released` has an arm for it. For a struct, `to_open` gives
+/// the later fields.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! released {
@@ -194,7 +195,8 @@ pub fn convert_all<A: Convert<B>, B>(all: impl IntoIterator<Item = A>) -> Vec<B>
     all.into_iter().filter_map(A::convert).collect()
 }
 
-/// A value of which a released function returns a reference, in a released type. It keeps that copy until it changes.
+/// A value of which a released function returns a reference, in a released type. It keeps that copy
+/// until it changes.
 #[derive(Clone, Default)]
 pub struct Convertible<T> {
     value: T,

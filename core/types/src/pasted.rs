@@ -1,6 +1,8 @@
-//! Why a text is no TOML although it looks right: what chats, web pages and word processors put into it.
+//! Why a text is no TOML although it looks right: what chats, web pages and word processors put
+//! into it.
 
-/// The cause of a syntax error at the byte `offset`, and what to do. It quotes nothing, because a line may have a password.
+/// The cause of a syntax error at the byte `offset`, and what to do. It quotes nothing, because a
+/// line may have a password.
 #[must_use]
 pub fn cause_of_syntax_error(text: &str, offset: usize) -> Option<String> {
     let (before, after) = text.split_at_checked(offset)?;

@@ -1,7 +1,7 @@
 //! The switch that keeps the histories of released scenarios, links and recordings.
 //!
-//! Their actions name moments and messages, so a mend that changes a history would break them. A run therefore names
-//! the release whose behavior it has. Running servers have the newest one.
+//! Their actions name moments and messages, so a mend that changes a history would break them. A
+//! run therefore names the release whose behavior it has. Running servers have the newest one.
 
 use crate::Level;
 use core::fmt;
@@ -32,20 +32,25 @@ pub enum Release {
 /// All that a later release does differently. Each is one branch in the code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FormerBehavior {
-    /// Below level 3, a server whose log is slow takes further snapshots, although only the log removes old ones.
+    /// Below level 3, a server whose log is slow takes further snapshots, although only the log
+    /// removes old ones.
     SnapshotsPileUp,
-    /// A leader sends as much as its settings allow, however slow the link is, and entries from its disk one message at a
-    /// time. A learner has caught up only if it lacks few entries. A newer snapshot replaces the one in flight.
+    /// A leader sends as much as its settings allow, however slow the link is, and entries from its
+    /// disk one message at a time. A learner has caught up only if it lacks few entries. A newer
+    /// snapshot replaces the one in flight.
     FixedWindows,
     /// A leader repeats the pieces of a snapshot after a heartbeat interval without progress.
     SnapshotRestarts,
-    /// A large write that doesn't fit beside the uncommitted ones is refused as busy, and doesn't wait.
+    /// A large write that doesn't fit beside the uncommitted ones is refused as busy, and doesn't
+    /// wait.
     LargeWritesRefused,
     /// An order to add or remove members changes an unfinished one, and keeps the rest of it.
     OrdersMerge,
-    /// Below level 3, a leader stamps a write with the time of the former majority, in the step that changes the members.
+    /// Below level 3, a leader stamps a write with the time of the former majority, in the step
+    /// that changes the members.
     WritesDuringChange,
-    /// At level 2, a follower redirects a stale read that needs level 3, so its client repeats it until it gives up.
+    /// At level 2, a follower redirects a stale read that needs level 3, so its client repeats it
+    /// until it gives up.
     TooNewStaleReadsWait,
     /// At level 1, a simulated disk gets a second timer, which ends a later sync early.
     SyncsEndEarly,
@@ -53,30 +58,35 @@ pub enum FormerBehavior {
     NoScripts,
     /// All simulated clients that go through a server begin at the first one.
     ClientsBeginAtFirstServer,
-    /// The alerts of a simulated server are not corrected for its start or its removal, and below level 3 not for pauses.
+    /// The alerts of a simulated server are not corrected for its start or its removal, and below
+    /// level 3 not for pauses.
     UncorrectedAlerts,
     /// A fingerprint has only the events of 0.3.0, in the form that they had there.
     FingerprintOfReleasedEvents,
-    /// Each late timer restarts all waits, so servers that are paused again and again never elect a leader.
+    /// Each late timer restarts all waits, so servers that are paused again and again never elect a
+    /// leader.
     LateTimerRestarts,
     /// A leader whose disk hangs goes on leading, and soon stops taking writes.
     HangingLeaderStays,
     /// While its disk hangs, a server keeps ever more answers that wait for it.
     AnswersPileUp,
-    /// A server whose log lacks the entries that restored other votes reports that too many are on hold.
+    /// A server whose log lacks the entries that restored other votes reports that too many are on
+    /// hold.
     OutdatedVotesOnHold,
     /// A server that stood still begins the waiting writes of connections that have ended.
     LateWritesApply,
-    /// A Redis client is told that its write was refused, although another copy of it may be applied.
+    /// A Redis client is told that its write was refused, although another copy of it may be
+    /// applied.
     RefusalsEndWrites,
     /// A server without a leader names no master to clients of Sentinel.
     NamesNoMaster,
     /// Simulated clients of Sentinel use only the clients' port.
     NoSentinelPort,
-    /// A server sends its clients' writes in their order, however many bytes are in flight. It repeats each request after
-    /// a second, and takes every write without an answer for uncertain.
+    /// A server sends its clients' writes in their order, however many bytes are in flight. It
+    /// repeats each request after a second, and takes every write without an answer for uncertain.
     RepeatsUnderLoad,
-    /// A leader holds requests in their order, and any number of bytes while it does not know the time.
+    /// A leader holds requests in their order, and any number of bytes while it does not know the
+    /// time.
     HoldsRequestsInOrder,
     /// While log time is ahead of the calendar, downtime does not count.
     DowntimeLostWhileAhead,
@@ -84,21 +94,26 @@ pub enum FormerBehavior {
     LateTransfersCount,
     /// SENTINEL lacks Valkey's names with PRIMARY.
     NoPrimaryNames,
-    /// A simulated client sends the value of a setting as it is written, so the cluster refuses `64mb`.
+    /// A simulated client sends the value of a setting as it is written, so the cluster refuses
+    /// `64mb`.
     SettingsWithoutUnits,
-    /// If a scenario has the policy `volatile-lru`, `edit_setting` can't change it to `volatile-ttl`.
+    /// If a scenario has the policy `volatile-lru`, `edit_setting` can't change it to
+    /// `volatile-ttl`.
     LaterPolicyStays,
     /// Simulated clients have no dialogues on long strings.
     NoLongStrings,
-    /// A leader makes way only if its log's disk hangs or it is far from all others, and a server's health ignores progress.
+    /// A leader makes way only if its log's disk hangs or it is far from all others, and a server's
+    /// health ignores progress.
     StallsByCause,
-    /// Only a snapshot that is due waits until the log has removed older ones. One for a repair or an operator does not.
+    /// Only a snapshot that is due waits until the log has removed older ones. One for a repair or
+    /// an operator does not.
     OnlyDueSnapshotsWait,
     /// A leader repeats the pieces of a snapshot that wait for a follower's disk.
     WaitingPiecesRepeated,
     /// After a pause, a leader proposes the writes that it has held before it knows the time again.
     HeldWritesIgnoreTime,
-    /// A status that takes longer than an election timeout tells nothing: no level, and no time for stale reads.
+    /// A status that takes longer than an election timeout tells nothing: no level, and no time for
+    /// stale reads.
     SlowStatusesIgnored,
     /// One step answers all reads that are confirmed, however large their replies are.
     ReadsAnsweredAtOnce,
@@ -196,7 +211,8 @@ impl Release {
         Release::ALL.into_iter().find(has_it).unwrap_or_default()
     }
 
-    /// The behavior of the program that has this version. For a later one, the newest is the nearest.
+    /// The behavior of the program that has this version. For a later one, the newest is the
+    /// nearest.
     #[must_use]
     pub fn of_version(version: &str) -> Release {
         let mut numbers = version.split('.').map(|number| number.parse::<u32>().ok());

@@ -46,7 +46,8 @@ impl RuleKind {
             .ok_or_else(|| ConfigError::unread("rule", name, "vote, append or commit"))
     }
 
-    /// The name and the meaning of each value, in the order in which [`Expression::holds`] takes them.
+    /// The name and the meaning of each value, in the order in which [`Expression::holds`] takes
+    /// them.
     #[must_use]
     pub fn values(self) -> &'static [(&'static str, &'static str)] {
         match self {

@@ -44,8 +44,8 @@ pub enum SettingKind {
 }
 
 impl Setting {
-    /// Describes a setting by its declaration: its name, comment and unit, its value and the default,
-    /// and the accepted range.
+    /// Describes a setting by its declaration: its name, comment and unit, its value and the
+    /// default, and the accepted range.
     pub fn new<T: SettingValue>(
         (name, comment, unit): (&'static str, &str, &'static str),
         (given, default): (&T, &T),
@@ -135,8 +135,9 @@ pub trait Settings {
 /// documentation of a field is shown to people, so it is plain prose, and says neither default nor
 /// range: both are added where it is read.
 ///
-/// Release 0.1.0 reads its settings by position, so a later one ends with `=> skip` and is not encoded. It
-/// is 0 by default, which means what that release does. `=> non_exhaustive` behind its name makes a table open.
+/// Release 0.1.0 reads its settings by position, so a later one ends with `=> skip` and is not
+/// encoded. It is 0 by default, which means what that release does. `=> non_exhaustive` behind its
+/// name makes a table open.
 #[macro_export]
 macro_rules! settings {
     (

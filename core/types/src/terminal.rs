@@ -2,7 +2,8 @@
 //!
 //! Such characters are shown as JSON escapes them, so JSON output keeps its meaning.
 
-/// Whether it begins a line or an escape code, moves the cursor back, or turns the direction of the text.
+/// Whether it begins a line or an escape code, moves the cursor back, or turns the direction of the
+/// text.
 #[must_use]
 pub fn is_command(letter: char) -> bool {
     (letter.is_control() && letter != '\t')

@@ -42,7 +42,8 @@ impl fmt::Display for Instant {
     }
 }
 
-/// What a machine's calendar clock shows, in microseconds since 1970. It may be wrong, and may be set.
+/// What a machine's calendar clock shows, in microseconds since 1970. It may be wrong, and may be
+/// set.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]

@@ -1,7 +1,8 @@
 //! Sizes, times, rates and shares as people type them, in files, flags and the page's fields.
 //!
-//! Log entries hold the cache's settings as texts, and servers of every release must accept the same ones. So
-//! [`Settings::set`] reads only plain spellings, and [`plain`] translates what was typed.
+//! Log entries hold the cache's settings as texts, and servers of every release must accept the
+//! same ones. So [`Settings::set`] reads only plain spellings, and [`plain`] translates what was
+//! typed.
 
 use crate::{ConfigError, Duration, SettingKind, Settings};
 

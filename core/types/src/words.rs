@@ -44,8 +44,8 @@ pub fn tenths(tenths: u64, unit: &str) -> String {
     }
 }
 
-/// A size in the largest of `units` that it reaches, rounded to a tenth. The first unit is the byte, and each
-/// further one is 1,024 times as large.
+/// A size in the largest of `units` that it reaches, rounded to a tenth. The first unit is the
+/// byte, and each further one is 1,024 times as large.
 pub fn size_in(bytes: u64, units: &[&str]) -> String {
     let step = (bytes.max(1).ilog2() as usize / 10).min(units.len() - 1);
     let unit = 1_u64 << (10 * step);

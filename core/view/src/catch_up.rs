@@ -1,8 +1,9 @@
 //! What it means to catch up. The stage, the summary and Compare all take their times from here.
 //!
-//! A catch-up begins when a server can take part again and lacks committed entries, or when it begins to receive a
-//! snapshot. It goes in rounds, as in section 4.2.1 of the dissertation: each ends when the server has applied what was
-//! committed at its start. After a round that is shorter than an election timeout, the server has caught up.
+//! A catch-up begins when a server can take part again and lacks committed entries, or when it
+//! begins to receive a snapshot. It goes in rounds, as in section 4.2.1 of the dissertation: each
+//! ends when the server has applied what was committed at its start. After a round that is shorter
+//! than an election timeout, the server has caught up.
 
 use crate::reach::{are_linked, working};
 use flotilla_raft::Standing;

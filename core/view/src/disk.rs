@@ -158,7 +158,8 @@ fn files(node: &Node) -> Vec<FileView> {
             stretches: stretches.into_iter().map(stretch).collect(),
             entries: entries.map(|(first, last)| [first.0, last.0]),
             in_use: in_use(node, &info.name),
-            // After a start, the server knows where a torn segment ends, and goes on without the rest.
+            // After a start, the server knows where a torn segment ends, and goes on without the
+            // rest.
             damaged: flipped || torn && segment.is_none_or(|segment| segment.len > info.len),
             content,
             name: info.name,

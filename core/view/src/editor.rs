@@ -96,8 +96,8 @@ pub fn complete_text(text: &str, at: usize) -> Vec<CompletionView> {
     all.into_iter().map(view).collect()
 }
 
-/// The text with a story step that says `caption` at a moment, between the steps before and after it. The title of
-/// the step is marked.
+/// The text with a story step that says `caption` at a moment, between the steps before and after
+/// it. The title of the step is marked.
 ///
 /// # Errors
 /// The text has an error, or the step would move another one.

@@ -1,7 +1,7 @@
 //! Runs random clusters with random faults until a check fails, and shrinks the failed run.
 //!
-//! The page does this in workers. A call to [`FailureSearch::work`] is short, so a worker can report
-//! progress between two of them.
+//! The page does this in workers. A call to [`FailureSearch::work`] is short, so a worker can
+//! report progress between two of them.
 
 pub(crate) mod harm;
 

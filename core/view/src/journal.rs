@@ -1,8 +1,8 @@
 //! What clients asked, what they were answered, and which entries came of it.
 //!
 //! `records.rs` reads that from the steps. `commands.rs` joins records to commands, by the rule in
-//! `commands/entries.rs`. The [`Journal`] keeps the newest records, and the history of a key joins those around the
-//! moment shown. A summary needs all of a run, so it joins them as they are read.
+//! `commands/entries.rs`. The [`Journal`] keeps the newest records, and the history of a key joins
+//! those around the moment shown. A summary needs all of a run, so it joins them as they are read.
 
 pub(crate) mod commands;
 mod records;

@@ -2,7 +2,8 @@
 //!
 //! Times are microseconds of simulated time. Addresses are texts: `n1` is a server, `c1` a client.
 //! With the feature `typescript`, each type also generates its TypeScript declaration.
-//! Start with [`Frame`]: everything on the screen is in it, or is asked for by a method of `Session`.
+//! Start with [`Frame`]: everything on the screen is in it, or is asked for by a method of
+//! `Session`.
 
 use flotilla_sim::Expectation;
 use serde::Serialize;
@@ -138,7 +139,8 @@ border! {
         pub end_time: u64,
         /// How far a search backward has come. The moment shown changes only when it has ended.
         pub searched_to: Option<u64>,
-        /// Going to an earlier moment takes longer: to save memory, less is kept of what lies far back.
+        /// Going to an earlier moment takes longer: to save memory, less is kept of what lies far
+        /// back.
         pub thinned_before: Option<u64>,
         /// Only those that changed. The same holds for clients.
         pub nodes: Vec<NodeView>,

@@ -1,4 +1,5 @@
-//! Which servers take part and reach each other, and why those that reach a majority still can't win an election.
+//! Which servers take part and reach each other, and why those that reach a majority still can't
+//! win an election.
 
 use crate::explain::list;
 use flotilla_replica::Replica;

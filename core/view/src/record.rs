@@ -1,7 +1,7 @@
 //! Events as tests record them, a line each: `n1 candidate term=2 why=no-leader(waited=282880us)`.
 //!
-//! Names and values come from the typed event itself, through `Serialize`: a new kind of event needs
-//! nothing here. What is absent or an empty list is left out.
+//! Names and values come from the typed event itself, through `Serialize`: a new kind of event
+//! needs nothing here. What is absent or an empty list is left out.
 
 use super::explain::explain;
 use core::fmt::Display;

@@ -133,7 +133,8 @@ fn failure(example: Counterexample) -> RuleFailureView {
     }
 }
 
-/// This check notices lost entries only at a restart, and its own words blame that. These runs damage no disk.
+/// This check notices lost entries only at a restart, and its own words blame that. These runs
+/// damage no disk.
 fn stale_leader(check: Check, decided: Option<&Decided>) -> Option<String> {
     let Decided { node, decision, .. } =
         decided.filter(|_| check == Check::AcknowledgedSurvives)?;

@@ -155,7 +155,8 @@ fn running(world: &World, node: &Node, replica: &Replica) -> NodeView {
     }
 }
 
-/// What a start found on the disk is stored. Raft counts it only once the repairs of that start are.
+/// What a start found on the disk is stored. Raft counts it only once the repairs of that start
+/// are.
 pub(super) fn stored_last(raft: &Raft) -> Index {
     if raft.is_unsynced() {
         raft.log().last().index

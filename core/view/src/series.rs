@@ -1,7 +1,7 @@
 //! Metrics over time for the charts, and all servers side by side.
 //!
-//! Checkpoints of the timeline include the series, so after going back it is that of the moment shown.
-//! It is bounded: with too many spans, two of them become one.
+//! Checkpoints of the timeline include the series, so after going back it is that of the moment
+//! shown. It is bounded: with too many spans, two of them become one.
 
 mod charts;
 mod compare;

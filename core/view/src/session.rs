@@ -1,13 +1,14 @@
 //! One run that a page plays, steps through and changes.
 //!
-//! [`Session`] owns the timeline. Each subject has a file of its own: `page.rs` sends what changed on
-//! the screen, `event_log.rs` keeps events and marks, `search.rs` goes to the next event of a kind,
-//! `actions.rs` takes actions back, `branches.rs` keeps other histories of the run, `comparison.rs`
-//! compares two of them, `compared.rs` two settings, `recovery.rs` has logs and recoveries, `exercise.rs` a student's task,
-//! `connections.rs` the clients' connections, `transcript.rs` a client's prompt, `stage.rs` the keys on the stage,
-//! `key_history.rs` what happened to one of them, `story.rs` the steps of a story, `summary.rs` its incidents,
-//! `steps.rs` the steps of any run,
-//! `decision.rs` the rule behind an event, and `checks.rs` has checks, clients' requests and known bugs.
+//! [`Session`] owns the timeline. Each subject has a file of its own: `page.rs` sends what changed
+//! on the screen, `event_log.rs` keeps events and marks, `search.rs` goes to the next event of a
+//! kind, `actions.rs` takes actions back, `branches.rs` keeps other histories of the run,
+//! `comparison.rs` compares two of them, `compared.rs` two settings, `recovery.rs` has logs and
+//! recoveries, `exercise.rs` a student's task, `connections.rs` the clients' connections,
+//! `transcript.rs` a client's prompt, `stage.rs` the keys on the stage, `key_history.rs` what
+//! happened to one of them, `story.rs` the steps of a story, `summary.rs` its incidents, `steps.rs`
+//! the steps of any run, `decision.rs` the rule behind an event, and `checks.rs` has checks,
+//! clients' requests and known bugs.
 
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
@@ -86,7 +87,8 @@ pub struct Session {
     comparison: Option<Comparison>,
     exercise: Option<OpenExercise>,
     story: Option<OpenStory>,
-    /// The comments of the file that was opened. An exercise keeps none, because its comments may have its answers.
+    /// The comments of the file that was opened. An exercise keeps none, because its comments may
+    /// have its answers.
     comments: Arc<Comments>,
     /// The warnings of that file, in a line.
     notice: String,
@@ -178,8 +180,8 @@ impl Session {
         Ok(())
     }
 
-    /// Starts the scenario again with other settings, and keeps the former run as a branch. The seed and the actions
-    /// stay. Pass settings that depend on each other together.
+    /// Starts the scenario again with other settings, and keeps the former run as a branch. The
+    /// seed and the actions stay. Pass settings that depend on each other together.
     ///
     /// # Errors
     /// The first setting that is unknown or out of range. The run then stays as it is.
@@ -232,8 +234,8 @@ impl Session {
             .seek(time, max_steps, &mut |world, step| log.record(world, step));
     }
 
-    /// Goes to any moment in parts, each of at most `max_steps` steps. Returns whether it has arrived; until
-    /// then, the moment shown is one on the way.
+    /// Goes to any moment in parts, each of at most `max_steps` steps. Returns whether it has
+    /// arrived; until then, the moment shown is one on the way.
     pub fn go_towards(&mut self, time: Instant, max_steps: u64) -> bool {
         self.page.overrun();
         let log = &mut self.log;
@@ -241,8 +243,8 @@ impl Session {
             .go_towards(time, max_steps, &mut |world, step| log.record(world, step))
     }
 
-    /// Keeps less of what lies far back: going there takes longer, and leads to the same moments. Returns
-    /// false if nothing is left to save.
+    /// Keeps less of what lies far back: going there takes longer, and leads to the same moments.
+    /// Returns false if nothing is left to save.
     pub fn save_memory(&mut self) -> bool {
         self.timeline.save_memory() | self.log.checks.save_memory()
     }
@@ -306,7 +308,8 @@ impl Session {
         series
     }
 
-    /// The newest faults of servers, disks, clocks and links in all that was played, at most `max`, oldest first.
+    /// The newest faults of servers, disks, clocks and links in all that was played, at most `max`,
+    /// oldest first.
     #[must_use]
     pub fn faults(&self, max: usize) -> Vec<EventView> {
         let all = &self.log.faults;
@@ -323,8 +326,8 @@ impl Session {
         series::compare(&self.timeline.observer().series, world, now)
     }
 
-    /// The first keys of a server in their order; none while it is down. They would be half of an update, so the
-    /// page asks only while it shows them.
+    /// The first keys of a server in their order; none while it is down. They would be half of an
+    /// update, so the page asks only while it shows them.
     #[must_use]
     pub fn cache_rows(&self, server: u32) -> Vec<CacheRowView> {
         self.cache_of(server).map_or(Vec::new(), cache::rows)
@@ -360,7 +363,8 @@ impl Session {
         causes::why(&self.timeline, event_log::event_place(event)?, max_causes)
     }
 
-    /// What [`Session::why`] answers: `Why did n2 commit entry 13?` Not every event has such a question.
+    /// What [`Session::why`] answers: `Why did n2 commit entry 13?` Not every event has such a
+    /// question.
     #[must_use]
     pub fn question(&self, event: u64) -> Option<String> {
         let (number, place) = event_log::event_place(event)?;
@@ -407,7 +411,8 @@ impl Session {
         self.changes
     }
 
-    /// The run as a scenario file, with everything that was done by hand, and the comments of the file that was opened.
+    /// The run as a scenario file, with everything that was done by hand, and the comments of the
+    /// file that was opened.
     #[must_use]
     pub fn toml(&self) -> String {
         let exercise = self.exercise_file().map(|file| file.to_toml());

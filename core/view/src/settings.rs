@@ -92,7 +92,8 @@ pub(crate) fn differences(from: &Scenario, to: &Scenario) -> Vec<SettingChange> 
     differing.map(change).collect()
 }
 
-/// A name that is clear without its table: `Client timeout`, for `clients.timeout`. Raft's settings need no prefix.
+/// A name that is clear without its table: `Client timeout`, for `clients.timeout`. Raft's settings
+/// need no prefix.
 pub(crate) fn name(path: &str) -> String {
     let words = match path {
         "raft.pre_vote" => "pre-vote",

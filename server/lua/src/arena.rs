@@ -54,8 +54,8 @@ impl Arena {
         self.used.get()
     }
 
-    /// Ends the process if the system has no memory left. Lua would turn a failed allocation into an error of the
-    /// script, which the other servers don't get.
+    /// Ends the process if the system has no memory left. Lua would turn a failed allocation into
+    /// an error of the script, which the other servers don't get.
     #[cold]
     fn grow(&self) {
         let (from, to) = (

@@ -1,12 +1,14 @@
 //! Runs the Lua 5.1 scripts of Redis, with the same result, calls and charges on every server.
 //!
 //! - Lua hashes addresses, so its state lives in an `arena` where they are the same in every
-//!   process. The `machine` copies an image into the arena before each run, and nothing is collected.
+//!   process. The `machine` copies an image into the arena before each run, and nothing is
+//!   collected.
 //! - The `hook` sees each instruction before it runs and charges it to the `meter`.
-//! - The `library` is written in Rust on the interface of `state`, and charges by size. Of Lua's own
-//!   C libraries, only a part of `coroutine` is used.
+//! - The `library` is written in Rust on the interface of `state`, and charges by size. Of Lua's
+//!   own C libraries, only a part of `coroutine` is used.
 //!
-//! Every charge and every allocation decides where a script stops, so they change only with the level.
+//! Every charge and every allocation decides where a script stops, so they change only with the
+//! level.
 
 mod arena;
 mod arguments;
@@ -36,8 +38,8 @@ compile_error!("the sizes and hashes of Lua's objects must be the same on all se
 pub struct Lua;
 
 impl Lua {
-    /// Scripts need 8 GiB of addresses, though not of memory. Without them a server can't apply its log, so the first
-    /// script ends the thread.
+    /// Scripts need 8 GiB of addresses, though not of memory. Without them a server can't apply its
+    /// log, so the first script ends the thread.
     ///
     /// # Errors
     /// The system does not give them to this process.

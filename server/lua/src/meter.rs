@@ -6,7 +6,8 @@ use bytes::Bytes;
 use flotilla_redis::{ScriptContext, ScriptError, Stopped, Value as Reply, Version};
 use std::cell::{Cell, OnceCell, RefCell};
 
-/// The most bytes that one run may allocate, unless [its script](flotilla_redis::Script) says otherwise. Freed bytes count too.
+/// The most bytes that one run may allocate, unless [its script](flotilla_redis::Script) says
+/// otherwise. Freed bytes count too.
 pub const MAX_MEMORY_BYTES: usize = 128 << 20;
 
 /// Allocating, copying or comparing this many bytes is one unit of work.
@@ -47,7 +48,8 @@ impl<'a> Meter<'a> {
         }
     }
 
-    /// Charges the bytes that are not reported yet as one copy, which is faster than to allocate them one by one.
+    /// Charges the bytes that are not reported yet as one copy, which is faster than to allocate
+    /// them one by one.
     pub fn charge_as_image(&self) -> Result {
         let bytes = self.allocated_bytes();
         self.charge((bytes - self.reported_bytes.replace(bytes)) / IMAGE_BYTES_PER_UNIT)

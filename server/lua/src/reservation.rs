@@ -1,6 +1,7 @@
 //! A range of addresses that is reserved without access, and becomes writable from one end.
 //!
-//! Only the writable part counts against `ulimit -d`, strict overcommit and the commit limit of Windows.
+//! Only the writable part counts against `ulimit -d`, strict overcommit and the commit limit of
+//! Windows.
 #![allow(unsafe_code)]
 
 use std::io;
@@ -84,7 +85,8 @@ mod system {
     }
 
     pub unsafe fn release(start: *mut c_void, _: usize) {
-        // SAFETY: the caller owns the range. `MEM_RELEASE` frees all of it, and demands the length 0.
+        // SAFETY: the caller owns the range. `MEM_RELEASE` frees all of it, and demands the
+        // length 0.
         unsafe { VirtualFree(start, 0, MEM_RELEASE) };
     }
 }

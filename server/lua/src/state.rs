@@ -1,11 +1,11 @@
 //! Lua's C interface, for Rust functions that return their errors.
 //!
-//! Lua raises an error with `longjmp`, which must not pass a frame that owns something. So no method
-//! here lets Lua raise: allocations do not fail (see `arena`), keys are checked first, and calls are
-//! protected. Only `raise` jumps, after the Rust function has returned.
+//! Lua raises an error with `longjmp`, which must not pass a frame that owns something. So no
+//! method here lets Lua raise: allocations do not fail (see `arena`), keys are checked first, and
+//! calls are protected. Only `raise` jumps, after the Rust function has returned.
 //!
-//! Lua grants 20 free slots to a function or hook. Each method uses at most [`SCRATCH_SLOTS`] of them
-//! and frees them again, and whatever pushes more asks for room first.
+//! Lua grants 20 free slots to a function or hook. Each method uses at most [`SCRATCH_SLOTS`] of
+//! them and frees them again, and whatever pushes more asks for room first.
 #![allow(unsafe_code)]
 
 use crate::arena::Arena;
@@ -120,7 +120,8 @@ impl<'a> State<'a> {
     }
 
     /// # Safety
-    /// `raw` is a thread of a state that has been entered, and the result does not outlive that run.
+    /// `raw` is a thread of a state that has been entered, and the result does not outlive that
+    /// run.
     #[inline]
     pub unsafe fn current(raw: *mut lua_State) -> State<'a> {
         // SAFETY: the caller's promise.

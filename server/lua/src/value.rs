@@ -122,8 +122,8 @@ impl Deref for Text {
 }
 
 impl Text {
-    /// The work of finding this string among all others. Lua hashes at most 32 of its bytes, so many
-    /// strings can share a bucket.
+    /// The work of finding this string among all others. Lua hashes at most 32 of its bytes, so
+    /// many strings can share a bucket.
     ///
     /// # Safety
     /// `global` belongs to the state of this string.
@@ -146,8 +146,8 @@ impl Text {
         units
     }
 
-    /// Lua hashes at most 32 bytes of a string, so similar records meet in one bucket. A comparison of two ends at their
-    /// first difference, and from level 3 on, the charge knows that.
+    /// Lua hashes at most 32 bytes of a string, so similar records meet in one bucket. A comparison
+    /// of two ends at their first difference, and from level 3 on, the charge knows that.
     fn comparing_units(self, other: Text, level: Level) -> usize {
         match self.get(..128) {
             _ if level < Level::THREE => self.len() / 128,
@@ -212,7 +212,8 @@ impl Table {
         };
         let nodes = nodes.cast::<Node>();
         let mut passed = 0;
-        // SAFETY: `first` is below the number of nodes, and a node's successor is in the same table.
+        // SAFETY: `first` is below the number of nodes, and a node's successor is in the same
+        // table.
         let index = unsafe {
             let mut node = nodes.add(first);
             while !node.is_null() && Value::read(&(*node).key) != key {
@@ -232,7 +233,8 @@ impl Table {
         Ok(entry.map_or(Value::Nil, |(_, value)| value))
     }
 
-    /// Charges for `#`. Lua doubles an index until it finds nil, and if that overflows, counts from 1.
+    /// Charges for `#`. Lua doubles an index until it finds nil, and if that overflows, counts
+    /// from 1.
     pub fn charge_length(self, meter: &Meter) -> Result {
         let mut index = self.array_length() + 1;
         while self.get(index, meter)? != Value::Nil {

@@ -1,4 +1,5 @@
-//! `check`: an error for what keeps a server from running in its cluster, and a warning for what is probably a mistake.
+//! `check`: an error for what keeps a server from running in its cluster, and a warning for what is
+//! probably a mistake.
 
 use super::program::print;
 use super::settings::ServerSettings;

@@ -39,7 +39,8 @@ const PAGE_PORT: u16 = 200;
 /// Between the port of a server for clients and the one that is only a Sentinel.
 const SENTINEL_PORTS: u16 = 300;
 const RECORD_SIZE: &str = "256mb";
-/// The exit code of one of these servers after an error. On Windows, Task Manager ends a process with 1.
+/// The exit code of one of these servers after an error. On Windows, Task Manager ends a process
+/// with 1.
 pub(super) const SERVER_FAILED: u8 = if cfg!(windows) { 2 } else { 1 };
 
 #[derive(Clone, Debug)]
@@ -271,7 +272,8 @@ fn is_free(port: u16) -> bool {
     std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()
 }
 
-/// For the server with this port for clients. Few programs need it, so the server also runs without.
+/// For the server with this port for clients. Few programs need it, so the server also runs
+/// without.
 fn sentinel_address(port: u16, options: &Options) -> Option<SocketAddr> {
     let is_given = options
         .set
@@ -305,8 +307,8 @@ fn greeting(ports: &[u16], sentinels: &[Option<SocketAddr>], page: Option<&str>)
     )
 }
 
-/// Raises the level of a cluster that an earlier release began, unless the options name one. Then reads a
-/// key from each server until all answer: then there is a leader, and all know it.
+/// Raises the level of a cluster that an earlier release began, unless the options name one. Then
+/// reads a key from each server until all answer: then there is a leader, and all know it.
 async fn wait_until_ready(ports: &[u16], options: &Options) {
     let keeps_level = options.set.iter().any(|(name, _)| name == "level");
     let raise = format!("CONFIG SET level {}\r\n", Level::NEWEST);

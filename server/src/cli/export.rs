@@ -1,4 +1,5 @@
-//! `export`: writes the keys of a cluster or a backup as an RDB file. Of a cluster, it fetches a backup first.
+//! `export`: writes the keys of a cluster or a backup as an RDB file. Of a cluster, it fetches a
+//! backup first.
 
 mod listpack;
 mod rdb;

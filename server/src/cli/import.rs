@@ -1,7 +1,7 @@
 //! `import`: copies the keys of a Redis into a running cluster, with their databases and expiries.
 //!
-//! `rdb.rs` and `live.rs` report what they find, member by member, and `writer.rs` sends it on. The command succeeds only
-//! if the cluster has everything at the end, which `destination.rs` checks.
+//! `rdb.rs` and `live.rs` report what they find, member by member, and `writer.rs` sends it on. The
+//! command succeeds only if the cluster has everything at the end, which `destination.rs` checks.
 
 mod destination;
 mod live;
@@ -31,7 +31,8 @@ const FUNCTIONS: &str = "a library of functions: Flotilla has only scripts";
 
 #[derive(Args)]
 pub struct Import {
-    /// An RDB file, redis://HOST:PORT, or rediss://HOST:PORT for TLS. The password of that Redis is read from REDISCLI_AUTH.
+    /// An RDB file, redis://HOST:PORT, or rediss://HOST:PORT for TLS. The password of that Redis is
+    /// read from REDISCLI_AUTH.
     source: String,
     /// Accept a source that has only a part of the data, such as one shard of a Redis Cluster.
     #[arg(long)]

@@ -1,4 +1,5 @@
-//! The live view of `flotilla dev`: it serves the page, and the recording of the cluster as it grows.
+//! The live view of `flotilla dev`: it serves the page, and the recording of the cluster as it
+//! grows.
 //!
 //! | request | answer |
 //! |---|---|
@@ -6,8 +7,8 @@
 //! | `POST /live/TOKEN/crash/2`, also `pause`, `resume` and `restart` | acts on that process |
 //! | any other `GET` | a file of the page |
 //!
-//! It reads the servers' folders, so they never wait for it. It listens on loopback. No other web page can use it: that
-//! lacks the token, and has another `Host` or `Origin`.
+//! It reads the servers' folders, so they never wait for it. It listens on loopback. No other web
+//! page can use it: that lacks the token, and has another `Host` or `Origin`.
 
 use super::page::{self, Answer, Page};
 use crate::host::timed::calendar;

@@ -172,7 +172,8 @@ pub(super) fn fetch_backup(
     path: &Path,
 ) -> Result<(Unfinished, backup::Saved, u64)> {
     let (mut remote, mut new) = (target.connect()?, Unfinished::create(path)?);
-    // A transaction goes through the log, so the backup has every write that was acknowledged before it.
+    // A transaction goes through the log, so the backup has every write that was acknowledged
+    // before it.
     for command in ["MULTI", "DBSIZE", "EXEC"] {
         remote.ask(&[command]).map_err(|error| match error.to_string().split(' ').next() {
             Some("CLUSTERDOWN" | "UNCERTAIN") => anyhow!("a backup needs a majority of the servers, and none has answered in time. {NO_MAJORITY}"),

@@ -56,7 +56,8 @@ enum Command {
         port: u16,
         #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value, help = SET)]
         set: Vec<(String, String)>,
-        /// The folder of a built page, which shows the cluster live, in place of the one that is built in.
+        /// The folder of a built page, which shows the cluster live, in place of the one that is
+        /// built in.
         #[arg(long, value_name = "DIR")]
         page: Option<PathBuf>,
     },
@@ -132,7 +133,8 @@ enum Command {
     },
     /// Prepare a server of a new cluster from a backup.
     ///
-    /// Run it for each server, with the same file, before the first start. The cluster needs a new id.
+    /// Run it for each server, with the same file, before the first start. The cluster needs a new
+    /// id.
     Restore {
         /// A file of `flotilla backup`.
         file: PathBuf,
@@ -156,7 +158,8 @@ enum Command {
     },
     /// Copy the keys of a Redis into a running cluster, and list what it can't take.
     Import(import::Import),
-    /// Write the keys of a running cluster, or of a backup, to an RDB file that Redis and Valkey load.
+    /// Write the keys of a running cluster, or of a backup, to an RDB file that Redis and Valkey
+    /// load.
     Export(export::Export),
     /// Check a server's folder or a backup, and change nothing.
     ///
@@ -221,14 +224,16 @@ enum Change {
 
 #[derive(Subcommand)]
 enum Recorded {
-    /// Write the recent past of all servers to one file, which the page opens. It holds keys and values.
+    /// Write the recent past of all servers to one file, which the page opens. It holds keys and
+    /// values.
     Save {
         /// The file to write.
         file: PathBuf,
         /// How much of the past, like 30s or 2h.
         #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration)]
         last: Duration,
-        /// The folder of a server that does not answer, or that of `flotilla dev`. It may be given several times.
+        /// The folder of a server that does not answer, or that of `flotilla dev`. It may be given
+        /// several times.
         #[arg(long, value_name = "DIR")]
         folder: Vec<PathBuf>,
     },
@@ -254,7 +259,8 @@ const SET: &str =
 /// Where the settings come from.
 #[derive(Args)]
 struct From {
-    /// A TOML file with settings. Variables like FLOTILLA_LISTEN replace them, and flags replace both.
+    /// A TOML file with settings. Variables like FLOTILLA_LISTEN replace them, and flags replace
+    /// both.
     #[arg(long, value_name = "FILE", env = "FLOTILLA_CONFIG")]
     config: Option<PathBuf>,
     /// The number of this server, from 1. Without it, the server looks for itself in --servers.
@@ -275,7 +281,8 @@ struct From {
     /// With an empty folder, found the cluster once all servers answer and none has data.
     #[arg(long)]
     bootstrap: bool,
-    /// Listen beyond this machine without TLS or a password: anyone who can connect can read, change and destroy all data.
+    /// Listen beyond this machine without TLS or a password: anyone who can connect can read,
+    /// change and destroy all data.
     #[arg(long)]
     open_to_anyone: bool,
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value, help = SET)]
@@ -457,7 +464,8 @@ fn run(command: Command, verbose: u8) -> Result<()> {
     Ok(())
 }
 
-/// Each value from a file must have passed [`terminal::one_line`]. A program that closes the output, like `head`, has read enough.
+/// Each value from a file must have passed [`terminal::one_line`]. A program that closes the
+/// output, like `head`, has read enough.
 pub(super) fn print(text: &str) {
     let _ = io::stdout().write_all(terminal::lines(text).as_bytes());
 }

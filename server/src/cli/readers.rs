@@ -1,4 +1,5 @@
-//! The program's readers of files, for the fuzz targets in `tests/src/fuzz`. They are no part of the released interface.
+//! The program's readers of files, for the fuzz targets in `tests/src/fuzz`. They are no part of
+//! the released interface.
 
 use super::export::{self, Trailers};
 use super::import::{Found, rdb};

@@ -26,7 +26,8 @@ const MAX_REPLY_BYTES: usize = 513 << 20;
 /// Which server to ask. Any of the cluster will do.
 #[derive(Args)]
 pub struct Target {
-    /// A server's address for clients, also as redis://HOST:PORT. Without it, the port of FLOTILLA_LISTEN on this machine, or 127.0.0.1:7001.
+    /// A server's address for clients, also as redis://HOST:PORT. Without it, the port of
+    /// FLOTILLA_LISTEN on this machine, or 127.0.0.1:7001.
     #[arg(
         long,
         global = true,

@@ -56,7 +56,8 @@ pub fn with_advice(mut error: Error) -> Error {
     error
 }
 
-/// A warning for each flag that does nothing beside the others. A variable gets none: it is set for all commands.
+/// A warning for each flag that does nothing beside the others. A variable gets none: it is set for
+/// all commands.
 pub fn unused_flags(matches: &ArgMatches) -> Vec<String> {
     let Some((command, flags)) = matches.subcommand() else {
         return Vec::new();

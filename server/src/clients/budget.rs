@@ -1,6 +1,8 @@
-//! The memory of all Redis clients together: unfinished commands, transactions, and replies that wait.
+//! The memory of all Redis clients together: unfinished commands, transactions, and replies that
+//! wait.
 //!
-//! Above half of the limit, connections that use much begin no more commands. Above the limit, the largest is closed.
+//! Above half of the limit, connections that use much begin no more commands. Above the limit, the
+//! largest is closed.
 
 use super::registry::lock;
 use crate::host::ToSocket;

@@ -1,4 +1,5 @@
-//! CONFIG: the settings of the cache and the level, which the cluster replicates, and some of this server.
+//! CONFIG: the settings of the cache and the level, which the cluster replicates, and some of this
+//! server.
 
 use super::registry::{Registry, lock};
 use super::timeouts::Timeouts;

@@ -1,4 +1,5 @@
-//! The socket of a Redis client: it passes commands on to the loop, writes what comes back, and bounds the memory of both.
+//! The socket of a Redis client: it passes commands on to the loop, writes what comes back, and
+//! bounds the memory of both.
 
 mod last_words;
 mod output;
@@ -30,8 +31,8 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep_until, timeout};
 use tracing::warn;
 
-/// How many commands of one connection may be without a reply, and how many bytes they may have. One more
-/// may exceed the bytes.
+/// How many commands of one connection may be without a reply, and how many bytes they may have.
+/// One more may exceed the bytes.
 const MAX_COMMANDS: usize = 1_024;
 const MAX_COMMAND_BYTES: usize = 32 << 20;
 /// No command begins while replies of this size wait. Many clients send a whole pipeline
@@ -63,7 +64,8 @@ enum Timer {
     ReadAhead,
 }
 
-/// Most connections have no timer. The box keeps their tasks small, so that many fit into the processor's cache.
+/// Most connections have no timer. The box keeps their tasks small, so that many fit into the
+/// processor's cache.
 async fn expired(timer: Option<(Instant, Timer)>) -> Option<Timer> {
     let (at, timer) = timer?;
     Box::pin(sleep_until(at.into())).await;
@@ -177,7 +179,8 @@ impl Connection {
         let unsent = self.output.remaining();
         let is_short = unsent <= READ_BYTES && self.replies.is_empty();
         let rest = is_short.then(|| self.output.copy_to_bytes(unsent));
-        // The client takes it for the reply to its oldest command, which the cluster may still apply.
+        // The client takes it for the reply to its oldest command, which the cluster may still
+        // apply.
         let error = match self.unanswered.is_empty() {
             true => Error::new(why),
             false => Error(format!("UNCERTAIN {why}")),
@@ -342,7 +345,8 @@ impl Connection {
         unfinished + self.command_bytes + self.reply_bytes + self.output_bytes
     }
 
-    /// Makes room for the next read. A long word gets a buffer of its size, which is not kept afterwards.
+    /// Makes room for the next read. A long word gets a buffer of its size, which is not kept
+    /// afterwards.
     fn fit_input(&mut self) {
         let (len, wanted) = (self.input.len(), self.parser.wanted());
         let (least, fitting) = match wanted > len {
@@ -356,7 +360,8 @@ impl Connection {
         }
     }
 
-    /// Passes on the commands in the input, as far as there is room. Returns whether more may be there.
+    /// Passes on the commands in the input, as far as there is room. Returns whether more may be
+    /// there.
     fn pass_commands(&mut self) -> bool {
         let (mut commands, mut invalid) = (Vec::new(), None);
         let mut has_more = self.invalid_since.is_none();

@@ -1,4 +1,5 @@
-//! The commands of release 0.1.0 as its operations, for a cluster at level 1. This module never grows.
+//! The commands of release 0.1.0 as its operations, for a cluster at level 1. This module never
+//! grows.
 //!
 //! Each is translated into one question to the cache, and the cache's answer into a reply of Redis.
 

@@ -1,4 +1,5 @@
-//! What the connections of one server share: who is connected, who monitors, and what they have done.
+//! What the connections of one server share: who is connected, who monitors, and what they have
+//! done.
 
 use super::budget::Budget;
 use super::slowlog::Slowlog;
@@ -29,7 +30,8 @@ pub struct Registry {
     pub passwords: Passwords,
     pub counts: Counts,
     pub inbox: Inbox,
-    /// Each permit asks the listener to accept all that wait, and to send [`Event::BacklogAccepted`].
+    /// Each permit asks the listener to accept all that wait, and to send
+    /// [`Event::BacklogAccepted`].
     pub backlogs: Semaphore,
     clients: Mutex<BTreeMap<ConnectionId, Arc<Client>>>,
     monitors: Mutex<BTreeMap<ConnectionId, Arc<Client>>>,

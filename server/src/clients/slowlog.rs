@@ -1,4 +1,5 @@
-//! SLOWLOG: the latest commands whose clients waited long. Unlike in Redis, that includes the wait for the cluster.
+//! SLOWLOG: the latest commands whose clients waited long. Unlike in Redis, that includes the wait
+//! for the cluster.
 
 use super::registry::lock;
 use crate::host::timed::calendar;

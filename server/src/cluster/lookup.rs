@@ -1,7 +1,8 @@
 //! From a host's name to a connection.
 //!
-//! The system's resolver waits for 5 s by default before it asks the second name server (resolv.conf(5)), and it can't
-//! be interrupted. So a lookup outlives the attempt to connect that began it, and later attempts use its answer.
+//! The system's resolver waits for 5 s by default before it asks the second name server
+//! (resolv.conf(5)), and it can't be interrupted. So a lookup outlives the attempt to connect that
+//! began it, and later attempts use its answer.
 
 use crate::clients::registry::lock;
 use std::io;
@@ -32,7 +33,8 @@ pub struct Lookup {
     answers: watch::Sender<Answers>,
     /// One lookup runs at a time.
     turn: Arc<Semaphore>,
-    /// The addresses that have refused this server, the latest last. They are tried after the others.
+    /// The addresses that have refused this server, the latest last. They are tried after the
+    /// others.
     refused: Mutex<Vec<SocketAddr>>,
 }
 
@@ -86,7 +88,8 @@ impl Lookup {
         })
     }
 
-    /// An outdated record may lead to another server, which accepts the connection and refuses the greeting.
+    /// An outdated record may lead to another server, which accepts the connection and refuses the
+    /// greeting.
     pub fn on_refused(&self, address: SocketAddr) {
         let mut refused = lock(&self.refused);
         refused.retain(|it| *it != address && self.answers.borrow().found.contains(it));

@@ -1,5 +1,6 @@
-//! Where the other servers are. A server connects to those that its settings list, and to each that connects to it and
-//! tells its address. So a new or moved server needs no change in the settings of the others.
+//! Where the other servers are. A server connects to those that its settings list, and to each that
+//! connects to it and tells its address. So a new or moved server needs no change in the settings
+//! of the others.
 
 use super::lookup::Lookup;
 use super::peer::{self, Hello, Traffic};
@@ -93,7 +94,8 @@ impl Network {
         is_known
     }
 
-    /// The server has connected to this one. An attempt to reach it may still wait for its former address.
+    /// The server has connected to this one. An attempt to reach it may still wait for its former
+    /// address.
     pub fn heard_from(&self, node: NodeId) {
         if let Some((_, moved)) = lock(&self.addresses).get(&node) {
             moved.notify_waiters();

@@ -1,5 +1,5 @@
-//! What servers tell each other beside the messages of the core. It is JSON, so that releases can add to it: a server
-//! ignores a note that it can't read, and takes a missing field for empty.
+//! What servers tell each other beside the messages of the core. It is JSON, so that releases can
+//! add to it: a server ignores a note that it can't read, and takes a missing field for empty.
 
 use super::peer::{Frame, Link};
 use crate::clients::announce::SentinelReport;

@@ -9,9 +9,10 @@
 //! that version, the next connection offers the one before. `framing.rs` has the bytes. A checksum
 //! that does not match closes the connection, and the core expects that messages get lost.
 //!
-//! Since version 3, both sides send [`Frame::Echo`] four times a second. After a partition, TCP would wait for up to
-//! two minutes before it tries again, so a server replaces a connection that stays silent for a second.
-//! A server in a long step sends no echoes. Its repeater says so, and its connections stay.
+//! Since version 3, both sides send [`Frame::Echo`] four times a second. After a partition, TCP
+//! would wait for up to two minutes before it tries again, so a server replaces a connection that
+//! stays silent for a second. A server in a long step sends no echoes. Its repeater says so, and
+//! its connections stay.
 
 mod framing;
 mod outgoing;
@@ -81,8 +82,8 @@ pub enum Frame {
     Response(Response),
     /// Says why the connection ends, if it did not begin well.
     Refused(String),
-    /// Follows the greeting since version 3. It comes back if the greeting was accepted. Later ones show that the
-    /// connection works.
+    /// Follows the greeting since version 3. It comes back if the greeting was accepted. Later ones
+    /// show that the connection works.
     Echo,
     /// Since version 3: see `note.rs`.
     Note(String),
@@ -141,8 +142,9 @@ impl Link {
         has_room
     }
 
-    /// The other server waits for as long as the connection lasts. So if there is no room, it is told to ask again.
-    /// Small answers have more room: replacing one saves little, and repeats a write.
+    /// The other server waits for as long as the connection lasts. So if there is no room, it is
+    /// told to ask again. Small answers have more room: replacing one saves little, and repeats a
+    /// write.
     pub(crate) fn answer(&mut self, mut response: Response) {
         let fits = self.has_room()
             || (self.waiting_bytes() < MAX_BEFORE_SMALL_ANSWER

@@ -1,10 +1,11 @@
-//! Repeats a server's latest heartbeats, or its answers to them, while its loop is busy or its connection carries a
-//! large entry.
+//! Repeats a server's latest heartbeats, or its answers to them, while its loop is busy or its
+//! connection carries a large entry.
 //!
-//! Some steps take longer than an election timeout: a new policy for millions of keys, or a lower capacity. The other
-//! servers would take that for a failure. A network may duplicate any message, so the copies break no rule. They have
-//! old rounds, and extend no lease. A step can't block, because the core does no I/O. A loop that stands outside its steps
-//! may be blocked, so it gets only the patience that any leader without progress gets.
+//! Some steps take longer than an election timeout: a new policy for millions of keys, or a lower
+//! capacity. The other servers would take that for a failure. A network may duplicate any message,
+//! so the copies break no rule. They have old rounds, and extend no lease. A step can't block,
+//! because the core does no I/O. A loop that stands outside its steps may be blocked, so it gets
+//! only the patience that any leader without progress gets.
 
 use super::network::Network;
 use super::note::Note;
@@ -92,7 +93,8 @@ impl Repeater {
         }
     }
 
-    /// The message shows that this server runs, and may overtake others. `is_due` sends it even if the loop is not busy.
+    /// The message shows that this server runs, and may overtake others. `is_due` sends it even if
+    /// the loop is not busy.
     pub fn note(&self, envelope: Envelope, is_due: bool) {
         let messages = &mut lock(&self.0).messages;
         let was_due = messages

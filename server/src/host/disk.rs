@@ -85,7 +85,8 @@ impl DiskThreads {
         let _ = self.reads.tasks.send(Task::ReadEntries(read));
     }
 
-    /// Runs `work` after the writes so far, and before all later ones. No snapshot may be in progress.
+    /// Runs `work` after the writes so far, and before all later ones. No snapshot may be in
+    /// progress.
     pub fn between_writes(&self, work: impl FnOnce(&Directory) + Send + 'static) {
         let (running, done) = mpsc::channel::<()>();
         let _ = self

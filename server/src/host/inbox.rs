@@ -173,7 +173,8 @@ pub enum ToSocket {
     },
     /// The clients exceed their budget, and this one needs most.
     TooLarge,
-    /// The process has stood still. The loop must know whether the input ends behind the commands that waited.
+    /// The process has stood still. The loop must know whether the input ends behind the commands
+    /// that waited.
     ReadAhead,
     /// The setting `timeout` has changed.
     IdleTimeout(Option<std::time::Duration>),

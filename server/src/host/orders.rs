@@ -1,4 +1,5 @@
-//! Changes of the members and of the leader. Any server takes an operator's order, and passes it on to the leader.
+//! Changes of the members and of the leader. Any server takes an operator's order, and passes it on
+//! to the leader.
 
 use super::{Asker, Host};
 use crate::cluster::note::{Note, Order};

@@ -110,7 +110,8 @@ fn bind(address: SocketAddr) -> io::Result<TcpSocket> {
     if address.ip() == Ipv6Addr::UNSPECIFIED {
         SockRef::from(&socket).set_only_v6(false)?;
     }
-    // A restart must not wait for the former connections. On Windows, this would allow to take a port that is in use.
+    // A restart must not wait for the former connections. On Windows, this would allow to take a
+    // port that is in use.
     socket.set_reuseaddr(cfg!(unix))?;
     socket.bind(address)?;
     Ok(socket)

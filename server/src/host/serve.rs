@@ -324,7 +324,8 @@ async fn run(
         registry,
         operations,
     );
-    // A task follows the task that wakes it at once. Before the runtime's own future, the sockets are polled again.
+    // A task follows the task that wakes it at once. Before the runtime's own future, the sockets
+    // are polled again.
     let ended = tokio::spawn(host.run(events)).await;
     let (end, disk) = ended.unwrap_or_else(|failed| resume_unwind(failed.into_panic()));
     Ok((end, disk.close()))

@@ -29,7 +29,8 @@ impl Host {
         }
     }
 
-    /// Clients give up whether the process was paused, a call of the system blocked, or a step took long.
+    /// Clients give up whether the process was paused, a call of the system blocked, or a step took
+    /// long.
     pub(super) fn note_standstill(&mut self, now: Instant) {
         let stood = now.since(std::mem::replace(&mut self.ran_at, now));
         if self.connections.on_standstill(stood) {

@@ -15,8 +15,8 @@ use std::time;
 /// The longest step may seem longer by this much.
 const STEP_PRECISION: Duration = Duration::millis(1);
 
-/// A recording notes a step that used the processor for so long, unless it took so many times longer: then the process
-/// was paused in it.
+/// A recording notes a step that used the processor for so long, unless it took so many times
+/// longer: then the process was paused in it.
 const LONG_STEP: Duration = Duration::millis(20);
 const MOSTLY_PAUSED: u64 = 32;
 
@@ -25,15 +25,16 @@ pub struct TimedReplica {
     clock: Clock,
     recorder: Option<QueuedRecorder>,
     flight_recorder: Option<FlightRecorder>,
-    /// What [`processor_time`] said, and when. It needs a call of the system, which takes as long as a small step.
+    /// What [`processor_time`] said, and when. It needs a call of the system, which takes as long
+    /// as a small step.
     used: (time::Duration, Instant),
     /// Of the steps since the host took them.
     pub effects: Effects,
     pub stats: Stats,
 }
 
-/// Microseconds since the start of this run. It counts the time in which the machine was suspended, or a lease would
-/// outlast it.
+/// Microseconds since the start of this run. It counts the time in which the machine was suspended,
+/// or a lease would outlast it.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock(time::Duration);
 
@@ -130,7 +131,8 @@ impl TimedReplica {
 
     /// Handles inputs that wait at the same time. Returns when it has ended.
     pub fn step(&mut self, inputs: &mut Inputs) -> Instant {
-        // If the thread is interrupted between the two clocks, the calendar seems late, and never early.
+        // If the thread is interrupted between the two clocks, the calendar seems late, and never
+        // early.
         let (calendar, now) = (calendar(), self.now());
         if now.since(self.used.1) > STEP_PRECISION {
             self.used = (processor_time(), now);

@@ -1,5 +1,6 @@
-//! What an operator reads when data is at stake. Each text says what is known, what is not, and the safe step first.
-//! None asks to delete anything: a server can't know whether a folder is the last copy.
+//! What an operator reads when data is at stake. Each text says what is known, what is not, and the
+//! safe step first. None asks to delete anything: a server can't know whether a folder is the last
+//! copy.
 
 use super::words::{size, span};
 use crate::cluster::note::Report;

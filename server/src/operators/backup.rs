@@ -1,7 +1,7 @@
 //! A backup: the state of a cluster after one entry, in one file.
 //!
-//! The file is [`MAGIC`]; the cluster's id, the entry and the calendar time in microseconds, each as eight
-//! little-endian bytes; a snapshot of the cache; and the CRC-32C of all that.
+//! The file is [`MAGIC`]; the cluster's id, the entry and the calendar time in microseconds, each
+//! as eight little-endian bytes; a snapshot of the cache; and the CRC-32C of all that.
 
 use crate::host::timed::calendar;
 use anyhow::{Context, Result, bail, ensure};
@@ -70,7 +70,8 @@ pub struct Saved {
     pub cache: Cache,
 }
 
-/// Reads and checks all of it. A backup of level 1 has no settings, and gets `config`. `progress` gets the bytes read so far.
+/// Reads and checks all of it. A backup of level 1 has no settings, and gets `config`. `progress`
+/// gets the bytes read so far.
 pub fn read(path: &Path, config: Config, progress: impl FnMut(u64)) -> Result<Saved> {
     let read = || {
         let file = File::open(path)?;
@@ -153,8 +154,8 @@ pub fn decode(
     })
 }
 
-/// Whether each pending entry belongs to exactly one consumer. The reader of snapshots can't afford this check, because
-/// a server runs it in short steps.
+/// Whether each pending entry belongs to exactly one consumer. The reader of snapshots can't afford
+/// this check, because a server runs it in short steps.
 fn is_consistent(group: Group<'_>) -> bool {
     let mut owned: Vec<(StreamId, &[u8])> = Vec::new();
     for consumer in group.consumers() {

@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use tracing::info;
 
-/// A follower is catching up if it gets a snapshot, or lacks an entry that was committed so long ago.
+/// A follower is catching up if it gets a snapshot, or lacks an entry that was committed so long
+/// ago.
 const BEHIND: Duration = Duration::secs(2);
 const LOG_PAUSE: Duration = Duration::secs(5);
 
@@ -43,7 +44,8 @@ impl CatchUp {
 
 #[derive(Default)]
 pub struct CatchUps {
-    /// The commit index at recent moments, oldest first. Only the first can be older than [`BEHIND`].
+    /// The commit index at recent moments, oldest first. Only the first can be older than
+    /// [`BEHIND`].
     commits: VecDeque<(Instant, Index)>,
     /// By follower.
     pub current: BTreeMap<u32, CatchUp>,

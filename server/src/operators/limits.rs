@@ -1,4 +1,5 @@
-//! What an operator is told about the cache's bound and policy, and about the limits of the process.
+//! What an operator is told about the cache's bound and policy, and about the limits of the
+//! process.
 
 use super::policies;
 use super::words::size;
@@ -106,7 +107,8 @@ impl LimitsLog {
     }
 }
 
-/// The script engine reserves its addresses at the first script. By then, threads and data have taken theirs.
+/// The script engine reserves its addresses at the first script. By then, threads and data have
+/// taken theirs.
 pub fn of_process() -> Vec<String> {
     let (is_space_limited, data_bytes) = process_limits();
     let space = |will| {

@@ -83,7 +83,8 @@ impl Text {
         self.sample(&format!("{name}_count"), "", count);
     }
 
-    /// A row of the core's table gets its name and its unit, in Prometheus's style. A word becomes a label.
+    /// A row of the core's table gets its name and its unit, in Prometheus's style. A word becomes
+    /// a label.
     fn of_table<T>(&mut self, prefix: &str, metric: &Metric<T>, subjects: &[(String, &T)]) {
         let word = metric.name.to_lowercase().replace([' ', '-'], "_");
         let unit = match metric.unit {

@@ -1,4 +1,5 @@
-//! The standard error of the program. A server prints through a queue, because a file or a pipe may block.
+//! The standard error of the program. A server prints through a queue, because a file or a pipe may
+//! block.
 
 use super::queue::Queue;
 use std::backtrace::{Backtrace, BacktraceStatus};
@@ -21,7 +22,8 @@ impl Write for Output {
         let Some(queue) = QUEUE.get() else {
             return io::stderr().write(line);
         };
-        // A gap lasts until the queue is empty, so that its warning has room and stands in its place.
+        // A gap lasts until the queue is empty, so that its warning has room and stands in its
+        // place.
         if queue.is_full() || (DROPPED.load(Relaxed) > 0 && !queue.is_empty()) {
             DROPPED.fetch_add(1, Relaxed);
         } else {

@@ -15,8 +15,8 @@ pub fn effect(policy: EvictionPolicy) -> &'static str {
     }
 }
 
-/// What a cluster that was given `name` does instead. `None` if `running` is what the name says, or has nothing to
-/// do with it.
+/// What a cluster that was given `name` does instead. `None` if `running` is what the name says, or
+/// has nothing to do with it.
 pub fn substitution(name: &str, running: EvictionPolicy) -> Option<String> {
     let meant = EvictionPolicy::from_typed(name).ok()?;
     let runs = format!("`{name}` runs as {running}, which {}", effect(running));

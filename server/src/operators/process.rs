@@ -28,7 +28,8 @@ pub fn resident_bytes() -> Option<(u64, u64)> {
 
 /// In the program, and in the kernel.
 pub fn cpu_seconds() -> Option<(f64, f64)> {
-    // Fields 14 and 15 of proc_pid_stat(5), in hundredths of a second. The name before them may have spaces.
+    // Fields 14 and 15 of proc_pid_stat(5), in hundredths of a second. The name before them may
+    // have spaces.
     let stat = fs::read_to_string("/proc/self/stat").ok()?;
     let mut times = stat
         .rsplit_once(')')?

@@ -1,16 +1,16 @@
 //! Recordings of a replica: everything that it started with, and the inputs of each step with its
 //! time.
 //!
-//! The core draws on nothing else, so [`replay`] gets the same effects. After each step the file has
-//! a digest of them, which shows whether that is so.
+//! The core draws on nothing else, so [`replay`] gets the same effects. After each step the file
+//! has a digest of them, which shows whether that is so.
 //!
 //! A later release may have other effects. It still reads the whole [`Recording`], replays it up to
 //! the first difference, and names the release that has the recorded effects.
 //!
 //! A recording is [`MAGIC`], then frames: a length of eight little-endian bytes, and values in
-//! postcard's format. The first frame has a [`Start`], the release, the level of a new cluster and all
-//! settings by name, since those after release 0.1.0 have no position. Each other one has a [`Step`]. A
-//! server that was killed leaves the last one unfinished.
+//! postcard's format. The first frame has a [`Start`], the release, the level of a new cluster and
+//! all settings by name, since those after release 0.1.0 have no position. Each other one has a
+//! [`Step`]. A server that was killed leaves the last one unfinished.
 
 use super::queue::Queue;
 use crate::cli::settings::set_core;
@@ -194,7 +194,8 @@ impl Recorder {
     }
 }
 
-/// A [`Recorder`] on a thread of its own. The file has no checkpoints, so it ends where a step is dropped.
+/// A [`Recorder`] on a thread of its own. The file has no checkpoints, so it ends where a step is
+/// dropped.
 pub(crate) struct QueuedRecorder {
     queue: Queue<Vec<u8>>,
     /// The frames since the last flush. `None` once the recording has ended.
@@ -347,8 +348,8 @@ impl<'a> Recording<'a> {
         self.steps
     }
 
-    /// Repeats the steps up to the first that has other effects. `watch` gets the effects of the start
-    /// and of each step before that one. Returns the replica at the end.
+    /// Repeats the steps up to the first that has other effects. `watch` gets the effects of the
+    /// start and of each step before that one. Returns the replica at the end.
     pub(crate) fn repeat(
         &self,
         mut watch: impl FnMut(&mut Effects),
@@ -376,8 +377,9 @@ impl<'a> Recording<'a> {
     }
 }
 
-/// A replica trusts its host and the other servers, and asserts what Raft guarantees. A damaged recording can have a
-/// step that breaks this, which is a difference like any other. The replica must not be used afterwards.
+/// A replica trusts its host and the other servers, and asserts what Raft guarantees. A damaged
+/// recording can have a step that breaks this, which is a difference like any other. The replica
+/// must not be used afterwards.
 pub(crate) fn unless_impossible<T>(step: impl FnOnce() -> T) -> Option<T> {
     std::panic::catch_unwind(std::panic::AssertUnwindSafe(step)).ok()
 }

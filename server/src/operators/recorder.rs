@@ -1,14 +1,16 @@
-//! The flight recorder: a server keeps the recent steps of its replica in the folder `recording`, within a size.
+//! The flight recorder: a server keeps the recent steps of its replica in the folder `recording`,
+//! within a size.
 //!
-//! The steps stand in parts. A part usually has a beginning, a start or a checkpoint, so older ones can be removed.
-//! The files that belong to a beginning are hard links: the core only appends to a file, so a link and a length keep
-//! it as it was.
+//! The steps stand in parts. A part usually has a beginning, a start or a checkpoint, so older ones
+//! can be removed. The files that belong to a beginning are hard links: the core only appends to a
+//! file, so a link and a length keep it as it was.
 //!
-//! The loop only encodes steps, and `writer.rs` takes them from a queue. If that is full or a write fails, the
-//! recording has a gap until the next checkpoint. A missing number between two parts shows it.
+//! The loop only encodes steps, and `writer.rs` takes them from a queue. If that is full or a write
+//! fails, the recording has a gap until the next checkpoint. A missing number between two parts
+//! shows it.
 //!
-//! `parts.rs` has the folder, `reader.rs` reads it, and `merge.rs` makes one recording of all servers.
-//! `clients.rs` and `scripts.rs` make the notes.
+//! `parts.rs` has the folder, `reader.rs` reads it, and `merge.rs` makes one recording of all
+//! servers. `clients.rs` and `scripts.rs` make the notes.
 
 mod clients;
 pub mod merge;
@@ -51,13 +53,15 @@ const PARTS: u64 = 16;
 /// The queue also holds no more than the size of the recording.
 const MAX_QUEUED_BYTES: u64 = 64 << 20;
 
-/// How long the log waits for the files of a checkpoint to be kept. If it then removes one, that checkpoint fails.
+/// How long the log waits for the files of a checkpoint to be kept. If it then removes one, that
+/// checkpoint fails.
 const KEEP_PATIENCE: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// After the disk has refused a write.
 const RETRY_PAUSE: Duration = Duration::secs(10);
 
-/// A checkpoint costs about as much as writing its bytes several times. But a saved file has all steps since one.
+/// A checkpoint costs about as much as writing its bytes several times. But a saved file has all
+/// steps since one.
 const STEPS_PER_STATE: u64 = 16;
 const MAX_INTERVAL: u64 = 32 << 20;
 
@@ -224,7 +228,8 @@ impl FlightRecorder {
         self.mark().wait();
     }
 
-    /// Effects for the disk leave at once, so their step is queued at once. Other steps wait for [`Self::flush`].
+    /// Effects for the disk leave at once, so their step is queued at once. Other steps wait for
+    /// [`Self::flush`].
     pub fn step(
         &mut self,
         replica: &mut Replica,
@@ -254,7 +259,8 @@ impl FlightRecorder {
         self.frame_notes(at, replica);
     }
 
-    /// Before messages and replies leave, so that a kill loses few steps that another process has seen.
+    /// Before messages and replies leave, so that a kill loses few steps that another process has
+    /// seen.
     pub fn flush(&mut self, replica: &Replica) {
         let now = self.clock.now();
         self.frame_notes(now, replica);
@@ -399,7 +405,8 @@ impl Keeper {
     /// Keeps none if they are too large.
     fn keep_files(&self, number: u64, files: Vec<FileInfo>) -> Files {
         if self.fits(files.iter().map(|file| file.len).sum()) {
-            // The log waits for this, so `make_room` usually removes enough. The last eighth is for the steps until then.
+            // The log waits for this, so `make_room` usually removes enough. The last eighth is for
+            // the steps until then.
             self.folder.shrink_to(self.size / 8 * 7, &files);
             for file in &files {
                 self.folder
@@ -457,7 +464,8 @@ impl Keeper {
         bytes <= self.size / 2
     }
 
-    /// The bytes of steps from a checkpoint to the next one. Two beginnings and their steps should have room.
+    /// The bytes of steps from a checkpoint to the next one. Two beginnings and their steps should
+    /// have room.
     fn interval(&self, files: u64, state: u64) -> u64 {
         let room = (self.size / 8 * 3).saturating_sub(files + state);
         let most = room
@@ -466,7 +474,8 @@ impl Keeper {
         (STEPS_PER_STATE * state).min(most).max(MIN_PART)
     }
 
-    /// The last quarter is for what grows until the next part: its steps, and the segment of the log.
+    /// The last quarter is for what grows until the next part: its steps, and the segment of the
+    /// log.
     fn make_room(&self, bytes: u64) {
         self.folder
             .shrink_to((self.size / 4 * 3).saturating_sub(bytes), &[]);

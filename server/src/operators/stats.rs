@@ -47,7 +47,8 @@ impl Histogram {
         self.micros.add(micros);
     }
 
-    /// Each upper bound in seconds, with the count above the one before. The last bucket has no bound.
+    /// Each upper bound in seconds, with the count above the one before. The last bucket has no
+    /// bound.
     pub fn buckets(&self) -> impl Iterator<Item = (Option<f64>, u64)> {
         self.counts
             .iter()

@@ -16,7 +16,8 @@ pub struct Status {
     pub servers: Vec<Report>,
 }
 
-/// Where clients reach a server. One that listens on all addresses has the host name that the other servers use.
+/// Where clients reach a server. One that listens on all addresses has the host name that the other
+/// servers use.
 pub(crate) fn client_address(report: &Report) -> String {
     match (
         report.listen.parse::<SocketAddr>(),

@@ -31,8 +31,8 @@ impl Recorder {
 }
 
 impl Recording<'_> {
-    /// Repeats the steps up to the first that has other effects. `watch` gets the effects of the start
-    /// and of each step before that one. Returns the replica at the end.
+    /// Repeats the steps up to the first that has other effects. `watch` gets the effects of the
+    /// start and of each step before that one. Returns the replica at the end.
     pub fn replay(&self, mut watch: impl FnMut(&mut Effects)) -> Result<Replica, ReplayError> {
         self.repeat(|effects| watch(&mut effects_of(effects)))
     }

@@ -18,8 +18,8 @@ const AUTHORITY_KEY: &str = "ca.key";
 const AUTHORITY_DAYS: u32 = 7_300;
 const DAY: Duration = Duration::from_secs(86_400);
 
-/// It begins up to a day early, because clocks differ. That is part of `days`, and so is the last second (RFC 5280,
-/// section 4.1.2.5): Apple's verifier accepts at most 825 days.
+/// It begins up to a day early, because clocks differ. That is part of `days`, and so is the last
+/// second (RFC 5280, section 4.1.2.5): Apple's verifier accepts at most 825 days.
 fn parameters(title: &str, names: Vec<String>, days: u32) -> Result<CertificateParams> {
     let mut parameters = CertificateParams::new(names)?;
     let now = date_time_ymd(1970, 1, 1) + Duration::from_micros(calendar().0);
@@ -39,7 +39,8 @@ struct Authority {
 }
 
 impl Authority {
-    /// Makes one only for a folder without certificates and keys: the running servers would not trust it.
+    /// Makes one only for a folder without certificates and keys: the running servers would not
+    /// trust it.
     fn of(dir: &Path) -> Result<Authority> {
         let mut own = parameters("Flotilla authority", Vec::new(), AUTHORITY_DAYS)?;
         own.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));

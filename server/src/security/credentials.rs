@@ -65,7 +65,8 @@ pub fn roots(authorities: &[CertificateDer<'static>]) -> Result<Arc<RootCertStor
     Ok(Arc::new(roots))
 }
 
-/// Why a certificate is refused. Unlike that of rustls, the text does not change with the time, so it is logged once.
+/// Why a certificate is refused. Unlike that of rustls, the text does not change with the time, so
+/// it is logged once.
 pub fn reason(error: &Error) -> String {
     use CertificateError as Is;
     let when = |time: &UnixTime| date(CalendarTime(time.as_secs().saturating_mul(1_000_000)));
@@ -143,7 +144,8 @@ fn verify_as_server(chain: &[CertificateDer<'_>], roots: &RootCertStore) -> Resu
     )
 }
 
-/// The first end in the chain. That of its authority counts, because OpenSSL checks it, although rustls does not.
+/// The first end in the chain. That of its authority counts, because OpenSSL checks it, although
+/// rustls does not.
 fn end_of(
     chain: &[CertificateDer<'_>],
     authorities: &[CertificateDer<'static>],

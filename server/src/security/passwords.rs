@@ -80,7 +80,8 @@ pub(crate) struct Accepted {
 }
 
 impl Accepted {
-    /// A variable that was filled from a file has the file's line end, and clients may send it or not.
+    /// A variable that was filled from a file has the file's line end, and clients may send it or
+    /// not.
     pub(crate) fn of_text(text: &str) -> Result<Accepted, String> {
         Accepted::new(&[text.trim_end_matches(['\r', '\n'])], text)
     }
@@ -89,8 +90,9 @@ impl Accepted {
         Accepted::of_lines(&read_text(path).map_err(|error| error.to_string())?)
     }
 
-    /// A line `or` stands between two passwords. A line end alone can't: programs wrap long passwords, and the last
-    /// line of one may be easy to guess. The whole text stays valid, as in release 0.2.0.
+    /// A line `or` stands between two passwords. A line end alone can't: programs wrap long
+    /// passwords, and the last line of one may be easy to guess. The whole text stays valid, as in
+    /// release 0.2.0.
     pub(crate) fn of_lines(text: &str) -> Result<Accepted, String> {
         let lines = Vec::from_iter(text.split_inclusive('\n'));
         let parts = Vec::from_iter(lines.split(|line| line.trim() == "or").map(<[_]>::concat));
@@ -149,8 +151,8 @@ impl PartialEq for Source {
 
 impl Eq for Source {}
 
-/// Only their digests, so that the time of a comparison says nothing about a password. Clones share what a server
-/// reads again from their files.
+/// Only their digests, so that the time of a comparison says nothing about a password. Clones share
+/// what a server reads again from their files.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Passwords(Vec<Arc<Source>>);
 

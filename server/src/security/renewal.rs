@@ -1,4 +1,5 @@
-//! Reads the files with certificates and passwords again. It has a thread of its own, because a read may block.
+//! Reads the files with certificates and passwords again. It has a thread of its own, because a
+//! read may block.
 
 use super::passwords::Passwords;
 use super::tls::Tls;

@@ -1,4 +1,5 @@
-//! The fields of a certificate that rustls does not show (RFC 5280, section 4.1). Trust is decided by rustls alone.
+//! The fields of a certificate that rustls does not show (RFC 5280, section 4.1). Trust is decided
+//! by rustls alone.
 
 use flotilla_types::CalendarTime;
 use std::net::IpAddr;

@@ -1,4 +1,5 @@
-//! Disk, memory and open files stay within their bounds. The settings are smaller than the defaults, and so are the bounds.
+//! Disk, memory and open files stay within their bounds. The settings are smaller than the
+//! defaults, and so are the bounds.
 
 use crate::common::{ask, fill, number, servers, three, write};
 use anyhow::{Result, ensure};

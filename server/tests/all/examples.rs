@@ -1,4 +1,5 @@
-//! The examples of `docs/contribute/host.md` run. They are modules here, so they add no program to link.
+//! The examples of `docs/contribute/host.md` run. They are modules here, so they add no program to
+//! link.
 
 #[path = "../../../core/replica/examples/one_server.rs"]
 mod one_server;

@@ -1,4 +1,5 @@
-//! Keys expire by the calendar. The tests only wait at least some time, so a busy machine can't fail them.
+//! Keys expire by the calendar. The tests only wait at least some time, so a busy machine can't
+//! fail them.
 
 use crate::common::{ask, restart, stop_all, three};
 use anyhow::{Result, ensure};

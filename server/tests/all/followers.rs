@@ -79,7 +79,8 @@ fn a_key_that_only_a_follower_reads_is_not_evicted() -> Result<()> {
     Ok(())
 }
 
-/// Passes connections on to a port. When `epoch` grows, the earlier ones stay open and carry nothing more.
+/// Passes connections on to a port. When `epoch` grows, the earlier ones stay open and carry
+/// nothing more.
 fn proxy(listener: TcpListener, to: u16, epoch: Arc<AtomicU32>) -> io::Result<()> {
     for client in listener.incoming() {
         let (client, Ok(server)) = (client?, TcpStream::connect((Ipv4Addr::LOCALHOST, to))) else {

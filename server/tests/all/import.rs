@@ -54,7 +54,8 @@ fn a_stream_with_a_wrong_count_or_a_low_last_id_is_imported() -> Result<()> {
             // One node with the entry 1-1.
             b"\x1d\x1d\0\0\0\x0a\0\x01\x01\0\x01\x01\x01\x81f\x02\0\x01",
             b"\x02\x01\0\x01\0\x01\x81v\x02\x04\x01\xff",
-            // The count 2, the last id 1-1, the first id, the deleted id 2-1, two added entries, and no group.
+            // The count 2, the last id 1-1, the first id, the deleted id 2-1, two added entries,
+            // and no group.
             b"\x02\x01\x01\x01\x01\x02\x01\x02\0",
             b"\0\x01k\x01v\xff\0\0\0\0\0\0\0\0",
         ],

@@ -29,7 +29,8 @@ const SETTINGS: [&str; 8] = [
     "cache.sessions=20",
 ];
 
-/// The number of kills. After `MAX_TIME` on a slow disk, the test ends as soon as a file has been set aside.
+/// The number of kills. After `MAX_TIME` on a slow disk, the test ends as soon as a file has been
+/// set aside.
 const KILLS: u64 = 300;
 const MAX_TIME: Duration = Duration::from_secs(20);
 /// Fewer kills would show nothing.

@@ -38,7 +38,8 @@ fn a_command_above_the_limits_never_reaches_the_log() -> Result<()> {
     );
     assert_eq!(client.info("raft_last")?, before);
 
-    // The client reads only when it has sent everything. The reply before it doesn't fit into the socket.
+    // The client reads only when it has sent everything. The reply before it doesn't fit into the
+    // socket.
     let (fitting, huge) = (&large[..16 << 20], "x".repeat((64 << 20) - 10));
     client.send(&["ECHO", fitting])?;
     client.send(&["SET", "huge", &huge])?;
@@ -123,7 +124,8 @@ fn a_client_that_is_closed_before_its_reply_is_not_told_that_nothing_happened() 
 
 #[test]
 fn a_reply_that_is_too_large_to_pass_on_names_the_limit() -> Result<()> {
-    // On a busy machine, building the reply outlasts the usual election timeout, and the follower could become leader.
+    // On a busy machine, building the reply outlasts the usual election timeout, and the follower
+    // could become leader.
     let (cluster, _place) = three(&[
         "cache.found_bytes=256mb",
         "request_timeout=100s",

@@ -1,5 +1,6 @@
-//! Tests of servers as processes. They are one program, because each program is linked with the whole server.
-//! `steps.rs` is apart, because it replaces the allocator, and `external` has those that need Redis, Python or Node.js.
+//! Tests of servers as processes. They are one program, because each program is linked with the
+//! whole server. `steps.rs` is apart, because it replaces the allocator, and `external` has those
+//! that need Redis, Python or Node.js.
 //!
 //! `cargo test -p flotilla --test all killed` runs one module.
 // It uses the libraries as programs do, through their released names.

@@ -1,4 +1,5 @@
-//! Host names, wall clocks and disks as machines really have them. `tests/mock_system.c` supplies them.
+//! Host names, wall clocks and disks as machines really have them. `tests/mock_system.c` supplies
+//! them.
 
 use crate::common::{ask, operate, output, program, refused, three, unstarted, wait_for_status};
 use anyhow::{Result, ensure};

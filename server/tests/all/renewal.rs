@@ -23,7 +23,8 @@ fn certs(dir: &Path, words: &str) -> Result<String> {
     )
 }
 
-/// Replaces tls.crt by one for the same key, which is valid from now until 2040 unless `change` says otherwise.
+/// Replaces tls.crt by one for the same key, which is valid from now until 2040 unless `change`
+/// says otherwise.
 fn issue(dir: &Path, host: &str, change: impl FnOnce(&mut CertificateParams)) -> Result<()> {
     let key = |name| anyhow::Ok(KeyPair::from_pem(&fs::read_to_string(dir.join(name))?)?);
     let mut authority = CertificateParams::default();

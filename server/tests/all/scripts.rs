@@ -99,7 +99,8 @@ fn loaded_scripts_survive_a_new_leader_a_restart_and_a_lost_disk() -> Result<()>
     wait_for_keys(&cluster, 1)
 }
 
-/// In `docs/use/patterns.md`, a line that begins with `>` is a command, and the next one is its reply.
+/// In `docs/use/patterns.md`, a line that begins with `>` is a command, and the next one is its
+/// reply.
 #[test]
 fn the_patterns_in_the_documents_work() -> Result<()> {
     let (cluster, _place) = three(&[])?;

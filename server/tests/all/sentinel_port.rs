@@ -1,4 +1,5 @@
-//! The port that is only a Sentinel. The crate `redis` is the real package, and other libraries are what they send.
+//! The port that is only a Sentinel. The crate `redis` is the real package, and other libraries are
+//! what they send.
 
 use crate::common::waiting::Client;
 use crate::common::{Connection, unstarted};

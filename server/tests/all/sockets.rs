@@ -45,7 +45,8 @@ fn timeout_closes_an_idle_client_and_none_that_waits() -> Result<()> {
     wait_for("the others to be there still", all_wait)
 }
 
-/// A machine can't vanish on loopback, so this reads the kernel's timer. `deploy/check/cluster.py` lets one vanish.
+/// A machine can't vanish on loopback, so this reads the kernel's timer. `deploy/check/cluster.py`
+/// lets one vanish.
 #[cfg(target_os = "linux")]
 #[test]
 fn the_kernel_probes_a_silent_client() -> Result<()> {

@@ -1,4 +1,5 @@
-//! Runs the commands of `docs/start/servers.md` on free ports, and compares what they print with the page.
+//! Runs the commands of `docs/start/servers.md` on free ports, and compares what they print with
+//! the page.
 
 use crate::common::{Connection, output, program};
 use anyhow::{Context, Result, bail, ensure};
@@ -10,7 +11,8 @@ const PORTS: [&str; 8] = [
     "7001", "7002", "7003", "7004", "7101", "7102", "7103", "7104",
 ];
 
-/// A busy machine must not cause an election, after which a reader would have to repeat `member replace`.
+/// A busy machine must not cause an election, after which a reader would have to repeat
+/// `member replace`.
 const PATIENT: &str = "request_timeout = '30s'
 raft.election_timeout_min = '1s'
 raft.election_timeout_max = '2s'

@@ -7,8 +7,8 @@ use crate::common::waiting::{Client, wait_for_blocked};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::Cluster;
 
-/// Lets the others write so much while a follower is paused that it catches up by a snapshot. On a busy machine,
-/// that takes longer than a request usually may.
+/// Lets the others write so much while a follower is paused that it catches up by a snapshot. On a
+/// busy machine, that takes longer than a request usually may.
 const SHORT_LOG: [&str; 3] = [
     "snapshot.entries=20",
     "raft.trailing_entries=1",

@@ -15,7 +15,8 @@ const EXPIRY_STEP_MS: i64 = 100_000;
 /// Later times of delivery count as the same, because they depend on when a file was saved.
 const RECENT_MS: i64 = 1_600_000_000_000;
 
-/// Adds a hash, a list, a set, a sorted set and a stream, each with this many members. All but the list expire.
+/// Adds a hash, a list, a set, a sorted set and a stream, each with this many members. All but the
+/// list expire.
 pub fn add_collections(server: &mut Connection, members: u32) -> Result<()> {
     let script = "for n = 1, ARGV[1] do \
         redis.call('hset', 'large:hash', 'f' .. n, n) redis.call('rpush', 'large:list', n % 7) \

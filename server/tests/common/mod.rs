@@ -1,4 +1,5 @@
-//! A cluster of three, and short ways to ask it. The programs `all` and `external` share this module.
+//! A cluster of three, and short ways to ask it. The programs `all` and `external` share this
+//! module.
 #![allow(dead_code, reason = "each program uses a part")]
 
 pub mod contents;

@@ -12,7 +12,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::UNIX_EPOCH;
 
-/// The Redis on the path, and the newer servers that `cargo xtask test --all` installs where there is micromamba.
+/// The Redis on the path, and the newer servers that `cargo xtask test --all` installs where there
+/// is micromamba.
 fn real_servers() -> Vec<PathBuf> {
     let mut all: Vec<PathBuf> = vec!["redis-server".into()];
     for name in ["newer-redis/bin/redis-server", "valkey/bin/valkey-server"] {

@@ -25,7 +25,8 @@ fn five_libraries(fault: &[&str]) -> Result<()> {
     python.arg(env!("CARGO_BIN_EXE_flotilla"));
     python.args(fault).args(["--seconds=0", "--ports"]);
     python.args(free_ports(12).iter().map(u16::to_string));
-    // On a busy machine, the servers and the relays between them pause for longer than the usual timeouts.
+    // On a busy machine, the servers and the relays between them pause for longer than the usual
+    // timeouts.
     python.args([
         "--set=raft.heartbeat_interval=150ms",
         "--set=raft.clock_jump_bound=250ms",

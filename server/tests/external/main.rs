@@ -1,5 +1,5 @@
-//! Tests of servers that need Redis, Python, Node.js or their clients, and fail without them. So `cargo test` leaves
-//! this program out.
+//! Tests of servers that need Redis, Python, Node.js or their clients, and fail without them. So
+//! `cargo test` leaves this program out.
 //!
 //! `cargo xtask test --only external` installs what they need and runs them. After that,
 //! `cargo test -p flotilla --test external oracle` runs one module.

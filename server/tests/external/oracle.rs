@@ -1,4 +1,5 @@
-//! A real Redis is the oracle: Flotilla gives its replies, but for the differences that `docs/use/differences.md` lists.
+//! A real Redis is the oracle: Flotilla gives its replies, but for the differences that
+//! `docs/use/differences.md` lists.
 
 mod draw;
 mod pair;

@@ -17,7 +17,8 @@ pub fn note(text: &str) {
     let _ = writeln!(io::stderr(), "note: {text}");
 }
 
-/// The program that `FLOTILLA_REDIS` names, or the one that `cargo xtask test --all` has installed, or the system's.
+/// The program that `FLOTILLA_REDIS` names, or the one that `cargo xtask test --all` has installed,
+/// or the system's.
 fn redis_server() -> PathBuf {
     let installed = tools().join("redis/bin/redis-server");
     let named = std::env::var_os("FLOTILLA_REDIS").map(PathBuf::from);

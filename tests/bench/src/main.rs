@@ -1,11 +1,11 @@
-//! Compares consensus with the crate `raft` 0.7 (raft-rs) in the same loop, measures what each kind of
-//! read costs, and how fast the simulation runs, native and in WebAssembly. Runs are interleaved; medians
-//! and ratios are printed. `hit-ratio` measures the eviction policies, `server` the
-//! server.
+//! Compares consensus with the crate `raft` 0.7 (raft-rs) in the same loop, measures what each kind
+//! of read costs, and how fast the simulation runs, native and in WebAssembly. Runs are
+//! interleaved; medians and ratios are printed. `hit-ratio` measures the eviction policies,
+//! `server` the server.
 //!
-//! The loop: all servers in one thread, messages passed in memory without serialization, disks without
-//! delay, payloads of 128 bytes. A fixed number of proposals is in flight until the leader has committed
-//! all of them.
+//! The loop: all servers in one thread, messages passed in memory without serialization, disks
+//! without delay, payloads of 128 bytes. A fixed number of proposals is in flight until the leader
+//! has committed all of them.
 
 mod flotilla;
 mod hit_ratio;

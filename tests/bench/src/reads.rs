@@ -1,6 +1,6 @@
-//! What a read costs: through the log, by a majority (ReadIndex), by lease, and stale. The simulation
-//! gives messages between servers and latency, with links of 1 and 50 ms. A loop in memory gives the
-//! processor time of all servers together.
+//! What a read costs: through the log, by a majority (ReadIndex), by lease, and stale. The
+//! simulation gives messages between servers and latency, with links of 1 and 50 ms. A loop in
+//! memory gives the processor time of all servers together.
 
 use bytes::Bytes;
 use flotilla_core::cache::{Apply, Command, Operation, Query, Sequence, SessionId};

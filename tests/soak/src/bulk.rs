@@ -1,5 +1,6 @@
-//! Clients that fill the cache with large and small values, so that keys expire and are evicted. All their keys have an
-//! expiry. With the policy `volatile-ttl`, the keys whose history is checked stay.
+//! Clients that fill the cache with large and small values, so that keys expire and are evicted.
+//! All their keys have an expiry. With the policy `volatile-ttl`, the keys whose history is checked
+//! stay.
 
 use crate::client::Client;
 use flotilla_types::Rng;

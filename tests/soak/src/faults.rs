@@ -55,8 +55,8 @@ impl fmt::Display for Fault {
     }
 }
 
-/// After one server was killed, some client must get an answer within this time. More than three servers
-/// may split a vote, which takes another election timeout.
+/// After one server was killed, some client must get an answer within this time. More than three
+/// servers may split a vote, which takes another election timeout.
 #[must_use]
 pub fn max_silence(servers: u16) -> Micros {
     Micros::millis(if servers > 3 { 500 } else { 300 })

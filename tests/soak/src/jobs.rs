@@ -1,5 +1,6 @@
-//! A job queue whose leaders fail. Producers push numbers; each worker takes one with BLMOVE into a list of its own, does
-//! it, and removes it from there. What was acknowledged and what was done is noted in this process, not in the store.
+//! A job queue whose leaders fail. Producers push numbers; each worker takes one with BLMOVE into a
+//! list of its own, does it, and removes it from there. What was acknowledged and what was done is
+//! noted in this process, not in the store.
 
 use crate::client::{Client, Reply};
 use crate::cluster::{Cluster, PATIENCE, wait_for};

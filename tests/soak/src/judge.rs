@@ -8,8 +8,8 @@ use flotilla_types::{Duration, Instant};
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-/// At most one answer in this many may stay undecided. The checker then forgets the values of its keys, so a
-/// lost write could pass.
+/// At most one answer in this many may stay undecided. The checker then forgets the values of its
+/// keys, so a lost write could pass.
 const ANSWERS_PER_UNDECIDED: u64 = 100;
 
 #[derive(Debug, Default)]

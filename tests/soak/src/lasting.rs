@@ -1,7 +1,8 @@
-//! Faults that last, while the server runs on. A healthy majority must serve, and each server must say whether it does.
+//! Faults that last, while the server runs on. A healthy majority must serve, and each server must
+//! say whether it does.
 //!
-//! `case.rs` lists what is combined, and `servers.rs` causes it. `watch.rs` writes at each server and asks for its
-//! health, and `checks.rs` judges that. Start at `round`.
+//! `case.rs` lists what is combined, and `servers.rs` causes it. `watch.rs` writes at each server
+//! and asks for its health, and `checks.rs` judges that. Start at `round`.
 
 mod case;
 mod checks;

@@ -1,7 +1,8 @@
 //! Clients that write and read all the time, and note what they asked and what they got.
 //!
-//! Half of the requests write a key that no other client writes. At the end all these keys are read, so
-//! every lost write shows. The other half compete for a few keys, some of them with MSET, MULTI and WATCH.
+//! Half of the requests write a key that no other client writes. At the end all these keys are
+//! read, so every lost write shows. The other half compete for a few keys, some of them with MSET,
+//! MULTI and WATCH.
 
 use crate::client::{Client, Reply};
 use crate::cluster::PATIENCE;
@@ -129,7 +130,8 @@ impl Load {
         }
     }
 
-    /// Sends each client back to its first server. Otherwise all use the same one after a few faults.
+    /// Sends each client back to its first server. Otherwise all use the same one after a few
+    /// faults.
     pub fn spread(&self) {
         self.spreads.fetch_add(1, Ordering::Relaxed);
     }
@@ -192,7 +194,8 @@ impl Worker {
         format!("{}-{}", self.id, self.notes.len())
     }
 
-    /// If EXEC succeeds, the key still had the value that was read after WATCH. So it is a batch with that read.
+    /// If EXEC succeeds, the key still had the value that was read after WATCH. So it is a batch
+    /// with that read.
     fn watch_and_write(&mut self, key: String, write: Operation) {
         let mut ask =
             |words: [&str; 2]| self.connection().and_then(|client| client.ask(&words)).ok();

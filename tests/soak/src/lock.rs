@@ -1,5 +1,6 @@
-//! Clients that take a lock, and add 1 to a counter by reading it and writing it back. The holder also writes a key
-//! of its own, which says afterwards whether a write without an answer took place.
+//! Clients that take a lock, and add 1 to a counter by reading it and writing it back. The holder
+//! also writes a key of its own, which says afterwards whether a write without an answer took
+//! place.
 
 use crate::client::{Client, Reply};
 use anyhow::{Result, bail, ensure};
@@ -13,7 +14,8 @@ use std::time::Duration;
 const ACQUIRE: &str = "if redis.call('set', 'lock', ARGV[1], 'NX') or redis.call('get', 'lock') == ARGV[1] then \
     return tonumber(redis.call('get', 'lock:counter')) or 0 end";
 
-/// Writes without looking at the counter, and releases the lock. A copy after a lost answer does nothing.
+/// Writes without looking at the counter, and releases the lock. A copy after a lost answer does
+/// nothing.
 const RELEASE: &str = "if redis.call('get', KEYS[1]) == ARGV[2] then return 1 end \
     if redis.call('get', 'lock') ~= ARGV[1] then return 0 end \
     redis.call('mset', 'lock:counter', ARGV[2], KEYS[1], ARGV[2]) return redis.call('del', 'lock')";
@@ -83,7 +85,8 @@ struct Locker {
 }
 
 impl Locker {
-    /// Returns the numbers that it wrote. It keeps its name, because a request without an answer may still take the lock.
+    /// Returns the numbers that it wrote. It keeps its name, because a request without an answer
+    /// may still take the lock.
     fn run(mut self, number: usize, is_over: &AtomicBool) -> Result<Vec<i64>> {
         let (name, own, mut written) = (
             format!("client{number}"),

@@ -41,10 +41,12 @@ struct Cli {
     /// Run it on three Redis servers with three Sentinels. --set then names settings of Redis
     #[arg(long, requires = "jobs", conflicts_with = "servers")]
     sentinel: bool,
-    /// Faults that last, such as a disk that hangs, with distance and overload. Each has its turn, however few the minutes. Needs Linux
+    /// Faults that last, such as a disk that hangs, with distance and overload. Each has its turn,
+    /// however few the minutes. Needs Linux
     #[arg(long, conflicts_with_all = ["no_faults", "jobs", "servers"])]
     lasting: bool,
-    /// Only the rounds whose names contain this, like "throttled, leader" or "at 20 ms, overload". Repeat it for more
+    /// Only the rounds whose names contain this, like "throttled, leader" or "at 20 ms, overload".
+    /// Repeat it for more
     #[arg(long, value_name = "TEXT", requires = "lasting")]
     only: Vec<String>,
 }
@@ -158,7 +160,8 @@ fn run_jobs(cli: &Cli) -> Result<()> {
     Ok(())
 }
 
-/// Fails beyond the bounds that `docs/operate/memory.md` states. These clients need almost none of their own memory.
+/// Fails beyond the bounds that `docs/operate/memory.md` states. These clients need almost none of
+/// their own memory.
 fn report(periods: &[Usage]) -> Result<()> {
     println!(
         "The most of any server in each {} minutes:",

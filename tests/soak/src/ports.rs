@@ -6,11 +6,12 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use std::{mem, process, thread};
 
-/// The blocks lie below the ports that the system gives to outgoing connections, so that a server that was
-/// killed finds its port free.
+/// The blocks lie below the ports that the system gives to outgoing connections, so that a server
+/// that was killed finds its port free.
 const FIRST: u16 = 10_000;
 const BLOCKS: u32 = 55;
-/// Only the first ports of a block are handed out: `flotilla dev` also takes some that are 100 to 300 higher.
+/// Only the first ports of a block are handed out: `flotilla dev` also takes some that are 100 to
+/// 300 higher.
 const BLOCK: u16 = 400;
 const HANDED_OUT: u16 = 100;
 
@@ -32,7 +33,8 @@ pub fn free_ports(count: u16) -> Vec<u16> {
     ports
 }
 
-/// A process owns a block by holding the UDP port of its first number, until it ends. Waits if all are taken.
+/// A process owns a block by holding the UDP port of its first number, until it ends. Waits if all
+/// are taken.
 fn reserve_block() -> Range<u16> {
     loop {
         for block in (0..BLOCKS).map(|offset| (process::id() % BLOCKS + offset) % BLOCKS) {

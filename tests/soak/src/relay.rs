@@ -1,7 +1,7 @@
 //! Links with a bandwidth, a delay and faults, in front of one server.
 //!
-//! The other servers connect to the relay, and it connects to the server. That server's own connections go past the
-//! relay. To reach these too, put every server behind one.
+//! The other servers connect to the relay, and it connects to the server. That server's own
+//! connections go past the relay. To reach these too, put every server behind one.
 
 use crate::cluster::{Cluster, free_ports};
 use anyhow::Result;
@@ -13,7 +13,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// A connection has the link for so long, before the next one's turn. A late thread may catch up as much.
+/// A connection has the link for so long, before the next one's turn. A late thread may catch up as
+/// much.
 const TURN: Duration = Duration::from_millis(10);
 /// In bytes.
 const SMALL_WRITE: usize = 4_000;
@@ -142,8 +143,8 @@ pub struct Relay {
 }
 
 impl Relay {
-    /// Starts a server that is down, behind a new relay with one link for all callers. The whole round trip is spent on
-    /// the way to that server, which the others can't tell from two halves.
+    /// Starts a server that is down, behind a new relay with one link for all callers. The whole
+    /// round trip is spent on the way to that server, which the others can't tell from two halves.
     pub fn start(cluster: &mut Cluster, node: usize, link: Link) -> Result<Relay> {
         let relay = Relay::listen(cluster.peer_port(node), 1)?;
         relay.routes[0]
@@ -153,7 +154,8 @@ impl Relay {
         Ok(relay)
     }
 
-    /// Takes the port at which the others look for a server. Each of `callers` servers gets a route without limits.
+    /// Takes the port at which the others look for a server. Each of `callers` servers gets a route
+    /// without limits.
     pub fn listen(port: u16, callers: usize) -> Result<Relay> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
         let behind = free_ports(1)[0];
@@ -213,7 +215,8 @@ fn connect(caller: TcpStream, port: u16, routes: &[Route]) -> io::Result<()> {
     Ok(())
 }
 
-/// The caller's number less one, from its greeting (`server/src/cluster/peer`), which it sends in one write.
+/// The caller's number less one, from its greeting (`server/src/cluster/peer`), which it sends in
+/// one write.
 fn place_of(caller: &TcpStream) -> Option<usize> {
     let mut greeting = [0; 40];
     let len = caller.peek(&mut greeting).ok()?;

@@ -1,9 +1,10 @@
 //! Three Redis servers and three Sentinels as processes, to compare with.
 //! <https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/>
 //!
-//! Redis runs with `appendfsync always`, and its Sentinels with a quorum of 2 and `down-after-milliseconds 1000`.
-//! Clients don't use `WAIT`, so what Redis loses depends on how far its replicas lag. On one machine they hardly lag,
-//! so this says little about its losses on a real network.
+//! Redis runs with `appendfsync always`, and its Sentinels with a quorum of 2 and
+//! `down-after-milliseconds 1000`. Clients don't use `WAIT`, so what Redis loses depends on how far
+//! its replicas lag. On one machine they hardly lag, so this says little about its losses on a real
+//! network.
 
 use crate::client::{Client, Reply};
 use crate::cluster::{free_ports, send_signal, wait_for};
@@ -17,7 +18,8 @@ use std::time::Duration;
 const SERVERS: usize = 3;
 const NAME: &str = "jobs";
 
-/// Each write is on the master's disk before it is acknowledged. A replica need not wait for a full copy.
+/// Each write is on the master's disk before it is acknowledged. A replica need not wait for a full
+/// copy.
 const SERVER_SETTINGS: &str =
     "appendonly yes\nappendfsync always\nsave \"\"\nrepl-diskless-sync-delay 0\n";
 
@@ -117,7 +119,8 @@ fn master_of(sentinel: u16) -> Option<u16> {
 }
 
 impl Store for Sentinel {
-    /// As <https://redis.io/docs/latest/develop/reference/sentinel-clients/> demands: ask a Sentinel, then check the role.
+    /// As <https://redis.io/docs/latest/develop/reference/sentinel-clients/> demands: ask a
+    /// Sentinel, then check the role.
     fn connector(&self, timeout: Duration) -> Connect {
         let sentinels = self.ports[SERVERS..].to_vec();
         Box::new(move |attempt| {

@@ -1,4 +1,5 @@
-//! The files that an operator gives to the program. No fuzzer guesses a checksum, so each target puts the right ones in.
+//! The files that an operator gives to the program. No fuzzer guesses a checksum, so each target
+//! puts the right ones in.
 
 use bytes::Bytes;
 use flotilla::readers;
@@ -19,7 +20,8 @@ pub fn rdb(bytes: &[u8]) {
     }
 }
 
-/// A backup that is accepted gives a valid cache, from which a server can start, and whose export can be read.
+/// A backup that is accepted gives a valid cache, from which a server can start, and whose export
+/// can be read.
 pub fn backup(bytes: &[u8]) {
     let content = &bytes[..bytes.len().saturating_sub(4)];
     let Ok(saved) = readers::backup(&[content, &crc32c::crc32c(content).to_le_bytes()].concat())
@@ -37,8 +39,8 @@ pub fn backup(bytes: &[u8]) {
     }
 }
 
-/// Opening a recording as the page does, and replaying one of either format as the program does, ends with a result or
-/// an error.
+/// Opening a recording as the page does, and replaying one of either format as the program does,
+/// ends with a result or an error.
 pub fn recording(bytes: &[u8]) {
     let Some(mut frames) = bytes.strip_prefix(MAGIC) else {
         let _ = flotilla::record::replay(bytes, |_| {});

@@ -1,4 +1,5 @@
-//! Lua scripts. Changed text seldom compiles, so bytes also choose a script's way through a grammar.
+//! Lua scripts. Changed text seldom compiles, so bytes also choose a script's way through a
+//! grammar.
 
 use bytes::Bytes;
 use flotilla_core::redis::{
@@ -8,14 +9,16 @@ use flotilla_core::types::Level;
 use flotilla_lua::Lua;
 use std::sync::LazyLock;
 
-/// Enough to reach Lua's limits on nested calls, and little enough that an endless script ends soon.
+/// Enough to reach Lua's limits on nested calls, and little enough that an endless script ends
+/// soon.
 const WORK: u64 = 400_000;
 
 /// Below this depth, a symbol takes its first rule.
 const MAX_DEPTH: u32 = 7;
 
-/// In a rule, `$` and a letter stand for a symbol: a Statement, an Expression, a Constant, a Variable, an Operator,
-/// Arguments, a Metamethod, a Pattern or format, a Reply, a Function of the script, or one of the Library.
+/// In a rule, `$` and a letter stand for a symbol: a Statement, an Expression, a Constant, a
+/// Variable, an Operator, Arguments, a Metamethod, a Pattern or format, a Reply, a Function of the
+/// script, or one of the Library.
 #[rustfmt::skip]
 fn rules(symbol: char) -> &'static [&'static str] {
     match symbol {
@@ -74,8 +77,8 @@ static LIBRARY: LazyLock<Vec<&'static str>> = LazyLock::new(|| {
     names
 });
 
-/// A script has the same result, calls and charges when it runs again, although it is not compiled again. Bytes that
-/// begin with ASCII are the script itself.
+/// A script has the same result, calls and charges when it runs again, although it is not compiled
+/// again. Bytes that begin with ASCII are the script itself.
 pub fn script(bytes: &[u8]) {
     let source: Vec<u8> = match bytes {
         [0x80..=0xff, choices @ ..] => generated_script(choices).into(),
@@ -144,7 +147,8 @@ struct Context {
 }
 
 impl ScriptContext for Context {
-    /// A script chooses its reply, by naming a command in RESP. Any other command gets its own words.
+    /// A script chooses its reply, by naming a command in RESP. Any other command gets its own
+    /// words.
     fn call(&mut self, words: &[Bytes], _: Version) -> Result<Value, Stopped> {
         self.calls.push((self.work, words.to_vec()));
         let chosen = Value::decode(&mut &[&words[0][..], b"\r\n"].concat()[..]);

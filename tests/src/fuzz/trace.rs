@@ -4,7 +4,8 @@ use flotilla_core::trace::internal::Trace;
 use flotilla_core::view::internal::TraceSession;
 use flotilla_core::view::{Look, WindowQuery};
 
-/// No text makes the reader, the checks, a sentence or a view panic, and a trace reads back what it writes.
+/// No text makes the reader, the checks, a sentence or a view panic, and a trace reads back what it
+/// writes.
 pub fn trace(bytes: &[u8]) {
     let Ok(trace) = Trace::read(&String::from_utf8_lossy(bytes)) else {
         return;

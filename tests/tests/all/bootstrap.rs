@@ -1,8 +1,8 @@
 //! Servers start, crash and lose their disks while they found a cluster.
 //!
-//! `World` starts replicas only, so this test has a host of its own, which does what the server does with
-//! [`Bootstrap`] and [`Founders`]. A majority keeps its disks. Then at most one cluster may be founded, and it must
-//! keep all that it has acknowledged.
+//! `World` starts replicas only, so this test has a host of its own, which does what the server
+//! does with [`Bootstrap`] and [`Founders`]. A majority keeps its disks. Then at most one cluster
+//! may be founded, and it must keep all that it has acknowledged.
 
 use flotilla_core::cache::{Answer, Command, SessionId};
 use flotilla_core::replica::internal::{Effects, Input, Setup};
@@ -393,8 +393,8 @@ impl Cluster<'_> {
         }
     }
 
-    /// Returns whether the cluster works. It may not if one server was wiped and another joined late, because both
-    /// then count as servers that have lost data.
+    /// Returns whether the cluster works. It may not if one server was wiped and another joined
+    /// late, because both then count as servers that have lost data.
     fn check_end(&self) -> bool {
         let seed = self.seed;
         let replicas = || self.servers.keys().filter_map(|id| self.replica(*id));

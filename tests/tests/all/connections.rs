@@ -1,4 +1,5 @@
-//! What clients see on their connections to three simulated servers with the settings of real ones. n1 leads.
+//! What clients see on their connections to three simulated servers with the settings of real ones.
+//! n1 leads.
 
 mod clocks;
 mod cuts;

@@ -75,7 +75,8 @@ fn item(name: &str, value: &str, about: &str) -> String {
     format!("- {name}: {value}. {about}").trim_end().to_owned() + "\n"
 }
 
-/// Descriptions in the code also serve older levels, of which only `docs/reference/levels.md` speaks.
+/// Descriptions in the code also serve older levels, of which only `docs/reference/levels.md`
+/// speaks.
 fn for_new_cluster(about: &str) -> String {
     let changes = [
         (" Needs level 2.", ""),

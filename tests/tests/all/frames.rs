@@ -1,8 +1,8 @@
-//! The bytes that servers send each other, as recorded for each version of their protocol that a server
-//! reads.
+//! The bytes that servers send each other, as recorded for each version of their protocol that a
+//! server reads.
 //!
-//! If they change, a server of another version would misread them. So a change needs a new version in
-//! `flotilla::peer::READABLE`, unless it only adds lines.
+//! If they change, a server of another version would misread them. So a change needs a new version
+//! in `flotilla::peer::READABLE`, unless it only adds lines.
 
 // It uses the libraries as programs do, through their released names.
 #![allow(deprecated)]

@@ -1,4 +1,5 @@
-//! The tests that cross crates. They are one program, because each program is linked with the whole core.
+//! The tests that cross crates. They are one program, because each program is linked with the whole
+//! core.
 //!
 //! `cargo test -p flotilla-tests --test all golden` runs one module.
 #![cfg(not(target_arch = "wasm32"))]

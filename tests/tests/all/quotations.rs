@@ -1,4 +1,5 @@
-//! The chapters of "How it works" quote the code that runs. `cargo xtask bless` writes the quotations.
+//! The chapters of "How it works" quote the code that runs. `cargo xtask bless` writes the
+//! quotations.
 
 use expect_test::expect_file;
 use std::fs;

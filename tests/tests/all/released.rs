@@ -148,8 +148,8 @@ fn released_modules_are_deprecated_for_working_code() {
         }
     }
     exceptions.sort();
-    // The digests of `--record`, and the fingerprints of old runs, are those of the released events. `tls`
-    // allows a name of another library.
+    // The digests of `--record`, and the fingerprints of old runs, are those of the released
+    // events. `tls` allows a name of another library.
     assert_eq!(exceptions, ["record", "tls", "world"]);
 }
 

@@ -1,4 +1,5 @@
-//! An operator restarts the servers of a busy cluster in turn, each as soon as the one before is ready.
+//! An operator restarts the servers of a busy cluster in turn, each as soon as the one before is
+//! ready.
 
 use flotilla_core::raft::quorum::majority;
 use flotilla_core::replica::{PeerReport, Readiness};

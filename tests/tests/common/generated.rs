@@ -2,7 +2,8 @@
 
 use std::sync::{Mutex, PoisonError};
 
-/// Compares the part `name` of a page in `docs/` with what the code says. `UPDATE_EXPECT=1` writes it.
+/// Compares the part `name` of a page in `docs/` with what the code says. `UPDATE_EXPECT=1` writes
+/// it.
 pub fn check(page: &str, name: &str, content: &str) {
     // Several tests rewrite one page, and must not undo each other's changes.
     static WRITING: Mutex<()> = Mutex::new(());

@@ -2,7 +2,8 @@
 
 use std::process::Command;
 
-/// The help of the command in `words`, which begin with the program's name, and of each command below it.
+/// The help of the command in `words`, which begin with the program's name, and of each command
+/// below it.
 pub fn of(program: &str, words: &[&str]) -> String {
     // The help shows the values of environment variables, and follows `COLUMNS`.
     let mut command = Command::new(program);

@@ -13,11 +13,13 @@ pub struct File {
 #[derive(Default)]
 pub struct Found {
     pub answers: Vec<File>,
-    /// The names of files that are no scenarios. A teacher should know of them: they may be answers.
+    /// The names of files that are no scenarios. A teacher should know of them: they may be
+    /// answers.
     pub others: Vec<String>,
 }
 
-/// Looks into folders within it too, in the order of their names. Leaves out the teacher's `exercise`.
+/// Looks into folders within it too, in the order of their names. Leaves out the teacher's
+/// `exercise`.
 pub fn find(folder: &Path, exercise: &Path) -> Result<Found> {
     let mut found = Found::default();
     let exercise = fs::canonicalize(exercise).ok();

@@ -120,8 +120,9 @@ pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
     text
 }
 
-/// A spreadsheet takes `=1+1` for a formula, and `007` or `1/2` for a number or a date. An apostrophe
-/// before them keeps them text. Where semicolons separate cells, a formula can also begin after one.
+/// A spreadsheet takes `=1+1` for a formula, and `007` or `1/2` for a number or a date. An
+/// apostrophe before them keeps them text. Where semicolons separate cells, a formula can also
+/// begin after one.
 fn cell(text: &str) -> String {
     let text = one_line(text);
     let mut parts: Vec<String> = text.split(';').map(String::from).collect();

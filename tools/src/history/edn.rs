@@ -1,4 +1,5 @@
-//! Reads Jepsen's events from maps in EDN, the notation of Clojure: `history.edn`, and files of Knossos.
+//! Reads Jepsen's events from maps in EDN, the notation of Clojure: `history.edn`, and files of
+//! Knossos.
 
 use super::Content;
 use super::fields::resembles;

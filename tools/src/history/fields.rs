@@ -1,4 +1,5 @@
-//! Fields that a format lacks. Most are harmless, but one may stand in the place of a field that is missing.
+//! Fields that a format lacks. Most are harmless, but one may stand in the place of a field that is
+//! missing.
 
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::Value;

@@ -1,7 +1,8 @@
 //! Makes operations of Jepsen's events.
 //!
-//! A process invokes one operation at a time. `ok` says that it took effect, `fail` that it did not, and
-//! `info` that the process does not know. Checkers differ in what else they conclude: see [`Reading`].
+//! A process invokes one operation at a time. `ok` says that it took effect, `fail` that it did
+//! not, and `info` that the process does not know. Checkers differ in what else they conclude: see
+//! [`Reading`].
 
 use super::edn::{self, elements};
 use super::fields::misnamed;

@@ -1,5 +1,5 @@
-//! Reads JSON: whole operations with their times, or Jepsen's events. Values of operations are texts, so 1
-//! and "1" are the same, as in Redis.
+//! Reads JSON: whole operations with their times, or Jepsen's events. Values of operations are
+//! texts, so 1 and "1" are the same, as in Redis.
 
 use super::fields::{Object, misnamed, resembles};
 use super::items::Items;
@@ -123,7 +123,8 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
         };
         let told = fields.result.as_ref().and_then(telling);
         let renamed = results.find_map(|(name, result)| Some((name, telling(result)?)));
-        // A number that is too small for an end may be a duration. An end that can't be read may be at once.
+        // A number that is too small for an end may be a duration. An end that can't be read may be
+        // at once.
         let ends = ends.filter_map(
             |(name, value)| match Time::of(value).map(|it| it.billionths) {
                 Ok(end) if end >= call.began => Some((0, end, name)),

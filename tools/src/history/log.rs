@@ -1,7 +1,8 @@
-//! Reads Jepsen's events from lines of text: `history.txt`, `jepsen.log`, and what it prints while it runs.
+//! Reads Jepsen's events from lines of text: `history.txt`, `jepsen.log`, and what it prints while
+//! it runs.
 //!
-//! An event is its process, type, function and value, with tabs between them. An error may follow, in
-//! no particular notation (`op->str` in Jepsen's `print.clj`).
+//! An event is its process, type, function and value, with tabs between them. An error may follow,
+//! in no particular notation (`op->str` in Jepsen's `print.clj`).
 
 use super::jepsen::Event;
 use super::notes::{NEMESIS, NO_OPERATION, Notes};

@@ -1,10 +1,10 @@
 //! Reads histories of any key-value store.
 //!
-//! A file has either whole operations with their times (`json.rs`), or Jepsen's events: a request and its
-//! answer are two, and their order is the time. Events come as EDN (`edn.rs`), as lines of a log (`log.rs`)
-//! or as JSON, and `jepsen.rs` makes operations of them, with `values.rs` and the options in `reading.rs`.
-//! Whatever is left out gets a note (`notes.rs`). Where a field may be misnamed (`fields.rs`), the file is read in
-//! both ways, and gets a verdict only if they agree.
+//! A file has either whole operations with their times (`json.rs`), or Jepsen's events: a request
+//! and its answer are two, and their order is the time. Events come as EDN (`edn.rs`), as lines of
+//! a log (`log.rs`) or as JSON, and `jepsen.rs` makes operations of them, with `values.rs` and the
+//! options in `reading.rs`. Whatever is left out gets a note (`notes.rs`). Where a field may be
+//! misnamed (`fields.rs`), the file is read in both ways, and gets a verdict only if they agree.
 
 mod edn;
 mod fields;
@@ -48,7 +48,8 @@ pub struct Doubt {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Source {
     pub client: String,
-    /// The line of the request, and of the answer if that has its own. `None` for a key's initial value.
+    /// The line of the request, and of the answer if that has its own. `None` for a key's initial
+    /// value.
     pub lines: Option<(usize, Option<usize>)>,
 }
 

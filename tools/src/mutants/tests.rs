@@ -15,7 +15,8 @@ const SEEDS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds"
 /// In each line a known bug, and the mode and seed of a run at the newest level that catches it.
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-bugs.txt");
 
-/// A run that takes too long to find again is kept as its shrunk scenario, with the behavior of a release.
+/// A run that takes too long to find again is kept as its shrunk scenario, with the behavior of a
+/// release.
 fn is_caught_by_scenario(bug: KnownBug) -> Result<bool> {
     let Ok(text) = fs::read_to_string(format!("{SEEDS_FOLDER}/{}.toml", bug.name())) else {
         return Ok(false);
@@ -59,7 +60,8 @@ fn catching(bug: KnownBug, mut jobs: &[Job]) -> Result<Option<Job>> {
     Ok(None)
 }
 
-/// A seed gives another run when the simulation changes, so `cargo xtask bless` searches for new ones.
+/// A seed gives another run when the simulation changes, so `cargo xtask bless` searches for new
+/// ones.
 #[test]
 fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
     let stored = fs::read_to_string(STORED)?;

@@ -26,7 +26,8 @@ pub struct TestRaftArgs {
     /// Check a trace that a test has printed, and run no program; `-` reads standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["program", "again", "runs", "seconds", "seed", "jobs"])]
     pub trace: Option<PathBuf>,
-    /// Leave out a check or a fault, like `progress` or `crash`. Repeat it for several. A wrong name lists them all
+    /// Leave out a check or a fault, like `progress` or `crash`. Repeat it for several. A wrong
+    /// name lists them all
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = Omitted::named)]
     pub without: Vec<Omitted>,
     /// Begin no run after this many seconds [default: 60, or no limit with --runs]

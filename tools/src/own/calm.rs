@@ -13,8 +13,8 @@ const LEAST_PROGRESS_TIME: u64 = 10_000;
 /// For a program whose progress is not checked, so that the other checks see it recover.
 const RECOVERY_UNITS: u64 = 4;
 const WATCHED_UNITS: u64 = 10;
-/// A follower has heard this often from a leader before that counts as undisturbed. The first message
-/// may be a late answer, which restarts no timer.
+/// A follower has heard this often from a leader before that counts as undisturbed. The first
+/// message may be a late answer, which restarts no timer.
 const SETTLING_MESSAGES: u32 = 2;
 
 /// How a run ends.

@@ -47,7 +47,8 @@ impl<'a> Cluster<'a> {
         }
         for node in 0..servers {
             let slot = &mut self.slots[node];
-            // Windows keeps the files that a reused process has open, so the next folder has another name.
+            // Windows keeps the files that a reused process has open, so the next folder has
+            // another name.
             if slot.has_files() {
                 drop(slot.folder.take().map(fs::remove_dir_all));
             }

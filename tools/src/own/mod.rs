@@ -1,8 +1,9 @@
 //! `test-raft`: runs any program as a cluster, with seeded faults, and shrinks the first failure.
 //!
-//! `docs/reference/test-raft.md` has the protocol, and `core/trace` the checks. Read `plan.rs` (the faults and
-//! commands of a run), `run.rs` (one run, in lockstep), `search.rs` (which runs are made), `shrink.rs`
-//! and `report.rs`. `process.rs` talks to a program, and `tree.rs` makes sure that it ends.
+//! `docs/reference/test-raft.md` has the protocol, and `core/trace` the checks. Read `plan.rs` (the
+//! faults and commands of a run), `run.rs` (one run, in lockstep), `search.rs` (which runs are
+//! made), `shrink.rs` and `report.rs`. `process.rs` talks to a program, and `tree.rs` makes sure
+//! that it ends.
 
 mod args;
 mod calm;

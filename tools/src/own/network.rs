@@ -18,8 +18,8 @@ pub type Link = (usize, usize);
 
 pub struct Arrival {
     pub at: u64,
-    /// A late message arrives sooner if its receiver does this: an answer of an earlier term does most
-    /// harm while those of the new term are due.
+    /// A late message arrives sooner if its receiver does this: an answer of an earlier term does
+    /// most harm while those of the new term are due.
     pub or_after: Option<Trigger>,
 }
 

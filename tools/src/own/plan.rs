@@ -37,8 +37,8 @@ pub struct Action {
     /// It waits from `at` for this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Trigger>,
-    /// Counted from the server that caused the trigger, or else from the leader. A link is its sender
-    /// and its receiver. A command without a server goes to all that may lead.
+    /// Counted from the server that caused the trigger, or else from the leader. A link is its
+    /// sender and its receiver. A command without a server goes to all that may lead.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub on: Vec<usize>,
     /// A crash without it is final.

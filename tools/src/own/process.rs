@@ -23,7 +23,8 @@ const MAX_NOTE_CHARS: usize = 1_000;
 pub const SECONDS_FOR_START: u32 = 30;
 pub const SECONDS_FOR_STEP: u32 = 5;
 
-/// A wait is counted in these ticks, so the time in which the whole machine stands still is no hang.
+/// A wait is counted in these ticks, so the time in which the whole machine stands still is no
+/// hang.
 const TICKS_PER_SECOND: u32 = 10;
 
 /// The first tick may come at once.
@@ -125,8 +126,8 @@ impl Program {
     }
 }
 
-/// `Command` adds only `.exe` to a name, but `npx` and `gradlew` are batch files. This looks for all extensions in
-/// `PATHEXT`, on the path and then in the current folder.
+/// `Command` adds only `.exe` to a name, but `npx` and `gradlew` are batch files. This looks for
+/// all extensions in `PATHEXT`, on the path and then in the current folder.
 #[cfg(windows)]
 fn find(program: &OsStr) -> OsString {
     let here = std::path::Path::new(".").join(program);
@@ -217,7 +218,8 @@ impl Process {
                 .min(most - line.len());
             line.extend(&arrived[..count]);
             self.output.consume(count);
-            // A program that tries to answer has started, so it needs no more time than for any step.
+            // A program that tries to answer has started, so it needs no more time than for any
+            // step.
             let (left, usual) = (&self.watched.ticks_left, ticks(SECONDS_FOR_STEP));
             if left.load(SeqCst) > usual && says_done(&String::from_utf8_lossy(line)) {
                 left.fetch_min(usual, SeqCst);
@@ -225,7 +227,8 @@ impl Process {
         }
     }
 
-    /// It would be taken for the answer to the next input. Only one that has arrived already is noticed.
+    /// It would be taken for the answer to the next input. Only one that has arrived already is
+    /// noticed.
     fn refuse_second_answer(&self, nodes: &[String]) -> Result<()> {
         let rest = String::from_utf8_lossy(self.output.buffer());
         if let Some(line) = rest

@@ -382,7 +382,8 @@ fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
     }
 }
 
-/// For each text from a trace or a program. Loggers often color their lines, and those codes would be noise.
+/// For each text from a trace or a program. Loggers often color their lines, and those codes would
+/// be noise.
 fn printable(text: &str) -> String {
     terminal::one_line(&console::strip_ansi_codes(text))
 }

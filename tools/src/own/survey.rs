@@ -1,4 +1,5 @@
-//! The runs before the search: what the program reports, how fast it is, and whether it repeats itself.
+//! The runs before the search: what the program reports, how fast it is, and whether it repeats
+//! itself.
 
 use super::args::TestRaftArgs;
 use super::plan::{Choices, MAX_UNIT, Plan, fault_kinds};
@@ -58,7 +59,8 @@ impl Survey {
 
     fn of(args: &TestRaftArgs, first: &Run) -> Survey {
         let mut traits = first.traits;
-        // A program may leave out an empty `apply`. If its commit index never rises, it has nothing to apply.
+        // A program may leave out an empty `apply`. If its commit index never rises, it has nothing
+        // to apply.
         let never_commits = traits.fields.has(Field::Commit) && !first.seen.coverage.commits;
         if never_commits && first.failed.is_none() && !args.omits_check(Check::Progress) {
             traits.fields = traits.fields.with(Field::Apply);
@@ -111,7 +113,8 @@ fn median(mut times: Vec<u64>) -> Option<u64> {
     times.get(times.len() / 2).copied()
 }
 
-/// The first lines in which two runs of one plan differ. Notes may differ: they often have the real time.
+/// The first lines in which two runs of one plan differ. Notes may differ: they often have the real
+/// time.
 pub fn difference(one: &Run, other: &Run) -> Option<[String; 2]> {
     let (mut ones, mut others) = (without_notes(one), without_notes(other));
     loop {

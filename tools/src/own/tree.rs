@@ -1,8 +1,9 @@
-//! A program and all the processes that it starts. They end together, and with this process, however it ends.
+//! A program and all the processes that it starts. They end together, and with this process,
+//! however it ends.
 //!
 //! No signal handler could promise that, because a process may be killed. On Unix, a shell in the
-//! program's process group waits for a pipe from this process to close, and then kills the group. On
-//! Windows, the system kills the processes of a job when its handle closes.
+//! program's process group waits for a pipe from this process to close, and then kills the group.
+//! On Windows, the system kills the processes of a job when its handle closes.
 
 use std::io::{self, PipeReader};
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
@@ -10,7 +11,8 @@ use std::sync::{Mutex, PoisonError};
 
 pub use system::Folder;
 
-/// macOS can't make a pipe and mark it as private at once, so another thread's child could inherit it.
+/// macOS can't make a pipe and mark it as private at once, so another thread's child could inherit
+/// it.
 static SPAWNING: Mutex<()> = Mutex::new(());
 
 pub struct Tree {

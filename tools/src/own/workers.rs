@@ -77,7 +77,8 @@ impl<'a> Workers<'a> {
     }
 }
 
-/// Raises the limit of open files, which on macOS is only 256. If the system refuses, fewer jobs fit.
+/// Raises the limit of open files, which on macOS is only 256. If the system refuses, fewer jobs
+/// fit.
 #[cfg(unix)]
 fn jobs_that_fit(jobs: usize) -> usize {
     use flotilla_core::trace::internal::MAX_SERVERS;

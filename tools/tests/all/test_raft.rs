@@ -1,4 +1,5 @@
-//! `test-raft` keeps within the system's limits, and links to the page. `tests/own` tests what it finds.
+//! `test-raft` keeps within the system's limits, and links to the page. `tests/own` tests what it
+//! finds.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

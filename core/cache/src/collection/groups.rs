@@ -1,7 +1,7 @@
 //! The consumer groups of a stream, read from and written to its [records](super::records).
 //!
-//! Finding, counting or changing takes logarithmic time. Only removing a consumer or a group passes its pending
-//! entries. Times are milliseconds since 1970.
+//! Finding, counting or changing takes logarithmic time. Only removing a consumer or a group passes
+//! its pending entries. Times are milliseconds since 1970.
 
 use super::records::{Section, numbers, record_size};
 use super::{Collection, Item, ItemRef, StreamId};

@@ -1,4 +1,5 @@
-//! A field of a hash, an element of a list, a member of a set or a sorted set, or an entry of a stream.
+//! A field of a hash, an element of a list, a member of a set or a sorted set, or an entry of a
+//! stream.
 
 use bytes::Bytes;
 use core::fmt;
@@ -128,7 +129,8 @@ impl Item {
         self.read().fields()
     }
 
-    /// For an item of [`Collection::scan`](super::Collection::scan): where a scan begins to find it.
+    /// For an item of [`Collection::scan`](super::Collection::scan): where a scan begins to find
+    /// it.
     #[must_use]
     pub fn cursor(&self) -> u64 {
         self.order

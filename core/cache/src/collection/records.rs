@@ -1,8 +1,9 @@
-//! What a stream has besides its entries is stored as *records*: items in its second tree. So groups are cloned,
-//! written to snapshots, compared and freed like any other items.
+//! What a stream has besides its entries is stored as *records*: items in its second tree. So
+//! groups are cloned, written to snapshots, compared and freed like any other items.
 //!
-//! Records are sorted by their *section*, and then by name. Each group and each consumer gets two sections of its own,
-//! so that a pending entry repeats no name. Values are numbers of 8 bytes each.
+//! Records are sorted by their *section*, and then by name. Each group and each consumer gets two
+//! sections of its own, so that a pending entry repeats no name. Values are numbers of 8 bytes
+//! each.
 //!
 //! | section | name | value |
 //! |---|---|---|
@@ -72,7 +73,8 @@ impl Collection {
         self.counters().max_deleted
     }
 
-    /// `entries_added` is at least its length. From then on it [exists](Collection::exists), whatever its last id is.
+    /// `entries_added` is at least its length. From then on it [exists](Collection::exists),
+    /// whatever its last id is.
     pub fn set_history(&mut self, entries_added: u64, max_deleted: StreamId) {
         self.set_counters(&Counters {
             removed: entries_added.wrapping_sub(self.len() as u64),

@@ -1,4 +1,5 @@
-//! A B+tree of items that knows their ranks. Clones share their nodes, and a change copies one path.
+//! A B+tree of items that knows their ranks. Clones share their nodes, and a change copies one
+//! path.
 
 use super::packed::{Leaf, Packed, Slot};
 use super::{Item, ItemRef, Kind};
@@ -7,7 +8,8 @@ use ecow::EcoVec;
 use flotilla_types::internal::remove_and_shrink;
 use std::sync::Arc;
 
-/// A node is split when it has this many items or children. With its header, a leaf then takes 1 KiB.
+/// A node is split when it has this many items or children. With its header, a leaf then takes
+/// 1 KiB.
 const FULL: usize = 31;
 
 /// Invariants: all leaves are equally deep, and only the root may be empty.
@@ -15,7 +17,8 @@ const FULL: usize = 31;
 pub(super) struct Tree {
     node: Node,
     len: usize,
-    /// The [`Item::order`] of the last item, so that a search seldom looks into a child that it passes.
+    /// The [`Item::order`] of the last item, so that a search seldom looks into a child that it
+    /// passes.
     last: u64,
 }
 
@@ -90,8 +93,8 @@ impl Tree {
         self.slots(ranks).map(Slot::item)
     }
 
-    /// In a sorted tree, the first item that is not below `order`, and its rank. `is_below` decides for items of
-    /// that very order.
+    /// In a sorted tree, the first item that is not below `order`, and its rank. `is_below` decides
+    /// for items of that very order.
     pub(super) fn search(
         &self,
         order: u64,

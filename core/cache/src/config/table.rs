@@ -1,7 +1,7 @@
 //! The replicated settings, one row each, under the level that they need.
 //!
-//! The rows are those of [`settings!`]. Lists of settings are stored in this order, so a new row goes last, under a
-//! level that no release has. Below that level, a setting has its default.
+//! The rows are those of [`settings!`]. Lists of settings are stored in this order, so a new row
+//! goes last, under a level that no release has. Below that level, a setting has its default.
 
 use crate::{MAX_WORK, PolicyKind};
 use flotilla_types::{Duration, Level, settings};
@@ -10,7 +10,8 @@ use flotilla_types::{Duration, Level, settings};
 /// limit for Redis commands.
 pub const HIGHEST_TTL_MAX: Duration = Duration::secs(36_600 * 86_400);
 
-/// [`Config`] is closed and is encoded by position, so the rows under a level are fields of [`AddedConfig`].
+/// [`Config`] is closed and is encoded by position, so the rows under a level are fields of
+/// [`AddedConfig`].
 macro_rules! cache_settings {
     (
         { $($first:tt)* }
@@ -20,8 +21,8 @@ macro_rules! cache_settings {
         )*})*
     ) => {
         settings! {
-            /// Limits that influence answers. From level 2 on, the cluster replicates them. At level 1, all
-            /// servers must have the same ones.
+            /// Limits that influence answers. From level 2 on, the cluster replicates them. At
+            /// level 1, all servers must have the same ones.
             pub struct Config { $($first)* }
         }
 
@@ -53,7 +54,8 @@ cache_settings! {
         key_bytes: u64 = 256, in 1..=65_536, "bytes";
         /// The longest value. At least 20 bytes, so that an increment can write any number.
         value_bytes: u64 = 64 << 10, in 20..=16 << 20, "bytes";
-        /// The maximum number of operations in a batch, and of keys in one read. More than 65,536 need level 3.
+        /// The maximum number of operations in a batch, and of keys in one read. More than 65,536
+        /// need level 3.
         batch_operations: u64 = 128, in 1..=1_000_000, "operations";
         /// The maximum size of a batch: the bytes of its keys and values.
         batch_bytes: u64 = 256 << 10, in 1..=32 << 20, "bytes";
@@ -62,7 +64,8 @@ cache_settings! {
         /// The maximum size of the result of a request for several keys. A page of a listing ends
         /// early; a larger read of many keys, or a batch with such reads, is refused.
         found_bytes: u64 = 1 << 20, in 65_536..=1 << 30, "bytes";
-        /// The longest time to live that a key can have. The highest value means no limit for Redis commands.
+        /// The longest time to live that a key can have. The highest value means no limit for Redis
+        /// commands.
         ttl_max: Duration = Duration::secs(366 * 86_400), in Duration::secs(1)..=HIGHEST_TTL_MAX;
         /// The maximum number of expired keys and sessions that are removed with each log entry, so
         /// that no step takes too long. Clients never see an expired key, removed or not.
@@ -84,14 +87,15 @@ cache_settings! {
         maxmemory: u64 = 0, in 0..=1 << 44, "bytes" => skip;
     }
     Level::THREE {
-        /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua. It needs level 3.
+        /// The most work of a command, a transaction or a script. A unit is about one instruction
+        /// of Lua. It needs level 3.
         work_units: u64 = MAX_WORK, in 1_000_000..=1_000_000_000, "units";
         /// The most memory that one run of a script may allocate. It needs level 3.
         script_bytes: u64 = 128 << 20, in 1 << 20..=512 << 20, "bytes";
         /// The maximum number of subscriptions on all servers together. It needs level 3.
         subscriptions: u64 = 100_000, in 1..=10_000_000, "subscriptions";
-        /// Whether the learned policy lets a model score single keys, as it does with `model.url`. Otherwise it chooses the
-        /// parameters of S3-FIFO. It needs level 3.
+        /// Whether the learned policy lets a model score single keys, as it does with `model.url`.
+        /// Otherwise it chooses the parameters of S3-FIFO. It needs level 3.
         model_scores: bool = true;
     }
 }

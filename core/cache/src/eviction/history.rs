@@ -15,8 +15,8 @@ const MIN_GHOSTS: usize = 4_096;
 /// At this number of uses, the counts and the age of a key are halved. So old uses count less and
 /// less, and what a model learned about counts stays true as a cache gets older.
 const USES_TO_HALVE: u32 = 64;
-/// Uses of a key count as one return if fewer uses of other keys lie between them than this part of the
-/// live entries.
+/// Uses of a key count as one return if fewer uses of other keys lie between them than this part of
+/// the live entries.
 const BURST_PART: u64 = 64;
 
 /// What the model learns about an entry. Ticks count uses of the whole cache.

@@ -5,12 +5,12 @@
 //!
 //! - From level 3 on, its [`Parameters`] can change. The leader chooses them from its [`Shadows`].
 //! - Or a model scores keys by their usage history. Before room is needed, the leader asks it about
-//!   [`Eviction::candidates`] and evicts its choice through the log. What the model learns from ([`Feedback`]) stays
-//!   on the leader.
+//!   [`Eviction::candidates`] and evicts its choice through the log. What the model learns from
+//!   ([`Feedback`]) stays on the leader.
 //!
-//! It knows entries by id, size and key hash, and does not know keys, values or the log. What a policy notes
-//! about an entry is its [`Position`], which the cache keeps in the entry itself. Start with `lru.rs`,
-//! then the other policies, then `history.rs`.
+//! It knows entries by id, size and key hash, and does not know keys, values or the log. What a
+//! policy notes about an entry is its [`Position`], which the cache keeps in the entry itself.
+//! Start with `lru.rs`, then the other policies, then `history.rs`.
 
 mod feedback;
 mod former;

@@ -118,7 +118,8 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
             .shrink((u64::MAX, self.ghosts.len() / 2), u64::MAX);
     }
 
-    /// The uses that a key of this size gets, and those that it needs in addition. One of both is 0.
+    /// The uses that a key of this size gets, and those that it needs in addition. One of both
+    /// is 0.
     fn uses_for(&self, size: u64) -> (u8, u8) {
         if !self.parameters().prefers_small {
             return (0, 0);

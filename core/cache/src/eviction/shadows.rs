@@ -1,9 +1,10 @@
 //! Learns which [`Parameters`] miss least, from shadow caches.
 //!
-//! A shadow cache has no values. It gets the requests for a sample of the keys, and the same share of the limits, so
-//! it misses about as often as the whole cache would with its parameters (Waldspurger and others, "Cache Modeling and
-//! Optimization using Miniature Simulations", ATC 2017). Only the leader has them, and nothing here is replicated.
-//! So a new leader keeps the cache's parameters, and begins with empty shadow caches.
+//! A shadow cache has no values. It gets the requests for a sample of the keys, and the same share
+//! of the limits, so it misses about as often as the whole cache would with its parameters
+//! (Waldspurger and others, "Cache Modeling and Optimization using Miniature Simulations", ATC
+//! 2017). Only the leader has them, and nothing here is replicated. So a new leader keeps the
+//! cache's parameters, and begins with empty shadow caches.
 
 mod scores;
 mod stored;
@@ -124,7 +125,8 @@ impl Shadows {
         TRIED[self.scores.chosen]
     }
 
-    /// The parameters of each shadow cache, and how many of a thousand recent requests it has missed.
+    /// The parameters of each shadow cache, and how many of a thousand recent requests it has
+    /// missed.
     pub fn miss_ratios(&self) -> impl Iterator<Item = (Parameters, u32)> {
         TRIED.into_iter().zip(self.scores.miss_ratios())
     }
@@ -135,7 +137,8 @@ impl Shadows {
         mix(key_hash).trailing_zeros() >= self.halvings.into()
     }
 
-    /// A client has found or written a key of `size` bytes. A miss counts through the write that follows it.
+    /// A client has found or written a key of `size` bytes. A miss counts through the write that
+    /// follows it.
     pub fn request(&mut self, key_hash: u64, size: u64, limits: &Config) {
         if !self.samples(key_hash) {
             return;

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 const PERSISTENT: u8 = 0;
 const EXPIRING: u8 = 1;
 
-/// Both queues are in the order of the latest use. The entries without an expiry have one for a later policy's sake.
+/// Both queues are in the order of the latest use. The entries without an expiry have one for a
+/// later policy's sake.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct VolatileLru {
     queues: [Queue; 2],
@@ -97,7 +98,8 @@ impl Eviction {
     ) -> Position {
         match &mut self.active {
             ActivePolicy::VolatileLru(active) if has_expiry => {
-                // Snapshots and digests hold the places, and there every new entry uses up one of this queue.
+                // Snapshots and digests hold the places, and there every new entry uses up one of
+                // this queue.
                 active.queue(PERSISTENT).skip_place();
                 active.push(EXPIRING, entry, size)
             }

@@ -1,4 +1,5 @@
-//! A collection is a row for its key, and one for each item and record, so that no piece depends on its size.
+//! A collection is a row for its key, and one for each item and record, so that no piece depends on
+//! its size.
 
 use super::{KeyRow, Row, encode};
 use crate::collection::Leaves;

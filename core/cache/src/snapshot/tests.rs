@@ -7,8 +7,8 @@ use bytes::Bytes;
 use flotilla_types::{Index, LogTime};
 use proptest::prelude::*;
 
-/// A cache after this many requests. It is full and has evicted keys; keys differ in size, expire, and
-/// return; sessions remember answers.
+/// A cache after this many requests. It is full and has evicted keys; keys differ in size, expire,
+/// and return; sessions remember answers.
 fn used(policy: PolicyKind, requests: u64) -> Cache {
     let config = Config {
         policy,

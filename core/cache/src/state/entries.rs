@@ -29,7 +29,8 @@ enum Former {
 pub(super) enum NewValue<'a> {
     String(Cow<'a, [u8]>),
     Apart(Arc<Apart>),
-    /// A change of the key's long string, which it keeps in case the key itself is evicted for the write.
+    /// A change of the key's long string, which it keeps in case the key itself is evicted for the
+    /// write.
     Patched(Arc<Apart>, Patch<'a>),
 }
 
@@ -219,8 +220,8 @@ impl State {
         }
     }
 
-    /// See [`Keyspace::change`](super::Keyspace::change). Returns the number of changes. Room is made afterwards,
-    /// because the policy may evict this very key.
+    /// See [`Keyspace::change`](super::Keyspace::change). Returns the number of changes. Room is
+    /// made afterwards, because the policy may evict this very key.
     pub(super) fn change(
         &mut self,
         id: EntryId,

@@ -1,4 +1,5 @@
-//! The keys as a Redis command sees them. The command knows nothing of versions, sizes and eviction.
+//! The keys as a Redis command sees them. The command knows nothing of versions, sizes and
+//! eviction.
 
 mod atomic;
 mod collections;
@@ -22,14 +23,16 @@ use core::cell::{Cell, RefCell};
 use flotilla_types::internal::StableHash;
 use flotilla_types::{CalendarTime, Index, Level, LogTime};
 
-/// The most work of a command, a transaction or a script. A unit is about one instruction of Lua, or 10 ns.
-/// From level 3 on, it is the default of [`AddedConfig::work_units`]. Charges change only with the level.
+/// The most work of a command, a transaction or a script. A unit is about one instruction of Lua,
+/// or 10 ns. From level 3 on, it is the default of [`AddedConfig::work_units`]. Charges change only
+/// with the level.
 pub const MAX_WORK: u64 = 100_000_000;
 
 /// After this much work, the other commands of a series or a read wait for a later step.
 pub(super) const STEP_WORK: u64 = 500_000;
 
-/// From level 3 on, the same for the bytes of their replies. With one more, they fit into a message between servers.
+/// From level 3 on, the same for the bytes of their replies. With one more, they fit into a message
+/// between servers.
 const STEP_BYTES: u64 = 8 << 20;
 
 const LOOKUP_WORK: u64 = 20;
@@ -41,7 +44,8 @@ const BYTES_PER_WORK: u64 = 16;
 /// Runs a Redis command, and returns its encoded reply.
 pub type Interpreter<'a> = &'a dyn Fn(&mut Keyspace<'_>, &RedisCommand) -> Bytes;
 
-/// All databases, of which one is selected. What takes `&self` changes nothing, and may run outside the log.
+/// All databases, of which one is selected. What takes `&self` changes nothing, and may run outside
+/// the log.
 pub struct Keyspace<'a> {
     access: Access<'a>,
     config: &'a Config,
@@ -103,8 +107,9 @@ impl<'a> Keyspace<'a> {
         }
     }
 
-    /// The level by whose rules commands run. What a level changes in a reply, a cost or an effect asks this, so
-    /// that older entries are applied as they always were. It is at least 2, which is the first with commands.
+    /// The level by whose rules commands run. What a level changes in a reply, a cost or an effect
+    /// asks this, so that older entries are applied as they always were. It is at least 2, which is
+    /// the first with commands.
     #[must_use]
     pub fn level(&self) -> Level {
         self.state().level.max(Level::TWO)
@@ -232,8 +237,8 @@ impl<'a> Keyspace<'a> {
         self.find(key).map(|(_, entry)| entry)
     }
 
-    /// For the condition of a write. From level 4 on it counts as a use, as in Redis, so a lock that others ask for
-    /// is not evicted.
+    /// For the condition of a write. From level 4 on it counts as a use, as in Redis, so a lock
+    /// that others ask for is not evicted.
     #[doc(hidden)]
     #[must_use]
     pub fn before_write(&self, key: &[u8]) -> Option<&Entry> {
@@ -262,8 +267,8 @@ impl<'a> Keyspace<'a> {
         store.count(self.database, self.expired_by)
     }
 
-    /// The entries up to this one, youngest first. `None` stands for one that has expired, or belongs to another
-    /// database. A key keeps its place as long as it exists.
+    /// The entries up to this one, youngest first. `None` stands for one that has expired, or
+    /// belongs to another database. A key keeps its place as long as it exists.
     pub fn entries(&self, up_to: EntryId) -> impl Iterator<Item = (EntryId, Option<&Entry>)> {
         let all = self.state().store.entries.range(0..=up_to.0).rev();
         all.map(|(id, entry)| {
@@ -496,8 +501,9 @@ impl State {
 }
 
 impl Cache {
-    /// Runs Redis commands that only read, until they have found `found_bytes` or taken a step's time. `now` is
-    /// as for [`Cache::find`]. Keys that expire by `expired_by` are absent, like those that the log has expired.
+    /// Runs Redis commands that only read, until they have found `found_bytes` or taken a step's
+    /// time. `now` is as for [`Cache::find`]. Keys that expire by `expired_by` are absent, like
+    /// those that the log has expired.
     pub fn read(
         &self,
         commands: &[RedisCommand],
@@ -511,7 +517,8 @@ impl Cache {
         })
     }
 
-    /// Like [`Cache::read`]. A script may select another database, but the keyspace is not [writable](Keyspace::is_writable).
+    /// Like [`Cache::read`]. A script may select another database, but the keyspace is not
+    /// [writable](Keyspace::is_writable).
     pub fn read_with_scripts(
         &self,
         commands: &[RedisCommand],

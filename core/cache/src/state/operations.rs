@@ -173,8 +173,8 @@ impl State {
     }
 
     /// `found_bytes` limits what all reads find together. A failed batch changes nothing: the state
-    /// goes back to a savepoint. That makes writes slower, so there is one only if an operation may fail
-    /// after another one has changed something.
+    /// goes back to a savepoint. That makes writes slower, so there is one only if an operation may
+    /// fail after another one has changed something.
     fn batch(
         &mut self,
         applying: &mut Applying<'_>,
@@ -236,7 +236,8 @@ impl State {
         Ok(Answer::Batch(answers))
     }
 
-    /// Makes the room that a script or a transaction has taken. The store had `written` so much before.
+    /// Makes the room that a script or a transaction has taken. The store had `written` so much
+    /// before.
     pub(super) fn end_deferral(&mut self, when_full: WhenFull, written: u64, out: &mut Applied) {
         if when_full.defers && (self.level < Level::FOUR || self.store.written > written) {
             self.make_room(Size::default(), None, out);

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use flotilla_types::{Level, LogTime};
 
 impl State {
-    /// Refuses a read of several keys that finds more than `found_bytes`. `now` is the time for which
-    /// it says how long keys still live.
+    /// Refuses a read of several keys that finds more than `found_bytes`. `now` is the time for
+    /// which it says how long keys still live.
     pub(super) fn find(
         &self,
         query: &Query,

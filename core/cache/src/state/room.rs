@@ -8,19 +8,20 @@ use crate::{AddedConfig, ClusterSettings};
 use core::hash::{Hash, Hasher};
 use flotilla_types::{Level, Set};
 
-/// What a key needs besides its bytes: its entry, and its places in the index, the policy and the order of
-/// expiry. The formula decides what is evicted, so it changes only with the level.
+/// What a key needs besides its bytes: its entry, and its places in the index, the policy and the
+/// order of expiry. The formula decides what is evicted, so it changes only with the level.
 const KEY_MEMORY: u64 = 200;
 
-/// From level 3 on, some writes may [exceed](super::Keyspace::allow_excess) a limit: by an eighth of it, or by this
-/// if that is more.
+/// From level 3 on, some writes may [exceed](super::Keyspace::allow_excess) a limit: by an eighth
+/// of it, or by this if that is more.
 pub const MIN_EXCESS: u64 = 16 << 20;
 
-/// The same under a policy that evicts afterwards: a quarter of the limit, or this. It has room for the largest
-/// transaction of SETs.
+/// The same under a policy that evicts afterwards: a quarter of the limit, or this. It has room for
+/// the largest transaction of SETs.
 const MIN_EVICTED_EXCESS: u64 = 96 << 20;
 
-/// What a write does that does not fit. By default it evicts, and is refused if the policy can't make room.
+/// What a write does that does not fit. By default it evicts, and is refused if the policy can't
+/// make room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct WhenFull {
     /// A policy that [refuses](crate::PolicyKind::refuses) accepts it.
@@ -117,8 +118,8 @@ impl State {
             || self.limits.maxmemory.is_some_and(is_too_large)
     }
 
-    /// Refuses a key of `given` bytes, which adds `more`, unless there is room or the policy can make it. `own` is
-    /// the entry that it overwrites.
+    /// Refuses a key of `given` bytes, which adds `more`, unless there is room or the policy can
+    /// make it. `own` is the entry that it overwrites.
     pub(super) fn check_room(
         &self,
         given: u64,
@@ -195,8 +196,8 @@ impl State {
             .chain(by_expiry.into_iter().flatten())
     }
 
-    /// Evicts until `more` fits, or the policy allows no more. Expired keys go first. Returns whether any key
-    /// had to go.
+    /// Evicts until `more` fits, or the policy allows no more. Expired keys go first. Returns
+    /// whether any key had to go.
     pub(super) fn make_room(
         &mut self,
         more: Size,
@@ -239,23 +240,25 @@ impl Cache {
         self.state.used_memory()
     }
 
-    /// Grows by the memory of each key that is written. A clone of the cache keeps at most the growth since then
-    /// from being freed. From level 5 on, partial writes of a long string count its whole length only once for each
-    /// snapshot that a replica begins, and for each round of digests.
+    /// Grows by the memory of each key that is written. A clone of the cache keeps at most the
+    /// growth since then from being freed. From level 5 on, partial writes of a long string count
+    /// its whole length only once for each snapshot that a replica begins, and for each round of
+    /// digests.
     #[must_use]
     pub fn memory_written(&self) -> u64 {
         self.state.store.written
     }
 
-    /// A clone now has the long strings, so the next partial write of each copies it, and counts that as
-    /// [written](Cache::memory_written). Real copies are not counted, because a replay makes other ones.
+    /// A clone now has the long strings, so the next partial write of each copies it, and counts
+    /// that as [written](Cache::memory_written). Real copies are not counted, because a replay
+    /// makes other ones.
     #[doc(hidden)]
     pub fn expect_copies(&mut self) {
         self.state.store.patched = Set::new();
     }
 
-    /// How many lists and streams without an expiry were evicted since this cache was made or restored. They are
-    /// likely to be queues.
+    /// How many lists and streams without an expiry were evicted since this cache was made or
+    /// restored. They are likely to be queues.
     #[must_use]
     pub fn evicted_queues(&self) -> u64 {
         self.state.store.evicted_queues

@@ -1,7 +1,7 @@
 //! Whether a key has changed since WATCH saw it.
 //!
-//! A key that exists has a version. For one that was absent, the cache remembers the youngest keys that have
-//! left: only a key that was created since can have come and gone.
+//! A key that exists has a version. For one that was absent, the cache remembers the youngest keys
+//! that have left: only a key that was created since can have come and gone.
 
 use super::State;
 use crate::EntryId;
@@ -64,8 +64,8 @@ impl State {
         });
     }
 
-    /// These entries have come into their database, although they are old. Each is remembered under a new id, as if
-    /// it had been created there and removed.
+    /// These entries have come into their database, although they are old. Each is remembered under
+    /// a new id, as if it had been created there and removed.
     pub(super) fn note_arrivals(&mut self, entries: &[EntryId]) {
         if entries.len() > REMEMBERED {
             self.entries_created += 1;

@@ -1,9 +1,11 @@
 //! Takes back the changes of a script or a transaction.
 //!
-//! A clone of the store would serve, but then each change would copy a path through every index. So the store notes
-//! the former value of each entry that changes, and is cloned only before a change of many keys.
+//! A clone of the store would serve, but then each change would copy a path through every index. So
+//! the store notes the former value of each entry that changes, and is cloned only before a change
+//! of many keys.
 //!
-//! A note shares a long string with the store, also while that changes in place. It then keeps the overwritten bytes.
+//! A note shares a long string with the store, also while that changes in place. It then keeps the
+//! overwritten bytes.
 
 use super::{Apart, Entry, Patch, Store};
 use crate::EntryId;
@@ -12,7 +14,8 @@ use ecow::EcoBytes;
 use flotilla_types::{Map, NumberMap, Set};
 use std::sync::Arc;
 
-/// Overwritten bytes may take this fraction of their string's length. Beyond it, the string is copied once.
+/// Overwritten bytes may take this fraction of their string's length. Beyond it, the string is
+/// copied once.
 const OVERWRITTEN_DIVISOR: usize = 8;
 
 /// By [`EntryId`]. All changes pass its methods, so that none is missed.
@@ -34,7 +37,8 @@ enum Undo {
 struct Notes {
     /// What each entry was before its first change. `None` if it is new.
     entries: Map<u64, Option<Entry>>,
-    /// The long strings of those entries, by their [`address`], because RENAME moves a string to another entry.
+    /// The long strings of those entries, by their [`address`], because RENAME moves a string to
+    /// another entry.
     strings: Map<usize, FormerString>,
 }
 
@@ -89,8 +93,8 @@ impl Notes {
         });
     }
 
-    /// Gives up its reference to the string, if it has one and can take the patch back. Only a string with one reference
-    /// changes in place.
+    /// Gives up its reference to the string, if it has one and can take the patch back. Only a
+    /// string with one reference changes in place.
     fn before_patch(&mut self, long: &Arc<Apart>, patch: Patch<'_>) -> Option<FormerString> {
         let former = self.strings.get_mut(&address(long))?;
         if !former.keep(long.string()?, patch) {

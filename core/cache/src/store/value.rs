@@ -1,16 +1,18 @@
 //! Values that have an allocation of their own, and partial writes of strings.
 //!
-//! A short string stands behind its key, which saves each lookup a cache miss, and a partial write copies it. A *long*
-//! one stands apart, as a collection does. So it can move to another key, and it changes in place unless a
-//! snapshot or a reply still has it.
+//! A short string stands behind its key, which saves each lookup a cache miss, and a partial write
+//! copies it. A *long* one stands apart, as a collection does. So it can move to another key, and
+//! it changes in place unless a snapshot or a reply still has it.
 
 use crate::Collection;
 use std::sync::Arc;
 
-/// A string of this length or more is long. It decides counted work, so it changes only with the level.
+/// A string of this length or more is long. It decides counted work, so it changes only with the
+/// level.
 pub(crate) const LONG_BYTES: usize = 4_096;
 
-/// A string that grows gets this fraction of its length as spare room. The plan for memory has no room for doubling.
+/// A string that grows gets this fraction of its length as spare room. The plan for memory has no
+/// room for doubling.
 const SPARE_DIVISOR: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,8 +1,8 @@
-//! Judges the applications of a run by what their clients have sent and seen, and by nothing else. It shares no code
-//! with the commands: it even reads the replies itself.
+//! Judges the applications of a run by what their clients have sent and seen, and by nothing else.
+//! It shares no code with the commands: it even reads the replies itself.
 //!
-//! `history.rs` turns the traffic into operations. `any_scenario.rs` says what holds outside random runs. Each other
-//! file is one check, which knows its keys by their names.
+//! `history.rs` turns the traffic into operations. `any_scenario.rs` says what holds outside random
+//! runs. Each other file is one check, which knows its keys by their names.
 
 mod any_scenario;
 mod dialogues;
@@ -58,7 +58,8 @@ fn named(name: &'static str, judged: Judged) -> Result<(), (&'static str, String
     judged.map_err(|seen| (name, seen))
 }
 
-/// Whether all faults are undone, and the client's server is a member. One that was removed may not know it.
+/// Whether all faults are undone, and the client's server is a member. One that was removed may not
+/// know it.
 pub(super) fn is_served(world: &World, client: ClientId) -> bool {
     let leader = world
         .leader()

@@ -1,15 +1,16 @@
 //! Counts the situations that runs came across. If one never occurs, the search does not test it.
 //!
-//! These commands list the lines that the fixed seeds never execute. Repeat `-p` for each crate of interest.
+//! These commands list the lines that the fixed seeds never execute. Repeat `-p` for each crate of
+//! interest.
 //!
 //! ```text
 //! cargo llvm-cov run --no-report --profile quick -p flotilla-tools -- sweep --seeds 0..50 --also tests/seeds/failed.txt
 //! cargo llvm-cov report --profile quick --show-missing-lines -p flotilla-raft -p flotilla-replica
 //! ```
 //!
-//! They miss RESP3, sharded channels, commands about other connections, the founding of a cluster, invalid input,
-//! former formats, the repair of a server that loses acknowledged entries under one leader, and what only large or long
-//! runs reach. Other tests must cover these.
+//! They miss RESP3, sharded channels, commands about other connections, the founding of a cluster,
+//! invalid input, former formats, the repair of a server that loses acknowledged entries under one
+//! leader, and what only large or long runs reach. Other tests must cover these.
 
 use flotilla_cache::internal::{LogCommand, RemovalReason};
 use flotilla_cache::{Answer, Execution, Kind, Refusal};
@@ -167,8 +168,8 @@ impl Coverage {
             .map(|mark| (*mark, self.count(*mark)))
     }
 
-    /// How often each alert was raised that a correct simulated server can have. It has no addresses and no certificates, and applying an
-    /// entry takes it no time.
+    /// How often each alert was raised that a correct simulated server can have. It has no
+    /// addresses and no certificates, and applying an entry takes it no time.
     #[doc(hidden)]
     pub fn alerts(&self) -> impl Iterator<Item = (AlertKind, u64)> + '_ {
         use AlertKind::{

@@ -1,5 +1,6 @@
-//! A server sends no pop for a client that has left. Clients can't tell such a pop from one that the network has
-//! delayed, so this check reads the requests. It knows the pops of the keys `own:…`, each of which has only one.
+//! A server sends no pop for a client that has left. Clients can't tell such a pop from one that
+//! the network has delayed, so this check reads the requests. It knows the pops of the keys
+//! `own:…`, each of which has only one.
 
 use bytes::Bytes;
 use flotilla_cache::{Command, Operation};
@@ -22,8 +23,9 @@ fn own_key(words: &[Bytes]) -> Option<&Bytes> {
         .filter(|key| words[0] == "BLPOP" && key.starts_with(b"own:"))
 }
 
-/// After the applications have ended, a server that serves connections has no subscriptions left. One that was cut off
-/// for as long as a session lasts, was no member or has lost data leaves them to its session.
+/// After the applications have ended, a server that serves connections has no subscriptions left.
+/// One that was cut off for as long as a session lasts, was no member or has lost data leaves them
+/// to its session.
 pub(super) fn left_subscriptions(world: &World) -> Option<String> {
     let (scenario, cache) = (
         world.current_scenario(),

@@ -1,5 +1,6 @@
-//! Clients of Sentinel learn of the leader that their server follows. Without one, it names another member. They
-//! are closed if it has long had none, and only then. A port that is only a Sentinel carries no data.
+//! Clients of Sentinel learn of the leader that their server follows. Without one, it names another
+//! member. They are closed if it has long had none, and only then. A port that is only a Sentinel
+//! carries no data.
 
 use bytes::Bytes;
 use flotilla_raft::Standing;

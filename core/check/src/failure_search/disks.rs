@@ -87,8 +87,8 @@ fn missing(disk: &SimDisk, raft: &Raft) -> Option<String> {
     (last.index < stored).then(|| format!("its log would end at {last}, and {stored} is stored"))
 }
 
-/// What a server would start with; the error says why it could not go on as before. `None` if it has
-/// no log yet.
+/// What a server would start with; the error says why it could not go on as before. `None` if it
+/// has no log yet.
 pub(super) fn recovered(disk: &SimDisk) -> Option<Result<Recovered, String>> {
     let owner = survey(disk).ok()?.owner()?;
     // Only counts if data is missing.

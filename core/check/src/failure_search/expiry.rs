@@ -1,5 +1,5 @@
-//! Compares log time at level 2 with true time: keys expire neither early nor late. From level 3 on, that also
-//! holds for the time by which a follower answers reads.
+//! Compares log time at level 2 with true time: keys expire neither early nor late. From level 3
+//! on, that also holds for the time by which a follower answers reads.
 
 use flotilla_cache::internal::LogCommand;
 use flotilla_replica::Replica;
@@ -85,8 +85,8 @@ impl Expiry {
         })
     }
 
-    /// The server has answered a read that is not stale. If it follows, its time may be later than the leader's by a
-    /// round trip and by its drift.
+    /// The server has answered a read that is not stale. If it follows, its time may be later than
+    /// the leader's by a round trip and by its drift.
     fn late_read(&self, world: &World, node: NodeId) -> Option<String> {
         let replica = world.node(node).replica()?;
         let epoch = replica.cache().calendar()?.epoch;
@@ -144,7 +144,8 @@ impl Expiry {
     }
 }
 
-/// How late the time is that a server knows from another one: a round trip, and the drift since then.
+/// How late the time is that a server knows from another one: a round trip, and the drift since
+/// then.
 fn reading_error(world: &World) -> Duration {
     world.current_scenario().server.raft.election_timeout_max + drift(world)
 }

@@ -1,4 +1,5 @@
-//! Checks that no folder grows beyond its bound from level 2 on, and that no half-stored snapshot stays.
+//! Checks that no folder grows beyond its bound from level 2 on, and that no half-stored snapshot
+//! stays.
 
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{SimEventKind, Step};

@@ -1,5 +1,5 @@
-//! What must hold even after a majority was told to forget: a server that still has committed entries keeps
-//! them, and does not go on with a leader that has others.
+//! What must hold even after a majority was told to forget: a server that still has committed
+//! entries keeps them, and does not go on with a leader that has others.
 
 use flotilla_replica::internal::Event;
 use flotilla_replica::{AppliedDigest, Replica};

@@ -1,7 +1,8 @@
 //! The checks of runs whose faults last. They ask for progress meanwhile.
 //!
-//! They don't know what the nemesis has drawn. `health.rs` finds a healthy majority in the world itself, and each bound
-//! follows from the settings and the links. So a shrunk run that has lost its majority, or its fast links, owes less.
+//! They don't know what the nemesis has drawn. `health.rs` finds a healthy majority in the world
+//! itself, and each bound follows from the settings and the links. So a shrunk run that has lost
+//! its majority, or its fast links, owes less.
 //!
 //! Each other file is one check. Start with `service.rs`.
 
@@ -27,7 +28,8 @@ use flotilla_sim::internal::{Cause, Scenario, Step};
 use flotilla_types::{Duration, Instant};
 use health::Health;
 
-/// The checks of states and deadlines look this often, and after each action. All their bounds are longer.
+/// The checks of states and deadlines look this often, and after each action. All their bounds are
+/// longer.
 const LOOK_EVERY: Duration = Duration::millis(10);
 
 #[derive(Clone, Debug, Default)]

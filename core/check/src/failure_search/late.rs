@@ -1,5 +1,5 @@
-//! Checks that no server and no client waits for longer than the settings say. A wrong deadline often
-//! does no harm: most of the time, some other event comes soon enough.
+//! Checks that no server and no client waits for longer than the settings say. A wrong deadline
+//! often does no harm: most of the time, some other event comes soon enough.
 
 use super::clocks::Clocks;
 use flotilla_cache::{Answer, Command, Refusal};
@@ -243,7 +243,8 @@ impl Waiting {
 
     fn late(&mut self, world: &World, client: &Client) -> Option<String> {
         let (id, now, config) = (client.id(), world.now(), &world.current_scenario().clients);
-        // The simulation takes one step in a microsecond, and many messages may come before the client's turn.
+        // The simulation takes one step in a microsecond, and many messages may come before the
+        // client's turn.
         let is_due = client.deadline().is_some_and(|at| at <= now);
         if is_due || client.paused_until().is_some() {
             return None;

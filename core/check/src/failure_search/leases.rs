@@ -1,6 +1,6 @@
-//! Checks that no other leader *could* be elected while a lease lasts. An election at the right moment is
-//! rare, but what a lease relies on can be seen at any time: most voters refuse to vote, and no
-//! successor was asked to take over (dissertation, sections 4.2.3 and 6.4.1).
+//! Checks that no other leader *could* be elected while a lease lasts. An election at the right
+//! moment is rare, but what a lease relies on can be seen at any time: most voters refuse to vote,
+//! and no successor was asked to take over (dissertation, sections 4.2.3 and 6.4.1).
 
 use super::clocks::Clocks;
 use flotilla_raft::{Message, Raft, Role};

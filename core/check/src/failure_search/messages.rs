@@ -1,6 +1,6 @@
-//! Checks what a server does with a message: it adopts the newest term that it hears of (Raft paper,
-//! figure 2: rules for all servers), and for a while after it heard from a leader, it votes for no
-//! other server (dissertation, section 4.2.3). Leases rely on that.
+//! Checks what a server does with a message: it adopts the newest term that it hears of (Raft
+//! paper, figure 2: rules for all servers), and for a while after it heard from a leader, it votes
+//! for no other server (dissertation, section 4.2.3). Leases rely on that.
 
 use flotilla_raft::{CampaignType, Message};
 use flotilla_sim::internal::{SimEventKind, Step};

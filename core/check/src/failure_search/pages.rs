@@ -1,4 +1,5 @@
-//! Checks a page of a scan against the keys of the server that has answered. The naive cache doesn't know their order.
+//! Checks a page of a scan against the keys of the server that has answered. The naive cache
+//! doesn't know their order.
 
 use flotilla_cache::{Cache, Found, Query};
 

@@ -1,7 +1,7 @@
-//! Checks that servers keep what they say in messages. Few runs crash a server at the right moment, so
-//! this check recovers copies of its disk: after a power failure, it must still have the term, the
-//! vote and the entries that a message names. And what a server acknowledges to its leader, the leader
-//! must have too.
+//! Checks that servers keep what they say in messages. Few runs crash a server at the right moment,
+//! so this check recovers copies of its disk: after a power failure, it must still have the term,
+//! the vote and the entries that a message names. And what a server acknowledges to its leader, the
+//! leader must have too.
 
 use super::disks::{covered, recovered};
 use crate::Checker;
@@ -34,7 +34,8 @@ struct Promise {
 }
 
 impl Promises {
-    /// Servers as they are shipped keep long logs. Recovering one for each entry would take most of a run's time.
+    /// Servers as they are shipped keep long logs. Recovering one for each entry would take most of
+    /// a run's time.
     pub(super) fn of(mode: Option<RunMode>) -> Promises {
         Promises {
             unchecked_entries: if mode

@@ -1,5 +1,5 @@
-//! Checks what may count when a server returns: its vote only once it has caught up, and no answer to a read
-//! of its earlier run.
+//! Checks what may count when a server returns: its vote only once it has caught up, and no answer
+//! to a read of its earlier run.
 
 use flotilla_raft::{Message, ReadTag, Role};
 use flotilla_replica::internal::Event;
@@ -7,14 +7,16 @@ use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{MessageId, Payload, Place, World};
 use flotilla_types::{Address, Duration, Incarnation, Index, Instant, NodeId, SmallMap};
 
-/// The leader remembers whether a server kept up for two round trips, and learns that a round trip later.
+/// The leader remembers whether a server kept up for two round trips, and learns that a round trip
+/// later.
 const ROUND_TRIPS: u64 = 4;
 /// More entries than any run appends in that time.
 const REMEMBERED: usize = 1_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Returns {
-    /// Answers to the reads of followers that are in flight, with the run of the follower that asked.
+    /// Answers to the reads of followers that are in flight, with the run of the follower that
+    /// asked.
     answers: SmallMap<MessageId, u64>,
     /// The runs of followers, by the names that their reads have for them.
     runs: SmallMap<u64, u64>,
@@ -22,7 +24,8 @@ pub(super) struct Returns {
     waiting: SmallMap<NodeId, usize>,
     /// When the leader's log came to end at each of its newest entries.
     appended: SmallMap<Index, Instant>,
-    /// The messages in flight to and from servers that have lost data, with their sender and their time.
+    /// The messages in flight to and from servers that have lost data, with their sender and their
+    /// time.
     in_flight: SmallMap<MessageId, (NodeId, Instant)>,
     /// The longest that one of them has taken, by the server at either end.
     slowest: SmallMap<NodeId, Duration>,
@@ -96,7 +99,8 @@ impl Returns {
         }
     }
 
-    /// `last` is the end of the leader's log. A server may lack a few entries, or those that are still on their way.
+    /// `last` is the end of the leader's log. A server may lack a few entries, or those that are
+    /// still on their way.
     fn lacks_entries(&self, world: &World, address: Address, last: Index) -> Option<String> {
         let (node, config) = (address.node, &world.current_scenario().server.raft);
         let raft = world.member(node)?.raft();

@@ -241,7 +241,8 @@ impl CheckedRun {
         }
     }
 
-    /// The name of the first check that fails of those that are too slow for the page, and what it saw.
+    /// The name of the first check that fails of those that are too slow for the page, and what it
+    /// saw.
     fn wrong(&mut self, step: &Step) -> Option<(&'static str, String)> {
         let (world, checker) = (self.run.world(), &self.checker);
         if let Some(applications) = &mut self.applications

@@ -1,7 +1,9 @@
-//! Restores each snapshot that a server has written, and compares it with the cache that it was taken of. Few runs
-//! start a server from the snapshot that is wrong, and fewer then ask for the part that is.
+//! Restores each snapshot that a server has written, and compares it with the cache that it was
+//! taken of. Few runs start a server from the snapshot that is wrong, and fewer then ask for the
+//! part that is.
 //!
-//! The bytes come from the server's disk. The two caches are compared field by field, and neither is encoded for that.
+//! The bytes come from the server's disk. The two caches are compared field by field, and neither
+//! is encoded for that.
 
 use super::log_time::command;
 use crate::Checker;
@@ -49,7 +51,8 @@ impl Snapshots {
                 Event::SnapshotAbandoned { covers } => drop(self.sources.remove(&(node, *covers))),
                 Event::SnapshotTaken { covers, .. } => {
                     let replica = world.node(node).replica()?;
-                    // The seeds of known bugs at the released levels are there to test the other checks.
+                    // The seeds of known bugs at the released levels are there to test the other
+                    // checks.
                     if replica.level() >= Level::THREE || !world.current_scenario().mutants.any() {
                         let source = Source::of(replica, covers.index)?;
                         self.sources.insert((node, *covers), source);

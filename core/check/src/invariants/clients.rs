@@ -1,5 +1,5 @@
-//! The answers that clients get: reads are fresh, acknowledged writes are committed, one order explains all, and
-//! Redis commands get the right replies.
+//! The answers that clients get: reads are fresh, acknowledged writes are committed, one order
+//! explains all, and Redis commands get the right replies.
 
 use super::{Checker, Failures, MAX_VIOLATIONS};
 use crate::checks::Check;

@@ -11,7 +11,8 @@ pub(super) struct Timeline<'a> {
     calls: Vec<&'a Call>,
     /// In order of time.
     events: Vec<Event>,
-    /// The answered calls, in order of their answers. The functions below name an answer by its place here.
+    /// The answered calls, in order of their answers. The functions below name an answer by its
+    /// place here.
     answered: Vec<u32>,
     /// How many steps the search for an order has taken.
     taken: usize,
@@ -46,7 +47,8 @@ impl<'a> Timeline<'a> {
         }
     }
 
-    /// The first answer that contradicts earlier ones, and its time; `None` if an order explains all answers.
+    /// The first answer that contradicts earlier ones, and its time; `None` if an order explains
+    /// all answers.
     pub(super) fn first_contradiction(&mut self) -> Result<Option<(i128, usize)>, TooManyOrders> {
         let all: Vec<usize> = (0..self.answered.len()).collect();
         let mut left = MAX_STEPS;
@@ -55,7 +57,8 @@ impl<'a> Timeline<'a> {
         let Some(mut last) = found else {
             return Ok(None);
         };
-        // The answers to calls that are open here may be needed, too. All answers together have no order.
+        // The answers to calls that are open here may be needed, too. All answers together have no
+        // order.
         while self
             .first_wrong(&all[..=last], &mut { MAX_STEPS })?
             .is_none()
@@ -66,12 +69,13 @@ impl<'a> Timeline<'a> {
         Ok(ended.as_ref().map(|(time, _)| (*time, last)))
     }
 
-    /// The fewest answers that contradict each other, up to this last one: their calls' places in the history.
+    /// The fewest answers that contradict each other, up to this last one: their calls' places in
+    /// the history.
     pub(super) fn explain(&mut self, last: usize) -> Vec<usize> {
         self.left = (MIN_STEPS_TO_EXPLAIN + 16 * self.taken).min(MAX_STEPS / 10);
         let mut kept: Vec<usize> = (0..=last).collect();
-        // Reads go first: a write without an answer may take effect at any later time, which makes the search
-        // longer.
+        // Reads go first: a write without an answer may take effect at any later time, which makes
+        // the search longer.
         let (reads, writes) = (0..last).partition(|place| {
             let call = self.answered[*place] as usize;
             self.calls[call].operation == Operation::Get
@@ -102,10 +106,11 @@ impl<'a> Timeline<'a> {
         }
     }
 
-    /// The smallest contradiction with the same last answer, or this one. Each set of answers that has an order
-    /// leaves out a part of every contradiction. So a contradiction is a choice that has one of each part that
-    /// was left out, and the smallest choice without an order is the smallest contradiction (Ignatiev et al.,
-    /// "Smallest MUS extraction with minimal hitting set dualization", 2015).
+    /// The smallest contradiction with the same last answer, or this one. Each set of answers that
+    /// has an order leaves out a part of every contradiction. So a contradiction is a choice that
+    /// has one of each part that was left out, and the smallest choice without an order is the
+    /// smallest contradiction (Ignatiev et al., "Smallest MUS extraction with minimal hitting set
+    /// dualization", 2015).
     fn fewest(&mut self, known: Vec<usize>) -> Vec<usize> {
         let Some((last, _)) = known.split_last() else {
             return known;
@@ -127,7 +132,8 @@ impl<'a> Timeline<'a> {
         known
     }
 
-    /// Answers up to the last one without which all others have an order. None of these is among them.
+    /// Answers up to the last one without which all others have an order. None of these is among
+    /// them.
     fn left_out(&mut self, kept: &[usize], last: usize) -> Vec<usize> {
         let mut all: Vec<usize> = (0..=last).collect();
         let mut left_out = Vec::new();

@@ -1,12 +1,12 @@
 //! Checks a finished history of any key-value store: is it linearizable?
 //!
-//! Other systems tell no log index, so only the times and the answers restrict the order. Each key is
-//! checked alone (locality). `linear/` follows a run of this cache while it happens, and knows operations on
-//! several keys, versions, expiry and eviction. What this search gains from operations on one value, without
-//! a clock, does not hold there.
+//! Other systems tell no log index, so only the times and the answers restrict the order. Each key
+//! is checked alone (locality). `linear/` follows a run of this cache while it happens, and knows
+//! operations on several keys, versions, expiry and eviction. What this search gains from
+//! operations on one value, without a clock, does not hold there.
 //!
-//! Start with [`Call`], then `values.rs` (what a correct store answers), `search.rs` (the search for an
-//! order) and `contradiction.rs` (the fewest answers that no order explains).
+//! Start with [`Call`], then `values.rs` (what a correct store answers), `search.rs` (the search
+//! for an order) and `contradiction.rs` (the fewest answers that no order explains).
 
 mod contradiction;
 mod search;
@@ -54,20 +54,21 @@ pub struct Call {
     pub key: String,
     pub operation: Operation,
     pub began: i128,
-    /// When the answer arrived. Without an answer, the operation may take effect at any later time, or
-    /// never.
+    /// When the answer arrived. Without an answer, the operation may take effect at any later time,
+    /// or never.
     pub ended: Option<(i128, Answer)>,
 }
 
 /// Answers that contradict each other.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contradiction {
-    /// Their places in the history, in order of the answers: the fewest that were found in a short time.
+    /// Their places in the history, in order of the answers: the fewest that were found in a short
+    /// time.
     pub calls: Vec<usize>,
 }
 
-/// The first contradiction, or `None` if the history is linearizable. Calls that began at the time of an answer
-/// are concurrent with it.
+/// The first contradiction, or `None` if the history is linearizable. Calls that began at the time
+/// of an answer are concurrent with it.
 pub fn check(calls: &[Call]) -> Result<Option<Contradiction>, TooManyOrders> {
     let mut of_key: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     for (place, call) in calls.iter().enumerate() {

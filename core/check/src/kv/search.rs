@@ -1,9 +1,9 @@
 //! The search for an order of all calls on one key.
 //!
-//! It goes through the answers in order of time. Each call takes effect as late as possible: just before
-//! an answer that needs it (Lowe, "Testing for linearizability", 2017). Only what is open at an
-//! answer is remembered, and of two partial orders that lead to the same value, only the one that leaves
-//! more open.
+//! It goes through the answers in order of time. Each call takes effect as late as possible: just
+//! before an answer that needs it (Lowe, "Testing for linearizability", 2017). Only what is open at
+//! an answer is remembered, and of two partial orders that lead to the same value, only the one
+//! that leaves more open.
 
 use super::values::{ABSENT, State, Step, Values};
 use smallvec::SmallVec;
@@ -21,8 +21,8 @@ pub(super) struct Event {
 enum Effect {
     /// It must still take effect before its answer.
     Awaited = 0,
-    /// It may still take effect. If it does not, it was overwritten before any other call saw it, or it gets
-    /// no answer.
+    /// It may still take effect. If it does not, it was overwritten before any other call saw it,
+    /// or it gets no answer.
     Possible = 1,
     Done = 2,
 }
@@ -49,8 +49,8 @@ impl Effects {
         *word = *word & !(3 << shift) | (effect as u64) << shift;
     }
 
-    /// Whether everything that can follow the other effects can follow these: a possible effect includes
-    /// both other cases.
+    /// Whether everything that can follow the other effects can follow these: a possible effect
+    /// includes both other cases.
     fn cover(&self, other: &Effects) -> bool {
         self.0.iter().zip(&other.0).all(|(one, other)| {
             let differs = one ^ other;
@@ -82,8 +82,8 @@ pub(super) struct Search<'a, 'v> {
     /// Calls share slots if they are never open together.
     slot_of: Vec<u32>,
     has_answer: Vec<bool>,
-    /// An equal call without an answer that began earlier. It takes effect first, because nothing could tell
-    /// them apart.
+    /// An equal call without an answer that began earlier. It takes effect first, because nothing
+    /// could tell them apart.
     twin: Vec<Option<u32>>,
     /// The open calls after `events[..at]`, by slot.
     open: Vec<Option<u32>>,
@@ -263,8 +263,8 @@ impl<'a, 'v> Search<'a, 'v> {
         }
     }
 
-    /// Lets each other open call take effect before this answer. Then the answered call, if it may have been
-    /// overwritten already.
+    /// Lets each other open call take effect before this answer. Then the answered call, if it may
+    /// have been overwritten already.
     fn extend(&mut self, place: usize, order: &Order) -> Result<(), TooManyOrders> {
         self.move_to(place);
         self.spend(self.open.len())?;

@@ -47,8 +47,8 @@ fn any_order_explains(left: &[&Call], value: &Value) -> bool {
     })
 }
 
-/// Up to eight calls of up to five clients on one key. Half of the histories have a wrong answer, which may
-/// still fit.
+/// Up to eight calls of up to five clients on one key. Half of the histories have a wrong answer,
+/// which may still fit.
 fn random_history(seed: u64) -> Vec<Call> {
     let mut rng = Rng::new(seed);
     let mut draw = |below: u64| rng.below(below);

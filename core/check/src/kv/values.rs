@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) type State = u32;
 
 pub(super) const ABSENT: State = 0;
-/// Any value that no answer can name, whatever is appended to it. The search need not tell them apart.
+/// Any value that no answer can name, whatever is appended to it. The search need not tell them
+/// apart.
 const UNSEEN: State = 1;
 
 /// An operation with its answer; values are numbers, because a search compares them very often.
@@ -116,8 +117,8 @@ impl<'a> Values<'a> {
         (values, steps)
     }
 
-    /// Whether a write without an answer could explain an answer by this change. A value that no answer
-    /// names explains only that the key did not have another value.
+    /// Whether a write without an answer could explain an answer by this change. A value that no
+    /// answer names explains only that the key did not have another value.
     pub(super) fn may_matter(&self, from: State, to: State) -> bool {
         to != UNSEEN || self.denied.contains(&from)
     }

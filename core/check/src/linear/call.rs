@@ -97,8 +97,8 @@ pub(super) struct Value<'a> {
     pub(super) version: Option<u64>,
 }
 
-/// `None` for version 0, which no write has. It stands for a version that the client did not get: the
-/// replies of Redis have none.
+/// `None` for version 0, which no write has. It stands for a version that the client did not get:
+/// the replies of Redis have none.
 pub(super) fn known_version(version: u64) -> Option<u64> {
     (version > 0).then_some(version)
 }

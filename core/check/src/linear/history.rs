@@ -363,7 +363,8 @@ impl Group {
         self.writers = Calls::new();
     }
 
-    /// Whether the answer to a call says anything: the group has not restarted since the call began.
+    /// Whether the answer to a call says anything: the group has not restarted since the call
+    /// began.
     fn awaits_answer(&self, number: u64) -> bool {
         let call = self.calls.get(&number);
         call.is_some_and(|call| !call.is_outcome_unknown())
@@ -414,8 +415,8 @@ impl Group {
             calls: &self.calls,
             environment,
         };
-        // Mostly no other call uses these keys meanwhile. Then it takes effect now or never, and no search
-        // is needed.
+        // Mostly no other call uses these keys meanwhile. Then it takes effect now or never, and no
+        // search is needed.
         if let ([order], 1) = (&self.orders[..], self.calls.len()) {
             let orders = search.apply_alone(order, &call, &mut budget)?;
             let mut orders: Vec<Linearization> = SmallSet::from_iter(orders).into_iter().collect();

@@ -17,7 +17,8 @@ released! {
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub struct Violation from open::Violation;
 
-    /// What went wrong in a run with a reader's rules. A later check that fails counts as a lack of progress.
+    /// What went wrong in a run with a reader's rules. A later check that fails counts as a lack of
+    /// progress.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum RuleFailure from open::RuleFailure;
     to_released {
@@ -105,8 +106,8 @@ impl RuleFailure {
     }
 }
 
-/// Judges the rules of `scenario` on at most `max_runs` random clusters. Nothing else of the scenario
-/// matters. Without rules, it tests Raft's own.
+/// Judges the rules of `scenario` on at most `max_runs` random clusters. Nothing else of the
+/// scenario matters. Without rules, it tests Raft's own.
 #[must_use]
 pub fn test_rules(scenario: &Scenario, max_runs: u64) -> RuleVerdict {
     let verdict = open::test_rules(&scenario.clone().into(), max_runs);

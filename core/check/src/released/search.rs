@@ -66,7 +66,8 @@ impl CheckedRun {
         CheckedRun::replay_in_mode(scenario, mode.map(RunMode::from))
     }
 
-    /// Runs a scenario, usually one that a search has found. The mode determines which checks may fail.
+    /// Runs a scenario, usually one that a search has found. The mode determines which checks may
+    /// fail.
     #[must_use]
     pub fn replay_in_mode(scenario: Scenario, mode: Option<RunMode>) -> CheckedRun {
         CheckedRun::of_scenario(scenario.into(), mode)
@@ -95,7 +96,8 @@ impl Counts {
     }
 }
 
-/// Shrinks a scenario. `fails` runs it, and returns the time of the failure if it is the same failure as before.
+/// Shrinks a scenario. `fails` runs it, and returns the time of the failure if it is the same
+/// failure as before.
 pub struct Shrinking<F> {
     best: Scenario,
     fails: F,

@@ -10,7 +10,8 @@ use flotilla_sim::{Node, Operation as Request, ReadPath, World};
 use flotilla_types::{Index, SmallMap};
 use std::sync::Arc;
 
-/// A client gets its reply soon after the entry was applied. One that comes later than this is not compared.
+/// A client gets its reply soon after the entry was applied. One that comes later than this is not
+/// compared.
 const MAX_STATES: usize = 300;
 
 #[derive(Clone, Debug, Default)]
@@ -22,11 +23,13 @@ pub(super) struct SingleCache {
 #[derive(Debug)]
 struct State {
     cache: Cache,
-    /// The operations of the entry, with their answers. `None` if the cache is a copy of a server's.
+    /// The operations of the entry, with their answers. `None` if the cache is a copy of a
+    /// server's.
     answers: Option<Vec<(Operation, Answer)>>,
 }
 
-/// When a client leaves, its server repeats the request with PING in the place of that client's pop.
+/// When a client leaves, its server repeats the request with PING in the place of that client's
+/// pop.
 fn may_be_withdrawn(logged: &Operation) -> bool {
     matches!(logged, Operation::Redis(command) if *command.words == ["PING"])
 }
@@ -47,8 +50,8 @@ impl SingleCache {
         self.states.len()
     }
 
-    /// It begins with a copy of a server's cache, and again if that server's log lacks an entry. `oldest_needed` says
-    /// from which entry on it keeps states.
+    /// It begins with a copy of a server's cache, and again if that server's log lacks an entry.
+    /// `oldest_needed` says from which entry on it keeps states.
     pub(super) fn follow(&mut self, world: &World, oldest_needed: impl Fn() -> Option<Index>) {
         let replicas = world.nodes().iter().filter_map(Node::replica);
         let Some(furthest) = replicas.max_by_key(|replica| replica.applied().index) else {
@@ -99,7 +102,8 @@ impl SingleCache {
             return Some(Ok(()));
         }
         let logged = in_entry.iter().rfind(|(it, _)| is_same(it)).cloned();
-        // A connection's read is in the log if it was sent with writes. The request doesn't tell that.
+        // A connection's read is in the log if it was sent with writes. The request doesn't tell
+        // that.
         let row = request.redis_command();
         let found = match (&operation, request.read()) {
             (Operation::Redis(command), Some((_, path))) if path != ReadPath::Log => {

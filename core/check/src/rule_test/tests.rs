@@ -110,7 +110,8 @@ fn with_rules(rules: &[(&str, &str)]) -> Scenario {
     Scenario::parse(&file).expect("valid rules")
 }
 
-/// Opens the example from its file, as the page does: the decision and the failure are at their steps.
+/// Opens the example from its file, as the page does: the decision and the failure are at their
+/// steps.
 fn assert_repeats(example: &Counterexample) {
     let decided = example.decided.as_ref().expect("a rule differed");
     let scenario = Scenario::parse(&example.scenario.to_toml()).expect("it can be read");
@@ -192,7 +193,8 @@ fn right_rules_in_other_words_survive_and_never_differ() {
 
 #[test]
 fn a_safe_rule_that_differs_from_raft_survives() {
-    // An entry that every server has can't be replaced, whatever its term (Raft paper, section 5.4.2).
+    // An entry that every server has can't be replaced, whatever its term (Raft paper, section
+    // 5.4.2).
     let text = "copies == servers or copies > servers / 2 and entry_term == my_term";
     let mut test = RuleTest::new(&with_rules(&[("commit", text)]), RUNS);
     while test.run_next() {}
@@ -215,7 +217,8 @@ fn the_rules_of_raft_as_expressions_give_the_run_of_raft() {
     };
     let mutants = with_rules(&all).mutants;
     for seed in 0..30 {
-        // A server with any rule skips its checks of the founding. So the other run has one, another for each seed.
+        // A server with any rule skips its checks of the founding. So the other run has one,
+        // another for each seed.
         let one = with_rules(&[all[seed as usize % all.len()]]).mutants;
         assert_eq!(fingerprint(seed, mutants), fingerprint(seed, one));
     }

@@ -12,9 +12,11 @@ use flotilla_types::open;
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::sync::Arc;
 
-/// After the last action, the cluster has this long to commit everything: about 20 election timeouts.
+/// After the last action, the cluster has this long to commit everything: about 20 election
+/// timeouts.
 const PATIENCE: Duration = Duration::secs(5);
-/// A leader repeats a rejected append at once, so a rule that always rejects makes ever more messages.
+/// A leader repeats a rejected append at once, so a rule that always rejects makes ever more
+/// messages.
 const MAX_STEPS: u64 = 15_000;
 
 open! {
@@ -83,7 +85,8 @@ impl Trial {
         self.granted.as_ref().or(self.refused.as_ref())
     }
 
-    /// `None` while the run must go on. `has_all_actions` says that no further action will be added.
+    /// `None` while the run must go on. `has_all_actions` says that no further action will be
+    /// added.
     pub(super) fn observe(
         &mut self,
         world: &World,

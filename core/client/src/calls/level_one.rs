@@ -1,4 +1,5 @@
-//! What commands that name a calendar time become at level 1, where the log does not know the calendar.
+//! What commands that name a calendar time become at level 1, where the log does not know the
+//! calendar.
 
 use flotilla_cache::{Expiry, Operation, Query, TimeToLive};
 use flotilla_types::CalendarTime;

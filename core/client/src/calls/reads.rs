@@ -6,7 +6,8 @@ use flotilla_cache::{Answer, Found, Query};
 use flotilla_replica::Consistency;
 use flotilla_types::{Index, Instant, Level, NodeId};
 
-/// The most bytes in the queries of several connections, so that their request fits into a message between servers.
+/// The most bytes in the queries of several connections, so that their request fits into a message
+/// between servers.
 const MAX_JOINED_BYTES: usize = 32 << 20;
 
 /// Reads of one kind can be answered together.

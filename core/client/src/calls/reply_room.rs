@@ -1,7 +1,7 @@
 //! Bounds the replies that are built before the host has counted them.
 //!
-//! The size of a reply is known only when it is there. So reads pause while the new replies exceed their room, and go on
-//! when the host has taken those.
+//! The size of a reply is known only when it is there. So reads pause while the new replies exceed
+//! their room, and go on when the host has taken those.
 
 use super::Answers;
 use flotilla_cache::Answer;

@@ -22,7 +22,8 @@ fn bytes_of(operations: &[Operation]) -> u64 {
     operations.iter().map(Operation::size).sum()
 }
 
-/// Keeps the first operations that have at most so many bytes, and at least one. The rest is asked again.
+/// Keeps the first operations that have at most so many bytes, and at least one. The rest is asked
+/// again.
 fn keep_bytes(operations: &mut Vec<Operation>, most: u64) {
     let mut bytes = 0;
     let fitting = operations.iter().take_while(|one| {
@@ -102,9 +103,10 @@ impl<W> Calls<W> {
         all.min_by_key(|(since, _)| *since)
     }
 
-    /// In bytes, unless the first question of this queue may be sent whole. Pipelines that don't fit into the window
-    /// get equal shares, so all of them slow down before one of them fails. `queued` keeps the bytes of the queue once
-    /// they are counted, because it may hold thousands of pipelines.
+    /// In bytes, unless the first question of this queue may be sent whole. Pipelines that don't
+    /// fit into the window get equal shares, so all of them slow down before one of them fails.
+    /// `queued` keeps the bytes of the queue once they are counted, because it may hold thousands
+    /// of pipelines.
     fn share_of_first(&self, size: Size, queued: &mut Option<u64>) -> Option<u64> {
         let (window, queue) = (self.window.as_ref()?, &self.writes[size as usize]);
         let first = queue.front().filter(|first| first.parts.len() > 1)?;
@@ -181,7 +183,8 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Drops the requests that were given up before the host took them. No answer will free their room in the window.
+    /// Drops the requests that were given up before the host took them. No answer will free their
+    /// room in the window.
     pub(crate) fn drop_expired_requests(&mut self) {
         self.output.requests.retain(|(_, request)| {
             if let Some(window) = &mut self.window
@@ -353,8 +356,8 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Replaces the writes of these waiters by PING, in all that is sent from now on. A copy that was sent before
-    /// may still be applied instead, and then they get its answers.
+    /// Replaces the writes of these waiters by PING, in all that is sent from now on. A copy that
+    /// was sent before may still be applied instead, and then they get its answers.
     pub fn withdraw(&mut self, is_withdrawn: impl Fn(&W) -> bool) {
         let ping = ping();
         for question in self.writes.iter_mut().flatten().chain(&mut self.too_large) {

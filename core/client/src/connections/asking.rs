@@ -1,4 +1,5 @@
-//! How a connection asks the cluster: one question at a time, for as many commands as can go together.
+//! How a connection asks the cluster: one question at a time, for as many commands as can go
+//! together.
 
 use super::connection::{Connection, Pause};
 use super::host::{ConnectionHost, Translated};
@@ -11,7 +12,8 @@ use flotilla_cache::{Answer, Found, Operation, Query, Refusal};
 use flotilla_redis::{Error, Value};
 use flotilla_types::{Duration, Index, Level};
 
-/// The most commands that the cluster answers at once. So a longer pipeline of writes takes several entries and syncs.
+/// The most commands that the cluster answers at once. So a longer pipeline of writes takes several
+/// entries and syncs.
 const MAX_ASKED: usize = 100;
 /// How often WAIT asks for the number of copies.
 const WAIT_PAUSE: Duration = Duration::millis(10);
@@ -56,7 +58,8 @@ impl<H: ConnectionHost> Connection<H> {
         shared.ask(self.written, asked, Waiter::Connection(self.id));
     }
 
-    /// At level 1, lets the host translate the next questions. Returns whether that has answered one.
+    /// At level 1, lets the host translate the next questions. Returns whether that has answered
+    /// one.
     pub(super) fn translate(&mut self, shared: &mut Shared) -> bool {
         if self.asked > 0 || !(std::mem::take(&mut self.was_too_new) || shared.level == Level::ONE)
         {
@@ -85,7 +88,8 @@ impl<H: ConnectionHost> Connection<H> {
         is_new.then(|| self.host.translate(&question.operation, version))?
     }
 
-    /// The cluster may answer only the first questions, if the answers are large. Then the rest is asked again.
+    /// The cluster may answer only the first questions, if the answers are large. Then the rest is
+    /// asked again.
     pub(super) fn on_answers(&mut self, answers: Answers, index: Index, shared: &mut Shared) {
         let asked = std::mem::take(&mut self.asked);
         let answers = match answers {
@@ -208,7 +212,8 @@ impl<H: ConnectionHost> Connection<H> {
             (Purpose::Settings(patterns), _, Answer::Found(Found::Settings(level, settings))) => {
                 self.host.settings(&patterns, level, &settings)
             }
-            // An older leader takes a request for a level that it lacks for one to change a setting.
+            // An older leader takes a request for a level that it lacks for one to change a
+            // setting.
             (_, asked, Answer::Refused(Refusal::Setting(_) | Refusal::Level { .. }))
                 if Raise::of(&asked).is_some() =>
             {

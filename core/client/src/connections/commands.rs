@@ -1,5 +1,6 @@
-//! What a connection does with a command. One about data goes to the cluster as it came, and `flotilla_redis` has its
-//! meaning. Here are those about the connection: MULTI, WATCH, SELECT and WAIT.
+//! What a connection does with a command. One about data goes to the cluster as it came, and
+//! `flotilla_redis` has its meaning. Here are those about the connection: MULTI, WATCH, SELECT and
+//! WAIT.
 
 use super::Shared;
 use super::connection::{Connection, Pause};

@@ -34,7 +34,8 @@ pub(super) struct Connection<H> {
     /// Commands that have not begun.
     pub received: VecDeque<Result<Vec<Bytes>, Error>>,
     pub pause: Pause,
-    /// Commands that have begun, and whose replies are not in `sent` yet. The first one has the number `first`.
+    /// Commands that have begun, and whose replies are not in `sent` yet. The first one has the
+    /// number `first`.
     slots: VecDeque<Slot>,
     first: u64,
     /// How many of them have no reply.
@@ -216,7 +217,8 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// A blocking command and a change of subscriptions begin when all earlier commands have their replies.
+    /// A blocking command and a change of subscriptions begin when all earlier commands have their
+    /// replies.
     fn may_begin(&self, row: Option<&Command>, words: &[Bytes]) -> bool {
         match (&self.pause, row) {
             (Pause::Subscribing(_), row) => row.is_some_and(super::waiting::changes_subscriptions),

@@ -1,4 +1,5 @@
-//! The reply to EXEC. After the batch is applied, the connection runs its own commands of the transaction.
+//! The reply to EXEC. After the batch is applied, the connection runs its own commands of the
+//! transaction.
 
 use super::Shared;
 use super::commands::Begun;
@@ -63,7 +64,8 @@ impl<H: ConnectionHost> Connection<H> {
         self.finish(number, reply, shared.now);
     }
 
-    /// The reply to a command that the host [handles later](super::Handled::Later), in a transaction or not.
+    /// The reply to a command that the host [handles later](super::Handled::Later), in a
+    /// transaction or not.
     pub(super) fn on_host_reply(&mut self, number: u64, reply: &Value, shared: &mut Shared) {
         let reply = reply.encoded(self.slot(number).version);
         let Some(mut executing) = self.executing.take_if(|it| it.number == number) else {

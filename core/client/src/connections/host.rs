@@ -12,7 +12,8 @@ pub struct ConnectionId(pub i64);
 
 /// The part of one connection that its host keeps: passwords, names and statistics.
 pub trait ConnectionHost {
-    /// Runs AUTH, CLIENT, CONFIG, FLOTILLA, HELLO, INFO, MONITOR or SLOWLOG. `args` are the words behind the name.
+    /// Runs AUTH, CLIENT, CONFIG, FLOTILLA, HELLO, INFO, MONITOR or SLOWLOG. `args` are the words
+    /// behind the name.
     ///
     /// # Errors
     /// The reply, if the command fails.
@@ -26,8 +27,8 @@ pub trait ConnectionHost {
     /// The reply to a command that was [handled](Handled::Settings) with these patterns.
     fn settings(&self, patterns: &[Bytes], level: Level, all: &NamedSettings) -> Value;
 
-    /// Whether the client has connected to a port that is only a Sentinel. Then the core refuses all commands about
-    /// data, and the host says `sentinel` in INFO and HELLO.
+    /// Whether the client has connected to a port that is only a Sentinel. Then the core refuses
+    /// all commands about data, and the host says `sentinel` in INFO and HELLO.
     fn is_only_sentinel(&self) -> bool {
         false
     }
@@ -46,7 +47,8 @@ pub trait ConnectionHost {
     /// The client has sent RESET.
     fn reset(&mut self) {}
 
-    /// What to ask in its place at level 1. With `None` it is asked as it is, and the cluster may refuse it.
+    /// What to ask in its place at level 1. With `None` it is asked as it is, and the cluster may
+    /// refuse it.
     fn translate(&self, _operation: &Operation, _version: Version) -> Option<Translated> {
         None
     }
@@ -89,11 +91,13 @@ impl CommandNumber {
 #[non_exhaustive]
 pub enum Handled {
     Reply(Value),
-    /// The host will call [`Connections::reply`](super::Connections::reply). Later commands don't wait for that.
+    /// The host will call [`Connections::reply`](super::Connections::reply). Later commands don't
+    /// wait for that.
     Later,
     /// The cluster applies this change of its settings or its level.
     Configure(Operation),
-    /// The cluster is asked for its settings, and [`ConnectionHost::settings`] gets them with these patterns.
+    /// The cluster is asked for its settings, and [`ConnectionHost::settings`] gets them with these
+    /// patterns.
     Settings(Vec<Bytes>),
 }
 
@@ -139,9 +143,11 @@ pub struct ConnectionOutput {
     /// For its client, in this order.
     pub sent: Vec<Sent>,
     pub state: ConnectionState,
-    /// Nothing more follows. The host closes the connection, and [removes](super::Connections::remove) it.
+    /// Nothing more follows. The host closes the connection, and
+    /// [removes](super::Connections::remove) it.
     pub closing: Option<Closing>,
-    /// It has just refused a write, because its input had ended when the process had stood still for this time.
+    /// It has just refused a write, because its input had ended when the process had stood still
+    /// for this time.
     #[doc(hidden)]
     pub late_write: Option<Duration>,
     /// SENTINEL has just named this member as the master, because this server has no leader.
@@ -155,7 +161,8 @@ pub struct ConnectionOutput {
 pub enum Sent {
     /// A piece of the next reply or message.
     Piece(Bytes),
-    /// The reply to the oldest command that has none, or its last piece. Empty if CLIENT REPLY has turned it off.
+    /// The reply to the oldest command that has none, or its last piece. Empty if CLIENT REPLY has
+    /// turned it off.
     Reply(Bytes),
     /// What no command has asked for, or its last piece.
     Message(Bytes),
@@ -192,6 +199,7 @@ pub enum Closing {
     Finished,
     /// By CLIENT KILL. The host need not wait until the client has read its replies.
     Killed,
-    /// The same for a subscriber that would miss messages, or a client that must find another server, for this reason.
+    /// The same for a subscriber that would miss messages, or a client that must find another
+    /// server, for this reason.
     CutOff(&'static str),
 }

@@ -114,7 +114,8 @@ impl CommandQuestion {
     }
 }
 
-/// The reply if the cluster gave no answer. CLUSTERDOWN says that the command had no effect, and never will.
+/// The reply if the cluster gave no answer. CLUSTERDOWN says that the command had no effect, and
+/// never will.
 impl From<CallError> for Error {
     fn from(error: CallError) -> Error {
         match error {
@@ -139,7 +140,8 @@ pub fn transaction_undone(command: usize, why: &str) -> Error {
     ))
 }
 
-/// The error for an SMOVE that has used up its work. It has done so by adding a long member, and did not remove that.
+/// The error for an SMOVE that has used up its work. It has done so by adding a long member, and
+/// did not remove that.
 pub(super) fn unfinished_move(command: &RedisCommand, reply: &[u8]) -> Option<Error> {
     let why = reply.strip_prefix(b"-ERR ")?;
     let is_move = command.words[0].eq_ignore_ascii_case(b"SMOVE");

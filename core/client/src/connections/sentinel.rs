@@ -1,17 +1,20 @@
-//! Every server answers as a Redis Sentinel, and names the leader as the master. Nothing here goes through the log.
-//! <https://redis.io/docs/latest/develop/reference/sentinel-clients/>
+//! Every server answers as a Redis Sentinel, and names the leader as the master. Nothing here goes
+//! through the log. <https://redis.io/docs/latest/develop/reference/sentinel-clients/>
 //!
-//! Every server takes every command, so an outdated answer is safe, and a change of the leader closes no connection.
-//! A client must only leave a server that is cut off. It asks on one connection and works on another, maybe at another
-//! server. So no server can tell which connections came by Sentinel, and servers tell each other whether any did.
+//! Every server takes every command, so an outdated answer is safe, and a change of the leader
+//! closes no connection. A client must only leave a server that is cut off. It asks on one
+//! connection and works on another, maybe at another server. So no server can tell which
+//! connections came by Sentinel, and servers tell each other whether any did.
 //!
-//! `substitute.rs` says whom a server without a leader names, and `port.rs` what differs at a port for Sentinel alone.
+//! `substitute.rs` says whom a server without a leader names, and `port.rs` what differs at a port
+//! for Sentinel alone.
 //!
-//! When a server follows a new leader, it publishes `+sdown` for the former one, and `+switch-master`. After a second
-//! without a leader it publishes `+sdown`. If the same leader returns, `-sdown` follows, and `+switch-master` if the
-//! server has named another member meanwhile. Those other members are not published, because that would move clients
-//! that have a healthy master. On the clients' port, a pattern gets these messages only if it leaves nothing but the
-//! sign open.
+//! When a server follows a new leader, it publishes `+sdown` for the former one, and
+//! `+switch-master`. After a second without a leader it publishes `+sdown`. If the same leader
+//! returns, `-sdown` follows, and `+switch-master` if the server has named another member
+//! meanwhile. Those other members are not published, because that would move clients that have a
+//! healthy master. On the clients' port, a pattern gets these messages only if it leaves nothing
+//! but the sign open.
 
 mod port;
 mod substitute;
@@ -30,7 +33,8 @@ use substitute::Substitutes;
 
 /// After this many election timeouts without a leader, a server names a substitute.
 const GIVES_UP_LEADER_AFTER: u32 = 5;
-/// After this many, it closes connections. Clients that got its address before have connected by then.
+/// After this many, it closes connections. Clients that got its address before have connected by
+/// then.
 const CLOSES_AFTER: u32 = 10;
 
 /// What a server tells the others for their answers to SENTINEL. Its host chooses the encoding.
@@ -183,8 +187,8 @@ impl Sentinel {
         self.substitutes.name(now, &others, self.majority)
     }
 
-    /// Each with its channel. A substitute is not published: it is a guess, and Jedis listens to all servers, so it
-    /// would leave the master that a healthy one has named.
+    /// Each with its channel. A substitute is not published: it is a guess, and Jedis listens to
+    /// all servers, so it would leave the master that a healthy one has named.
     fn take_messages(&mut self) -> Vec<(&'static str, String)> {
         if !std::mem::take(&mut self.has_changed) {
             return Vec::new();
@@ -205,7 +209,8 @@ impl Sentinel {
             .map(|member| self.announced[&member].address())
             .find(|address| *address != new);
         match old {
-            // node-redis ignores +switch-master, and asks again at +sdown. So that comes when the answer is new.
+            // node-redis ignores +switch-master, and asks again at +sdown. So that comes when the
+            // answer is new.
             Some((old, _)) if old != new => {
                 messages.push(("+sdown", format!("master {name} {old}")));
                 left = Some(old);
@@ -256,7 +261,8 @@ impl Sentinel {
                     self.name
                 )));
             }
-            // After an error, node-redis asks the next server. After the flag s_down, it would ask this one again.
+            // After an error, node-redis asks the next server. After the flag s_down, it would ask
+            // this one again.
             (b"MASTER", [_]) => {
                 let master = master(self).ok_or_else(|| {
                     Error::new("this server has no leader, so it names no master: ask another one")
@@ -335,8 +341,8 @@ fn record<const N: usize>(
 impl<H: ConnectionHost> Connections<H> {
     /// For this server and each other one. Without any announcement, SENTINEL names no master.
     ///
-    /// The host repeats it for each report of that server. A server without a leader prefers those that were
-    /// announced last.
+    /// The host repeats it for each report of that server. A server without a leader prefers those
+    /// that were announced last.
     pub fn announce(&mut self, server: NodeId, announcement: Announcement) {
         let sentinel = &mut self.shared.sentinel;
         sentinel.has_clients |= announcement.has_sentinel_clients;
@@ -345,7 +351,8 @@ impl<H: ConnectionHost> Connections<H> {
         sentinel.has_changed = true;
     }
 
-    /// Whether a client has used any server as a Sentinel. When that changes, the host tells the other servers at once.
+    /// Whether a client has used any server as a Sentinel. When that changes, the host tells the
+    /// other servers at once.
     #[must_use]
     pub fn has_sentinel_clients(&self) -> bool {
         self.shared.sentinel.has_clients
@@ -389,14 +396,16 @@ impl<H: ConnectionHost> Connection<H> {
         Ok(reply)
     }
 
-    /// Clients ask a Sentinel again when their connection ends, and not after an error. One that connects later may
-    /// know no other server, so it gets its error first. It may also be redis-py, which retries at the same address.
+    /// Clients ask a Sentinel again when their connection ends, and not after an error. One that
+    /// connects later may know no other server, so it gets its error first. It may also be
+    /// redis-py, which retries at the same address.
     pub(super) fn close_if_cut_off(&mut self, shared: &mut Shared) {
         if self.leaves_at_cut_off && self.needs_cluster && shared.sentinel.closes_connections() {
             let why = "this server is cut off from the cluster, and clients of Sentinel must find another one";
             self.close(Closing::CutOff(why), shared);
             self.questions.truncate(self.asked);
-            // Its client may repeat a write elsewhere, so this server must not send it after its return.
+            // Its client may repeat a write elsewhere, so this server must not send it after its
+            // return.
             let is_own = |waiter: &_| matches!(waiter, Waiter::Connection(id) if *id == self.id);
             shared.calls.withdraw(is_own);
         }

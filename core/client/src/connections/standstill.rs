@@ -1,10 +1,13 @@
-//! What connections do after their server has stood still: it was paused, blocked or in a long step.
+//! What connections do after their server has stood still: it was paused, blocked or in a long
+//! step.
 //!
-//! Meanwhile a client may have given up a write, repeated it at another server, and written something newer. The first
-//! copy still waits in a socket here, and would undo that. Behind it stands the end of the input. So the host reads
-//! each socket before its commands begin, and a connection whose input has ended begins no further write.
+//! Meanwhile a client may have given up a write, repeated it at another server, and written
+//! something newer. The first copy still waits in a socket here, and would undo that. Behind it
+//! stands the end of the input. So the host reads each socket before its commands begin, and a
+//! connection whose input has ended begins no further write.
 //!
-//! A client that has only closed its sending side looks the same. It gets an error, which says that nothing was done.
+//! A client that has only closed its sending side looks the same. It gets an error, which says that
+//! nothing was done.
 
 use super::connection::Connection;
 use super::host::{ConnectionHost, ConnectionId};
@@ -18,7 +21,8 @@ use std::collections::BTreeSet;
 /// Few clients give up sooner.
 const LONG_STANDSTILL: Duration = Duration::secs(1);
 
-/// What the host still has to read. It answers each request once, also if the process stands still again before that.
+/// What the host still has to read. It answers each request once, also if the process stands still
+/// again before that.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Unread {
     /// How long the process has stood still the last time.
@@ -69,10 +73,11 @@ pub(super) fn is_order(args: &[Bytes]) -> bool {
 
 /// A host that calls none of these begins all commands, however long they have waited.
 impl<H: ConnectionHost> Connections<H> {
-    /// The host's loop has not turned for this time. The host says so before the next [`Connections::advance`].
+    /// The host's loop has not turned for this time. The host says so before the next
+    /// [`Connections::advance`].
     ///
-    /// Returns whether that was long. Then the host accepts the connections that wait at its port, and reads
-    /// [these sockets](Connections::take_sockets_to_read).
+    /// Returns whether that was long. Then the host accepts the connections that wait at its port,
+    /// and reads [these sockets](Connections::take_sockets_to_read).
     #[doc(hidden)]
     pub fn on_standstill(&mut self, stood: Duration) -> bool {
         if stood < LONG_STANDSTILL {

@@ -1,4 +1,5 @@
-//! One connection without a cluster: commands go in, questions and replies come out. Random runs test the rest.
+//! One connection without a cluster: commands go in, questions and replies come out. Random runs
+//! test the rest.
 
 use super::{
     Caller, ConnectionHost, ConnectionId, Connections, ConnectionsConfig, Handled, Translated,

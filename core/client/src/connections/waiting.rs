@@ -1,5 +1,5 @@
-//! The commands that wait: blocking ones and subscriptions. The rules are in [`Waits`](crate::Waits) and
-//! [`Subscribers`](crate::Subscribers).
+//! The commands that wait: blocking ones and subscriptions. The rules are in
+//! [`Waits`](crate::Waits) and [`Subscribers`](crate::Subscribers).
 
 use super::commands::Begun;
 use super::connection::{Connection, Pause};
@@ -24,7 +24,8 @@ pub(super) fn waits(row: &Command, words: &[Bytes]) -> bool {
     changes_subscriptions(row) || row.flags.contains(&Flag::Blocking) && blocking(words).is_some()
 }
 
-/// For the keys of a wait and the names of subscriptions, which this server handles before the cluster can refuse.
+/// For the keys of a wait and the names of subscriptions, which this server handles before the
+/// cluster can refuse.
 fn check_count(count: usize, shared: &Shared) -> Result<(), Error> {
     let (given, limit) = (count as u64, shared.limits.config.batch_operations);
     match given > limit {
@@ -192,7 +193,8 @@ fn as_push(array: Bytes, version: Version) -> (Option<Bytes>, Bytes) {
     }
 }
 
-/// RESP2 can't tell replies from messages, so a subscriber has few commands. `None` for those that run as usual.
+/// RESP2 can't tell replies from messages, so a subscriber has few commands. `None` for those that
+/// run as usual.
 pub(super) fn reply_to_subscriber(row: &Command, words: &[Bytes]) -> Option<Outcome> {
     use ServerCommand::{Quit, Reset, Subscribe, Unsubscribe};
     match (row.run, row.name, &words[1..]) {

@@ -1,7 +1,8 @@
-//! What a client can do better over connections, which duplicate nothing and lose nothing without ending.
+//! What a client can do better over connections, which duplicate nothing and lose nothing without
+//! ending.
 //!
-//! - It does not repeat a request that is on its way to the leader. To a timer, an overloaded leader looks like a lost
-//!   request, and each copy would be one more entry to replicate.
+//! - It does not repeat a request that is on its way to the leader. To a timer, an overloaded
+//!   leader looks like a lost request, and each copy would be one more entry to replicate.
 //! - It can count the copies of a write. If each was turned away, the write has failed for certain.
 
 use super::{Client, Waiting};
@@ -23,7 +24,8 @@ pub(super) struct Connected {
 }
 
 impl Client {
-    /// The host duplicates no request, and calls [`Client::on_disconnected`] if it may have lost one, or an answer.
+    /// The host duplicates no request, and calls [`Client::on_disconnected`] if it may have lost
+    /// one, or an answer.
     pub(crate) fn trust_connections(&mut self, release: Release) {
         self.connected = Some(Connected {
             release,
@@ -90,14 +92,16 @@ impl Client {
         self.connected.as_mut()?.given_up.remove(&call)
     }
 
-    /// Whether a write that was given up could be applied after the next one, which may be of the same connection. The
-    /// next one prevents that by acknowledging past it, which it can once all earlier ones are over.
+    /// Whether a write that was given up could be applied after the next one, which may be of the
+    /// same connection. The next one prevents that by acknowledging past it, which it can once all
+    /// earlier ones are over.
     pub(super) fn must_wait_for_order(&self, session: SessionId) -> bool {
         let uncertain = self.connected.as_ref().and_then(|it| it.uncertain);
         uncertain.is_some_and(|(of, number)| of == session && self.acknowledged(of) <= number)
     }
 
-    /// The cluster has rejected the request because its session has expired. Returns false if that is its end.
+    /// The cluster has rejected the request because its session has expired. Returns false if that
+    /// is its end.
     pub(super) fn send_in_new_session(
         &mut self,
         now: Instant,

@@ -1,4 +1,5 @@
-//! The channels of Sentinel. Their messages come from this server, and their subscribers need no leader.
+//! The channels of Sentinel. Their messages come from this server, and their subscribers need no
+//! leader.
 
 use super::{Subscriber, Subscribers, Subscribing};
 use bytes::Bytes;
@@ -16,7 +17,8 @@ const EVENTS: [&str; 7] = [
     "replica-reconf-done",
 ];
 
-/// On the clients' port, a wider pattern such as `*` belongs to an application, which expects only its own messages.
+/// On the clients' port, a wider pattern such as `*` belongs to an application, which expects only
+/// its own messages.
 fn is_of_sentinel(scope: Scope, name: &[u8]) -> bool {
     let signs: &[&str] = match scope {
         Scope::Channel => &["+", "-"],

@@ -176,7 +176,8 @@ impl Queues {
         })
     }
 
-    /// A wait that can succeed, and the key at which. It stays the next one until it is removed or skipped.
+    /// A wait that can succeed, and the key at which. It stays the next one until it is removed or
+    /// skipped.
     pub(super) fn next_ready(&mut self, cache: &Cache) -> Option<(u64, Key)> {
         loop {
             let key = self.changed.first()?;

@@ -7,8 +7,8 @@ use flotilla_cache::{Answer, Found, StreamId};
 use flotilla_redis::Value;
 use flotilla_types::{Duration, Index, Instant};
 
-/// No notice says that a group was set back, or has gone with or without its key. So the groups for which clients wait
-/// are looked at this long after any entry, once for all entries of that time.
+/// No notice says that a group was set back, or has gone with or without its key. So the groups for
+/// which clients wait are looked at this long after any entry, once for all entries of that time.
 const REVIEW_DELAY: Duration = Duration::millis(100);
 
 #[derive(Clone, Debug, Default)]

@@ -1,11 +1,13 @@
 //! Servers take turns at a key for which clients of several of them wait.
 //!
-//! The leader learns of a push first, so its pop would always win. Therefore a server that has served a sleeping client
-//! leaves the next elements to the others, one for each server that seems to have such a client. If an element is still
-//! there after a short time, the server takes it, and counts one server less.
+//! The leader learns of a push first, so its pop would always win. Therefore a server that has
+//! served a sleeping client leaves the next elements to the others, one for each server that seems
+//! to have such a client. If an element is still there after a short time, the server takes it, and
+//! counts one server less.
 //!
-//! Waiting is not in the log. So a server finds the others by leaving one more element now and then. Nothing is left
-//! while a key has more elements than the others are due, so a busy queue is never slowed.
+//! Waiting is not in the log. So a server finds the others by leaving one more element now and
+//! then. Nothing is left while a key has more elements than the others are due, so a busy queue is
+//! never slowed.
 
 use super::queues::{Key, Unclaimed};
 use flotilla_types::{Duration, Fingerprint, Instant};
@@ -14,7 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// How many keys it remembers. A key replaces the one that has its place.
 const PLACES: u64 = 4_096;
 
-/// After so many of its own turns, it leaves one more element. The number doubles each time that was in vain.
+/// After so many of its own turns, it leaves one more element. The number doubles each time that
+/// was in vain.
 const TRIAL_GAP_MIN: u32 = 4;
 const TRIAL_GAP_MAX: u32 = 128;
 

@@ -60,7 +60,8 @@ fn appends_stay_within_the_window_except_at_level_one() {
     }
 }
 
-/// Of five servers, N3 has missed the committed entries 2 to 11. N1 has those up to 5 only on its disk.
+/// Of five servers, N3 has missed the committed entries 2 to 11. N1 has those up to 5 only on its
+/// disk.
 fn n3_behind(config: Config) -> Cluster {
     let mut cluster = leading(5, config);
     cluster.isolated = vec![N3];
@@ -85,7 +86,8 @@ fn n3_probed(config: Config) -> Cluster {
     cluster
 }
 
-/// Returns the entries that N1's host must read for each append to N3. It reads four entries in one piece.
+/// Returns the entries that N1's host must read for each append to N3. It reads four entries in one
+/// piece.
 fn read_ahead(cluster: &mut Cluster, entry_bytes: u64) -> Vec<RangeInclusive<u64>> {
     let locate = |index: Index| {
         let last = index.0.next_multiple_of(4);
@@ -128,7 +130,8 @@ fn eight_reads_count_as_one_append_in_flight() {
     assert_eq!(read_ahead(&mut cluster, 1), reads);
 }
 
-/// Entries from memory would overtake those that the host still reads. Later entries don't prolong the reads.
+/// Entries from memory would overtake those that the host still reads. Later entries don't prolong
+/// the reads.
 #[test]
 fn reads_go_on_through_what_was_stored_when_they_began() {
     let mut cluster = n3_probed(paper_config());

@@ -85,7 +85,8 @@ struct Cluster {
 }
 
 impl Cluster {
-    /// Servers whose logs have entries of these terms. All servers are in the newest of these terms.
+    /// Servers whose logs have entries of these terms. All servers are in the newest of these
+    /// terms.
     fn new(logs: &[&[u64]]) -> Cluster {
         Cluster::configured(logs, paper_config())
     }

@@ -366,8 +366,9 @@ fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
     assert!(cluster.events(N2).contains(&named));
 }
 
-/// How many entries such a message has depends on what the host reads, so the next one waits for the
-/// answer. A copy of an answer starts no further message; a lost one is repeated after a heartbeat.
+/// How many entries such a message has depends on what the host reads, so the next one waits for
+/// the answer. A copy of an answer starts no further message; a lost one is repeated after a
+/// heartbeat.
 #[test]
 fn entries_that_are_only_on_the_disk_leave_in_one_message_at_a_time() {
     let config = Config {

@@ -97,7 +97,8 @@ fn the_host_reads_the_bytes_of_a_snapshot_that_is_only_in_a_file() {
             .data
             .forget();
     });
-    // The first heartbeats may overtake pieces that the host still reads, so their answers show no loss.
+    // The first heartbeats may overtake pieces that the host still reads, so their answers show no
+    // loss.
     let began = cluster.now;
     while pieces(&cluster).is_empty() {
         assert!(

@@ -1,5 +1,5 @@
-//! XREADGROUP, and what it shares with the claims. Each first works out its reply and a [`Delivery`], and then applies
-//! that. So an entry never becomes pending by a command that fails.
+//! XREADGROUP, and what it shares with the claims. Each first works out its reply and a
+//! [`Delivery`], and then applies that. So an entry never becomes pending by a command that fails.
 
 use super::lag::History;
 use super::{RECORD_WORK, change_group, check_name, find_group, now_ms, record_count};
@@ -12,10 +12,12 @@ use bytes::Bytes;
 use flotilla_cache::{Consumer, Group, Keyspace, Pending, Refusal, StreamId};
 use std::collections::BTreeMap;
 
-/// The most entries of one reply. As pending entries, they take half of the least excess of a full cache.
+/// The most entries of one reply. As pending entries, they take half of the least excess of a full
+/// cache.
 const MAX_ENTRIES: u64 = 50_000;
 
-/// However full the cache is, a group may have so many consumers and pending entries, so that workers can drain it.
+/// However full the cache is, a group may have so many consumers and pending entries, so that
+/// workers can drain it.
 const RESERVED_RECORDS: u64 = 1_000;
 
 /// What one command changes in a group, for one consumer.
@@ -30,7 +32,8 @@ pub(super) struct Delivery<'a> {
     /// Pending ids whose entries are gone.
     pub(super) dropped: Vec<StreamId>,
     growth: u64,
-    /// The group's consumers and pending entries afterwards. They are counted only in a cache beyond its excess.
+    /// The group's consumers and pending entries afterwards. They are counted only in a cache
+    /// beyond its excess.
     records: Option<u64>,
 }
 
@@ -90,7 +93,8 @@ impl<'a> Delivery<'a> {
     }
 }
 
-/// The size of a reply that ends early instead of being refused, so that no backlog is too large to read.
+/// The size of a reply that ends early instead of being refused, so that no backlog is too large to
+/// read.
 #[derive(Default)]
 pub(super) struct Page {
     entries: u64,

@@ -1,5 +1,5 @@
-//! How far a group has read, by the rules of Redis 7.2.11. Redis counts entries as they are added and read, so it loses
-//! track where one was deleted in between.
+//! How far a group has read, by the rules of Redis 7.2.11. Redis counts entries as they are added
+//! and read, so it loses track where one was deleted in between.
 
 use flotilla_cache::{Collection, Group, ItemRef, StreamId};
 
@@ -28,7 +28,8 @@ impl History {
         self.max_deleted == StreamId::MIN || self.max_deleted < id
     }
 
-    /// How many entries were added up to this id, in a stream that has some. It is known only at the ends.
+    /// How many entries were added up to this id, in a stream that has some. It is known only at
+    /// the ends.
     fn added_up_to(&self, id: StreamId) -> Option<u64> {
         if id == self.last {
             return Some(self.added);

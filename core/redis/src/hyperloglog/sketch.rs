@@ -1,7 +1,8 @@
 //! The registers of a HyperLogLog, in the two encodings of Redis's `hyperloglog.c`.
 //!
-//! The header has `HYLL`, the encoding, three unused bytes, and a stored estimate in eight bytes whose highest bit says
-//! that it is outdated. *Dense* registers have 6 bits each, the lowest first. *Sparse* ones are runs of equal values:
+//! The header has `HYLL`, the encoding, three unused bytes, and a stored estimate in eight bytes
+//! whose highest bit says that it is outdated. *Dense* registers have 6 bits each, the lowest
+//! first. *Sparse* ones are runs of equal values:
 //!
 //! | bits | registers |
 //! |---|---|

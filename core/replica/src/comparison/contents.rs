@@ -1,9 +1,11 @@
-//! From level 3 on, servers also compare what their caches contain. The digests of `applied_digest.rs` miss a value
-//! that was restored wrongly and is only read, because no entry's result depends on it.
+//! From level 3 on, servers also compare what their caches contain. The digests of
+//! `applied_digest.rs` miss a value that was restored wrongly and is only read, because no entry's
+//! result depends on it.
 //!
-//! The leader begins a round with an entry. Each server freezes its contents where it applies that entry, and reads
-//! them over many steps. From then on, each of its answers to the leader has the digest. So the leader judges anew
-//! once a second, as it does results, and neither a lost message nor a new leader costs a round.
+//! The leader begins a round with an entry. Each server freezes its contents where it applies that
+//! entry, and reads them over many steps. From then on, each of its answers to the leader has the
+//! digest. So the leader judges anew once a second, as it does results, and neither a lost message
+//! nor a new leader costs a round.
 
 use super::Comparison;
 use crate::applied_digest::AppliedDigest;
@@ -18,12 +20,13 @@ use serde::{Deserialize, Serialize};
 const PART_WORK: u64 = 256 << 10;
 const PART_INTERVAL: Duration = Duration::millis(10);
 
-/// The frozen contents keep what writes replace. So the server also reads this many bytes for each one that is
-/// written, and is done before an eighth of its memory is replaced.
+/// The frozen contents keep what writes replace. So the server also reads this many bytes for each
+/// one that is written, and is done before an eighth of its memory is replaced.
 const WORK_PER_WRITTEN: u64 = 8;
 const MAX_STEP_WORK: u64 = 8 << 20;
 
-/// What may be written during a round besides that eighth. Beyond it, the server gives the round up.
+/// What may be written during a round besides that eighth. Beyond it, the server gives the round
+/// up.
 const MEMORY_ALLOWED: u64 = 16 << 20;
 
 /// Between two rounds, at least, and as a multiple of the time that the reading takes.
@@ -55,7 +58,8 @@ pub(crate) struct Contents {
 #[derive(Clone, Debug)]
 struct Reading {
     contents: FrozenContents,
-    /// [`AppliedDigest::entries`] at the round's entry. A server with other entries must not be repaired.
+    /// [`AppliedDigest::entries`] at the round's entry. A server with other entries must not be
+    /// repaired.
     entries: u64,
     /// [`Cache::memory_written`] at that entry, and the value at which the server gives up.
     written_before: u64,
@@ -200,8 +204,8 @@ impl Comparison {
         }
     }
 
-    /// The leader begins a round only if entries were applied or a snapshot was restored since the last one, so an
-    /// idle cluster writes nothing.
+    /// The leader begins a round only if entries were applied or a snapshot was restored since the
+    /// last one, so an idle cluster writes nothing.
     pub(crate) fn reason_to_compare(
         &self,
         shared: &Shared,

@@ -31,8 +31,8 @@ pub(crate) enum Verdict {
 }
 
 impl Digests {
-    /// Begins with the leader's own digest: a repair copies the leader's data, so without it there is no verdict.
-    /// These digests wait for missing ones without a limit.
+    /// Begins with the leader's own digest: a repair copies the leader's data, so without it there
+    /// is no verdict. These digests wait for missing ones without a limit.
     pub(super) fn beginning_with(leader: NodeId, own: Option<(Index, AppliedDigest)>) -> Digests {
         let mut digests = Digests::default();
         if let Some((index, digest)) = own {

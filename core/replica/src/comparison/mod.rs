@@ -1,12 +1,13 @@
 //! From level 2 on, servers compare the digests of what they have applied up to the same index.
 //!
-//! The leader names the index, collects the digests, and tells each server that differs. Only a server
-//! with the right entries and other results than a majority can be repaired: it sets its data aside and
-//! takes that majority's snapshot. In all other cases a person must decide, so the server stops.
+//! The leader names the index, collects the digests, and tells each server that differs. Only a
+//! server with the right entries and other results than a majority can be repaired: it sets its
+//! data aside and takes that majority's snapshot. In all other cases a person must decide, so the
+//! server stops.
 //!
-//! It doesn't know how digests and verdicts travel (`status/`), and neither proposes an entry nor takes a snapshot
-//! itself. Start with [`Comparison::judge`]. `digests.rs` finds the verdicts. `contents.rs` adds digests of what the
-//! caches contain, which are judged in the same way.
+//! It doesn't know how digests and verdicts travel (`status/`), and neither proposes an entry nor
+//! takes a snapshot itself. Start with [`Comparison::judge`]. `digests.rs` finds the verdicts.
+//! `contents.rs` adds digests of what the caches contain, which are judged in the same way.
 
 mod contents;
 mod digests;
@@ -191,7 +192,8 @@ impl Comparison {
         }
     }
 
-    /// Returns whether a server that differs needs a new snapshot. Once there is one, drops the entries that it covers.
+    /// Returns whether a server that differs needs a new snapshot. Once there is one, drops the
+    /// entries that it covers.
     pub(crate) fn prepare_repair(&mut self, shared: &mut Shared, now: Instant) -> bool {
         let Some(index) = self.results.snapshot_wanted else {
             return false;

@@ -1,5 +1,6 @@
-//! The leader chooses the parameters of the learned policy from its [shadow caches](Shadows), and writes them to the
-//! log. Nothing waits for that entry: until it is applied, all servers evict by the former parameters.
+//! The leader chooses the parameters of the learned policy from its [shadow caches](Shadows), and
+//! writes them to the log. Nothing waits for that entry: until it is applied, all servers evict by
+//! the former parameters.
 
 use super::Eviction;
 use crate::event::Event;

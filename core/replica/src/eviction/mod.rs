@@ -1,8 +1,10 @@
-//! What a server adds to the cache's policy of eviction: the reads that no entry shows, and what the leader learns.
+//! What a server adds to the cache's policy of eviction: the reads that no entry shows, and what
+//! the leader learns.
 //!
-//! It evicts nothing: the cache does, on all servers alike. It doesn't know how reports travel (`status/`), and
-//! proposes no entry itself. Start with [`Eviction::record_use`]. `read_digest.rs` gets reads into the log. For the
-//! learned policy, the leader chooses parameters in `learning.rs`, or asks a model in `model_service.rs`.
+//! It evicts nothing: the cache does, on all servers alike. It doesn't know how reports travel
+//! (`status/`), and proposes no entry itself. Start with [`Eviction::record_use`]. `read_digest.rs`
+//! gets reads into the log. For the learned policy, the leader chooses parameters in `learning.rs`,
+//! or asks a model in `model_service.rs`.
 
 mod learning;
 mod model_service;
@@ -39,8 +41,8 @@ impl Eviction {
         }
     }
 
-    /// The leader records its reads, so that its next entry can report them to all servers. From level 2 on,
-    /// a follower does too, and reports them to the leader.
+    /// The leader records its reads, so that its next entry can report them to all servers. From
+    /// level 2 on, a follower does too, and reports them to the leader.
     pub(crate) fn record_read(&mut self, shared: &Shared, query: &Query) {
         if shared.leads_in().is_none() && shared.level() == Level::ONE {
             return self.read_digest.clear();

@@ -214,7 +214,8 @@ impl Eviction {
         }
     }
 
-    /// Requests show the leader whether earlier candidates were used again. `keys` is called only if it needs them.
+    /// Requests show the leader whether earlier candidates were used again. `keys` is called only
+    /// if it needs them.
     pub(crate) fn record_requested_keys<Keys: AsRef<[Bytes]>>(
         &mut self,
         shared: &Shared,

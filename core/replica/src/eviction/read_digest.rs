@@ -3,7 +3,8 @@
 //! A lease read or a majority read changes no state, so other servers would not learn that its key
 //! is in use. The leader records a sample of its reads and adds a digest to the entries that it
 //! proposes. All servers apply the same digest, so their eviction agrees. From level 2 on,
-//! followers send it a sample of their own. Records may get lost: this costs hits, but never agreement.
+//! followers send it a sample of their own. Records may get lost: this costs hits, but never
+//! agreement.
 
 use flotilla_cache::{EntryId, ReadCount};
 use flotilla_types::{Duration, Index, Instant, NumberMap, settings};
@@ -14,8 +15,8 @@ settings! {
     pub struct DigestConfig {
         /// The leader records one of this many reads.
         one_in: u32 = 1, in 1..=1_000_000, "reads";
-        /// How many keys a log entry may report; 0 reports none. From level 3 on, in a cache that is half full, it
-        /// may report this many for each of its commands.
+        /// How many keys a log entry may report; 0 reports none. From level 3 on, in a cache that
+        /// is half full, it may report this many for each of its commands.
         keys_per_entry: u32 = 32, in 0..=4_096, "keys";
         /// How many recorded keys may wait for the next entry. The leader ignores reads of other
         /// keys beyond that.
@@ -65,8 +66,8 @@ impl ReadDigest {
         self.take(config.keys_per_entry as usize)
     }
 
-    /// What a follower sends its leader now. Reads matter only when the leader writes entries, so `applied` must have
-    /// grown. Few keys wait for up to `pause`.
+    /// What a follower sends its leader now. Reads matter only when the leader writes entries, so
+    /// `applied` must have grown. Few keys wait for up to `pause`.
     pub(super) fn take_report(
         &mut self,
         (now, applied): (Instant, Index),

@@ -14,14 +14,15 @@ pub(super) const EVICTION_MINUTES: u64 = 60;
 pub(crate) const NEARLY_FULL_PERCENT: u64 = 90;
 const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
 
-/// For each alert: its numbers, its name, its severity, its title in the page, its cause, and what an operator does
-/// about it. The last two are for `docs/reference/alerts.md`.
+/// For each alert: its numbers, its name, its severity, its title in the page, its cause, and what
+/// an operator does about it. The last two are for `docs/reference/alerts.md`.
 macro_rules! alerts {
     ($($([$($mark:ident)+])? $alert:ident $({ $($fields:tt)* })? $(($inner:ty))?:
         $name:literal, $severity:ident, $title:literal, $cause:literal, $advice:literal;
     )+) => {
         open! {
-            /// A problem that a person should look at, with the numbers that decided. `limit` is the configured threshold.
+            /// A problem that a person should look at, with the numbers that decided. `limit` is
+            /// the configured threshold.
             #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
             pub enum Alert {
                 $($([$($mark)+])? #[doc = $title] $alert $({ $($fields)* })? $(($inner))?,)+

@@ -1,5 +1,5 @@
-//! Problems that a server can detect itself. [`Monitoring::alerts`] derives them from its state; they
-//! never change what it does.
+//! Problems that a server can detect itself. [`Monitoring::alerts`] derives them from its state;
+//! they never change what it does.
 
 use super::alert::{Alert, DiskUsage, QuorumCount};
 use super::{Impaired, Monitoring};

@@ -29,8 +29,8 @@ impl CacheBound {
         if cache.level() == Level::ONE || memory.bytes == 0 {
             return capacity;
         }
-        // `maxmemory` counts more for each key, so small keys can reach it first although it is higher. A nearly
-        // empty cache says nothing about the size of its keys.
+        // `maxmemory` counts more for each key, so small keys can reach it first although it is
+        // higher. A nearly empty cache says nothing about the size of its keys.
         match memory.bytes <= capacity.bytes || memory.percent() > capacity.percent().max(50) {
             true => memory,
             false => capacity,

@@ -1,4 +1,5 @@
-//! Notices two servers with one number. A server that has moved never reports from its former address again.
+//! Notices two servers with one number. A server that has moved never reports from its former
+//! address again.
 
 use crate::peer_report::PeerReport;
 use flotilla_types::{Instant, NodeId};

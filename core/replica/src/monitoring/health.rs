@@ -1,7 +1,8 @@
 //! One judgment of a server's health, for its readiness, its alerts and operators' orders.
 //!
-//! A server is healthy if its work makes progress. `progress.rs` measures the work of a leader. This adds what only a host
-//! sees: its clients' writes, bytes that move, and the reports of the others. Start with [`Health::update`].
+//! A server is healthy if its work makes progress. `progress.rs` measures the work of a leader.
+//! This adds what only a host sees: its clients' writes, bytes that move, and the reports of the
+//! others. Start with [`Health::update`].
 
 use super::alert::Alert;
 use super::stalled_writes::StalledWrites;
@@ -30,7 +31,8 @@ const RECENT: Duration = PeerReport::PAUSE.times(2);
 /// A client may pause so long between its attempts.
 pub(super) const LONGEST_GAP: Duration = Duration::secs(2);
 
-/// A release before 0.5.0 does not report its progress. While work waits for so long, it may be moving a large entry.
+/// A release before 0.5.0 does not report its progress. While work waits for so long, it may be
+/// moving a large entry.
 const UNREPORTED_WORK: Duration = Duration::secs(60);
 
 /// What a host has seen since the last update.
@@ -203,7 +205,8 @@ impl Health {
             .advance((span, span), is_behind, catch_up_mark(replica));
         let writes = seen.writes;
         self.stalled_writes.update(replica, span, writes);
-        // A queue at the leader explains a wait, but doesn't show that this server's writes reach it.
+        // A queue at the leader explains a wait, but doesn't show that this server's writes reach
+        // it.
         let waited = if is_leader_busy { Duration::ZERO } else { span };
         self.writes.advance(
             (span, waited),

@@ -1,5 +1,6 @@
-//! Decides which alerts a server has. [`Replica::present_alerts`] sees only the present state of one replica. This adds what
-//! came before, what the other servers report, and what only the host knows.
+//! Decides which alerts a server has. [`Replica::present_alerts`] sees only the present state of
+//! one replica. This adds what came before, what the other servers report, and what only the host
+//! knows.
 
 use super::alert::{
     Alert, AlertKind, CERTIFICATE_DAYS, DiskUsage, EVICTION_MINUTES, NEARLY_FULL_PERCENT,
@@ -41,7 +42,8 @@ pub struct Monitor {
     pub health: Health,
     /// When the start was complete, or last made progress.
     started: Instant,
-    /// What the server has applied, up to what its disk calls committed. Applying these belongs to the start.
+    /// What the server has applied, up to what its disk calls committed. Applying these belongs to
+    /// the start.
     replay: Range<Index>,
     raised: Vec<Alert>,
     of_cluster: Vec<Alert>,
@@ -57,7 +59,8 @@ pub struct Monitor {
     recently_evicted: Option<(Instant, u64)>,
 }
 
-/// If a jump of its clock restarts its waits, Raft treats all followers as if they had just answered.
+/// If a jump of its clock restarts its waits, Raft treats all followers as if they had just
+/// answered.
 #[derive(Clone, Copy, Debug)]
 struct Contact {
     round: u64,
@@ -114,7 +117,8 @@ impl Monitor {
         self.raised.extend(others);
     }
 
-    /// The alerts that change slowly: of the other servers, of the host and of the cache. A removed server has only one.
+    /// The alerts that change slowly: of the other servers, of the host and of the cache. A removed
+    /// server has only one.
     pub fn cluster_alerts(
         &mut self,
         replica: &Replica,
@@ -233,8 +237,8 @@ impl Monitor {
                 jump: ClockJump::Forward { late },
                 ago,
             } => running < *ago + *late,
-            // A follower's clock restarts with it. That spoils the measurement of one window, which is shown during
-            // the next one. Each lasts a little longer than the setting.
+            // A follower's clock restarts with it. That spoils the measurement of one window, which
+            // is shown during the next one. Each lasts a little longer than the setting.
             Alert::ClockBeyondBound { follower, .. } => {
                 self.connected.get(follower).is_some_and(|at| {
                     self.contacts[follower].answered.since(*at).0 < 3 * config.raft.clock_window.0
@@ -279,7 +283,8 @@ impl Monitor {
         }
         alerts.extend(recent.map(|(_, keys)| Alert::QueueEvicted { keys }));
 
-        // The alert ends 5 points lower, so that a cache near this share does not raise it again and again.
+        // The alert ends 5 points lower, so that a cache near this share does not raise it again
+        // and again.
         let threshold = match self.of_kind(AlertKind::CacheNearlyFull).next() {
             Some(_) => NEARLY_FULL_PERCENT - 5,
             None => NEARLY_FULL_PERCENT,

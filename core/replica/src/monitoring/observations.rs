@@ -45,7 +45,8 @@ impl Observations {
         }
     }
 
-    /// Like the timeouts of Raft, alerts count only the time for which the server has certainly run.
+    /// Like the timeouts of Raft, alerts count only the time for which the server has certainly
+    /// run.
     fn move_beginnings(&mut self, moved: impl Fn(Instant) -> Instant) {
         self.leaderless_since = self.leaderless_since.map(&moved);
         self.stall.since = self.stall.since.map(&moved);
@@ -153,7 +154,8 @@ mod tests {
         assert_eq!(stalled(&[(3, 3), (3, 5), (3, 5), (3, 9)]), Some(2));
         assert_eq!(stalled(&[(3, 3), (3, 5), (4, 5)]), Some(3));
         assert_eq!(stalled(&[(3, 3), (3, 5), (5, 5)]), None);
-        // A trusted snapshot of another cluster: 1119 is applied, but the commit index is 287 and moves.
+        // A trusted snapshot of another cluster: 1119 is applied, but the commit index is 287 and
+        // moves.
         assert_eq!(stalled(&[(1_119, 287), (1_119, 287)]), None);
         assert_eq!(
             stalled(&[(1_119, 287), (1_119, 288), (1_119, 289)]),

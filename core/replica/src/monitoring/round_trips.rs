@@ -1,5 +1,5 @@
-//! How far away the other servers are. Each report returns the time in the latest one that has arrived, so this needs no
-//! leader.
+//! How far away the other servers are. Each report returns the time in the latest one that has
+//! arrived, so this needs no leader.
 
 use crate::peer_report::PeerReport;
 use flotilla_types::{Duration, Instant, NodeId};

@@ -1,7 +1,9 @@
-//! The whole state of a running replica: role, progress, timers, random generator, and all that waits.
+//! The whole state of a running replica: role, progress, timers, random generator, and all that
+//! waits.
 //!
-//! It is encoded by position, in the layout of `format.rs`, so a stored struct must keep its fields and their order. A
-//! level or a release that stores more does so behind a mark of its own, so earlier checkpoints keep their bytes.
+//! It is encoded by position, in the layout of `format.rs`, so a stored struct must keep its fields
+//! and their order. A level or a release that stores more does so behind a mark of its own, so
+//! earlier checkpoints keep their bytes.
 
 use super::{encode, format, take};
 use crate::comparison::{self, Comparison};
@@ -58,7 +60,8 @@ impl Replica {
         })
     }
 
-    /// `None` unless [`Replica::has_checkpoint`]. It takes as long as a snapshot, so encode a clone in another thread.
+    /// `None` unless [`Replica::has_checkpoint`]. It takes as long as a snapshot, so encode a clone
+    /// in another thread.
     #[must_use]
     pub fn checkpoint(&self) -> Option<Vec<u8>> {
         let mut all = Vec::new();
@@ -67,7 +70,8 @@ impl Replica {
         Some(all)
     }
 
-    /// False while it writes or installs a snapshot, while it reads its contents for a comparison, and once it stops.
+    /// False while it writes or installs a snapshot, while it reads its contents for a comparison,
+    /// and once it stops.
     #[must_use]
     pub fn has_checkpoint(&self) -> bool {
         self.snapshots.is_idle()
@@ -86,7 +90,8 @@ impl Replica {
             .map(|number| WriteId { queue, number })
     }
 
-    /// For a simulation that takes over a recorded server. The cache and the log's files keep their settings.
+    /// For a simulation that takes over a recorded server. The cache and the log's files keep their
+    /// settings.
     pub fn configure(&mut self, config: Arc<Config>, mutants: Mutants) {
         self.shared
             .raft

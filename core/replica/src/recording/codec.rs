@@ -1,5 +1,6 @@
-//! Two things are stored with the bytes of an older case, which only this file knows. Notes are the reply of a script, in a
-//! step without inputs. An unreadable snapshot is a failed read of the log that names the snapshot's file.
+//! Two things are stored with the bytes of an older case, which only this file knows. Notes are the
+//! reply of a script, in a step without inputs. An unreadable snapshot is a failed read of the log
+//! that names the snapshot's file.
 
 use super::ScriptRun;
 use super::records::{Record, Step};

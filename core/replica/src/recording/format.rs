@@ -1,4 +1,5 @@
-//! The layout of a running replica in a checkpoint of a recording. It is encoded by position, and never changes.
+//! The layout of a running replica in a checkpoint of a recording. It is encoded by position, and
+//! never changes.
 
 use crate::comparison::{Contents, Digests, Results};
 use crate::disk_stall::DiskStall;

@@ -1,4 +1,5 @@
-//! What a server knows beside the steps of its replica: the commands of its clients, and how long work took.
+//! What a server knows beside the steps of its replica: the commands of its clients, and how long
+//! work took.
 
 use super::take;
 use bytes::Bytes;

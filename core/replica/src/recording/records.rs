@@ -13,10 +13,12 @@ use std::sync::Arc;
 open! {
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
     pub struct Timed {
-        /// Servers make their checkpoints at different times. All that happened before the last of them has time 0.
+        /// Servers make their checkpoints at different times. All that happened before the last of
+        /// them has time 0.
         pub time: Instant,
         pub node: NodeId,
-        /// For each of [`Step::sent`], the microseconds until it arrived. `None` if no recorded step got it.
+        /// For each of [`Step::sent`], the microseconds until it arrived. `None` if no recorded
+        /// step got it.
         pub delays: Vec<Option<u64>>,
         pub record: Record,
     }
@@ -56,7 +58,8 @@ open! {
         pub scripts: Vec<ScriptRun>,
         /// See [`digest`](crate::internal::recording::digest).
         pub digest: u32,
-        /// The receivers and [keys](crate::recording::message_key) of its messages, after [`Effects::merge_acknowledgements`].
+        /// The receivers and [keys](crate::recording::message_key) of its messages, after
+        /// [`Effects::merge_acknowledgements`].
         pub sent: Vec<(NodeId, u32)>,
     }
 }
@@ -83,7 +86,8 @@ open! {
     }
 }
 
-/// Of all that leaves the replica. Events don't count, because a replay builds more of them than a server.
+/// Of all that leaves the replica. Events don't count, because a replay builds more of them than a
+/// server.
 #[must_use]
 pub fn digest(effects: &Effects) -> u32 {
     let Effects {
@@ -116,7 +120,8 @@ pub fn sent(effects: &Effects) -> Vec<(NodeId, u32)> {
 }
 
 impl Begin {
-    /// What [`encode`] would write before and after a checkpoint of `len` bytes, in the place of its own.
+    /// What [`encode`] would write before and after a checkpoint of `len` bytes, in the place of
+    /// its own.
     #[must_use]
     pub fn around_checkpoint(&self, len: Option<u64>) -> [Vec<u8>; 2] {
         let (mut before, mut rest, mut after) = (Vec::new(), Vec::new(), Vec::new());
@@ -198,8 +203,8 @@ impl Begin {
 }
 
 impl Replica {
-    /// Does again what a recorded server did. `scripts` has those of the step. Returns whether the effects are the
-    /// recorded ones.
+    /// Does again what a recorded server did. `scripts` has those of the step. Returns whether the
+    /// effects are the recorded ones.
     #[doc(hidden)]
     pub fn repeat_step(
         &mut self,

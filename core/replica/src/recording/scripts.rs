@@ -1,5 +1,5 @@
-//! Scripts in a recording. All that a script does to the cache are its calls, its work and its reply, so a replay
-//! needs no Lua.
+//! Scripts in a recording. All that a script does to the cache are its calls, its work and its
+//! reply, so a replay needs no Lua.
 
 use bytes::Bytes;
 use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped, Value, Version};

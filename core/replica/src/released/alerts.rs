@@ -11,7 +11,8 @@ use flotilla_types::{CalendarTime, Duration, Incarnation, Index, Instant, NodeId
 use serde::Serialize;
 
 released! {
-    /// A problem that a person should look at, with the numbers that decided. `limit` is the configured threshold.
+    /// A problem that a person should look at, with the numbers that decided. `limit` is the
+    /// configured threshold.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub enum Alert from open::Alert;
 
@@ -74,7 +75,8 @@ macro_rules! server_alerts {
         }
 
         impl ServerAlert {
-            /// Its kind, and the server that it is about. Two alerts with the same key are the same, whatever their numbers.
+            /// Its kind, and the server that it is about. Two alerts with the same key are the
+            /// same, whatever their numbers.
             #[must_use]
             pub fn key(&self) -> (ServerAlertKind, Option<NodeId>) {
                 match self.clone() {

@@ -34,7 +34,8 @@ released! {
         open::Event::ContentsDiffer { server, index } => Event::ServerDiffers { server, index },
     }
 
-    /// What a server did wrong because of a known bug, beside those of consensus ([`flotilla_raft::BugEffect`]).
+    /// What a server did wrong because of a known bug, beside those of consensus
+    /// ([`flotilla_raft::BugEffect`]).
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub enum BugEffect from open::BugEffect;
 
@@ -59,8 +60,8 @@ impl Effects {
         self.fill(open::Effects::clear);
     }
 
-    /// Leaves out each acknowledgement that the next message includes: one write to the disk often stores
-    /// the entries of several appends.
+    /// Leaves out each acknowledgement that the next message includes: one write to the disk often
+    /// stores the entries of several appends.
     pub fn merge_acknowledgements(&mut self) {
         self.fill(open::Effects::merge_acknowledgements);
     }
@@ -98,7 +99,8 @@ impl Replica {
         Replica::start_with_scripts(None, config, member, seed, disk, start)
     }
 
-    /// Like [`Replica::start`]. Without an engine, scripts get an error, so all servers of a cluster need the same.
+    /// Like [`Replica::start`]. Without an engine, scripts get an error, so all servers of a
+    /// cluster need the same.
     ///
     /// # Errors
     /// The server must not start with this disk. Nothing was changed.
@@ -114,7 +116,8 @@ impl Replica {
         Replica::start_with_overrides(overrides, scripts, config, member, seed, disk, start)
     }
 
-    /// Like [`Replica::start_with_scripts`]. Either all servers of a cluster have overrides, or none.
+    /// Like [`Replica::start_with_scripts`]. Either all servers of a cluster have overrides, or
+    /// none.
     ///
     /// # Errors
     /// The server must not start with this disk. Nothing was changed.
@@ -152,8 +155,8 @@ impl Replica {
     }
 }
 
-/// Gathers inputs for [`Replica::step_all`]. It holds back the pieces of a leader's snapshot while the
-/// replica stores earlier ones, so that the snapshot is never whole in memory.
+/// Gathers inputs for [`Replica::step_all`]. It holds back the pieces of a leader's snapshot while
+/// the replica stores earlier ones, so that the snapshot is never whole in memory.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Inputs {

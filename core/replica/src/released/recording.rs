@@ -32,7 +32,8 @@ released! {
     pub struct Begin from open::recording::Begin;
 }
 
-/// Of all that leaves the replica. Events don't count, because a replay builds more of them than a server.
+/// Of all that leaves the replica. Events don't count, because a replay builds more of them than a
+/// server.
 #[must_use]
 pub fn digest(effects: &Effects) -> u32 {
     open::recording::digest(&effects.clone().into())
@@ -70,7 +71,8 @@ impl Step {
 }
 
 impl Begin {
-    /// What [`encode`](crate::recording::encode) would write before and after a checkpoint of `len` bytes, in the place of its own.
+    /// What [`encode`](crate::recording::encode) would write before and after a checkpoint of `len`
+    /// bytes, in the place of its own.
     #[must_use]
     pub fn around_checkpoint(&self, len: Option<u64>) -> [Vec<u8>; 2] {
         self.to_open().around_checkpoint(len)
@@ -101,8 +103,8 @@ impl Begin {
 }
 
 impl Replica {
-    /// Does again what a recorded server did. `scripts` has those of the step. Returns whether the effects are the
-    /// recorded ones.
+    /// Does again what a recorded server did. `scripts` has those of the step. Returns whether the
+    /// effects are the recorded ones.
     pub fn repeat(&mut self, step: &Step, scripts: &RecordedScripts, out: &mut Effects) -> bool {
         step.notes().is_some()
             || out.fill(|out| self.repeat_step(&step.clone().into(), scripts, out))

@@ -23,8 +23,9 @@ impl Replica {
         self.shared.member.node
     }
 
-    /// The level that this server has reached. Level 2 counts once its entry is in the log, committed or not,
-    /// because it changes the messages. A higher one counts once its entry is applied.
+    /// The level that this server has reached. Level 2 counts once its entry is in the log,
+    /// committed or not, because it changes the messages. A higher one counts once its entry is
+    /// applied.
     #[must_use]
     pub fn level(&self) -> Level {
         self.shared.level()
@@ -135,8 +136,8 @@ impl Replica {
         self.shared.raft.term()
     }
 
-    /// The log time by which this server answers reads now. A leader that has heard from a majority adds the same to
-    /// its entries.
+    /// The log time by which this server answers reads now. A leader that has heard from a majority
+    /// adds the same to its entries.
     #[must_use]
     pub fn log_time(&self, now: Instant) -> LogTime {
         self.time.log_time(&self.shared, now)
@@ -173,7 +174,8 @@ impl Replica {
     }
 
     /// All alerts at `now` by this server's clock. Empty after it has stopped. Only the host knows
-    /// how full the disk is. [`Monitor`](crate::internal::Monitor) has further alerts, and fewer false ones.
+    /// how full the disk is. [`Monitor`](crate::internal::Monitor) has further alerts, and fewer
+    /// false ones.
     #[must_use]
     #[doc(hidden)]
     pub fn present_alerts(&self, now: Instant, disk: Option<DiskUsage>) -> Vec<Alert> {

@@ -4,7 +4,8 @@ use crate::{ClientId, Consistency, Outcome, Request, RequestBody, Response};
 use flotilla_cache::{Answer, Apply, Command, Operation, Query, Sequence, SessionId};
 use flotilla_types::{CalendarTime, Duration};
 
-/// One request for each size, numbered from 0. Returns those that have a final answer after a second, in that order.
+/// One request for each size, numbered from 0. Returns those that have a final answer after a
+/// second, in that order.
 fn answered(bench: &mut TestBench, sizes: &[usize]) -> Vec<u64> {
     bench.wait(Duration::secs(1));
     bench.only_these_respond(&[]);

@@ -1,5 +1,6 @@
-//! A leader with snapshots in files sends what its disk returns. If that is damaged, followers find a wrong
-//! checksum at the end and begin again, so the leader replaces the snapshot. It does the same if the file is gone.
+//! A leader with snapshots in files sends what its disk returns. If that is damaged, followers find
+//! a wrong checksum at the end and begin again, so the leader replaces the snapshot. It does the
+//! same if the file is gone.
 
 use super::Snapshots;
 use crate::event::SnapshotReason;
@@ -63,7 +64,8 @@ impl Snapshots {
         }
     }
 
-    /// Returns whether the log needs a further entry first, because the next snapshot must cover more.
+    /// Returns whether the log needs a further entry first, because the next snapshot must cover
+    /// more.
     pub(crate) fn replace_refused(&mut self, shared: &mut Shared, out: &mut Effects) -> bool {
         let Refusals { covers, count } = self.refusals;
         if count < MAX_REFUSALS || covers.index != self.taken_at {

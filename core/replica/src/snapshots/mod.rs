@@ -1,8 +1,9 @@
 //! Takes, stores and installs snapshots of the cache, and slows writers when they fall behind.
 //!
 //! It doesn't know what other parts keep about the cache, and proposes no entry itself. Start with
-//! [`Snapshots::take_if_due`]. `queue.rs` writes the files, `restoration.rs` reads them, and `receiving.rs` handles
-//! those of a leader. `pacing.rs` has the limits, and `damaged.rs` replaces a snapshot that followers can't use.
+//! [`Snapshots::take_if_due`]. `queue.rs` writes the files, `restoration.rs` reads them, and
+//! `receiving.rs` handles those of a leader. `pacing.rs` has the limits, and `damaged.rs` replaces
+//! a snapshot that followers can't use.
 
 mod damaged;
 mod pacing;
@@ -92,7 +93,8 @@ impl Snapshots {
         self.applied_work += work;
     }
 
-    /// A follower that catches up delays the leader's next snapshot, but not beyond the limits in bytes and work.
+    /// A follower that catches up delays the leader's next snapshot, but not beyond the limits in
+    /// bytes and work.
     pub(crate) fn take_if_due(&mut self, shared: &mut Shared, out: &mut Effects) {
         let entries = shared.applied.index.since(self.taken_at);
         let (threshold, limit) = (entries_interval(shared), snapshot_interval(shared));
@@ -145,7 +147,8 @@ impl Snapshots {
         if shared.applied.index <= self.taken_at || self.queue.is_busy() || early {
             return;
         }
-        // Followers commit without a leader whose log is slow, and only the log removes old snapshots.
+        // Followers commit without a leader whose log is slow, and only the log removes old
+        // snapshots.
         if shared.log_queue.has_too_many_snapshots() && !piles_up(shared, &why) {
             return;
         }
@@ -207,8 +210,8 @@ impl Snapshots {
         }
     }
 
-    /// Returns the file of the snapshot that consensus uses now. Files that it skipped stay unnamed,
-    /// and recovery sets them aside.
+    /// Returns the file of the snapshot that consensus uses now. Files that it skipped stay
+    /// unnamed, and recovery sets them aside.
     pub(crate) fn take_mark(&mut self, covers: Position) -> SnapshotMark {
         while !self.unnamed.is_empty() {
             let mark = self.unnamed.remove(0);
@@ -237,7 +240,8 @@ impl Snapshots {
         self.queue.pending()
     }
 
-    /// Whether no snapshot is on its way to the disk or into the cache. Only then [`Snapshots::stored`] is complete.
+    /// Whether no snapshot is on its way to the disk or into the cache. Only then
+    /// [`Snapshots::stored`] is complete.
     pub(crate) fn is_idle(&self) -> bool {
         self.queue.has_no_snapshot() && self.received_state.is_none()
     }

@@ -1,8 +1,10 @@
-//! From level 2 on, writers are slowed when snapshots fall behind, so that disk and memory stay within bounds.
+//! From level 2 on, writers are slowed when snapshots fall behind, so that disk and memory stay
+//! within bounds.
 //!
-//! While a server writes a snapshot, its log can't shrink, and values that the snapshot has can't be freed. So both
-//! may grow only in step with the snapshot's progress. A leader holds back requests, and a follower the writes to
-//! its log: then its acknowledgements wait, and the leader sends no more.
+//! While a server writes a snapshot, its log can't shrink, and values that the snapshot has can't
+//! be freed. So both may grow only in step with the snapshot's progress. A leader holds back
+//! requests, and a follower the writes to its log: then its acknowledgements wait, and the leader
+//! sends no more.
 
 use super::Snapshots;
 use crate::io::{Busy, Effects};
@@ -23,7 +25,8 @@ const ROW_BYTES: u64 = 20;
 /// What may be written during a snapshot besides a share of `maxmemory`.
 const MEMORY_ALLOWED: u64 = 32 << 20;
 
-/// A start repeats the [work](flotilla_cache::MAX_WORK) since the last snapshot, so this much causes the next one.
+/// A start repeats the [work](flotilla_cache::MAX_WORK) since the last snapshot, so this much
+/// causes the next one.
 const SNAPSHOT_WORK: u64 = 300_000_000;
 /// For each byte of the cache. So snapshots take a small share of the time, however large they are.
 const WORK_PER_BYTE: u64 = 4;
@@ -51,7 +54,8 @@ impl Pacing {
         self.written_before = cache.memory_written();
     }
 
-    /// An eighth of `whole` is allowed at once, and the rest as `done` approaches the snapshot's size.
+    /// An eighth of `whole` is allowed at once, and the rest as `done` approaches the snapshot's
+    /// size.
     fn allowed(&self, whole: u64, done: u64) -> u64 {
         let total = u128::from(self.snapshot_bytes.max(1));
         let rest = u128::from(whole - whole / 8) * u128::from(done).min(total) / total;
@@ -63,7 +67,8 @@ fn snapshot_bytes(cache: &Cache) -> u64 {
     cache.bytes() + ROW_BYTES * cache.len() as u64
 }
 
-/// After how many bytes of entries the next snapshot begins. Large ones are rarer, or the disk would write little else.
+/// After how many bytes of entries the next snapshot begins. Large ones are rarer, or the disk
+/// would write little else.
 pub(super) fn snapshot_interval(shared: &Shared) -> u64 {
     let largest = shared
         .log_queue
@@ -118,16 +123,17 @@ impl Snapshots {
             || (maxmemory > 0 && written > pacing.allowed(MEMORY_ALLOWED + maxmemory / 4, done))
     }
 
-    /// Whether a leader proposes nothing for its clients now. Its followers can commit without its own disk, so
-    /// that must not fall behind either.
+    /// Whether a leader proposes nothing for its clients now. Its followers can commit without its
+    /// own disk, so that must not fall behind either.
     fn holds_back_writes(&self, shared: &Shared) -> bool {
         shared.level() > Level::ONE
             && (shared.log_queue.queued_bytes() > shared.config.raft.uncommitted_bytes
                 || self.is_behind(shared))
     }
 
-    /// Whether consensus would refuse this large command as too much. Its client would send it again and again, and each time
-    /// the leader would encode it. Small ones would always take its place.
+    /// Whether consensus would refuse this large command as too much. Its client would send it
+    /// again and again, and each time the leader would encode it. Small ones would always take its
+    /// place.
     fn must_wait_for_room(shared: &Shared, command: &Command) -> bool {
         let (config, bytes) = (&shared.config.raft, command_size(command));
         let Role::Leader(leader) = shared.raft.role() else {
@@ -202,7 +208,8 @@ impl Snapshots {
         self.next_to_release(shared).is_some()
     }
 
-    /// Its place among the commands that wait. Small ones go first, unless they are all that a large one waits for.
+    /// Its place among the commands that wait. Small ones go first, unless they are all that a
+    /// large one waits for.
     fn next_to_release(&self, shared: &Shared) -> Option<usize> {
         let (_, oldest) = self.pacing.held.front()?;
         let (Role::Leader(leader), None) = (shared.raft.role(), &shared.shutdown) else {

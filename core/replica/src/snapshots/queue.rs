@@ -249,7 +249,8 @@ impl SnapshotQueue {
         self.inflight.is_none() && self.waiting.is_none() && self.paused.is_none()
     }
 
-    /// How many bytes of this server's own snapshot are encoded, until it is durable. `u64::MAX` for all.
+    /// How many bytes of this server's own snapshot are encoded, until it is durable. `u64::MAX`
+    /// for all.
     pub(super) fn own_progress(&self) -> Option<u64> {
         let inflight = match &self.inflight {
             Some((_, Writing::Pieces(job))) => Some(job),

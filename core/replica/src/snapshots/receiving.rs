@@ -46,8 +46,8 @@ impl Snapshots {
         }
     }
 
-    /// Stores what has arrived of a leader's snapshot, so that it is never whole in memory. For hosts
-    /// with snapshots in files.
+    /// Stores what has arrived of a leader's snapshot, so that it is never whole in memory. For
+    /// hosts with snapshots in files.
     fn store_arrived(&mut self, shared: &mut Shared, is_complete: bool, out: &mut Effects) {
         let max = shared.config.snapshot.piece_bytes;
         let commit = shared.raft.commit();

@@ -8,7 +8,8 @@ use flotilla_raft::Membership;
 use flotilla_types::internal::Release;
 use flotilla_types::{ClusterId, Duration, Index, Level, NodeId, Position, Rope, Term};
 
-/// Its followers have committed 40 entries that its own log has not stored. Before that, it had two snapshots.
+/// Its followers have committed 40 entries that its own log has not stored. Before that, it had two
+/// snapshots.
 fn leader_with_stalled_log(level: Level, release: Release) -> TestBench {
     let mut bench = TestBench::new(3, |config| {
         (config.level, config.snapshot.entries) = (level, 4);

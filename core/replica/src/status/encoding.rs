@@ -14,8 +14,8 @@ pub(super) struct Question {
     /// Set once the leader knows the time: its log time, and the index at which it wants a digest.
     pub(super) state: Option<(LogTime, Index)>,
     pub(super) verdict: Option<Judgement>,
-    /// The level to which the leader wants to rise, if it is above 2. It follows the other fields only then, so
-    /// all other questions and answers are those of release 0.2.0.
+    /// The level to which the leader wants to rise, if it is above 2. It follows the other fields
+    /// only then, so all other questions and answers are those of release 0.2.0.
     #[serde(skip)]
     pub(super) level: Option<Level>,
     /// Returns [`Addition::asked`]. It follows the level, and such a question needs no answer.

@@ -1,5 +1,5 @@
-//! A new leader holds back requests until a majority has answered. Before that it does not know the time,
-//! so it could return a key that has expired, or give a new one too short a life.
+//! A new leader holds back requests until a majority has answered. Before that it does not know the
+//! time, so it could return a key that has expired, or give a new one too short a life.
 
 use crate::io::{Consistency, Effects, Request, RequestBody};
 use crate::requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};

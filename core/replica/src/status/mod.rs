@@ -1,9 +1,10 @@
-//! From level 2 on, the leader asks each member for its status once a second: its calendar clock, its
-//! settings and its digest. It also asks before it raises the level, at level 1 too: see `raising.rs`.
+//! From level 2 on, the leader asks each member for its status once a second: its calendar clock,
+//! its settings and its digest. It also asks before it raises the level, at level 1 too: see
+//! `raising.rs`.
 //!
-//! Statuses connect the parts of different servers, so these files implement [`Replica`]. Start with
-//! [`Replica::advance_status`]. `encoding.rs` has the messages, `rounds.rs` the leader's side and `answering.rs` a
-//! member's. In `holding.rs`, requests wait until the leader knows the time.
+//! Statuses connect the parts of different servers, so these files implement [`Replica`]. Start
+//! with [`Replica::advance_status`]. `encoding.rs` has the messages, `rounds.rs` the leader's side
+//! and `answering.rs` a member's. In `holding.rs`, requests wait until the leader knows the time.
 
 mod answering;
 mod encoding;
@@ -163,7 +164,8 @@ impl Replica {
         self.waits.on_progress(Work::LearningTime);
     }
 
-    /// Ends a step in which everything else is done. It needs no deadline: heartbeats come more often.
+    /// Ends a step in which everything else is done. It needs no deadline: heartbeats come more
+    /// often.
     pub(crate) fn advance_status(&mut self, now: Instant, out: &mut Effects) {
         self.note_leadership();
         if self.status.leads.is_none() || self.shared.shutdown.is_some() {

@@ -1,7 +1,7 @@
 //! The leader raises the level once every member has said that it can use it.
 //!
-//! A request for that waits here until the level is reached. Then it goes through the log as a request for
-//! level 2, which changes nothing.
+//! A request for that waits here until the level is reached. Then it goes through the log as a
+//! request for level 2, which changes nothing.
 
 use super::Held;
 use crate::io::{Effects, Outcome, Request, RequestBody};
@@ -58,8 +58,9 @@ impl Replica {
         None
     }
 
-    /// The other members that have not said that they can use `level`, since the first of the requests that fail at
-    /// `until`. An earlier answer does not count: its server may run an older release by now.
+    /// The other members that have not said that they can use `level`, since the first of the
+    /// requests that fail at `until`. An earlier answer does not count: its server may run an older
+    /// release by now.
     fn members_below(&self, level: Level, until: Instant) -> Vec<NodeId> {
         let can = |node: &NodeId| {
             self.status.heard.get(node).is_some_and(|heard| {
@@ -71,7 +72,8 @@ impl Replica {
         members
     }
 
-    /// Continues with the lowest level that is asked for, which a request for a higher one must not prevent.
+    /// Continues with the lowest level that is asked for, which a request for a higher one must not
+    /// prevent.
     pub(super) fn advance_raise(&mut self, now: Instant, out: &mut Effects) {
         let Some((until, waiting)) = &self.status.raising else {
             return;
@@ -132,8 +134,8 @@ impl Replica {
         }
     }
 
-    /// The entries for it. Keys keep the lifetimes that they have left, and what each server was started with changes
-    /// nothing.
+    /// The entries for it. Keys keep the lifetimes that they have left, and what each server was
+    /// started with changes nothing.
     fn leave_level_one(&mut self, now: Instant, level: Level) -> Vec<Bytes> {
         let calendar = self
             .time

@@ -82,7 +82,8 @@ impl Time {
         Some(at.max(self.advance.not_before))
     }
 
-    /// The leader has proposed an entry that advances time. `at` is `None` if consensus has refused it.
+    /// The leader has proposed an entry that advances time. `at` is `None` if consensus has refused
+    /// it.
     pub(crate) fn advance_proposed(&mut self, shared: &Shared, now: Instant, at: Option<Position>) {
         self.advance.not_before = now + shared.config.log_time.advance_interval;
         match at {
@@ -92,8 +93,8 @@ impl Time {
         }
     }
 
-    /// Delays a read of a key that has expired by this server's clock, but not in the log. A follower that does not
-    /// know the time passes every read on. Returns all other reads.
+    /// Delays a read of a key that has expired by this server's clock, but not in the log. A
+    /// follower that does not know the time passes every read on. Returns all other reads.
     pub(crate) fn delay_if_expired(
         &mut self,
         shared: &Shared,

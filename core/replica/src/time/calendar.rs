@@ -1,12 +1,14 @@
-//! From level 2 on, log time follows the latest calendar time that the clocks of a majority have reached.
+//! From level 2 on, log time follows the latest calendar time that the clocks of a majority have
+//! reached.
 //!
-//! A follower reads its clock at some moment between the leader's question and the answer, so the leader
-//! knows a range for each clock. If its own clock lies within the range of the majority, it is the most
-//! precise one. Otherwise the earliest time of that range counts.
+//! A follower reads its clock at some moment between the leader's question and the answer, so the
+//! leader knows a range for each clock. If its own clock lies within the range of the majority, it
+//! is the most precise one. Otherwise the earliest time of that range counts.
 //!
-//! If a majority was ahead and has been corrected, log time stays ahead, and downtime still counts, less up to 2 s. But
-//! if the clocks have reached log time again during a stop, they may have been behind and corrected, which must expire
-//! no key. That stop counts only as far as they have passed log time.
+//! If a majority was ahead and has been corrected, log time stays ahead, and downtime still counts,
+//! less up to 2 s. But if the clocks have reached log time again during a stop, they may have been
+//! behind and corrected, which must expire no key. That stop counts only as far as they have passed
+//! log time.
 
 use super::Time;
 use crate::event::Event;
@@ -21,7 +23,8 @@ use smallvec::SmallVec;
 /// Smaller differences between clocks are not reported, and not written to the log.
 const NOTABLE: Duration = Duration::secs(1);
 
-/// A calendar clock showed `time` at some moment between two readings of this server's monotonic clock.
+/// A calendar clock showed `time` at some moment between two readings of this server's monotonic
+/// clock.
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Reading {
@@ -43,7 +46,8 @@ impl Reading {
 }
 
 impl Time {
-    /// Whether the machine was suspended before its calendar clock showed `time`: its monotonic clock has stood still.
+    /// Whether the machine was suspended before its calendar clock showed `time`: its monotonic
+    /// clock has stood still.
     pub(crate) fn was_suspended(&self, shared: &Shared, now: Instant, time: CalendarTime) -> bool {
         let bound = shared.config.raft.clock_jump_bound;
         self.own_calendar(now)
@@ -114,7 +118,8 @@ impl Time {
         })
     }
 
-    /// The members whose clocks are far from [`Time::majority_calendar`], if that is known: how far, and whether ahead.
+    /// The members whose clocks are far from [`Time::majority_calendar`], if that is known: how
+    /// far, and whether ahead.
     pub(crate) fn differing_calendars(
         &self,
         shared: &Shared,
@@ -143,10 +148,12 @@ impl Time {
         })
     }
 
-    /// The leader has just heard the clocks of a majority, after a start, an election or a pause. If log time was ahead
-    /// of them, it gets as far ahead again, so the time counts in which no monotonic clock has measured it.
+    /// The leader has just heard the clocks of a majority, after a start, an election or a pause.
+    /// If log time was ahead of them, it gets as far ahead again, so the time counts in which no
+    /// monotonic clock has measured it.
     ///
-    /// Clocks that have reached log time may have been behind, and were corrected. That must let no key expire.
+    /// Clocks that have reached log time may have been behind, and were corrected. That must let no
+    /// key expire.
     pub(crate) fn count_downtime(&mut self, shared: &Shared, now: Instant) {
         let both = self
             .majority_calendar(shared, now)
@@ -165,8 +172,8 @@ impl Time {
         }
     }
 
-    /// Reports wrong clocks. Returns an entry that says how far log time is ahead, because commands that name a
-    /// calendar time must know that.
+    /// Reports wrong clocks. Returns an entry that says how far log time is ahead, because commands
+    /// that name a calendar time must know that.
     pub(crate) fn compare_calendars(
         &mut self,
         shared: &Shared,

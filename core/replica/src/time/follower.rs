@@ -1,15 +1,16 @@
 //! From level 3 on, a follower knows how late its estimate of log time can be.
 //!
-//! The time in a leader's question says nothing about how long the question was on its way, or waited while the
-//! follower was paused. So the follower adds a reading of its own clock to its answer, and the leader returns that at
-//! once with the log time. This time lies within the round trip. Without a recent and quick measurement, the follower
-//! answers only stale reads.
+//! The time in a leader's question says nothing about how long the question was on its way, or
+//! waited while the follower was paused. So the follower adds a reading of its own clock to its
+//! answer, and the leader returns that at once with the log time. This time lies within the round
+//! trip. Without a recent and quick measurement, the follower answers only stale reads.
 //!
 //! No entry gets its time from here, so a follower's clocks can't let a key expire.
 //!
-//! A measurement lasts for 3 s. Stale reads need only one since the server's start, however slow, so their time may be
-//! late by a whole round trip. Without a leader it falls behind by up to 2% of the time that passes. If a suspension of
-//! the machine stops the monotonic clock, it counts only from the next measurement on.
+//! A measurement lasts for 3 s. Stale reads need only one since the server's start, however slow,
+//! so their time may be late by a whole round trip. Without a leader it falls behind by up to 2% of
+//! the time that passes. If a suspension of the machine stops the monotonic clock, it counts only
+//! from the next measurement on.
 
 use super::Time;
 use super::log_clock::LogClock;
@@ -52,8 +53,8 @@ impl Time {
         measures.then(|| *self.follower.asked.insert(now))
     }
 
-    /// The leader has returned the reading `asked`. Returns whether that tells the time. A slow measurement does so
-    /// only for stale reads.
+    /// The leader has returned the reading `asked`. Returns whether that tells the time. A slow
+    /// measurement does so only for stale reads.
     pub(crate) fn measure_time(
         &mut self,
         shared: &Shared,
@@ -83,7 +84,8 @@ impl Time {
         self.follower.clock = Some(clock);
     }
 
-    /// How much later the leader's log time can be than this follower's. `None` if it does not know.
+    /// How much later the leader's log time can be than this follower's. `None` if it does not
+    /// know.
     pub(super) fn time_lag(&self, shared: &Shared, now: Instant) -> Option<Duration> {
         let (asked, answered) = self.follower.measured?;
         let age = now.since(asked);
@@ -92,8 +94,9 @@ impl Time {
         (age <= ANSWER_LASTS).then(|| answered.since(asked) + Duration(drift))
     }
 
-    /// The monotonic clock has jumped since the last step, when the calendar showed `before`. As far as the calendar
-    /// has moved too, that was a pause, and stale reads must count it even if no leader answers.
+    /// The monotonic clock has jumped since the last step, when the calendar showed `before`. As
+    /// far as the calendar has moved too, that was a pause, and stale reads must count it even if
+    /// no leader answers.
     pub(super) fn count_pause(
         &mut self,
         shared: &Shared,

@@ -1,8 +1,9 @@
 //! Log time: what the leader adds to each entry, and by what a server answers reads.
 //!
-//! It doesn't know how readings of other clocks travel (`status/`), and proposes no entry itself. Start with
-//! [`Time::log_time`]. It takes the latest of three sources: `log_clock.rs` at every level, `calendar.rs` from level 2
-//! on, and `follower.rs` from level 3 on. `advance.rs` lets keys expire while no client writes.
+//! It doesn't know how readings of other clocks travel (`status/`), and proposes no entry itself.
+//! Start with [`Time::log_time`]. It takes the latest of three sources: `log_clock.rs` at every
+//! level, `calendar.rs` from level 2 on, and `follower.rs` from level 3 on. `advance.rs` lets keys
+//! expire while no client writes.
 
 mod advance;
 mod calendar;
@@ -112,7 +113,8 @@ impl Time {
         now: Instant,
     ) {
         if let LogCommand::Found(_) = stamped.command {
-            // It has no time. From here on, an estimate from level 1 could only be ahead of the calendar.
+            // It has no time. From here on, an estimate from level 1 could only be ahead of the
+            // calendar.
             if self.calendar.is_some() && shared.founded.is_none() {
                 self.log_clock.set(shared.cache.time(), now);
             }

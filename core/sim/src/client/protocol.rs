@@ -19,7 +19,8 @@ pub(super) enum Protocol {
     Through(Box<Through>),
 }
 
-/// Runs on the machine of a server, and ends with that server's process. Then it continues on another.
+/// Runs on the machine of a server, and ends with that server's process. Then it continues on
+/// another.
 #[derive(Clone, Debug)]
 pub(super) struct Through {
     calls: Calls<CallId>,

@@ -88,7 +88,8 @@ impl OperationResult {
 }
 
 impl Answered {
-    /// How many keys a read found, and how many it did not find. Of Redis commands, `GET` and `MGET` count.
+    /// How many keys a read found, and how many it did not find. Of Redis commands, `GET` and
+    /// `MGET` count.
     #[must_use]
     pub fn hits_and_misses(&self) -> (u64, u64) {
         let OperationResult::Applied {

@@ -1,4 +1,5 @@
-//! The requests of a server's connections, as operations of a client. Recordings and simulated connections show them.
+//! The requests of a server's connections, as operations of a client. Recordings and simulated
+//! connections show them.
 
 use super::ClientEvent;
 use crate::scenario::{Operation, ReadPath};

@@ -1,7 +1,8 @@
-//! What the connections of an application send. Each runs a [`Program`]: it sends a pipeline, waits for all replies,
-//! rests, and decides on the next one.
+//! What the connections of an application send. Each runs a [`Program`]: it sends a pipeline, waits
+//! for all replies, rests, and decides on the next one.
 //!
-//! Programs don't judge their replies. They only name keys and values so that the checks can, by the traffic alone.
+//! Programs don't judge their replies. They only name keys and values so that the checks can, by
+//! the traffic alone.
 
 mod bulk;
 mod dialogues;
@@ -26,7 +27,8 @@ use flotilla_types::{Duration, Instant, Rng};
 const LAST_ATTEMPTS: u32 = 3;
 /// After its connection has ended, a program waits at least this long.
 const RECONNECT: Duration = Duration::millis(20);
-/// At a server that gets no entries, a change of subscriptions has no reply for as long as a session lasts.
+/// At a server that gets no entries, a change of subscriptions has no reply for as long as a
+/// session lasts.
 const SUBSCRIBER_WAITS: Duration = Duration::secs(10);
 
 #[derive(Clone, Debug)]
@@ -289,7 +291,8 @@ impl Program {
             )
     }
 
-    /// Without lines, it closes its connection and opens another one. `None` if it has nothing left to do.
+    /// Without lines, it closes its connection and opens another one. `None` if it has nothing left
+    /// to do.
     fn turn(&mut self, memory: Memory, replies: &[Value]) -> Option<Turn> {
         let draw = &mut self.draw;
         Some(match self.application {

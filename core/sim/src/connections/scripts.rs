@@ -3,7 +3,8 @@
 use bytes::Bytes;
 use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped, Value, Version};
 
-/// It runs scripts like `calls: RPUSH a 1; LOOP 5000; LLEN a`, and returns the replies. `LOOP` only counts as work.
+/// It runs scripts like `calls: RPUSH a 1; LOOP 5000; LLEN a`, and returns the replies. `LOOP` only
+/// counts as work.
 #[derive(Clone, Copy, Debug)]
 pub struct CallList;
 

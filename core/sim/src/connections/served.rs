@@ -330,7 +330,8 @@ impl Served {
         }
     }
 
-    /// Reports are no simulated messages. One arrives from each running server whose link is not cut.
+    /// Reports are no simulated messages. One arrives from each running server whose link is not
+    /// cut.
     pub(super) fn hear_reports(&mut self, now: Instant, nodes: &[Node], network: &Network) {
         let Some(serving) = self.serving.as_mut().filter(|it| it.next_reports <= now) else {
             return;
@@ -489,7 +490,8 @@ impl Served {
         }
     }
 
-    /// Lets the server do all that it can, as the loop of a real one does. `notices` are those of its replica.
+    /// Lets the server do all that it can, as the loop of a real one does. `notices` are those of
+    /// its replica.
     pub(super) fn advance(
         &mut self,
         now: Instant,
@@ -597,7 +599,8 @@ impl Served {
         }
     }
 
-    /// Sends the server's requests. The client shows what they ask as its operations, as in a recording.
+    /// Sends the server's requests. The client shows what they ask as its operations, as in a
+    /// recording.
     pub(super) fn show(&mut self, now: Instant, client: &mut Client, out: &mut ClientOutput) {
         for response in self.responses.drain(..) {
             if let Some(results) = shown::results(response.outcome)

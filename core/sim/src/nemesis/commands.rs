@@ -1,4 +1,5 @@
-//! Random Redis commands, from the table. They use databases 1 and 2, and leave database 0 to the operations.
+//! Random Redis commands, from the table. They use databases 1 and 2, and leave database 0 to the
+//! operations.
 
 use super::{RunMode, pick, requests};
 use crate::scenario::{Action, Operation, ReadPath};
@@ -78,7 +79,8 @@ fn row(Rows { level, has_types }: Rows, rng: &mut Rng) -> &'static Command {
     pick(rng, &Vec::from_iter(rows.filter(is_drawn))).expect("the table has such commands")
 }
 
-/// Each type has two keys of its own. Commands of other families, and a tenth of its own, take any type's.
+/// Each type has two keys of its own. Commands of other families, and a tenth of its own, take any
+/// type's.
 fn key(family: Family, rng: &mut Rng) -> String {
     let family = match is_type(family) && rng.chance(900_000) {
         true => family,

@@ -1,7 +1,9 @@
-//! Runs whose faults last. The other modes draw many short faults, and ask for progress only afterwards. These draw a
-//! few episodes, each a list of actions, and leave a majority that must make progress meanwhile.
+//! Runs whose faults last. The other modes draw many short faults, and ask for progress only
+//! afterwards. These draw a few episodes, each a list of actions, and leave a majority that must
+//! make progress meanwhile.
 //!
-//! A seed draws one [`Theme`] of its mode. `cluster.rs` draws the settings for it, and each other file its episodes.
+//! A seed draws one [`Theme`] of its mode. `cluster.rs` draws the settings for it, and each other
+//! file its episodes.
 
 mod cluster;
 mod half_broken;
@@ -80,7 +82,8 @@ impl Theme {
 #[derive(Clone, Debug)]
 pub(super) struct Episodes {
     theme: Theme,
-    /// The link of a server that must catch up. The amount of data and the rate of writes follow from it.
+    /// The link of a server that must catch up. The amount of data and the rate of writes follow
+    /// from it.
     slow: links::Link,
     /// `None` after the last one.
     next: Option<Instant>,

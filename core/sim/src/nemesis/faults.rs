@@ -431,8 +431,8 @@ fn drift(world: &World, rng: &mut Rng, times: u64) -> Option<Fault> {
     with_undo(drift(ppm), drift(0))
 }
 
-/// Flips a bit in the older half of a file. Damage in the last write of a log looks like a write that a
-/// crash cut short, and no server can tell them apart.
+/// Flips a bit in the older half of a file. Damage in the last write of a log looks like a write
+/// that a crash cut short, and no server can tell them apart.
 fn damage_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
     let disk = world.node(node).device().disk();
     let files: Vec<(String, u64)> = disk

@@ -10,9 +10,9 @@
 //! ISSTA 2012).
 //!
 //! Start with `mode.rs` (the faults of each mode) and `cluster.rs` (what is drawn before the run),
-//! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what operators do,
-//! `shipped.rs` the runs of real servers and their clients, `episodes.rs` those whose faults last, and `endurance.rs`
-//! is a run of days.
+//! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what
+//! operators do, `shipped.rs` the runs of real servers and their clients, `episodes.rs` those whose
+//! faults last, and `endurance.rs` is a run of days.
 
 mod cluster;
 mod commands;
@@ -116,7 +116,8 @@ impl FaultyRun {
         FaultyRun::at_level(mode, seed, RunMode::level_of(seed), mutants)
     }
 
-    /// `level` is the highest that the cluster reaches, and at least 2. At 2, some clusters begin at level 1.
+    /// `level` is the highest that the cluster reaches, and at least 2. At 2, some clusters begin
+    /// at level 1.
     #[doc(hidden)]
     #[must_use]
     pub fn at_level(mode: RunMode, seed: u64, level: Level, mutants: Mutants) -> FaultyRun {
@@ -140,7 +141,8 @@ impl FaultyRun {
         let ends = FAULTS_BEGIN + FAULTS_LAST;
         let nemesis = Nemesis {
             victims: drawn.victims,
-            // Mostly one fault at a time, sometimes many at once. Applications need time to get something done.
+            // Mostly one fault at a time, sometimes many at once. Applications need time to get
+            // something done.
             gap: (if mode.is_shipped() { 60_000 } else { 15_000 })
                 << rng.below(if mode.is_shipped() { 5 } else { 7 }),
             request_gap: if sends_commands {
@@ -467,8 +469,8 @@ impl Nemesis {
 }
 
 /// Whether every fault is undone. Lost disk data can't be undone, and servers may stay down, but
-/// that concerns at most a minority, and none if all members must be equal at the end. Only then must
-/// the cluster become idle.
+/// that concerns at most a minority, and none if all members must be equal at the end. Only then
+/// must the cluster become idle.
 #[must_use]
 pub fn all_faults_undone(world: &World) -> bool {
     let actions = world.current_scenario().actions.iter();

@@ -58,14 +58,15 @@ open! {
         /// Restarts a voter while a candidate asks it to vote against its leader, and isolates the
         /// leader.
         RestartVoter,
-        /// Isolates the leader and slows its clock, while all other clocks run fast, within the bound.
+        /// Isolates the leader and slows its clock, while all other clocks run fast, within the
+        /// bound.
         IsolateSlowLeader,
         /// Delays a follower's answer, and mutes the leader meanwhile.
         LateAnswer,
         /// The same for a leader that is about to be replaced.
         LateAnswerToOldLeader,
-        /// Isolates one leader after the other, each before another server has its newest entry. The
-        /// leader before it returns meanwhile.
+        /// Isolates one leader after the other, each before another server has its newest entry.
+        /// The leader before it returns meanwhile.
         AlternateLeaders,
         /// Isolates a leader once a majority has stored entries of an earlier leader, but no other
         /// server has one of its own term (Raft paper, figure 8).
@@ -205,14 +206,16 @@ pub enum RunMode {
     ClockTrouble,
     /// All of these, and operators make changes.
     Storm,
-    /// Any number of disks lose everything, get `init` again or an old copy. Acknowledged writes may be
-    /// lost, but not by a server that still has them.
+    /// Any number of disks lose everything, get `init` again or an old copy. Acknowledged writes
+    /// may be lost, but not by a server that still has them.
     DisksBeyond,
     /// Clocks drift beyond the bound. Lease reads may be stale, but nothing else may go wrong.
     ClocksBeyond,
-    /// A storm in which clients send the newest commands, and the cluster rises to the newest level.
+    /// A storm in which clients send the newest commands, and the cluster rises to the newest
+    /// level.
     Upgrade,
-    /// Servers have the settings of real ones, and serve applications over connections. Network, disks and servers fail.
+    /// Servers have the settings of real ones, and serve applications over connections. Network,
+    /// disks and servers fail.
     Shipped,
     /// The same without faults, so every command must get its reply soon.
     ShippedCalm,
@@ -228,7 +231,8 @@ pub enum RunMode {
     Safeguards,
     /// Ten times as many Redis clients write as links, disks or processors can serve.
     Overload,
-    /// Any lasting fault hits any server, also with distance and overload. A healthy majority must serve Redis clients.
+    /// Any lasting fault hits any server, also with distance and overload. A healthy majority must
+    /// serve Redis clients.
     HalfBroken,
 }
 
@@ -356,8 +360,8 @@ impl RunMode {
         )
     }
 
-    /// The highest level of the runs with this seed. Two of three seeds have the newest, and the others have the
-    /// levels from 2 on in turn.
+    /// The highest level of the runs with this seed. Two of three seeds have the newest, and the
+    /// others have the levels from 2 on in turn.
     #[doc(hidden)]
     #[must_use]
     pub fn level_of(seed: u64) -> Level {

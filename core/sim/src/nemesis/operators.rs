@@ -24,7 +24,8 @@ pub(super) fn raise(world: &World, highest: Level, rng: &mut Rng) -> Option<Faul
     (leader.level() < highest).then(|| (vec![raise.asked_by(client)], Vec::new()))
 }
 
-/// Switches the learned policy between scores and parameters, if the cluster has that policy and level 3.
+/// Switches the learned policy between scores and parameters, if the cluster has that policy and
+/// level 3.
 fn other_way_to_learn(world: &World) -> Option<(String, String)> {
     let cache = world.node(world.leader()?).replica()?.cache();
     let can_switch = cache.policy() == PolicyKind::Learned && cache.level() >= Level::THREE;
@@ -36,7 +37,8 @@ fn other_way_to_learn(world: &World) -> Option<(String, String)> {
     })
 }
 
-/// Asks for `volatile-lru` in a run that began with a policy of that kind. Below level 4, that is refused.
+/// Asks for `volatile-lru` in a run that began with a policy of that kind. Below level 4, that is
+/// refused.
 fn volatile_lru(world: &World) -> Option<(String, String)> {
     let (wanted, began) = (
         EvictionPolicy::VolatileLru,
@@ -181,8 +183,8 @@ fn mistype(world: &World, rng: &mut Rng) -> Option<Fault> {
     (!actions.is_empty()).then_some((actions, undo))
 }
 
-/// First copies the disk of one follower and cuts off the other. Once the leader has gone on with the first,
-/// it goes down, and that one gets its copy.
+/// First copies the disk of one follower and cuts off the other. Once the leader has gone on with
+/// the first, it goes down, and that one gets its copy.
 fn old_copy(world: &World, all: &[NodeId]) -> Option<Fault> {
     let leader = world.leader()?;
     let image = String::from(OLD_COPY);

@@ -1,8 +1,9 @@
 //! Short random runs that test a reader's rules.
 //!
 //! The modes find figure 8 of the Raft paper once in thousands of long runs. These runs have only
-//! the faults that decide elections, appends and commits, and they react to the rule: right after it
-//! decided otherwise than Raft, they often isolate that server, or leave only a bare majority running.
+//! the faults that decide elections, appends and commits, and they react to the rule: right after
+//! it decided otherwise than Raft, they often isolate that server, or leave only a bare majority
+//! running.
 
 use super::{in_flight, pick, restarts};
 use crate::MessageKind;
@@ -18,7 +19,8 @@ use flotilla_types::internal::StableHash;
 use flotilla_types::{Duration, Instant, Level, Mutants, NodeId, Rng};
 use std::sync::Arc;
 
-/// A world with random faults. They end with one last write, while a majority runs and no link is cut.
+/// A world with random faults. They end with one last write, while a majority runs and no link is
+/// cut.
 #[derive(Clone, Debug)]
 pub struct RuleRun {
     world: World,
@@ -40,7 +42,8 @@ impl RuleRun {
     #[must_use]
     pub fn new(seed: u64, mutants: Mutants) -> RuleRun {
         let mut rng = Rng::new(StableHash::default().text("rules").number(seed).finish());
-        // Small clusters fail sooner and are easier to read, but a rule can be wrong for large ones alone.
+        // Small clusters fail sooner and are easier to read, but a rule can be wrong for large ones
+        // alone.
         let sizes: &[u32] = if seed % 8 == 7 {
             &[6, 7, 7, 8, 9]
         } else {
@@ -53,7 +56,8 @@ impl RuleRun {
         scenario.clients.window = 4;
         scenario.clients.timeout = Duration::millis(200);
         if rng.chance(600_000) {
-            // What an isolated leader got is not sent to the next one, so the older log is the longer one.
+            // What an isolated leader got is not sent to the next one, so the older log is the
+            // longer one.
             scenario.clients.deadline = Duration::millis(150);
         }
         let raft = &mut scenario.server.raft;
@@ -87,7 +91,8 @@ impl RuleRun {
         self.ends.is_none()
     }
 
-    /// Takes the next step, with the actions that are due before it. `None` if nothing is left to happen.
+    /// Takes the next step, with the actions that are due before it. `None` if nothing is left to
+    /// happen.
     #[doc(hidden)]
     pub fn take_step(&mut self) -> Option<Step> {
         loop {
@@ -157,7 +162,8 @@ impl RuleRun {
         Vec::new()
     }
 
-    /// The followers have acknowledged entries of older terms, so their logs don't show that `leader` is newer.
+    /// The followers have acknowledged entries of older terms, so their logs don't show that
+    /// `leader` is newer.
     fn stale_appends(&self, leader: NodeId) -> Vec<Action> {
         let flying = self.world.network().in_flight();
         let stale = flying.filter(|it| {

@@ -1,4 +1,5 @@
-//! Draws a cluster as the server is shipped, and the applications of its clients. Client 2 connects to server 2.
+//! Draws a cluster as the server is shipped, and the applications of its clients. Client 2 connects
+//! to server 2.
 
 use super::mode::{FaultKind, RunMode};
 use super::pick;
@@ -70,7 +71,8 @@ pub(super) fn settings(
     }
     if rng.chance(200_000) {
         let tiny = rng.between(100, 2_000);
-        // At this limit, the writes of a window back off one after the other, for longer than a calm run allows.
+        // At this limit, the writes of a window back off one after the other, for longer than a
+        // calm run allows.
         if mode == RunMode::Shipped {
             cache.answer_bytes = tiny;
         }
@@ -193,8 +195,8 @@ pub(super) fn applications(
     actions
 }
 
-/// A server keeps its clients, and is away for so long that it may need a snapshot or lose its session. Most random
-/// faults are shorter.
+/// A server keeps its clients, and is away for so long that it may need a snapshot or lose its
+/// session. Most random faults are shorter.
 fn absence(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
     let node = NodeId(rng.between(1, scenario.nodes.into()) as u32);
     let from = Instant(rng.between(1_000_000, 6_000_000));

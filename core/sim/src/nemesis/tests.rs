@@ -82,8 +82,8 @@ fn leaders_alternate() {
     assert!(max_ms >= Some(3), "{max_ms:?} turns at most");
 }
 
-/// More than a quarter of the isolated leaders are leaders of figure 8. Without a fault that waits for
-/// them, it is at most a quarter.
+/// More than a quarter of the isolated leaders are leaders of figure 8. Without a fault that waits
+/// for them, it is at most a quarter.
 #[test]
 fn figure_8_leaders_are_common() {
     let all: Vec<_> = (0..20)

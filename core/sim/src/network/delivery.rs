@@ -51,7 +51,8 @@ impl World {
         }
     }
 
-    /// If the next heartbeat will wait behind entries, another one overtakes them, as on a real server's second connection.
+    /// If the next heartbeat will wait behind entries, another one overtakes them, as on a real
+    /// server's second connection.
     pub(crate) fn repeat_heartbeat(&mut self, from: NodeId, to: NodeId) {
         let (now, step) = (self.now(), self.steps());
         if self

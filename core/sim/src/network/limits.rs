@@ -25,8 +25,8 @@ impl Route {
     }
 }
 
-/// What a link leaves open, the connection between its sites decides, and then `[network]`, which has no limit to the
-/// bandwidth.
+/// What a link leaves open, the connection between its sites decides, and then `[network]`, which
+/// has no limit to the bandwidth.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
 pub struct LinkLimits {
     pub latency: Option<Latency>,

@@ -1,8 +1,10 @@
-//! Messages that wait for a link whose bandwidth is limited. They leave in order, one after the other.
+//! Messages that wait for a link whose bandwidth is limited. They leave in order, one after the
+//! other.
 //!
-//! A message has the size of its real encoding, without the headers of TCP and TLS. As in a real server, a sender drops
-//! messages while 32 MiB wait for one link. Requests that a server passes on have a queue of their own with the whole
-//! bandwidth, because real servers have a second connection for them.
+//! A message has the size of its real encoding, without the headers of TCP and TLS. As in a real
+//! server, a sender drops messages while 32 MiB wait for one link. Requests that a server passes on
+//! have a queue of their own with the whole bandwidth, because real servers have a second
+//! connection for them.
 
 use super::usage::{LinkUsage, Meter};
 use super::{Bandwidth, MessageId, Route};

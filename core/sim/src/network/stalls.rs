@@ -1,7 +1,8 @@
 //! Links that pass only small messages, as with a wrong MTU.
 //!
-//! TCP sends a packet that is too large again and again, and delivers nothing behind it. So one large message stalls its
-//! connection until the servers replace that, and all that was sent over it meanwhile is lost.
+//! TCP sends a packet that is too large again and again, and delivers nothing behind it. So one
+//! large message stalls its connection until the servers replace that, and all that was sent over
+//! it meanwhile is lost.
 
 use super::{Address, Network, Payload, servers};
 use crate::step::{Place, SimEventKind};
@@ -41,7 +42,8 @@ pub(super) struct Stalls {
 #[derive(Clone, Debug)]
 struct Stall {
     until: Instant,
-    /// The Redis clients whose requests or answers are stuck, each with the server that it has asked.
+    /// The Redis clients whose requests or answers are stuck, each with the server that it has
+    /// asked.
     waiting: SmallSet<(ClientId, NodeId)>,
 }
 
@@ -134,7 +136,8 @@ impl World {
         true
     }
 
-    /// At the end of each step. A connection also ends with its limit, and with the process of either server.
+    /// At the end of each step. A connection also ends with its limit, and with the process of
+    /// either server.
     pub(crate) fn replace_stalled_connections(&mut self) {
         let is_over = |((from, to, _), stall): &(&Connection, &Stall)| {
             stall.until <= self.now()

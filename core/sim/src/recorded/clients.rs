@@ -1,4 +1,5 @@
-//! Shows the requests that recorded servers got as operations of clients. Client 2 is all connections of server 2.
+//! Shows the requests that recorded servers got as operations of clients. Client 2 is all
+//! connections of server 2.
 
 use crate::client::shown::{operations, results};
 use crate::world::World;
@@ -9,10 +10,12 @@ use flotilla_replica::recording::Note;
 use flotilla_replica::{ClientId, Request, RequestBody, Response};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 
-/// A request without an answer is shown as given up after this time. By default a server waits for 4 s.
+/// A request without an answer is shown as given up after this time. By default a server waits for
+/// 4 s.
 const PATIENCE: Duration = Duration::secs(5);
 
-/// By client and the request's number: since when, and a call for each operation that a client has sent.
+/// By client and the request's number: since when, and a call for each operation that a client has
+/// sent.
 pub(super) type OpenRequests = SmallMap<(ClientId, u64), (Instant, Vec<Option<CallId>>)>;
 
 impl World {
@@ -34,7 +37,8 @@ impl World {
         }
     }
 
-    /// A server reads EXISTS for a command that blocks. Its latest command with these keys tells that from a client's.
+    /// A server reads EXISTS for a command that blocks. Its latest command with these keys tells
+    /// that from a client's.
     fn is_for_blocking(&mut self, request: &Request, place: usize) -> bool {
         let RequestBody::Read {
             query: Query::Redis(commands),
@@ -64,7 +68,8 @@ impl World {
             .unwrap_or(false)
     }
 
-    /// Whether a recorded server has made this open request only to look at the keys of blocking commands.
+    /// Whether a recorded server has made this open request only to look at the keys of blocking
+    /// commands.
     #[must_use]
     pub fn is_own_read(&self, request: &Request) -> bool {
         let open = self

@@ -1,4 +1,5 @@
-//! A recording that the page can replay. Records stay encoded: decoded, they would take several times the memory.
+//! A recording that the page can replay. Records stay encoded: decoded, they would take several
+//! times the memory.
 
 use crate::latency::Latency;
 use crate::scenario::{Scenario, bounds};
@@ -234,7 +235,8 @@ impl Recording {
     }
 }
 
-/// Machines in one data center. Each server passes on the commands of its connections, as one client.
+/// Machines in one data center. Each server passes on the commands of its connections, as one
+/// client.
 fn like_real_machines(scenario: &mut Scenario) {
     let between = |low, high| Latency::Uniform(Duration::micros(low), Duration::micros(high));
     let network = &mut scenario.network;

@@ -1,6 +1,7 @@
 //! Plays commands and faults of a recording in a new simulated cluster.
 //!
-//! The cluster begins anew, so each seed draws its own timers. Its first leader takes the place of the recorded one.
+//! The cluster begins anew, so each seed draws its own timers. Its first leader takes the place of
+//! the recorded one.
 
 use crate::connections::Traffic;
 use crate::scenario::{Action, MAX_CONNECTIONS, Scenario, TimedAction, bounds};
@@ -54,13 +55,14 @@ pub struct RerunResult {
 #[derive(Default)]
 struct Connection<'a> {
     due: VecDeque<&'a Command>,
-    /// For each line without a reply. Only the last one of a timed command has the time at which it was sent.
+    /// For each line without a reply. Only the last one of a timed command has the time at which it
+    /// was sent.
     open: VecDeque<Option<Instant>>,
 }
 
 impl Rerun {
-    /// In the order of time. The lines are sent together. If the client had all earlier replies by `at`, as
-    /// `replied_at` tells, it waits for them here too.
+    /// In the order of time. The lines are sent together. If the client had all earlier replies by
+    /// `at`, as `replied_at` tells, it waits for them here too.
     pub fn add_command(
         &mut self,
         at: Instant,
@@ -78,7 +80,8 @@ impl Rerun {
         });
     }
 
-    /// The same for a command that may wait for data. It is not timed, and should have a connection of its own.
+    /// The same for a command that may wait for data. It is not timed, and should have a connection
+    /// of its own.
     pub fn add_blocking(
         &mut self,
         at: Instant,
@@ -101,7 +104,8 @@ impl Rerun {
         self.faults.push((at, action));
     }
 
-    /// What the cache has before the first command: `lines` write some keys, and one more key takes the rest of `memory`.
+    /// What the cache has before the first command: `lines` write some keys, and one more key takes
+    /// the rest of `memory`.
     #[doc(hidden)]
     pub fn fill(&mut self, lines: Vec<String>, memory: u64) {
         (self.content, self.memory) = (lines, memory);
@@ -114,8 +118,8 @@ impl Rerun {
         self.observe(scenario, leader, &mut |_, _| ()).1
     }
 
-    /// The same, with each step from the first leader and the filled cache on. The scenario of the world that it returns
-    /// repeats the run.
+    /// The same, with each step from the first leader and the filled cache on. The scenario of the
+    /// world that it returns repeats the run.
     #[doc(hidden)]
     pub fn observe(
         &self,
@@ -133,7 +137,8 @@ impl Rerun {
         (world, result)
     }
 
-    /// By connection. A server has one client, and further ones for more connections than an action can name.
+    /// By connection. A server has one client, and further ones for more connections than an action
+    /// can name.
     fn sockets(&self, nodes: u32) -> SmallMap<u32, Socket> {
         let (mut sockets, mut counts) = (SmallMap::new(), SmallMap::<NodeId, u32>::new());
         let is_known = |it: &&Command| (1..=nodes).contains(&it.server.0);
@@ -225,7 +230,8 @@ impl Rerun {
         for lines in self.content.chunks(bounds::AT_ONCE) {
             write(world, lines)?;
         }
-        // A value takes an eighth more memory than it has bytes, and its key some more. So each round stays below the goal.
+        // A value takes an eighth more memory than it has bytes, and its key some more. So each
+        // round stays below the goal.
         let mut length = 0;
         for reserve in [KEY_RESERVE, 0, 0, 0] {
             let used = world.node(leader).replica()?.cache().memory();
@@ -299,7 +305,8 @@ impl Connection<'_> {
             if world.node(server).replica().is_none() {
                 continue;
             }
-            // A real server starts the clock when it reads the command, which a paused one does not.
+            // A real server starts the clock when it reads the command, which a paused one does
+            // not.
             let is_timed = next.is_timed && !world.node(server).input_queue().is_paused();
             self.open.extend(
                 (1..=next.lines.len())

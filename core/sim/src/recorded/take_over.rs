@@ -12,7 +12,8 @@ use flotilla_types::{Level, NodeId};
 use std::sync::Arc;
 
 impl World {
-    /// Servers get the settings and known bugs of the scenario. Another election timeout counts at once.
+    /// Servers get the settings and known bugs of the scenario. Another election timeout counts at
+    /// once.
     pub(crate) fn take_over(&mut self) {
         let now = self.now();
         self.record(Place::World, SimEventKind::SimulationBegins);

@@ -1,4 +1,5 @@
-//! The actions of release 0.3.0. There, an action of a connection is a Redis command whose text is the action's row.
+//! The actions of release 0.3.0. There, an action of a connection is a Redis command whose text is
+//! the action's row.
 
 use crate::scenario::TimeSpan;
 use crate::scenario::described::table;
@@ -15,7 +16,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use strum::{IntoStaticStr, VariantNames};
 
 released! {
-    /// An action by hand or by a scenario. In a file each is a row, `{ at = "2s", do = "crash", node = 1 }`.
+    /// An action by hand or by a scenario. In a file each is a row,
+    /// `{ at = "2s", do = "crash", node = 1 }`.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, IntoStaticStr, VariantNames)]
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
     #[cfg_attr(feature = "typescript", tsify(rename = "WorldAction"))]

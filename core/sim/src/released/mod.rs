@@ -63,8 +63,8 @@ pub(crate) fn add_to_fingerprint(step: &open::Step, fingerprint: &mut Fingerprin
     known.for_each(|event| event.hash(fingerprint));
 }
 
-/// Most steps have only these released cases, whose hash is the same in both types. To convert them too would slow a
-/// run down by a tenth.
+/// Most steps have only these released cases, whose hash is the same in both types. To convert them
+/// too would slow a run down by a tenth.
 fn is_common(step: &open::Step) -> bool {
     use flotilla_cache::internal::LogCommand::Apply;
     use flotilla_raft::internal::Event::{CommitAdvanced, EntriesAppended, ReadsConfirmed};
@@ -93,8 +93,8 @@ impl World {
         World::of(Arc::new(scenario.to_open()))
     }
 
-    /// The cluster at time 0 of a recording. `scenario` is [`Recording::scenario`], maybe with actions, and with other
-    /// settings for the time after the first one.
+    /// The cluster at time 0 of a recording. `scenario` is [`Recording::scenario`], maybe with
+    /// actions, and with other settings for the time after the first one.
     #[must_use]
     pub fn recorded(scenario: Arc<Scenario>, recording: Arc<Recording>) -> World {
         World::of_recording(Arc::new(scenario.to_open()), recording)
@@ -127,7 +127,8 @@ impl Node {
 }
 
 impl FaultyRun {
-    /// Takes the next step, after the nemesis has added its actions. `None` if nothing is left to happen.
+    /// Takes the next step, after the nemesis has added its actions. `None` if nothing is left to
+    /// happen.
     pub fn step(&mut self) -> Option<Step> {
         self.take_step().map(step_of)
     }

@@ -9,8 +9,8 @@ use flotilla_types::internal::{Convert, Release, convert_all};
 use flotilla_types::{ConfigError, Instant, Mutants, NodeId, Settings, released};
 
 released! {
-    /// One run: its settings, its seed, and the actions with their times. The same scenario gives the same run on every
-    /// target. Its servers behave as those of release 0.3.0.
+    /// One run: its settings, its seed, and the actions with their times. The same scenario gives
+    /// the same run on every target. Its servers behave as those of release 0.3.0.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub struct Scenario from open::Scenario;
     to_open { release: Release::V0_3, bootstrap: false, overrides: Default::default(), sites: Default::default(), logs: None }
@@ -33,11 +33,12 @@ impl Scenario {
         Scenario::of(&open::Scenario::new(name, seed, nodes))
     }
 
-    /// Its servers behave as those of release 0.3.0, whatever release the file names. [`ScenarioFile::parse`] opens
-    /// any file as it is.
+    /// Its servers behave as those of release 0.3.0, whatever release the file names.
+    /// [`ScenarioFile::parse`] opens any file as it is.
     ///
     /// # Errors
-    /// What is wrong, where, and what is accepted. That includes sites, actions and settings that this type lacks.
+    /// What is wrong, where, and what is accepted. That includes sites, actions and settings that
+    /// this type lacks.
     pub fn parse(text: &str) -> Result<Scenario, ScenarioError> {
         Scenario::of_all(&ScenarioFile::parse_to_run(text)?.scenario)
             .map_err(ScenarioError::Impossible)
@@ -127,13 +128,15 @@ impl Scenario {
     }
 }
 
-/// The earliest time at which two runs can differ. `None` if their settings differ, so they have nothing in common.
+/// The earliest time at which two runs can differ. `None` if their settings differ, so they have
+/// nothing in common.
 #[must_use]
 pub fn branch_point(one: &Scenario, other: &Scenario) -> Option<Instant> {
     open::branch_point(&one.to_open(), &other.to_open())
 }
 
-/// The numbers, from 1, of the actions in `all` that are not among `given`. Both are in the order of time.
+/// The numbers, from 1, of the actions in `all` that are not among `given`. Both are in the order
+/// of time.
 #[must_use]
 pub fn own_actions(given: &[TimedAction], all: &[TimedAction]) -> Vec<u64> {
     open::own_actions(&convert_all(given.to_vec()), &convert_all(all.to_vec()))

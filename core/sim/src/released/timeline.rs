@@ -1,4 +1,5 @@
-//! Time travel with the steps and scenarios of release 0.3.0. `timeline.rs` and `branch.rs` explain each function.
+//! Time travel with the steps and scenarios of release 0.3.0. `timeline.rs` and `branch.rs` explain
+//! each function.
 
 use super::actions::{Action, TimedAction};
 use super::scenario::Scenario;

@@ -203,17 +203,18 @@ described! {
         /// A client sends one request, which stands in the same row: `do = "put", client = 1`.
         #[cfg_attr(feature = "typescript", serde(skip))]
         Ask { client: ClientId, operation: Operation },
-        /// Puts a snapshot of another cluster on a server's disk, 1000 entries ahead of all logs. The
-        /// server must be down.
+        /// Puts a snapshot of another cluster on a server's disk, 1000 entries ahead of all logs.
+        /// The server must be down.
         AddForeignSnapshot { node: NodeId },
-        /// Sets a server's calendar clock, by which keys expire at level 2. It is right again if both
-        /// fields are left out.
+        /// Sets a server's calendar clock, by which keys expire at level 2. It is right again if
+        /// both fields are left out.
         SetCalendar {
             node: NodeId,
             ahead: Option<TimeSpan> = None,
             behind: Option<TimeSpan> = None,
         },
-        /// Changes a setting of the cache in one server's file. It reads the file at its next start.
+        /// Changes a setting of the cache in one server's file. It reads the file at its next
+        /// start.
         EditSetting {
             node: NodeId,
             /// As in `[cache]`.
@@ -226,11 +227,12 @@ described! {
         CorrectCluster { node: NodeId },
         /// Empties a server's disk, and tells the server that it never ran. It must be down.
         Init { node: NodeId },
-        /// In the recording of a real cluster, lets the simulation take over, as any action does. It does nothing else.
+        /// In the recording of a real cluster, lets the simulation take over, as any action does.
+        /// It does nothing else.
         Simulate {},
         [later]
-        /// Gives the link between two servers its own delay, bandwidth and loss. What is left out is as between their
-        /// sites, or else as `[network]` says.
+        /// Gives the link between two servers its own delay, bandwidth and loss. What is left out
+        /// is as between their sites, or else as `[network]` says.
         SetLink {
             from: NodeId,
             to: NodeId,
@@ -243,8 +245,8 @@ described! {
             /// Whether the way back stays as it is.
             one_way: bool = false,
         },
-        /// Gives the connection between two sites its own delay, bandwidth and loss. Their links share the bandwidth. What is
-        /// left out is as `[network]` says.
+        /// Gives the connection between two sites its own delay, bandwidth and loss. Their links
+        /// share the bandwidth. What is left out is as `[network]` says.
         SetConnection {
             /// A name in `[sites]`.
             from: String,
@@ -258,14 +260,17 @@ described! {
             /// Whether the way back stays as it is.
             one_way: bool = false,
         },
-        /// An operator tells the leader to add and remove members, as `flotilla member` does. Needs level 2.
+        /// An operator tells the leader to add and remove members, as `flotilla member` does. Needs
+        /// level 2.
         OrderMembers {
             add: Vec<NodeId> = Vec::new(),
             remove: Vec<NodeId> = Vec::new(),
         },
-        /// Flips a bit of a string in one server's memory, so that its cache differs from the others.
+        /// Flips a bit of a string in one server's memory, so that its cache differs from the
+        /// others.
         AlterState { node: NodeId, key: String },
-        /// A client sends Redis commands over a connection, all at once. It connects first if needed. Needs level 2.
+        /// A client sends Redis commands over a connection, all at once. It connects first if
+        /// needed. Needs level 2.
         Send {
             client: ClientId,
             /// Each as for redis-cli, like `BLPOP jobs 0`.
@@ -283,7 +288,8 @@ described! {
             /// Whether it still reads the replies.
             only_sending: bool = false,
         },
-        /// A client runs an application, whose connections send commands and act on the replies. Needs level 2.
+        /// A client runs an application, whose connections send commands and act on the replies.
+        /// Needs level 2.
         RunApplication {
             client: ClientId,
             application: Application,
@@ -305,7 +311,8 @@ described! {
         HangDisk { node: NodeId },
         /// Resumes a disk that hangs. The fsyncs that waited return.
         ResumeDisk { node: NodeId },
-        /// Pauses a server's process again and again, as a limit on its CPU time does. That goes on after a restart.
+        /// Pauses a server's process again and again, as a limit on its CPU time does. That goes on
+        /// after a restart.
         Throttle {
             node: NodeId,
             /// How long it runs before each pause; at least 1 ms.
@@ -315,14 +322,16 @@ described! {
         },
         /// Lets a throttled server run without pauses again.
         StopThrottling { node: NodeId },
-        /// Starts a new server with the next number and an empty disk. The leader makes it a voter once it has caught up.
+        /// Starts a new server with the next number and an empty disk. The leader makes it a voter
+        /// once it has caught up.
         AddServer {
             /// A name in `[sites]`; the site of the replaced server if left out.
             site: Option<String> = None,
             /// The member that leaves when the new one becomes a voter.
             replaces: Option<NodeId> = None,
         },
-        /// Makes a site or changes its servers. They leave their other sites, and a site without servers is gone.
+        /// Makes a site or changes its servers. They leave their other sites, and a site without
+        /// servers is gone.
         SetSite { name: String, nodes: Vec<NodeId> },
         /// Limits how fast a server's disk writes: an fsync takes longer the more bytes it stores.
         LimitDisk {
@@ -330,7 +339,8 @@ described! {
             /// Such as "8 Mbit/s"; unlimited if left out.
             bandwidth: Option<Bandwidth> = None,
         },
-        /// A server's links pass only small messages, both ways, as with a wrong MTU. A larger one stalls its connection for 10 s.
+        /// A server's links pass only small messages, both ways, as with a wrong MTU. A larger one
+        /// stalls its connection for 10 s.
         LimitMessages {
             node: NodeId,
             /// Only the link to this server; all links if left out.
@@ -338,7 +348,8 @@ described! {
             /// The largest message that passes, at least 200; unlimited if left out.
             bytes: Option<u64> = None,
         },
-        /// One part of a server's disk hangs until `resume_disk`: the fsyncs of its log or of its snapshots, or its reads for followers.
+        /// One part of a server's disk hangs until `resume_disk`: the fsyncs of its log or of its
+        /// snapshots, or its reads for followers.
         HangDiskPart { node: NodeId, part: DiskPart },
         /// A client sets aside the requests that it has not sent yet, and its workload waits.
         RestClient { client: ClientId },

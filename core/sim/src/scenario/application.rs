@@ -14,7 +14,8 @@ use strum::{IntoStaticStr, VariantArray, VariantNames};
 pub enum Application {
     /// Appends unique values to lists, alone, in transactions and in scripts, and reads the lists.
     Lists,
-    /// Moves amounts between keys of all types under WATCH, and watches keys that come, go and expire.
+    /// Moves amounts between keys of all types under WATCH, and watches keys that come, go and
+    /// expire.
     Transfers,
     /// Pushes unique jobs, and takes them with blocking commands.
     Jobs,
@@ -22,7 +23,8 @@ pub enum Application {
     Groups,
     /// Waits for jobs with its first connection. Its other ones push jobs one after the other.
     Workers,
-    /// Writes one element to each of six keys with its first connection. Its other ones wait for those of another client.
+    /// Writes one element to each of six keys with its first connection. Its other ones wait for
+    /// those of another client.
     Wakeups,
     /// Sends commands whose replies are known, because no other connection uses their keys.
     Dialogues,
@@ -40,7 +42,8 @@ pub enum Application {
     Commands,
     /// Reads keys with small and large values, and writes those that are absent.
     CacheAside,
-    /// Writes small values with its first connection. Its other ones write values of 20 kB, and wait for each reply.
+    /// Writes small values with its first connection. Its other ones write values of 20 kB, and
+    /// wait for each reply.
     Bulk,
     /// Like `bulk`, but its other connections each take a job of 20 kB with a small request.
     LargeReplies,

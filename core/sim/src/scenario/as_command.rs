@@ -1,6 +1,7 @@
 //! A request of the cache, written as the Redis command that does the same.
 //!
-//! The cache's own `Display` has words for its typed operations. Released fingerprints contain these, so they stay.
+//! The cache's own `Display` has words for its typed operations. Released fingerprints contain
+//! these, so they stay.
 
 use bytes::Bytes;
 use core::fmt::{Display, Formatter, Result};

@@ -1,4 +1,5 @@
-//! The table `[cache]` as one list. A server keeps the settings of levels 1 and 2 apart from the later ones.
+//! The table `[cache]` as one list. A server keeps the settings of levels 1 and 2 apart from the
+//! later ones.
 
 use super::model::Scenario;
 use flotilla_cache::internal::EvictionPolicy;

@@ -1,6 +1,6 @@
 //! Describes everything that `actions` can say, from one declaration for each action and request:
-//! names, types, defaults and comments. Files are read and written by it, and errors, the page's forms
-//! and the documents use it too.
+//! names, types, defaults and comments. Files are read and written by it, and errors, the page's
+//! forms and the documents use it too.
 
 use super::action::ReadPath;
 use super::application::Application;

@@ -1,6 +1,7 @@
 //! An exercise: a task, questions and a student's answer, in the same file as their scenario.
 //!
-//! The goals are the scenario's `[expect]`. Nothing here changes a run, so [`Scenario`] skips these tables.
+//! The goals are the scenario's `[expect]`. Nothing here changes a run, so [`Scenario`] skips these
+//! tables.
 
 use super::TimeSpan;
 use super::action::{Action, TimedAction};
@@ -71,7 +72,8 @@ described! {
         pub predictions: Vec<String> = Vec::new(),
         /// One of the task's `bugs`.
         pub bug: String = String::new(),
-        /// Which of the file's actions are the student's, counted from 1. Grading doesn't rely on it.
+        /// Which of the file's actions are the student's, counted from 1. Grading doesn't rely on
+        /// it.
         pub own_actions: Vec<u64> = Vec::new(),
     }
 }
@@ -268,8 +270,8 @@ impl Task {
         (on.next().is_none() && self.bugs.iter().any(|one| one == bug)).then_some(bug)
     }
 
-    /// The page's prompt makes the actions `send` and `close`. An exercise of release 0.2.0 allows its lines by other
-    /// names.
+    /// The page's prompt makes the actions `send` and `close`. An exercise of release 0.2.0 allows
+    /// its lines by other names.
     fn allows(&self, action: &Action) -> bool {
         let has = |verb: &str| self.allow.iter().any(|allowed| allowed == verb);
         has(action.verb())
@@ -299,8 +301,9 @@ impl Task {
         Ok(())
     }
 
-    /// The teacher's scenario with the student's own actions from `handed_in`. The teacher's actions all
-    /// stay, in their order; at the same time, the student's keep their places between them.
+    /// The teacher's scenario with the student's own actions from `handed_in`. The teacher's
+    /// actions all stay, in their order; at the same time, the student's keep their places between
+    /// them.
     ///
     /// # Errors
     /// An action is not allowed, or not possible in this scenario.
@@ -335,7 +338,8 @@ impl Task {
     }
 }
 
-/// The numbers, from 1, of the actions in `all` that are not among `given`. Both are in the order of time.
+/// The numbers, from 1, of the actions in `all` that are not among `given`. Both are in the order
+/// of time.
 #[must_use]
 pub fn own_actions(mut given: &[TimedAction], all: &[TimedAction]) -> Vec<u64> {
     let mut own = Vec::new();

@@ -16,7 +16,8 @@ use flotilla_types::internal::Release;
 use flotilla_types::{ConfigError, Instant, SmallMap};
 use std::sync::Arc;
 
-/// A scenario file of any release, with its sites, all its actions, and the behavior of its release.
+/// A scenario file of any release, with its sites, all its actions, and the behavior of its
+/// release.
 ///
 /// ```
 /// use flotilla_sim::{ScenarioFile, expectations};
@@ -72,14 +73,16 @@ impl fmt::Display for Warning {
 
 impl ScenarioFile {
     /// # Errors
-    /// What is wrong, where, and what is accepted. From release 0.5.0 on, that includes values that do nothing.
+    /// What is wrong, where, and what is accepted. From release 0.5.0 on, that includes values that
+    /// do nothing.
     pub fn parse(text: &str) -> Result<ScenarioFile, ScenarioError> {
         let mut file = ScenarioFile::without_additions(text)?;
         file.read_additions(text)?;
         file.with_warnings(text)
     }
 
-    /// Earlier releases ran a file without reading its exercise or story, so an error there is a warning.
+    /// Earlier releases ran a file without reading its exercise or story, so an error there is a
+    /// warning.
     ///
     /// # Errors
     /// As for [`ScenarioFile::parse`].
@@ -183,7 +186,8 @@ impl ScenarioFile {
         World::of(Arc::new(self.scenario.clone()))
     }
 
-    /// The warning for an action of this file that `world` has just refused in `step`, as a whole or in part.
+    /// The warning for an action of this file that `world` has just refused in `step`, as a whole
+    /// or in part.
     #[doc(hidden)]
     #[must_use]
     pub fn refusal(&self, world: &World, step: &Step) -> Option<Warning> {
@@ -209,7 +213,8 @@ impl ScenarioFile {
         self.about_action(world, world.actions_done().checked_sub(1)?, &what)
     }
 
-    /// The warnings for actions that were due, but that a run has not reached by its end. Each step takes time.
+    /// The warnings for actions that were due, but that a run has not reached by its end. Each step
+    /// takes time.
     #[doc(hidden)]
     #[must_use]
     pub fn unreached(&self, world: &World) -> Vec<Warning> {

@@ -4,11 +4,12 @@
 //! them. Each error names the wrong value and what is accepted.
 //!
 //! Start with `model.rs` (what a scenario is). `action.rs`, `operation.rs`, `workload.rs` and
-//! `application.rs` declare what can happen in it, and `validate.rs` checks that it is possible. `described.rs`
-//! reads these declarations for errors, forms and documents. `parse.rs` reads a file, `write.rs`
-//! writes it, and `tables.rs` finds settings by their paths. `exercise.rs` and `story.rs` have what a teacher adds, and
-//! `editing/` what an editor needs. `spelling.rs` translates units and other names. `file.rs` opens all of a file, with
-//! the warnings of `unused.rs`.
+//! `application.rs` declare what can happen in it, and `validate.rs` checks that it is possible.
+//! `described.rs` reads these declarations for errors, forms and documents. `parse.rs` reads a
+//! file, `write.rs` writes it, and `tables.rs` finds settings by their paths. `exercise.rs` and
+//! `story.rs` have what a teacher adds, and `editing/` what an editor needs. `spelling.rs`
+//! translates units and other names. `file.rs` opens all of a file, with the warnings of
+//! `unused.rs`.
 
 mod action;
 mod application;

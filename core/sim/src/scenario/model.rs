@@ -18,8 +18,8 @@ use flotilla_types::{
 use std::sync::Arc;
 
 open! {
-    /// One run: its settings, its seed, and the actions with their times. The same scenario gives the
-    /// same run on every target.
+    /// One run: its settings, its seed, and the actions with their times. The same scenario gives
+    /// the same run on every target.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub struct Scenario {
         pub name: String,
@@ -28,8 +28,8 @@ open! {
         pub seed: u64,
         pub end: Instant,
         pub nodes: u32,
-        /// How many servers, from the first on, start as voters; all if `None`. The others learn of the
-        /// cluster from its leader.
+        /// How many servers, from the first on, start as voters; all if `None`. The others learn of
+        /// the cluster from its leader.
         pub voters: Option<u32>,
         /// The known bugs of all servers, and the rules that a reader has replaced.
         pub mutants: Mutants,
@@ -43,12 +43,14 @@ open! {
         pub actions: Vec<TimedAction>,
         /// What must be true at the end.
         pub expect: Expect,
-        /// What was changed when it was read, in sentences; empty if nothing was. It is not written.
+        /// What was changed when it was read, in sentences; empty if nothing was. It is not
+        /// written.
         pub notice: String,
         [later]
         /// Whose behavior its servers and its simulation have.
         pub release: Release,
-        /// Whether the first voters still have `--bootstrap`, with only themselves in their settings. It decides an alert.
+        /// Whether the first voters still have `--bootstrap`, with only themselves in their
+        /// settings. It decides an alert.
         pub bootstrap: bool,
         /// The settings of `[cache]` that need level 3.
         pub overrides: CacheOverrides,
@@ -75,14 +77,15 @@ settings! {
         /// How many in a million unsynced changes of names (files created, renamed, removed)
         /// survive a crash.
         name_survival_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// Whether servers keep snapshots only in files, as real ones do. They then store each piece
-        /// from a leader as it arrives.
+        /// Whether servers keep snapshots only in files, as real ones do. They then store each
+        /// piece from a leader as it arrives.
         snapshots_in_files: bool = false;
     }
 }
 
 described! {
-    /// What must be true at the end of the run. Unless `broken` names checks, all of them must pass.
+    /// What must be true at the end of the run. Unless `broken` names checks, all of them must
+    /// pass.
     #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
     pub struct Expect {
@@ -114,8 +117,8 @@ described! {
         pub hit_percent_at_least: Option<u64> = None,
         /// Every running member's cache has these values.
         pub values: SmallMap<String, String> = SmallMap::new(),
-        /// At least this many entries were requests that had been applied before. Their clients got the
-        /// first answer.
+        /// At least this many entries were requests that had been applied before. Their clients got
+        /// the first answer.
         pub repeated_at_least: Option<u64> = None,
         /// Exactly these checks fail. For scenarios that show a known bug.
         pub broken: Vec<String> = Vec::new(),

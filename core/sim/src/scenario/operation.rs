@@ -84,7 +84,8 @@ described! {
         },
         /// Sends several requests that are applied together, all or none.
         Batch { operations: Vec<Operation> },
-        /// Sets a key if it exists, or if it doesn't. In a batch, the others are applied either way.
+        /// Sets a key if it exists, or if it doesn't. In a batch, the others are applied either
+        /// way.
         PutWhen {
             key: String,
             value: String,
@@ -147,7 +148,8 @@ described! {
             of: Vec<String>,
             database: u32 = 0,
         },
-        /// In a batch, lets it fail if a key has changed since `watch` read it, as EXEC does. Needs level 2.
+        /// In a batch, lets it fail if a key has changed since `watch` read it, as EXEC does. Needs
+        /// level 2.
         Unchanged {
             key: String,
             database: u32 = 0,

@@ -17,7 +17,8 @@ use std::fmt::Display;
 use std::slice;
 use std::sync::Arc;
 
-/// The newest version of the format. The version of a file is the level at which its cluster starts.
+/// The newest version of the format. The version of a file is the level at which its cluster
+/// starts.
 pub const VERSION: i64 = Level::NEWEST.number() as i64;
 
 /// Each error says what is wrong, where, and what is accepted.

@@ -74,7 +74,8 @@ pub(super) fn plain_settings(
     Ok(vec![(setting.name, plain)])
 }
 
-/// The value of an action that changes a setting of the cache. It stays if a cluster accepts it, or no spelling of it.
+/// The value of an action that changes a setting of the cache. It stays if a cluster accepts it, or
+/// no spelling of it.
 fn plain_cache_value(name: &str, value: &str) -> String {
     let usual = ClusterSettings::default();
     let refusal = usual

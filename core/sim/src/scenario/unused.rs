@@ -1,7 +1,8 @@
 //! Finds the values of a file that are accepted, but do nothing.
 //!
-//! A mistake is an error from release 0.5.0 on. All else stays a warning: what a later action or a reader may put to
-//! use, and what the page's forms can write, because every file that the page writes must open.
+//! A mistake is an error from release 0.5.0 on. All else stays a warning: what a later action or a
+//! reader may put to use, and what the page's forms can write, because every file that the page
+//! writes must open.
 
 use super::described::shorten;
 use super::value::{Table, Value};

@@ -1,7 +1,7 @@
 //! The values of a scenario, from a file or from the page.
 //!
-//! The crate `toml` parses a file. Unlike its own `Value`, this one keeps a fraction, a date or a number
-//! that is too large as it was written, so that the error can name the field and quote it.
+//! The crate `toml` parses a file. Unlike its own `Value`, this one keeps a fraction, a date or a
+//! number that is too large as it was written, so that the error can name the field and quote it.
 
 use core::fmt;
 use flotilla_types::SmallMap;

@@ -1,19 +1,23 @@
 //! Moments that are kept, so that a replay to any other one is short.
 //!
 //! Each holds what changed until the next one, so their number decides about memory. Their distance
-//! grows with that from the moment shown and from the latest one: people look around where they are.
+//! grows with that from the moment shown and from the latest one: people look around where they
+//! are.
 
 use flotilla_types::SmallMap;
 
 #[derive(Clone, Debug)]
 pub struct Checkpoints<T> {
-    /// By step, each with the cost of a replay from the start to there. The beginning is always kept.
+    /// By step, each with the cost of a replay from the start to there. The beginning is always
+    /// kept.
     kept: SmallMap<u64, (u64, T)>,
-    /// The greatest distance between them, in ordinary steps. Grows by a quarter whenever memory must be saved.
+    /// The greatest distance between them, in ordinary steps. Grows by a quarter whenever memory
+    /// must be saved.
     farthest: u64,
 }
 
-/// The smallest distance between checkpoints, in ordinary steps. Replaying it takes about 30 ms in a browser.
+/// The smallest distance between checkpoints, in ordinary steps. Replaying it takes about 30 ms in
+/// a browser.
 pub(super) const SPACING: u64 = 2_400;
 /// The distance to the next checkpoint is this part of the distance from where people are.
 const NEAR: u64 = 4;
@@ -38,8 +42,8 @@ impl<T> Checkpoints<T> {
         (*step, moment)
     }
 
-    /// Keeps a moment, if the checkpoint before it is far enough away. `cost` is that of a replay from the
-    /// start to it.
+    /// Keeps a moment, if the checkpoint before it is far enough away. `cost` is that of a replay
+    /// from the start to it.
     pub fn add(&mut self, step: u64, cost: u64, moment: impl FnOnce() -> T) {
         let before = self.kept.range(..=step).next_back();
         if before.is_none_or(|(_, (before, _))| cost - before >= SPACING) {
@@ -48,8 +52,8 @@ impl<T> Checkpoints<T> {
         }
     }
 
-    /// Removes checkpoints that are closer together than they need to be. `shown` is the replay cost of
-    /// the moment shown.
+    /// Removes checkpoints that are closer together than they need to be. `shown` is the replay
+    /// cost of the moment shown.
     fn thin_out(&mut self, shown: u64) {
         let costs: Vec<u64> = self.kept.values().map(|(cost, _)| *cost).collect();
         let head = costs.last().copied().unwrap_or(0);

@@ -17,8 +17,8 @@ pub struct StepTimes {
 struct Block {
     /// The time of its first step.
     begins: Instant,
-    /// The time from each step to the next in microseconds, with seven bits in a byte, lowest first. The
-    /// highest bit says that another byte follows.
+    /// The time from each step to the next in microseconds, with seven bits in a byte, lowest
+    /// first. The highest bit says that another byte follows.
     gaps: Vec<u8>,
 }
 

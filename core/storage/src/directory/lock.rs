@@ -10,8 +10,8 @@ use std::time::Duration;
 /// The file with the lock. It is not part of the data.
 pub(super) const LOCK: &str = "LOCK";
 
-/// How often to retry the lock while a [`DirectoryReader`](super::DirectoryReader) holds it. A reader needs microseconds,
-/// or as long as a busy machine suspends it.
+/// How often to retry the lock while a [`DirectoryReader`](super::DirectoryReader) holds it. A
+/// reader needs microseconds, or as long as a busy machine suspends it.
 const LOCK_ATTEMPTS: u32 = 1_000;
 const LOCK_PAUSE: Duration = Duration::from_millis(2);
 

@@ -10,7 +10,8 @@ use std::path::Path;
 /// A file of zeros that becomes the next segment of the log. A write to blocks that a file has
 /// already needs no change of the file system's own data, so its sync is quicker.
 const SPARE: &str = ".spare";
-/// A removed segment, whose blocks become the next spare file. The next removal replaces it at any time.
+/// A removed segment, whose blocks become the next spare file. The next removal replaces it at any
+/// time.
 const OLD: &str = ".old";
 
 /// The next spare file while it is filled with zeros. Only the thread that does so uses this name.
@@ -30,8 +31,8 @@ pub(super) enum Spare {
 }
 
 impl Directory {
-    /// Prepares a file of `len` zeros for the next segment, if there is none. This may take seconds,
-    /// so it has a thread of its own.
+    /// Prepares a file of `len` zeros for the next segment, if there is none. This may take
+    /// seconds, so it has a thread of its own.
     pub fn prepare_segment(&mut self, len: u64) -> Result<(), DiskError> {
         self.check_not_failed(SPARE)?;
         if !self.change_spare(Spare::Missing, Spare::Zeroing) {
@@ -43,7 +44,8 @@ impl Directory {
         Ok(())
     }
 
-    /// Gives the spare file the name of a new segment. Returns false if `file` is no segment, or no spare file is ready.
+    /// Gives the spare file the name of a new segment. Returns false if `file` is no segment, or no
+    /// spare file is ready.
     pub(super) fn take_spare(&self, file: &str) -> io::Result<bool> {
         let is_taken = is_segment(file) && self.change_spare(Spare::Ready, Spare::Taken);
         if is_taken {
@@ -86,7 +88,8 @@ fn has_other_name(path: &Path) -> bool {
     path.exists()
 }
 
-/// Takes the removed segment first, so that the file that becomes [`SPARE`] is the one that got the zeros.
+/// Takes the removed segment first, so that the file that becomes [`SPARE`] is the one that got the
+/// zeros.
 fn prepare_spare(folder: &Path, len: u64) -> io::Result<()> {
     let zeroing = folder.join(ZEROING);
     match fs::rename(folder.join(OLD), &zeroing) {

@@ -1,6 +1,7 @@
 //! Writes zeros ahead of the records, in a segment that was not [prepared](super::spare).
 //!
-//! The sync of a file that has grown also writes its new length. So one sync does that for the next thousand small writes.
+//! The sync of a file that has grown also writes its new length. So one sync does that for the next
+//! thousand small writes.
 
 use super::spare::write_zeros;
 use std::fs::File;

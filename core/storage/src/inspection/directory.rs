@@ -43,8 +43,9 @@ pub enum InspectError {
 }
 
 impl DirectoryInspection {
-    /// Checks every record and checksum, and changes nothing. A server may be running in the directory.
-    /// `verify` only adds the result of each file's check; the verdict does not depend on it.
+    /// Checks every record and checksum, and changes nothing. A server may be running in the
+    /// directory. `verify` only adds the result of each file's check; the verdict does not depend
+    /// on it.
     ///
     /// # Errors
     /// The directory can't be read, or no server wrote to it.

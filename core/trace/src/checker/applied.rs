@@ -1,7 +1,8 @@
 //! What the state machines get.
 //!
 //! A server may leave out entries without a command, so a gap is wrong only if any server applies a
-//! command within it. After a start, it may begin again or continue: its state machine may be on disk.
+//! command within it. After a start, it may begin again or continue: its state machine may be on
+//! disk.
 
 use super::{Moment, Violation};
 use crate::caption::command;
@@ -21,7 +22,8 @@ struct First {
 pub struct StateMachines {
     proposed: BTreeSet<Command>,
     commands: BTreeMap<Index, First>,
-    /// For each server, the ranges in which it applied no command: by first index, the last and the line.
+    /// For each server, the ranges in which it applied no command: by first index, the last and the
+    /// line.
     gaps: Vec<BTreeMap<Index, (Index, usize)>>,
     /// For each server, over all its starts.
     highest: Vec<Index>,

@@ -1,8 +1,8 @@
 //! Terms, votes and leaders.
 //!
 //! A term or a vote binds a server only once it has sent something: until then, no other server
-//! depends on it. When a term has its leader, only the votes that elected it still bind. So a server
-//! may note the leader as its vote.
+//! depends on it. When a term has its leader, only the votes that elected it still bind. So a
+//! server may note the leader as its vote.
 
 use super::{Moment, Violation};
 use crate::check::Check;
@@ -148,8 +148,8 @@ impl Elections {
     }
 }
 
-/// Fails only if it is certain that no majority has voted for the new leader. That takes a trace with
-/// terms, votes and messages: one without them may leave out the voters' steps.
+/// Fails only if it is certain that no majority has voted for the new leader. That takes a trace
+/// with terms, votes and messages: one without them may leave out the voters' steps.
 fn votes_for_leader(now: &Moment) -> Result<(), Violation> {
     let has_votes = now.checks(Check::OneVotePerTerm) && now.checks(Check::TermOnlyGrows);
     if !has_votes || !matches!(now.step.input, Input::Receive(Some(_))) {

@@ -1,7 +1,8 @@
 //! Logs, commit indexes and match indexes.
 //!
-//! By Log Matching, a log that has an entry has all before it. So most checks look only for the last
-//! committed entry. A commit index may fall, as figure 2 allows: what was committed once stays so.
+//! By Log Matching, a log that has an entry has all before it. So most checks look only for the
+//! last committed entry. A commit index may fall, as figure 2 allows: what was committed once stays
+//! so.
 
 use super::{Moment, Violation};
 use crate::caption::command;
@@ -36,7 +37,8 @@ pub struct Logs {
     /// Each with the term of the entry before it.
     entries: BTreeMap<(Index, Term), (Seen, Option<Term>)>,
     committed: BTreeMap<Index, Seen>,
-    /// The last entry of each snapshot. One that is committed and replaced in one step is known only here.
+    /// The last entry of each snapshot. One that is committed and replaced in one step is known
+    /// only here.
     snapshots: BTreeMap<Index, Seen>,
     /// The last entry that was first committed in each term.
     committed_in: BTreeMap<Term, Index>,
@@ -100,7 +102,8 @@ impl Logs {
         (0..now.servers.len()).find_map(|node| self.lost_by(now, node, position))
     }
 
-    /// A follower that the step's server counts for this entry, although it neither has it nor has lost it.
+    /// A follower that the step's server counts for this entry, although it neither has it nor has
+    /// lost it.
     fn miscounted(&self, now: &Moment, position: Position) -> Option<usize> {
         let had = |node: usize| {
             let former = self.losses[node].iter().map(|loss| &loss.log);
@@ -364,7 +367,8 @@ impl Logs {
                     Some(position) => follower.log.has(position),
                     None => index <= leader.log.base.index.min(follower.log.last().index),
                 };
-                // The leader of a later term may have replaced the entry. Some leaders keep a number for themselves.
+                // The leader of a later term may have replaced the entry. Some leaders keep a
+                // number for themselves.
                 if has || follower.term > leader.term || now.names[node] == *name {
                     continue;
                 }

@@ -26,7 +26,8 @@ fn misspelled(field: &str, rng: &mut Rng) -> String {
     String::from_iter(letters)
 }
 
-/// The object with one field misspelled, doubled, or dropped if it is required. Also within `send` and `match`.
+/// The object with one field misspelled, doubled, or dropped if it is required. Also within `send`
+/// and `match`.
 fn slips(object: &Value, rng: &mut Rng) -> Vec<String> {
     let required = [
         "raft_trace",

@@ -18,7 +18,8 @@ impl<T> Default for List<T> {
     fn default() -> List<T> {
         List {
             items: NumberMap::default(),
-            // Leaves numbers for items that are added before the first one, with the same first digits.
+            // Leaves numbers for items that are added before the first one, with the same first
+            // digits.
             start: 0x8888_8888_8888_8880,
         }
     }

@@ -9,8 +9,8 @@ use core::mem;
 use core::ops::{Bound, Index, RangeBounds};
 use ecow::EcoVec;
 
-/// An ordered map with cheap clones, which share their nodes. The only owner of a node changes it in
-/// place; a write to a shared node copies that node and the path to it.
+/// An ordered map with cheap clones, which share their nodes. The only owner of a node changes it
+/// in place; a write to a shared node copies that node and the path to it.
 #[derive(Clone)]
 pub struct Map<K, V> {
     root: Node<K, V>,
@@ -30,8 +30,8 @@ type Items<K, T> = EcoVec<(K, T)>;
 /// What belongs after a node that was split.
 type Rest<K, V> = Option<(K, Node<K, V>)>;
 
-/// More items split a node. A full one with its header of 16 bytes takes at most 1 kB: allocators have room of
-/// that size, and a write copies a shared node as a whole.
+/// More items split a node. A full one with its header of 16 bytes takes at most 1 kB: allocators
+/// have room of that size, and a write copies a shared node as a whole.
 const fn max<K, T>() -> usize {
     match (1_024 - 16) / size_of::<(K, T)>() {
         0..6 => 6,

@@ -17,8 +17,8 @@ pub use prefetch::prefetch;
 pub use set::Set;
 pub use small::{SmallMap, SmallSet};
 
-/// Removes an item of a tree's node, which gives back room when it uses less than half. Some stays, so that a length which
-/// swings does not copy the node each time.
+/// Removes an item of a tree's node, which gives back room when it uses less than half. Some stays,
+/// so that a length which swings does not copy the node each time.
 pub fn remove_and_shrink<T: Clone>(node: &mut ecow::EcoVec<T>, at: usize) -> T {
     let gone = node.remove(at);
     if node.len() < node.capacity() / 2 {

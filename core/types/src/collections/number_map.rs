@@ -14,8 +14,9 @@ pub trait Item: Clone + Send + Sync + 'static {}
 
 impl<T: Clone + Send + Sync + 'static> Item for T {}
 
-/// An ordered map with cheap clones, like [`Map`](super::Map). It needs no search: the digits of a number say
-/// where its value is. Only neighbors share a leaf, so random numbers take less memory in a `Map`.
+/// An ordered map with cheap clones, like [`Map`](super::Map). It needs no search: the digits of a
+/// number say where its value is. Only neighbors share a leaf, so random numbers take less memory
+/// in a `Map`.
 #[derive(Clone)]
 pub struct NumberMap<V> {
     root: Option<Node>,
@@ -77,7 +78,8 @@ impl<V: Item> NumberMap<V> {
         read(values).get(at)
     }
 
-    /// The value of each number. In a large map, this is much faster than one lookup after the other: see [`prefetch`].
+    /// The value of each number. In a large map, this is much faster than one lookup after the
+    /// other: see [`prefetch`].
     #[must_use]
     pub fn get_all(&self, numbers: &[u64]) -> Vec<Option<&V>> {
         let Some(root) = &self.root else {
@@ -180,7 +182,8 @@ impl<V: Item> NumberMap<V> {
         root.remove(number, true, &mut |values, at, is_first| {
             let values = write(values);
             removed = Some(values.remove(at));
-            // A few old keys may stay for long after their neighbors have left. But a queue soon empties its first leaf.
+            // A few old keys may stay for long after their neighbors have left. But a queue soon
+            // empties its first leaf.
             if !is_first && (1..=values.capacity() / 2).contains(&values.len()) {
                 values.shrink_to(least);
             }

@@ -1,5 +1,6 @@
-//! A lookup in a large map waits for memory several times, once for each pointer. If many lookups follow their
-//! pointers in turn and announce what they need next, the processor waits for all of them at once.
+//! A lookup in a large map waits for memory several times, once for each pointer. If many lookups
+//! follow their pointers in turn and announce what they need next, the processor waits for all of
+//! them at once.
 
 use prefetch_index::prefetch_index;
 
@@ -8,7 +9,8 @@ const LINE: usize = 64;
 /// Of a longer slice, the processor loads the rest by itself while it is read.
 const MOST_LINES: usize = 8;
 
-/// Begins to load `items` into the processor's cache, and does not wait. It does nothing in WebAssembly.
+/// Begins to load `items` into the processor's cache, and does not wait. It does nothing in
+/// WebAssembly.
 #[inline]
 pub fn prefetch<T>(items: &[T]) {
     let step = (LINE / size_of::<T>().max(1)).max(1);

@@ -16,8 +16,8 @@ pub(super) const WIDTH: usize = 1 << DIGIT_BITS;
 /// The vector with the values of a leaf, in the order of their numbers.
 pub(super) type Values = Arc<dyn Any + Send + Sync>;
 
-/// Invariants: an inner node has at least two children, and only the root may be an empty leaf. So the numbers
-/// alone decide the shape of the tree.
+/// Invariants: an inner node has at least two children, and only the root may be an empty leaf. So
+/// the numbers alone decide the shape of the tree.
 #[derive(Clone)]
 pub(super) struct Node {
     /// The digits that all its numbers begin with, followed by zeros.
@@ -135,8 +135,8 @@ impl Node {
         }
     }
 
-    /// Adds a number. Returns the place of its value, and whether the number is new: the caller must then
-    /// insert the value there.
+    /// Adds a number. Returns the place of its value, and whether the number is new: the caller
+    /// must then insert the value there.
     pub(super) fn add(&mut self, number: u64, empty: fn() -> Values) -> (&mut Values, usize, bool) {
         if self.digits == 0 {
             self.base = base_of(number, 0);
@@ -173,8 +173,9 @@ impl Node {
         self.below = Below::Children(children);
     }
 
-    /// If the number is there, `take` must remove the value at the given place. It is also told whether that is
-    /// the first value of the map. `is_first` says that no number of the map comes before this node.
+    /// If the number is there, `take` must remove the value at the given place. It is also told
+    /// whether that is the first value of the map. `is_first` says that no number of the map comes
+    /// before this node.
     pub(super) fn remove(
         &mut self,
         number: u64,
@@ -247,8 +248,8 @@ impl Node {
         }
     }
 
-    /// Replaces each node by an equal one of the other tree, if that has one at the same place. Returns
-    /// whether it is equal as a whole.
+    /// Replaces each node by an equal one of the other tree, if that has one at the same place.
+    /// Returns whether it is equal as a whole.
     pub(super) fn share_with(&mut self, other: &Node, equal: fn(&Values, &Values) -> bool) -> bool {
         if (self.base, self.shift) != (other.base, other.shift) {
             return false;

@@ -7,7 +7,8 @@ use core::ops::{Bound, Index, Range, RangeBounds};
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// An ordered map in one sorted vector. A clone is one allocation, but with thousands of items, changes take long.
+/// An ordered map in one sorted vector. A clone is one allocation, but with thousands of items,
+/// changes take long.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SmallMap<K, V>(Vec<(K, V)>);
 

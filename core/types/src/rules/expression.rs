@@ -1,8 +1,8 @@
 //! An expression over whole numbers that is true or false. It has no loops and no calls.
 //!
 //! It is kept as its words, one byte each, so that it can be copied with the known bugs. One reader
-//! both checks and evaluates it: that reads every word whatever the values are, so an expression that
-//! was read once can't fail later.
+//! both checks and evaluates it: that reads every word whatever the values are, so an expression
+//! that was read once can't fail later.
 
 use super::RuleKind;
 use crate::error::did_you_mean;

@@ -1,7 +1,8 @@
 //! Why an event happened: the chain of causes back through messages, disks and timers.
 //!
-//! `open_causes.rs` follows the run and knows which earlier steps led to the latest one. `link.rs` has the
-//! links between steps. [`why`] follows them backward with short replays, newest step first.
+//! `open_causes.rs` follows the run and knows which earlier steps led to the latest one. `link.rs`
+//! has the links between steps. [`why`] follows them backward with short replays, newest step
+//! first.
 
 mod context;
 mod link;
@@ -300,7 +301,8 @@ fn origin(known: &Known) -> Option<String> {
     (!has_cause).then(|| words::origin(&known.step.cause, known.by_hand))
 }
 
-/// A client that asks for something starts a story of its own: what it asked before did not lead to it.
+/// A client that asks for something starts a story of its own: what it asked before did not lead to
+/// it.
 fn is_request(step: &Step) -> bool {
     let mut events = step.events.iter();
     events.any(|event| matches!(event.kind, SimEventKind::Client(ClientEvent::Invoked(_))))

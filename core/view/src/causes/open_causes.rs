@@ -1,7 +1,7 @@
 //! What is in progress, and which step started it: messages, writes, timers, elections, requests.
 //!
-//! From that follows what led to each step. It is part of the timeline's checkpoints, so a replay knows
-//! the causes of its first step, however old they are.
+//! From that follows what led to each step. It is part of the timeline's checkpoints, so a replay
+//! knows the causes of its first step, however old they are.
 
 use super::context::Context;
 use super::link::{Hindrance, Link, Reason, SentMessage};

@@ -104,7 +104,8 @@ impl Quality {
     }
 }
 
-/// What the action gives this route in either direction. `None` also if it makes it a usual one again.
+/// What the action gives this route in either direction. `None` also if it makes it a usual one
+/// again.
 fn own_limits(action: &Action, route: &Route) -> Option<LinkLimits> {
     let change = action.link_change()?;
     let is_own = change.route == *route || change.route.reversed() == *route;

@@ -1,4 +1,5 @@
-//! Changes of what clients send: a steady workload, the numbers of a workload, and the kind of read.
+//! Changes of what clients send: a steady workload, the numbers of a workload, and the kind of
+//! read.
 
 use super::fields::{NONE, SCENARIO};
 use super::plan::{Plan, is_of_client};

@@ -1,9 +1,10 @@
 //! Runs two variants of a scenario on many seeds.
 //!
-//! A [`Subject`] is a scenario or the incident of a recording, in a form that workers can be sent. An [`Experiment`] makes
-//! its runs, one at a time and in any order. `plan.rs` and `roles.rs` carry a scenario's actions over to other seeds.
-//! `variant.rs` makes A and B from a list of changes: `fields.rs` lists what can be changed, and `size.rs`, `load.rs`,
-//! `faults.rs` and `links.rs` change the plan. `meter.rs` and `tally.rs` take the measures of `measure.rs`. `verdict.rs`
+//! A [`Subject`] is a scenario or the incident of a recording, in a form that workers can be sent.
+//! An [`Experiment`] makes its runs, one at a time and in any order. `plan.rs` and `roles.rs` carry
+//! a scenario's actions over to other seeds. `variant.rs` makes A and B from a list of changes:
+//! `fields.rs` lists what can be changed, and `size.rs`, `load.rs`, `faults.rs` and `links.rs`
+//! change the plan. `meter.rs` and `tally.rs` take the measures of `measure.rs`. `verdict.rs`
 //! decides whether runs differ, and `report.rs` says it.
 
 mod faults;
@@ -136,7 +137,8 @@ pub(crate) fn subject(
     }
 }
 
-/// What makes `from` the scenario `to`, which is called `name`: its settings if nothing else differs, or else its text.
+/// What makes `from` the scenario `to`, which is called `name`: its settings if nothing else
+/// differs, or else its text.
 pub(crate) fn changes_to(from: &Scenario, to: &Scenario, name: &str) -> Vec<SettingChange> {
     let settings = differences(from, to);
     if crate::settings::changed(from, &settings).is_ok_and(|it| it == *to) {
@@ -155,9 +157,9 @@ pub(crate) fn decoded_run(encoded: &str) -> Result<Scenario, ConfigError> {
 }
 
 impl Experiment {
-    /// `subject` is [`CompareSubject::encoded`]. B has all `changes`, and A those whose path begins with `both.`. A path is
-    /// that of a [`CompareField`](crate::CompareField), or `scenario` with the text of another file for B. Each scenario is
-    /// simulated once for this.
+    /// `subject` is [`CompareSubject::encoded`]. B has all `changes`, and A those whose path begins
+    /// with `both.`. A path is that of a [`CompareField`](crate::CompareField), or `scenario` with
+    /// the text of another file for B. Each scenario is simulated once for this.
     ///
     /// # Errors
     /// A setting is unknown or out of its range.

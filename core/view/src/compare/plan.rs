@@ -1,6 +1,7 @@
 //! A scenario's actions in a form that means the same with any seed and settings.
 //!
-//! The scenario's own run shows what they mean: how long after the first election each one comes, and who leads then.
+//! The scenario's own run shows what they mean: how long after the first election each one comes,
+//! and who leads then.
 
 use super::links::{LinkChange, Network};
 use super::meter::{Meter, TOO_LONG};

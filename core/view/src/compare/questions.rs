@@ -1,4 +1,5 @@
-//! The named questions. Each brings the load and the fault without which its runs would show nothing.
+//! The named questions. Each brings the load and the fault without which its runs would show
+//! nothing.
 
 use super::variant::{BOTH, Pair, Variant, change};
 use crate::model::{CompareField, CompareQuestion, SettingChange};

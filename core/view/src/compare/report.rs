@@ -213,7 +213,8 @@ impl Comparison<'_> {
                     || 2.0 * longer(it) < longer(&outage)
             });
         }
-        // A wait that doubles says more than one that grows by a tenth, and less than one that grows tenfold.
+        // A wait that doubles says more than one that grows by a tenth, and less than one that
+        // grows tenfold.
         let ratio = |Verdict {
                          typical: [a, b], ..
                      }: &Verdict| a.max(*b) / a.min(*b);
@@ -253,7 +254,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// The longest wait always shows, so that there are runs to open. So does a failure, even one of both sides.
+    /// The longest wait always shows, so that there are runs to open. So does a failure, even one
+    /// of both sides.
     fn says_something(&self, measure: Measure, most: u64) -> bool {
         let verdict = self.verdict(measure);
         match measure {

@@ -1,7 +1,8 @@
 //! Which server of a run stands for which server of the scenario.
 //!
-//! Whenever an action comes, the server that leads in this run takes the place of the one that led in the scenario's own run.
-//! An action that changes or ends a lasting fault goes to the servers that have that fault.
+//! Whenever an action comes, the server that leads in this run takes the place of the one that led
+//! in the scenario's own run. An action that changes or ends a lasting fault goes to the servers
+//! that have that fault.
 
 use crate::reach::are_linked;
 use flotilla_sim::internal::{Action, LinkLimits};

@@ -1,7 +1,8 @@
 //! The same plan with another number of servers.
 //!
-//! The sites, or else the sides of the first partition, grow and shrink evenly, so the largest stays the largest. Within each,
-//! the servers that actions name least often are doubled or removed.
+//! The sites, or else the sides of the first partition, grow and shrink evenly, so the largest
+//! stays the largest. Within each, the servers that actions name least often are doubled or
+//! removed.
 
 use super::fields::NODES;
 use super::plan::{Plan, Planned, is_of_client};
@@ -69,7 +70,8 @@ impl Origins {
         self.standing_for(&[origin]).first().copied()
     }
 
-    /// The links that stand for one of the scenario. Doubles of one server are linked as it is to the next of its group.
+    /// The links that stand for one of the scenario. Doubles of one server are linked as it is to
+    /// the next of its group.
     fn links(&self, from: NodeId, to: NodeId) -> Vec<[NodeId; 2]> {
         let pairs = |from, to| {
             let ends = self.standing_for(&[to]);

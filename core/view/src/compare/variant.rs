@@ -1,4 +1,5 @@
-//! One side of a comparison: a scenario with changes, and how it differs from another side in words.
+//! One side of a comparison: a scenario with changes, and how it differs from another side in
+//! words.
 
 use super::faults::{self, FAULT};
 use super::fields::{self, BUGS, NODES, NONE, SCENARIO};

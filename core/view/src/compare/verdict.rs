@@ -1,8 +1,10 @@
-//! Whether the runs of A and B show a difference, and whether those of A are like the real incident.
+//! Whether the runs of A and B show a difference, and whether those of A are like the real
+//! incident.
 //!
-//! The two runs with one seed are a pair. They show a difference if a two-sided sign test over the pairs gives p ≤ 0.01, and
-//! the typical values differ in the same direction. It is a large one if they are a tenth apart, or two points of a percentage.
-//! Equal settings give equal pairs, and so never a claim.
+//! The two runs with one seed are a pair. They show a difference if a two-sided sign test over the
+//! pairs gives p ≤ 0.01, and the typical values differ in the same direction. It is a large one if
+//! they are a tenth apart, or two points of a percentage. Equal settings give equal pairs, and so
+//! never a claim.
 
 use super::measure::{Measure, Unit};
 use crate::model::{Measured, RunOutcome};
@@ -76,7 +78,8 @@ impl Measure {
         else {
             return true;
         };
-        // Smaller differences come from what is not simulated, such as the time that a command takes.
+        // Smaller differences come from what is not simulated, such as the time that a command
+        // takes.
         let slack = match self {
             Measure::Elections => return (typical - real as f64).abs() < 0.5,
             Measure::LongestWait => 50_000.0,

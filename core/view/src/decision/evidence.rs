@@ -219,7 +219,8 @@ impl Decider<'_> {
                 },
             }
         };
-        // The sender may have changed since. But any log with the same entry has the same ones before it.
+        // The sender may have changed since. But any log with the same entry has the same ones
+        // before it.
         let running = self.before.nodes().iter().filter_map(Node::replica);
         let same = running
             .map(|it| it.raft().log())

@@ -1,7 +1,7 @@
 //! Which rule decided an event, for which reason, and with which numbers.
 //!
-//! `reasons.rs` lists the reasons of each rule, `events.rs` finds the one behind an event of Raft, and
-//! `quote.rs` finds its lines in the source. `evidence.rs` has what the server compared.
+//! `reasons.rs` lists the reasons of each rule, `events.rs` finds the one behind an event of Raft,
+//! and `quote.rs` finds its lines in the source. `evidence.rs` has what the server compared.
 
 mod events;
 pub(crate) mod evidence;
@@ -28,7 +28,8 @@ const RECOVERY: &str = "recovery";
 /// The decision behind event `at` of a step. `world` is the state after that step.
 pub(crate) fn of(world: &World, step: &Step, at: usize) -> Option<DecisionView> {
     let own = of_event(world, step, at)?;
-    // A server reports what a known bug or a reader's rule decided, and then goes on as if Raft had.
+    // A server reports what a known bug or a reader's rule decided, and then goes on as if Raft
+    // had.
     let earlier = (0..at).rev().filter_map(|at| of_event(world, step, at));
     let mut same_rule = earlier.filter(|it| it.rule == own.rule);
     let cause = same_rule

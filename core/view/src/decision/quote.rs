@@ -44,7 +44,8 @@ fn function(lines: &[&str], name: &str) -> Option<Range<usize>> {
     Some(first..last + 1)
 }
 
-/// From the comment above the code that names `reason`, to the next comment or the end of its block.
+/// From the comment above the code that names `reason`, to the next comment or the end of its
+/// block.
 fn paragraph(lines: &[&str], function: Range<usize>, reason: &str) -> Option<Range<usize>> {
     let named = function.clone().find(|at| names(lines[*at], reason))?;
     let comment = (function.start..named).rfind(|at| is_comment(lines[*at]))?;

@@ -3,8 +3,8 @@
 use crate::model::DecisionView;
 use flotilla_types::KnownBug;
 
-/// For each function of `core/raft/src/rules.rs`, its reasons in their order. Each has the name that its
-/// lines have in the code, and the known bug that does without them.
+/// For each function of `core/raft/src/rules.rs`, its reasons in their order. Each has the name
+/// that its lines have in the code, and the known bug that does without them.
 macro_rules! reasons {
     ($($rule:ident { $($reason:ident: $name:literal $(, $bug:ident)?;)+ })+) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]

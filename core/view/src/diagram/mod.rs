@@ -1,9 +1,9 @@
 //! The run as a sequence diagram: any window of it, in as much detail as there is room for.
 //!
-//! A replay follows the run and writes slices of some thousand steps (`slice.rs`). The newest slices are
-//! kept in full, older ones are read again when a window needs them. A thinned copy of every slice
-//! stays, so a window over a million steps is there at once. On another branch, everything after the
-//! branch point is forgotten.
+//! A replay follows the run and writes slices of some thousand steps (`slice.rs`). The newest
+//! slices are kept in full, older ones are read again when a window needs them. A thinned copy of
+//! every slice stays, so a window over a million steps is there at once. On another branch,
+//! everything after the branch point is forgotten.
 
 pub(crate) mod slice;
 #[cfg(test)]

@@ -9,8 +9,8 @@ use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::internal::{Cause, SimEvent, SimEventKind};
 use flotilla_types::{Instant, NodeId};
 
-/// What a reason is called, its message, and its sentence, which stands beside the earlier step. The two
-/// instants are those of the earlier and of the later step.
+/// What a reason is called, its message, and its sentence, which stands beside the earlier step.
+/// The two instants are those of the earlier and of the later step.
 pub(crate) fn reason(
     reason: &Reason,
     (from, to): (Instant, Instant),

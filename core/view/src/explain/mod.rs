@@ -1,5 +1,5 @@
-//! Where events become words: the one place. Each event has a caption, which says what happened, and
-//! mostly a reason with the numbers that decided it; the rule says where that is written.
+//! Where events become words: the one place. Each event has a caption, which says what happened,
+//! and mostly a reason with the numbers that decided it; the rule says where that is written.
 
 pub(crate) mod actions;
 pub(crate) mod alerts;
@@ -194,7 +194,8 @@ pub(crate) fn ends_at(last: Index) -> String {
     }
 }
 
-/// The first words of a text that a client wrote or was told, and the whole text where they are not all.
+/// The first words of a text that a client wrote or was told, and the whole text where they are not
+/// all.
 fn quote(text: String, words: usize) -> (String, Option<String>) {
     let all: Vec<&str> = text.split_whitespace().collect();
     match all.len() <= words {

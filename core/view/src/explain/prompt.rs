@@ -1,4 +1,5 @@
-//! What happens at a prompt, as its client sees it. Events tell the server's requests instead: EXISTS for a BLPOP.
+//! What happens at a prompt, as its client sees it. Events tell the server's requests instead:
+//! EXISTS for a BLPOP.
 
 use super::cache::reply_text;
 use super::{CAPTION_WORDS, end, quote};

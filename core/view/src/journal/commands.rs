@@ -1,6 +1,7 @@
 //! The commands that clients sent, each with its reply and its entry.
 //!
-//! They come from a recording's notes, from simulated connections, or else from the requests of clients.
+//! They come from a recording's notes, from simulated connections, or else from the requests of
+//! clients.
 
 mod entries;
 mod sizes;
@@ -78,7 +79,8 @@ pub(crate) struct Command {
     pub database: u8,
     /// Empty if it was sent before the recording.
     pub words: Vec<Bytes>,
-    /// The bytes of all its words, or of its transaction. Without an entry, only of what a recording has of them.
+    /// The bytes of all its words, or of its transaction. Without an entry, only of what a
+    /// recording has of them.
     pub size: u64,
     /// Of each word as it was sent, if one is long.
     pub lengths: Vec<usize>,
@@ -255,7 +257,8 @@ impl Commands {
         }
     }
 
-    /// Takes a record of a run whose connections are followed too. `world` is the state after its step.
+    /// Takes a record of a run whose connections are followed too. `world` is the state after its
+    /// step.
     pub fn on_record(&mut self, world: &World, record: Record) {
         let (time, step) = (record.time, record.step());
         match record.what {
@@ -541,8 +544,8 @@ impl Commands {
         Some(id)
     }
 
-    /// The open commands that may have made a step take so long: a script that did, or one of each name whose time
-    /// grows with the data.
+    /// The open commands that may have made a step take so long: a script that did, or one of each
+    /// name whose time grows with the data.
     pub fn suspects(&self, took: Duration) -> Vec<usize> {
         let mut found: Vec<usize> = Vec::new();
         for &id in self

@@ -1,4 +1,5 @@
-//! Reads from a step what happens to requests and entries. It parses no command, because it runs in every step.
+//! Reads from a step what happens to requests and entries. It parses no command, because it runs in
+//! every step.
 
 use crate::key::{Key, requests};
 use crate::session::{event_id, event_step};
@@ -46,7 +47,8 @@ pub(crate) struct Applied {
     pub has_met_full_cache: bool,
 }
 
-/// Who sent a request, and when for the first time. In a recording, a server is the client with its number.
+/// Who sent a request, and when for the first time. In a recording, a server is the client with its
+/// number.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Origin {
     pub client: ClientId,

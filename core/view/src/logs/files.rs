@@ -102,7 +102,8 @@ impl Files {
         owner.is_same_server(self.identity)
     }
 
-    /// The server's own row, with the snapshot that a start would use, and a row for each other thing.
+    /// The server's own row, with the snapshot that a start would use, and a row for each other
+    /// thing.
     pub(crate) fn rows(&self, used: Option<Position>) -> Vec<LogRow> {
         let is_own = |one: &&SnapshotFound| one.content.as_ref().is_ok_and(|it| self.is_own(*it));
         let mut intact = self.snapshots.iter().filter(is_own);

@@ -1,5 +1,5 @@
-//! The rows of the log strip. `running.rs` makes them from a server's memory, `files.rs` from a disk,
-//! and `entries.rs` keeps entries that look alike together.
+//! The rows of the log strip. `running.rs` makes them from a server's memory, `files.rs` from a
+//! disk, and `entries.rs` keeps entries that look alike together.
 
 pub(crate) mod entries;
 pub(crate) mod files;

@@ -53,7 +53,8 @@ pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow>
     rows
 }
 
-/// The server that the others are compared with: the leader, or else the one with the most complete log.
+/// The server that the others are compared with: the leader, or else the one with the most complete
+/// log.
 fn reference(world: &World) -> Option<&Raft> {
     let running = world.nodes().iter().filter_map(Node::replica);
     let leader = world.leader();

@@ -114,7 +114,8 @@ border! {
         /// The check gave up.
         Undecided,
         Contradicted,
-        /// The check looks for no order of such requests. The log orders Redis commands, and another check has their replies.
+        /// The check looks for no order of such requests. The log orders Redis commands, and
+        /// another check has their replies.
         Answered,
     }
 

@@ -62,7 +62,8 @@ border! {
     #[derive(Copy, Deserialize)]
     #[non_exhaustive]
     pub struct Measured {
-        /// Microseconds, a count, bytes, a share in millionths, or a rate per second in thousandths.
+        /// Microseconds, a count, bytes, a share in millionths, or a rate per second in
+        /// thousandths.
         pub value: u64,
         /// When what it measures begins in its run.
         pub moment: u64,

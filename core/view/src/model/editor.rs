@@ -9,7 +9,8 @@ border! {
         pub error: Option<MarkedText>,
         /// What has no effect. The text opens all the same.
         pub warnings: Vec<MarkedText>,
-        /// The time and the place of each action, in the order in which they happen. Empty if there is an error.
+        /// The time and the place of each action, in the order in which they happen. Empty if there
+        /// is an error.
         pub actions: Vec<(u64, usize)>,
     }
 

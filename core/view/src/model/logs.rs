@@ -9,7 +9,8 @@ border! {
         /// The short name of the cluster: `7c02`.
         pub cluster: String,
         pub servers: Vec<ServerLog>,
-        /// The recoveries that are key events, in all that was played. Each has a mark on the timeline.
+        /// The recoveries that are key events, in all that was played. Each has a mark on the
+        /// timeline.
         pub key_recoveries: Vec<KeyRecovery>,
     }
 

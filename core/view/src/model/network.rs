@@ -12,7 +12,8 @@ border! {
         pub links: Vec<StageLink>,
         /// What `[network]` says.
         pub usual: LinkValues,
-        /// Of a partition, by their first servers. Empty unless exactly the links between them fail.
+        /// Of a partition, by their first servers. Empty unless exactly the links between them
+        /// fail.
         pub sides: Vec<StageSide>,
     }
 
@@ -33,7 +34,8 @@ border! {
     pub struct StageSite {
         pub name: String,
         pub servers: Vec<u32>,
-        /// What it can do in a partition between sites, the longest form first: `3 of 5, can write`.
+        /// What it can do in a partition between sites, the longest form first:
+        /// `3 of 5, can write`.
         pub labels: Vec<String>,
     }
 
@@ -69,7 +71,8 @@ border! {
     pub struct StageServer {
         pub id: u32,
         pub disk_hangs: bool,
-        /// What hangs while the rest of its disk works: `log writes`, `snapshot writes`, `disk reads`.
+        /// What hangs while the rest of its disk works: `log writes`, `snapshot writes`,
+        /// `disk reads`.
         pub hanging_parts: Vec<String>,
         /// The largest message that one of its links passes, in bytes.
         pub message_limit: Option<u64>,

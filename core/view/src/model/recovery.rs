@@ -15,8 +15,8 @@ border! {
         pub phases: Vec<RecoveryPhase>,
         /// Whether nothing is left of the last phase at the moment shown.
         pub is_over: bool,
-        /// Whether the server trusted a snapshot without a check, which is a known bug. None if there
-        /// is no snapshot to trust.
+        /// Whether the server trusted a snapshot without a check, which is a known bug. None if
+        /// there is no snapshot to trust.
         pub trusted: Option<bool>,
         /// The case of the gravest difference.
         pub decision: DecisionView,

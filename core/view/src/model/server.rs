@@ -6,8 +6,8 @@ use flotilla_replica::{RoleKind, Severity};
 use serde::Serialize;
 
 border! {
-    /// While the server is down, `term`, `voted_for` and the fields of the log are what it has on disk
-    /// for certain: a restart would find it. All other fields say nothing then.
+    /// While the server is down, `term`, `voted_for` and the fields of the log are what it has on
+    /// disk for certain: a restart would find it. All other fields say nothing then.
     pub struct NodeView {
         pub id: u32,
         pub status: NodeStatus,
@@ -135,8 +135,8 @@ border! {
         pub node: u32,
         /// `probe`, `replicate` or `snapshot`.
         pub state: String,
-        /// Whether it has answered this leader. Until then, the leader knows nothing of its log, and
-        /// `matched` is 0.
+        /// Whether it has answered this leader. Until then, the leader knows nothing of its log,
+        /// and `matched` is 0.
         pub answered: bool,
         /// The last index that the server has stored for certain.
         pub matched: u64,

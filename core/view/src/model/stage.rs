@@ -172,7 +172,8 @@ border! {
         pub has_later: bool,
     }
 
-    /// A request, or a change that no known client asked for. It tells only what has happened by the moment shown.
+    /// A request, or a change that no known client asked for. It tells only what has happened by
+    /// the moment shown.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct KeyHistoryRow {

@@ -83,7 +83,8 @@ border! {
     #[derive(Default, Deserialize)]
     #[non_exhaustive]
     pub struct SentQuery {
-        /// Each of its words must be in the arguments, the reply, a script's calls or the connection's name.
+        /// Each of its words must be in the arguments, the reply, a script's calls or the
+        /// connection's name.
         pub text: String,
         pub connection: Option<usize>,
         /// By its place in the latest summary.

@@ -1,7 +1,7 @@
 //! A trace of a user's own Raft.
 //!
-//! Most types here have the JSON of a simulation's type, without the disks, caches and clients that a trace lacks.
-//! The page reads both alike.
+//! Most types here have the JSON of a simulation's type, without the disks, caches and clients that
+//! a trace lacks. The page reads both alike.
 
 use super::{
     CheckState, ClientView, CutView, EntryView, EventView, Field, Marker, NodeView, StoryRun,

@@ -1,4 +1,5 @@
-//! The clients' connections, and their prompts: what each has sent on its first connection, and what it has got.
+//! The clients' connections, and their prompts: what each has sent on its first connection, and
+//! what it has got.
 
 use super::border;
 use serde::Serialize;
@@ -15,7 +16,8 @@ border! {
         pub forwarded: Vec<ForwardedMessage>,
     }
 
-    /// A request or an answer in flight. It has a client's name, but travels between that client's server and another.
+    /// A request or an answer in flight. It has a client's name, but travels between that client's
+    /// server and another.
     #[non_exhaustive]
     pub struct ForwardedMessage {
         pub id: u64,
@@ -35,7 +37,8 @@ border! {
         /// Its oldest command without a reply.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub open: Option<OpenCommand>,
-        /// Whether a reply or a message may be on its way. Otherwise only a timeout or another action brings one.
+        /// Whether a reply or a message may be on its way. Otherwise only a timeout or another
+        /// action brings one.
         pub expects_more: bool,
         /// The latest step that has changed the lines; 0 if there are none.
         pub changed_at: u64,

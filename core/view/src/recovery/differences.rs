@@ -1,4 +1,5 @@
-//! The comparison: for each finding of a recovery, what was expected instead, and where it is drawn.
+//! The comparison: for each finding of a recovery, what was expected instead, and where it is
+//! drawn.
 
 use crate::explain::count;
 use crate::logs::entries::{self, range_text};

@@ -1,8 +1,9 @@
 //! A recovery in four steps: read, compare, decide, catch up.
 //!
-//! The core decides in one step. The first three steps here are made from the disk that the server found
-//! and from the report that recovery returns for it; the fourth follows the run. `differences.rs` has the
-//! comparison, `decision.rs` what is used and what is set aside, and `catch_up.rs` the last step.
+//! The core decides in one step. The first three steps here are made from the disk that the server
+//! found and from the report that recovery returns for it; the fourth follows the run.
+//! `differences.rs` has the comparison, `decision.rs` what is used and what is set aside, and
+//! `catch_up.rs` the last step.
 
 mod catch_up;
 mod decision;
@@ -67,8 +68,8 @@ pub(crate) fn key_event(step: &Step) -> Option<&SimEvent> {
     events.max_by_key(|event| gravity(event))
 }
 
-/// The server whose recovery is a key event of this step; `world` is the state after it. The known bug
-/// trusts every snapshot, but that matters only if a check would have found something.
+/// The server whose recovery is a key event of this step; `world` is the state after it. The known
+/// bug trusts every snapshot, but that matters only if a check would have found something.
 pub(crate) fn key_server(world: &World, step: &Step) -> Option<NodeId> {
     let Place::Node(id) = key_event(step)?.place else {
         return None;

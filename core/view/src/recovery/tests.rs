@@ -1,5 +1,5 @@
-//! Every case of recovery that is not an ordinary start: a disk that reaches it, and what is drawn and
-//! said of it.
+//! Every case of recovery that is not an ordinary start: a disk that reaches it, and what is drawn
+//! and said of it.
 
 mod disks;
 

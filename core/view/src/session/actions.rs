@@ -37,8 +37,8 @@ impl Session {
         facts.collect()
     }
 
-    /// Continues without an action, by hand or of the scenario; all others stay. The former history is
-    /// kept as a branch, and its name is returned.
+    /// Continues without an action, by hand or of the scenario; all others stay. The former history
+    /// is kept as a branch, and its name is returned.
     ///
     /// Nothing is simulated here. If the moment shown is after the change, it becomes the last one
     /// before it. To see the former moment as it is now, call [`Session::run_until`] with its time.

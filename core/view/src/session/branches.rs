@@ -1,8 +1,8 @@
 //! Branches of a run: after an action in the past, the former history can still be opened.
 //!
-//! A branch keeps the scenario that makes its history again, not the history itself. Other settings or another
-//! scenario give a branch with an [`Origin`] of its own. Another seed or known bug starts a run without branches. A saved
-//! file has only the current branch.
+//! A branch keeps the scenario that makes its history again, not the history itself. Other settings
+//! or another scenario give a branch with an [`Origin`] of its own. Another seed or known bug
+//! starts a run without branches. A saved file has only the current branch.
 
 use super::Session;
 use super::story::OpenStory;
@@ -205,15 +205,16 @@ impl Session {
         Ok(view(&wanted, true))
     }
 
-    /// Whether the session begins again for this branch, as after [`Session::configure`]: its next update has everything.
+    /// Whether the session begins again for this branch, as after [`Session::configure`]: its next
+    /// update has everything.
     #[must_use]
     pub fn begins_again_for(&self, id: u32) -> bool {
         let kept = self.branches.get(id);
         kept.is_ok_and(|kept| !self.branches.shares_origin(kept))
     }
 
-    /// Begins again with another scenario and its story, on a branch with this name. Returns the name of the former branch,
-    /// which is kept unless it is the same.
+    /// Begins again with another scenario and its story, on a branch with this name. Returns the
+    /// name of the former branch, which is kept unless it is the same.
     ///
     /// # Errors
     /// The text is wrong, or it or the current run is an exercise. The run then stays as it is.
@@ -317,8 +318,8 @@ impl Session {
     }
 
     /// Continues with a branch whose actions differ from `at` on, and keeps the current one, whose
-    /// name is returned. If the same run is already kept, that branch is opened, and no other starts:
-    /// taking back an action leads to the run before it.
+    /// name is returned. If the same run is already kept, that branch is opened, and no other
+    /// starts: taking back an action leads to the run before it.
     pub(super) fn change_to(&mut self, branch: &Branch, at: Instant, name: &str) -> String {
         let former = self.current_branch();
         let former_name = former.label.name.clone();

@@ -21,8 +21,8 @@ pub(super) struct CheckedRun {
     comparisons: Vec<StepTimes>,
 }
 
-/// The greatest distance between checkpoints, in steps. Checkers take more memory than worlds, and are needed
-/// less often.
+/// The greatest distance between checkpoints, in steps. Checkers take more memory than worlds, and
+/// are needed less often.
 const FARTHEST: u64 = 50_000;
 
 impl Default for CheckedRun {

@@ -84,7 +84,8 @@ impl Session {
         Ok(())
     }
 
-    /// The expression of each rule, in the order of [`rule_infos`](crate::rule_infos); empty where Raft decides.
+    /// The expression of each rule, in the order of [`rule_infos`](crate::rule_infos); empty where
+    /// Raft decides.
     #[must_use]
     pub fn rules(&self) -> Vec<String> {
         let rules = self.timeline.world().current_scenario().mutants.rules();
@@ -217,7 +218,8 @@ fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
     calls.any(|one| one.began == call.began)
 }
 
-/// Of typed requests and of Redis commands, each with the step in which its check failed, in order of time.
+/// Of typed requests and of Redis commands, each with the step in which its check failed, in order
+/// of time.
 fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
     // Each was found together with a violation, and both lists have the same order.
     let violations = checker.failed().iter();
@@ -320,7 +322,8 @@ mod tests {
         assert_eq!(standing(0), CheckStanding::Nothing);
     }
 
-    /// Only new steps are checked, and what is shown of a past moment comes from there or from a replay.
+    /// Only new steps are checked, and what is shown of a past moment comes from there or from a
+    /// replay.
     #[test]
     fn a_past_moment_has_the_same_checks_and_requests_as_a_run_up_to_it() {
         let mut session = at_the_end(WITH_BUG);

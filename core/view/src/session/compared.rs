@@ -6,8 +6,8 @@ use crate::model::{CompareSubject, SettingChange};
 use flotilla_types::ConfigError;
 
 impl Session {
-    /// For an [`Experiment`](crate::Experiment): the current branch, or of a recording the incident with this place in the latest
-    /// summary.
+    /// For an [`Experiment`](crate::Experiment): the current branch, or of a recording the incident
+    /// with this place in the latest summary.
     ///
     /// # Errors
     /// The run is an exercise.
@@ -20,7 +20,8 @@ impl Session {
         }))
     }
 
-    /// What makes the settings of the current branch those of a kept one, by the paths of [`CompareField`](crate::CompareField).
+    /// What makes the settings of the current branch those of a kept one, by the paths of
+    /// [`CompareField`](crate::CompareField).
     ///
     /// # Errors
     /// The branch does not exist, or is the current one.
@@ -46,7 +47,8 @@ impl Session {
         ))
     }
 
-    /// Like [`Session::open_as_branch`], for what [`Experiment::encoded_run`](crate::Experiment::encoded_run) returns.
+    /// Like [`Session::open_as_branch`], for what
+    /// [`Experiment::encoded_run`](crate::Experiment::encoded_run) returns.
     ///
     /// # Errors
     /// It is damaged, or the current run is an exercise.

@@ -151,10 +151,10 @@ impl Session {
         sides.any(|side| side.has_commands)
     }
 
-    /// Compares the current branch with another at the moment shown. If that is not after the branch
-    /// point, nothing differs yet, so they are compared at the latest moment simulated on either.
-    /// Simulates at most `max_steps` steps of each in this call, and returns whether the comparison is
-    /// complete.
+    /// Compares the current branch with another at the moment shown. If that is not after the
+    /// branch point, nothing differs yet, so they are compared at the latest moment simulated on
+    /// either. Simulates at most `max_steps` steps of each in this call, and returns whether the
+    /// comparison is complete.
     ///
     /// # Errors
     /// The branch does not exist, or is the current one.

@@ -24,7 +24,8 @@ impl Session {
         }
     }
 
-    /// Whether the scenario starts an application at any time. Only the failure search judges how long that waits.
+    /// Whether the scenario starts an application at any time. Only the failure search judges how
+    /// long that waits.
     #[must_use]
     pub fn has_applications(&self) -> bool {
         let mut actions = self.timeline.world().current_scenario().actions.iter();

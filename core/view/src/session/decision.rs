@@ -7,11 +7,13 @@ use flotilla_replica::internal::{BugEffect, Event};
 use flotilla_sim::internal::SimEventKind;
 use flotilla_types::{ConfigError, Instant, Mutants};
 
-/// The page waits while the effect of a known bug is searched, so the search goes back only so many steps.
+/// The page waits while the effect of a known bug is searched, so the search goes back only so many
+/// steps.
 const MAX_STEPS_BACK: u64 = 20_000;
 
 impl Session {
-    /// `None` if no rule decided the event, or if the rule would give away the answer to an exercise.
+    /// `None` if no rule decided the event, or if the rule would give away the answer to an
+    /// exercise.
     #[must_use]
     pub fn decision(&self, event: u64) -> Option<DecisionView> {
         if self.hides_rules() {
@@ -42,8 +44,8 @@ impl Session {
         self.exercise.as_ref().is_some_and(|it| it.hides_rules())
     }
 
-    /// Continues on a branch that has this known bug too. It differs from the start; otherwise this is
-    /// like [`Session::remove_action`].
+    /// Continues on a branch that has this known bug too. It differs from the start; otherwise this
+    /// is like [`Session::remove_action`].
     ///
     /// # Errors
     /// The name is unknown, or an exercise is open.

@@ -61,8 +61,8 @@ enum Happened {
     Action(ClientId, Box<Action>),
 }
 
-/// An action of a connection has only the events of its traffic, and of the requests that it leads to. So the action
-/// itself is told, as the last event of its step.
+/// An action of a connection has only the events of its traffic, and of the requests that it leads
+/// to. So the action itself is told, as the last event of its step.
 fn untold(step: &Step) -> Option<Recorded> {
     let Cause::Action(action) = &step.cause else {
         return None;
@@ -118,8 +118,8 @@ impl Recorded {
 }
 
 impl EventLog {
-    /// `world` is the state after the step. Steps that were recorded before are ignored: the page can play
-    /// them again.
+    /// `world` is the state after the step. Steps that were recorded before are ignored: the page
+    /// can play them again.
     pub(super) fn record(&mut self, world: &World, step: &Step) {
         if step.number <= self.recorded {
             return;

@@ -44,8 +44,8 @@ impl OpenExercise {
     }
 }
 
-/// The goals of an exercise at this moment of its run, to which a student has added `own` actions. The
-/// checker may have seen later steps.
+/// The goals of an exercise at this moment of its run, to which a student has added `own` actions.
+/// The checker may have seen later steps.
 #[must_use]
 pub fn goals(task: &Task, own: usize, world: &World, checker: &Checker) -> Vec<Expectation> {
     let mut goals = flotilla_check::expectations(world, checker);
@@ -166,7 +166,8 @@ impl Session {
         }
     }
 
-    /// What is true at the end of this run, and whether it needs the actions with the ids in `solution`.
+    /// What is true at the end of this run, and whether it needs the actions with the ids in
+    /// `solution`.
     ///
     /// # Errors
     /// The end is too far away, or an id is unknown.
@@ -199,7 +200,8 @@ impl Session {
         Ok(ExerciseChoices { goals, verbs })
     }
 
-    /// This run as an exercise: without the actions in `solution`, and with the named [`GoalChoice`]s.
+    /// This run as an exercise: without the actions in `solution`, and with the named
+    /// [`GoalChoice`]s.
     ///
     /// # Errors
     /// A field of the exercise is wrong, the end is too far away, or an id is unknown.
@@ -226,7 +228,8 @@ impl Session {
         Ok(ExerciseFiles { teachers, students })
     }
 
-    /// All that `[expect]` can say of the end of this run. Unlike a saved test, it has counts of zero.
+    /// All that `[expect]` can say of the end of this run. Unlike a saved test, it has counts of
+    /// zero.
     fn achieved(&self) -> Result<Expect, ConfigError> {
         let (world, checker) = saved::run(self.timeline.world().current_scenario())?;
         let mut all = observed_expectations(&world);

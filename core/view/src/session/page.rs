@@ -1,4 +1,5 @@
-//! What changed on the screen: [`Session`] remembers what the page has, and sends only the difference.
+//! What changed on the screen: [`Session`] remembers what the page has, and sends only the
+//! difference.
 
 use super::event_log::Recorded;
 use super::{Session, checks, views};
@@ -12,8 +13,8 @@ use serde::Serialize;
 const EVENTS_AFTER_JUMP: usize = 300;
 /// Messages, disk writes and the like are sent for this many steps before the moment shown.
 const TRACE_STEPS: u64 = 40;
-/// With more new events than this, the list is replaced, as after a jump. While time goes on, a glance
-/// brings only the newest events, and the others come when it stands still.
+/// With more new events than this, the list is replaced, as after a jump. While time goes on, a
+/// glance brings only the newest events, and the others come when it stands still.
 const MAX_NEW_EVENTS: usize = 600;
 const EVENTS_AT_A_GLANCE: usize = 40;
 
@@ -54,8 +55,8 @@ pub(super) struct PageState {
 enum NewEvents {
     /// They continue the list of the page.
     Following(Vec<Recorded>),
-    /// The list must be replaced, because time went back or jumped, or because too much has happened. So
-    /// many events happened since then, or since the last frame.
+    /// The list must be replaced, because time went back or jumped, or because too much has
+    /// happened. So many events happened since then, or since the last frame.
     Replacing(usize),
 }
 
@@ -223,7 +224,8 @@ impl Session {
         (true, events)
     }
 
-    /// Details of at most `max` servers that changed. Servers take turns, so that none waits forever.
+    /// Details of at most `max` servers that changed. Servers take turns, so that none waits
+    /// forever.
     pub fn details(&mut self, max: usize) -> Vec<NodeDetail> {
         let servers = self.timeline.world().nodes().len();
         let mut new = Vec::new();
@@ -259,8 +261,8 @@ impl SentViews {
     }
 }
 
-/// Messages that are new or changed, and the numbers of those that are gone. Both lists are sorted by
-/// number.
+/// Messages that are new or changed, and the numbers of those that are gone. Both lists are sorted
+/// by number.
 fn changed_messages(
     sent: &mut Vec<MessageView>,
     now: Vec<MessageView>,

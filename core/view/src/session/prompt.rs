@@ -59,7 +59,8 @@ impl Exchanges {
         }
     }
 
-    /// The latest step up to `step` in which the client sent a command or got its reply; 0 if there is none.
+    /// The latest step up to `step` in which the client sent a command or got its reply; 0 if there
+    /// is none.
     pub(super) fn changed_at(&self, client: ClientId, step: u64) -> u64 {
         let latest = |one: &Exchange| one.answered_by(step).unwrap_or(one.step);
         self.until(client, step).map(latest).max().unwrap_or(0)
@@ -128,7 +129,8 @@ impl Session {
         levels.max().unwrap_or(0)
     }
 
-    /// Whether the client gets a reply or a message in the step shown, begins to wait, or loses its connection.
+    /// Whether the client gets a reply or a message in the step shown, begins to wait, or loses its
+    /// connection.
     pub(super) fn is_reply(&self, client: ClientId, step: &Step) -> bool {
         let is_answered = || {
             step.events

@@ -1,7 +1,8 @@
 //! Goes to the next or previous event of a kind, or runs until the cluster is idle.
 //!
-//! A search works in parts, so that the page can draw in between: each call simulates or reads a limited
-//! number of steps and returns whether the search has ended. [`Session::search_result`] then says how.
+//! A search works in parts, so that the page can draw in between: each call simulates or reads a
+//! limited number of steps and returns whether the search has ended. [`Session::search_result`]
+//! then says how.
 
 use super::idle;
 use super::{CheckedRun, Session};

@@ -141,7 +141,8 @@ impl Session {
         names
     }
 
-    /// The first keys that contain a text: of this server, or else of the one that has applied most.
+    /// The first keys that contain a text: of this server, or else of the one that has applied
+    /// most.
     #[must_use]
     pub fn find_keys(&self, server: Option<u32>, text: &str, max: usize) -> FoundKeys {
         let world = self.timeline.world();

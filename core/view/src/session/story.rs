@@ -10,13 +10,15 @@ use flotilla_sim::{StoryStep, World};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
 
-/// The page waits while the moments are found, so an event that takes more steps counts as one that never comes.
+/// The page waits while the moments are found, so an event that takes more steps counts as one that
+/// never comes.
 const MAX_STEPS: u64 = 100_000;
 
 #[derive(Debug)]
 pub(super) struct OpenStory {
     pub file: Story,
-    /// Whether the session has begun again with another seed or other settings. No branch leads back then.
+    /// Whether the session has begun again with another seed or other settings. No branch leads
+    /// back then.
     pub is_restarted: bool,
 }
 
@@ -43,7 +45,8 @@ impl OpenStory {
 }
 
 impl Session {
-    /// None if the scenario has no story. It simulates the run up to the last step, apart from the timeline.
+    /// None if the scenario has no story. It simulates the run up to the last step, apart from the
+    /// timeline.
     #[must_use]
     pub fn story(&self) -> Option<StoryView> {
         let (open, scenario) = (
@@ -89,8 +92,9 @@ impl Session {
         })
     }
 
-    /// Continues on the branch of the story's "What if", as [`Session::remove_action`] does on its branch. Returns
-    /// whether the session had to begin again for that, as after [`Session::configure`].
+    /// Continues on the branch of the story's "What if", as [`Session::remove_action`] does on its
+    /// branch. Returns whether the session had to begin again for that, as after
+    /// [`Session::configure`].
     pub fn open_what_if(&mut self) -> bool {
         let other = self.story.as_ref().and_then(|it| it.file.what_if.clone());
         other.is_some_and(|it| self.continue_with(it.scenario, "What if"))

@@ -1,4 +1,5 @@
-//! The summary of all that was played. A recording is followed as it is replayed; a simulation only when asked.
+//! The summary of all that was played. A recording is followed as it is replayed; a simulation only
+//! when asked.
 
 use super::Session;
 use crate::model::{
@@ -56,7 +57,8 @@ impl Session {
     /// Simulates an incident of a recording with other settings.
     ///
     /// # Errors
-    /// A setting is unknown or out of range, the simulation does not finish, or this is no recording.
+    /// A setting is unknown or out of range, the simulation does not finish, or this is no
+    /// recording.
     pub fn estimate(
         &self,
         incident: usize,

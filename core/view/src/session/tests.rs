@@ -211,8 +211,8 @@ fn an_event_weighs_what_its_explanation_says() {
     assert!(events > 20_000, "{events} events");
 }
 
-/// While so much happens that the list is replaced with each frame, the page gets only the newest events.
-/// The first quiet frame brings all that belongs to the list.
+/// While so much happens that the list is replaced with each frame, the page gets only the newest
+/// events. The first quiet frame brings all that belongs to the list.
 #[test]
 fn a_fast_run_sends_few_events_until_it_is_quiet() {
     let mut session = session();

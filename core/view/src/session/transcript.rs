@@ -1,7 +1,7 @@
 //! What a client's prompt shows: the traffic on its first connection, as of the moment shown.
 //!
-//! It knows no rule of a connection; the simulated server has them. `exchanges.rs` adds the commands that a client was
-//! told to send without a connection.
+//! It knows no rule of a connection; the simulated server has them. `exchanges.rs` adds the
+//! commands that a client was told to send without a connection.
 
 mod exchanges;
 mod stage;
@@ -24,7 +24,8 @@ use std::collections::BTreeMap;
 
 /// Of one client, so many lines are shown.
 const SHOWN: usize = 100;
-/// Of its newest lines, at least so many are kept. Nothing else bounds the messages of a subscriber.
+/// Of its newest lines, at least so many are kept. Nothing else bounds the messages of a
+/// subscriber.
 const KEPT: usize = 20_000;
 /// After another prompt's reply, a client that listens may get something within this time,
 const SOON: Duration = Duration::millis(50);
@@ -138,7 +139,8 @@ impl Transcripts {
         &lines[..lines.partition_point(|line| line.step <= step)]
     }
 
-    /// Whether a reply at another prompt may still lead to something for a client that listens at `server`.
+    /// Whether a reply at another prompt may still lead to something for a client that listens at
+    /// `server`.
     fn may_reach(&self, (client, server): (ClientId, &Node), step: u64, now: Instant) -> bool {
         let applied = server.replica().map(|replica| replica.applied().index);
         let others = self.0.keys().filter(|other| **other != client);
@@ -237,7 +239,8 @@ impl Transcript {
         format!("{what}{doubt} The next command connects again.")
     }
 
-    /// A connection is also blocked while its server tries to take an element. It sleeps once that has failed.
+    /// A connection is also blocked while its server tries to take an element. It sleeps once that
+    /// has failed.
     fn follow_wait(&mut self, world: &World, step: &Step, client: ClientId) {
         let state = world.connection(client, PROMPT);
         if !state.is_some_and(|state| state.is_blocked) {
@@ -475,7 +478,8 @@ pub fn can_send(line: &str) -> bool {
     split_line(line.as_bytes()).is_some_and(|words| !words.is_empty())
 }
 
-/// The names of the commands that a simulated server refuses, because they need Lua or are about a real server.
+/// The names of the commands that a simulated server refuses, because they need Lua or are about a
+/// real server.
 #[must_use]
 pub fn real_server_commands() -> Vec<&'static str> {
     use ServerCommand::{Auth, Client, Flotilla, Hello, Info, Monitor, Slowlog};

@@ -1,7 +1,8 @@
 //! The data on the stage: a few keys of each cache, and the commands of entries and clients.
 //!
-//! It knows nothing of places and sizes. `recent.rs` follows the run, and `caches.rs` compares the servers.
-//! `network.rs` has sites and links, and `catch_up.rs` the progress of servers that are far behind.
+//! It knows nothing of places and sizes. `recent.rs` follows the run, and `caches.rs` compares the
+//! servers. `network.rs` has sites and links, and `catch_up.rs` the progress of servers that are
+//! far behind.
 
 pub(crate) mod caches;
 mod catch_up;
@@ -85,7 +86,8 @@ fn sent_label(request: &Request) -> String {
 }
 
 impl Recent {
-    /// The wanted keys, and then those that changed last; each with its rank, in the order of their rows.
+    /// The wanted keys, and then those that changed last; each with its rank, in the order of their
+    /// rows.
     pub fn shown_keys(&self, wanted: impl Iterator<Item = Key>) -> Vec<(Key, usize)> {
         let changed = self.keys.iter().map(|it| (it.key.clone(), Some(it.row)));
         let mut keys: Vec<(Key, usize, Option<usize>)> = Vec::new();

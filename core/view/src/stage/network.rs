@@ -130,7 +130,8 @@ fn usage_text(usage: &LinkUsage) -> String {
     )
 }
 
-/// The unit for so many bytes, in powers of ten as for bandwidths, and how to write an amount in it.
+/// The unit for so many bytes, in powers of ten as for bandwidths, and how to write an amount in
+/// it.
 pub(super) fn decimal_unit(bytes: u64) -> (impl Fn(u64) -> String, &'static str) {
     let (size, name) = match bytes {
         ..1_000 => (1, "bytes"),

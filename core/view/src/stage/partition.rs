@@ -1,7 +1,7 @@
 //! The sides of a partition, and what each can do if no further fault comes and none ends.
 //!
-//! It reads the servers as the page gets them, so it serves a trace too. Each server counts a majority by the members
-//! in its own log, and during a change these differ from server to server.
+//! It reads the servers as the page gets them, so it serves a trace too. Each server counts a
+//! majority by the members in its own log, and during a change these differ from server to server.
 
 #[cfg(test)]
 mod tests;
@@ -44,7 +44,8 @@ pub(super) fn of_world(world: &World, now: Instant) -> Vec<StageSide> {
     )
 }
 
-/// Empty unless all links between the sides are cut, and all others work. Otherwise no side has one answer.
+/// Empty unless all links between the sides are cut, and all others work. Otherwise no side has one
+/// answer.
 pub(crate) fn sides(
     servers: impl Iterator<Item = Server>,
     cuts: &[CutView],
@@ -181,7 +182,8 @@ impl<'s> Side<'s> {
             .filter(|it| voters.contains(&it.view.id))
     }
 
-    /// Of the voters in the log of `counter`: during joint consensus, of the old and of the new ones.
+    /// Of the voters in the log of `counter`: during joint consensus, of the old and of the new
+    /// ones.
     fn has_majority(&self, counter: &NodeView, agrees: impl Fn(&NodeView) -> bool) -> bool {
         let members = &counter.membership;
         let [incoming, outgoing] = &[&members.voters, &members.outgoing]

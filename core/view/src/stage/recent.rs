@@ -72,7 +72,8 @@ pub(super) struct Advance {
     pub time: Instant,
 }
 
-/// The last key that a client has set on the condition that it was absent, and has not deleted since.
+/// The last key that a client has set on the condition that it was absent, and has not deleted
+/// since.
 #[derive(Clone, Debug)]
 pub(super) struct Created {
     pub key: Key,

@@ -446,7 +446,8 @@ impl Summary {
         }
     }
 
-    /// A leader that has stopped does not lead when it returns, so the next election replaces it, however late that is.
+    /// A leader that has stopped does not lead when it returns, so the next election replaces it,
+    /// however late that is.
     fn is_replaced(&self, fault: &Fault) -> bool {
         let until = match (fault.kind, fault.until) {
             (Kind::Stopped | Kind::ShutDown, _) | (_, None) => self.now,

@@ -11,7 +11,8 @@ pub(super) struct Election {
     pub leader: NodeId,
     pub term: Term,
     pub former: Option<NodeId>,
-    /// When the winner's timer ran out, and after how long. Without a wait, the former leader asked it.
+    /// When the winner's timer ran out, and after how long. Without a wait, the former leader asked
+    /// it.
     pub campaign: Option<(Instant, Option<Duration>)>,
     pub term_end: Option<TermEnd>,
 }

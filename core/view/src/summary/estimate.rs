@@ -1,9 +1,9 @@
 //! What if: the commands and faults around one incident, as a [`Rerun`].
 //!
-//! Syncs take their recorded average. A connection sends its recorded commands whatever the replies are, but waits for
-//! a reply where the real one did. A script is sent as a transaction of its first 100 recorded calls, and a `SET` of a
-//! long value as a short command that takes as much memory. Commands take no time, so a long one is played as a delay
-//! of all servers.
+//! Syncs take their recorded average. A connection sends its recorded commands whatever the replies
+//! are, but waits for a reply where the real one did. A script is sent as a transaction of its
+//! first 100 recorded calls, and a `SET` of a long value as a short command that takes as much
+//! memory. Commands take no time, so a long one is played as a delay of all servers.
 
 use super::Summary;
 use super::faults::Kind;

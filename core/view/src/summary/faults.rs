@@ -1,5 +1,5 @@
-//! Finds faults and elections in the steps of a run. A simulation announces most faults; a recording shows only
-//! their effects.
+//! Finds faults and elections in the steps of a run. A simulation announces most faults; a
+//! recording shows only their effects.
 
 mod inferred;
 mod list;

@@ -75,7 +75,8 @@ pub(super) struct FullCaches {
     limit_set: Option<Change>,
     /// At the latest refusal or eviction.
     bytes_when_full: u64,
-    /// Places in the log order of the commands: where the present step begins, and where the cache last had room.
+    /// Places in the log order of the commands: where the present step begins, and where the cache
+    /// last had room.
     step_begins: usize,
     filling_begins: usize,
     /// In the present step.
@@ -208,7 +209,8 @@ fn adds(command: &Command) -> bool {
     row.is_some_and(|row| row.flags.contains(&Flag::DenyOom))
 }
 
-/// Shares the size of each key among its writers, by the bytes that they sent. None gets more than it sent.
+/// Shares the size of each key among its writers, by the bytes that they sent. None gets more than
+/// it sent.
 fn writers(cache: &Cache, commands: &Commands, since: usize) -> Vec<Writer> {
     let all = &commands.all;
     let applied = commands.in_log_order[since..].iter();

@@ -20,7 +20,8 @@ pub(super) const FAILED: [Affected; 3] = [
     Affected::NotApplied,
     Affected::Failed,
 ];
-/// A fault that leaves the cluster without its reserve ranks like a wait of this part of its length.
+/// A fault that leaves the cluster without its reserve ranks like a wait of this part of its
+/// length.
 const RESERVE_PART: u64 = 10;
 
 #[derive(Clone, Debug)]
@@ -95,7 +96,8 @@ impl Incident {
         }
     }
 
-    /// Lost replies count most, then the errors of a fault, then other errors, and then the longest wait.
+    /// Lost replies count most, then the errors of a fault, then other errors, and then the longest
+    /// wait.
     fn severity(&self, now: Instant) -> u64 {
         let [applied, not_applied, failed] = FAILED.map(|how| self.affected(how).count() as u64);
         let Fault {
@@ -128,8 +130,8 @@ fn is_refused_by_cluster(command: &Command) -> bool {
     matches!(command.code(), Some(b"CLUSTERDOWN" | b"UNCERTAIN"))
 }
 
-/// Libraries try commands about a connection or a server, load a script when it is missing, and create a group that
-/// may exist.
+/// Libraries try commands about a connection or a server, load a script when it is missing, and
+/// create a group that may exist.
 pub(crate) fn has_failed(command: &Command) -> bool {
     let is_tried = |family| matches!(family, Family::Connection | Family::Server);
     match command.code() {
@@ -281,7 +283,8 @@ impl Summary {
         }
     }
 
-    /// Returns the place of the incident for an error that the command has got for itself, or from a full cache.
+    /// Returns the place of the incident for an error that the command has got for itself, or from
+    /// a full cache.
     fn cause_of_error(&self, all: &mut Vec<Incident>, id: usize) -> usize {
         let (command, ended) = (&self.commands.all[id], self.ended(id));
         let is_full = |it: &Incident| it.fault.kind == Kind::FullCache && it.fault.from <= ended;
@@ -308,7 +311,8 @@ impl Summary {
         at
     }
 
-    /// How well an incident explains what happened to a command: the time that they share, weighted.
+    /// How well an incident explains what happened to a command: the time that they share,
+    /// weighted.
     fn blame(&self, incident: &Incident, command: &Command) -> u64 {
         let (fault, ended) = (&incident.fault, command.ended.unwrap_or(self.now));
         let is_own = fault.server.is_some()

@@ -1,7 +1,7 @@
 //! Finds the times in which a link between two servers carried all that it could.
 //!
-//! A simulation knows each bandwidth. In a recording, the time that a message spends on a full link is what it takes
-//! longer than the fastest message of that link.
+//! A simulation knows each bandwidth. In a recording, the time that a message spends on a full link
+//! is what it takes longer than the fastest message of that link.
 
 use super::faults::{Fault, Kind};
 use flotilla_sim::internal::{Bandwidth, SimEventKind, Step};
@@ -13,7 +13,8 @@ const SLOW_MESSAGE: Duration = Duration::millis(20);
 /// Besides a round trip, a sender that fills a link pauses for at most this time.
 const GAP: Duration = Duration::millis(100);
 const LEAST_TIME: Duration = Duration::millis(500);
-/// In a recording, messages that are late and smaller on average tell of a delay, and not of a bandwidth.
+/// In a recording, messages that are late and smaller on average tell of a delay, and not of a
+/// bandwidth.
 const LEAST_AVERAGE: u64 = 1 << 10;
 
 /// What a full link carried.

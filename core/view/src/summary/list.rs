@@ -66,7 +66,8 @@ impl Command {
 }
 
 impl Summary {
-    /// Parts of words count only if no command has the whole ones, and a part of a number never does.
+    /// Parts of words count only if no command has the whole ones, and a part of a number never
+    /// does.
     pub fn list(&self, query: &SentQuery, shown: Instant) -> SentList {
         let all = &self.commands.all;
         let mut ids = match query.incident {
@@ -144,7 +145,8 @@ impl Summary {
         )
     }
 
-    /// The events of a recording time a request only from when a replica gets it. Its notes have the whole wait.
+    /// The events of a recording time a request only from when a replica gets it. Its notes have
+    /// the whole wait.
     pub fn add_waits(&self, series: &mut SeriesView) {
         let chart = series.charts.iter_mut().find(|it| it.id == "answer");
         let Some(chart) = chart.filter(|_| !self.commands.noted.is_empty()) else {

@@ -1,4 +1,5 @@
-//! Makes one incident of the faults that have one cause, and one card of the incidents whose cause repeats.
+//! Makes one incident of the faults that have one cause, and one card of the incidents whose cause
+//! repeats.
 
 use super::Summary;
 use super::faults::{Fault, Kind};

@@ -1,12 +1,14 @@
 //! What happened to the clients of a whole run, recorded or simulated.
 //!
-//! `journal/` follows the commands of the steps, and `faults.rs`, `links.rs` and `full_cache.rs` their faults.
-//! `merging.rs` makes one incident of faults with one cause, and `incidents.rs` finds the commands that each affected.
-//! `words.rs` tells that, with the sentences of `causes.rs` and the story of `steps.rs`. `chart.rs` places it in time.
-//! `unfinished.rs` has the scripts that may still run when a recording ends.
+//! `journal/` follows the commands of the steps, and `faults.rs`, `links.rs` and `full_cache.rs`
+//! their faults. `merging.rs` makes one incident of faults with one cause, and `incidents.rs` finds
+//! the commands that each affected. `words.rs` tells that, with the sentences of `causes.rs` and
+//! the story of `steps.rs`. `chart.rs` places it in time. `unfinished.rs` has the scripts that may
+//! still run when a recording ends.
 //!
-//! `list.rs` searches the commands, `text.rs` shows their words, and `whereabouts.rs` finds a value at the end.
-//! `estimate.rs` plays the commands with other settings, and `what_if.rs` makes a comparison of that.
+//! `list.rs` searches the commands, `text.rs` shows their words, and `whereabouts.rs` finds a value
+//! at the end. `estimate.rs` plays the commands with other settings, and `what_if.rs` makes a
+//! comparison of that.
 
 mod causes;
 mod chart;
@@ -111,7 +113,8 @@ impl Summary {
         }
     }
 
-    /// A recorded cluster has moved on so far since this time that no earlier request can get an entry.
+    /// A recorded cluster has moved on so far since this time that no earlier request can get an
+    /// entry.
     pub fn overtaken(&self) -> Instant {
         let applied = self.faults.applied.1;
         let elected = self

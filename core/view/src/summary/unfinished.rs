@@ -1,4 +1,5 @@
-//! A step is recorded when it ends. Of a script that still runs, a recording has only the entry in the logs.
+//! A step is recorded when it ends. Of a script that still runs, a recording has only the entry in
+//! the logs.
 
 use super::Summary;
 use super::faults::{Fault, Kind};

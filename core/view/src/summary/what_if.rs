@@ -1,4 +1,5 @@
-//! An incident of a recording as the subject of a comparison: with the cache's settings of that time, and how it really went.
+//! An incident of a recording as the subject of a comparison: with the cache's settings of that
+//! time, and how it really went.
 
 use super::Summary;
 use super::estimate::{Part, string_of_length};
@@ -13,7 +14,8 @@ use flotilla_sim::{Rerun, World};
 use flotilla_types::{Instant, Settings};
 use std::cmp::Reverse;
 
-/// The largest strings of a full cache have their own names in the simulation, so that commands can delete them.
+/// The largest strings of a full cache have their own names in the simulation, so that commands can
+/// delete them.
 const MAX_NAMED_KEYS: usize = 1_000;
 /// A value of up to so many bytes keeps them, because it may be a counter.
 const MAX_WHOLE: usize = 64;

@@ -32,7 +32,8 @@ fn word(bytes: &Bytes) -> String {
 }
 
 impl Summary {
-    /// `ids` are the commands that have the value, in the order of the log. It looks into their keys only.
+    /// `ids` are the commands that have the value, in the order of the log. It looks into their
+    /// keys only.
     pub(super) fn whereabouts(&self, value: &str, ids: &[usize]) -> Vec<Phrase> {
         let (Some(cache), Some(keys)) = (&self.last_cache.1, self.keys_with(value, ids)) else {
             return Vec::new();
@@ -64,7 +65,8 @@ impl Summary {
         phrases(&format!("At the end, {name} is in {}.{left}", list(places)))
     }
 
-    /// The keys of the applied writes that stored or returned the value. `None` if it is a key or a command's name.
+    /// The keys of the applied writes that stored or returned the value. `None` if it is a key or a
+    /// command's name.
     fn keys_with(&self, value: &str, ids: &[usize]) -> Option<Vec<Key>> {
         let (all, wanted) = (&self.commands.all, value.as_bytes());
         let mut found: Vec<Key> = Vec::new();

@@ -1,8 +1,9 @@
-//! A trace of a user's own Raft in the page. Nothing is simulated: [`TraceSession`] only moves through its lines.
+//! A trace of a user's own Raft in the page. Nothing is simulated: [`TraceSession`] only moves
+//! through its lines.
 //!
-//! `run.rs` gives each line a moment and an event, and `network.rs` follows messages and cut links. `screen.rs`
-//! draws the servers, `sequence.rs` the diagram, `why.rs` the causes of a step, and `verdict.rs` the checks and
-//! the story of a failure.
+//! `run.rs` gives each line a moment and an event, and `network.rs` follows messages and cut links.
+//! `screen.rs` draws the servers, `sequence.rs` the diagram, `why.rs` the causes of a step, and
+//! `verdict.rs` the checks and the story of a failure.
 //!
 //! A trace is foreign input, so all that is sent for one moment is bounded.
 
@@ -35,7 +36,8 @@ const RECENT_STEPS: usize = 40;
 /// The steps with notes in a server's card.
 const MAX_PRINTED: usize = 20;
 
-/// Its methods do what those of [`Session`](crate::Session) with the same names do, but each at once.
+/// Its methods do what those of [`Session`](crate::Session) with the same names do, but each at
+/// once.
 #[derive(Debug)]
 pub struct TraceSession {
     run: Run,

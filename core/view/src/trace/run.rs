@@ -1,11 +1,13 @@
-//! Each line of a trace as a moment and an event. Lines are counted from 0, and the page's steps from 1.
+//! Each line of a trace as a moment and an event. Lines are counted from 0, and the page's steps
+//! from 1.
 
 use crate::model::trace::PrintedView;
 use crate::model::{EventView, Marker, MarkerKind, Rule, Weight};
 use crate::session::{EventFilter, event_id};
 use flotilla_trace::internal::{Event, Failure, FaultKind, Input, Server, Step, Trace, shorten};
 
-/// A trace that begins later has calendar times, and the page counts from its first line. In microseconds.
+/// A trace that begins later has calendar times, and the page counts from its first line. In
+/// microseconds.
 const LATEST_START: u64 = 60_000_000;
 /// The page first shows this moment.
 const SHORTEST_RUN: u64 = 1_000;

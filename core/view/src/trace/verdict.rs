@@ -58,7 +58,8 @@ pub(super) fn view(run: &Run) -> TraceView {
     }
 }
 
-/// The user pastes it into a terminal. So it must be short enough to read, and a shell must take it as plain words.
+/// The user pastes it into a terminal. So it must be short enough to read, and a shell must take it
+/// as plain words.
 fn is_plain_repeat(command: &str) -> bool {
     let rest = ["flotilla-tools", "cargo xtask"].map(|name| command.strip_prefix(name));
     let is_plain = |c: char| c.is_ascii_alphanumeric() || " +-./:=\\_".contains(c);

@@ -1,4 +1,5 @@
-//! The messages, timers and faults that lead to a line of a trace. Why the program acted on them is not known.
+//! The messages, timers and faults that lead to a line of a trace. Why the program acted on them is
+//! not known.
 
 use super::run::Run;
 use crate::model::{CauseView, ReasonKind, ReasonView, WhyView};

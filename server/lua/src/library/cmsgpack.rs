@@ -87,8 +87,8 @@ fn pack_table(lua: &State, buffer: &mut Buffer, table: Table, depth: usize) -> R
     })
 }
 
-/// Gives the offset of the rest, or -1, and then at most `limit` values. If `limit` and `offset` are
-/// both 0, it gives all values and no offset.
+/// Gives the offset of the rest, or -1, and then at most `limit` values. If `limit` and `offset`
+/// are both 0, it gives all values and no offset.
 fn unpack(lua: &State, limit: i64, offset: i64) -> Result {
     let text = lua.text_at(1)?;
     let rest = usize::try_from(offset)

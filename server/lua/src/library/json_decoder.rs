@@ -1,4 +1,5 @@
-//! `cjson.decode`. Unlike a JSON library, it accepts any bytes in strings, and C's forms of numbers.
+//! `cjson.decode`. Unlike a JSON library, it accepts any bytes in strings, and C's forms of
+//! numbers.
 
 use super::cjson::{self, Settings, Switch};
 use super::max_nesting;

@@ -85,8 +85,8 @@ fn with_functions(lua: &State, functions: Functions, more: usize) -> Result<Tabl
     Ok(table)
 }
 
-/// The deepest nesting that `cjson` and `cmsgpack` follow. They share the stack with the open calls,
-/// and without optimization, either can take half of 2 MiB.
+/// The deepest nesting that `cjson` and `cmsgpack` follow. They share the stack with the open
+/// calls, and without optimization, either can take half of 2 MiB.
 fn max_nesting(lua: &State) -> usize {
     match lua.run.open_calls.get() {
         ..=16 => MAX_NESTING,

@@ -94,7 +94,8 @@ fn the_power_operator_is_that_of_the_math_library() {
     assert_eq!(text(source), "same");
 }
 
-/// Servers that disagree about these numbers disagree about results. They change only with the level.
+/// Servers that disagree about these numbers disagree about results. They change only with the
+/// level.
 #[test]
 fn charges_and_addresses_are_pinned() {
     let sources = [

@@ -73,7 +73,8 @@ impl Supervisor {
         })
     }
 
-    /// Starts a server again after it was killed, unless the page did that. Fails if it ended with an error.
+    /// Starts a server again after it was killed, unless the page did that. Fails if it ended with
+    /// an error.
     pub(super) async fn keep_running(
         self,
         mut server: Server,
@@ -180,7 +181,8 @@ fn set_paused(process: &Child, is_paused: bool) -> bool {
         fn NtSuspendProcess(process: RawHandle) -> i32;
         fn NtResumeProcess(process: RawHandle) -> i32;
     }
-    /// A paused server can't notice that its input closes. In this job, it is killed when this process ends.
+    /// A paused server can't notice that its input closes. In this job, it is killed when this
+    /// process ends.
     static JOB: LazyLock<Option<Job>> = LazyLock::new(|| {
         Job::create_with_limit_info(ExtendedLimitInfo::new().limit_kill_on_job_close()).ok()
     });

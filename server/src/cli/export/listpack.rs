@@ -1,4 +1,5 @@
-//! Packs entries of a stream into a node, as `import/rdb/packed.rs` unpacks them. No other type needs a listpack.
+//! Packs entries of a stream into a node, as `import/rdb/packed.rs` unpacks them. No other type
+//! needs a listpack.
 
 use crate::cli::import::rdb::packed::{END, SAME_FIELDS};
 use anyhow::{Context, Result, ensure};
@@ -6,8 +7,8 @@ use bytes::Bytes;
 use clap::ValueEnum;
 use flotilla_cache::{ItemRef, StreamId};
 
-/// An element is followed by its length. For three lengths, releases disagree on how many bytes that takes, and misread
-/// each other's files (<https://github.com/redis/redis/pull/15151>).
+/// An element is followed by its length. For three lengths, releases disagree on how many bytes
+/// that takes, and misread each other's files (<https://github.com/redis/redis/pull/15151>).
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
 pub enum Trailers {
     /// For Redis 8.8, Valkey 9.1 and later.
@@ -104,7 +105,8 @@ impl Listpack {
         Ok(())
     }
 
-    /// Seven bits to a byte. It is read backwards, so the highest bit says that another byte precedes.
+    /// Seven bits to a byte. It is read backwards, so the highest bit says that another byte
+    /// precedes.
     fn end_element(&mut self, len: usize, width: u32) {
         for place in (0..width).rev() {
             self.bytes

@@ -1,5 +1,5 @@
-//! Writes an RDB file, as `import/rdb.rs` reads it. Each type has its plainest encoding: Redis packs small values as it
-//! loads them.
+//! Writes an RDB file, as `import/rdb.rs` reads it. Each type has its plainest encoding: Redis
+//! packs small values as it loads them.
 
 use super::listpack::{self, Trailers};
 use crate::cli::import::Key;

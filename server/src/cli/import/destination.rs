@@ -13,7 +13,8 @@ const ASSUMED_VALUE_BYTES: u64 = 16 << 20;
 /// A key that expires so soon may be gone by the cluster's clock when the question arrives.
 const SOON_MS: i64 = 60_000;
 
-/// How many keys one EXISTS names at most, with how many bytes; and how many keys are asked for together.
+/// How many keys one EXISTS names at most, with how many bytes; and how many keys are asked for
+/// together.
 const EXISTS_KEYS: usize = 100;
 const EXISTS_BYTES: usize = 128 << 10;
 const TOGETHER: usize = 5_000;
@@ -55,7 +56,8 @@ impl Destination {
         Ok(evicted.unwrap_or(0).saturating_sub(self.evicted_before))
     }
 
-    /// How many of these keys are gone, other than by their expiry. A transaction is never a stale read.
+    /// How many of these keys are gone, other than by their expiry. A transaction is never a stale
+    /// read.
     pub fn missing(&mut self, keys: &[Key], progress: &mut Progress) -> Result<u64> {
         let (mut missing, mut checked) = (0_u64, 0_usize);
         let databases = keys.chunk_by(|one, next| one.database == next.database);

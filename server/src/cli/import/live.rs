@@ -1,5 +1,5 @@
-//! Reads the keys of a running Redis with SCAN, and their members page by page. Of a key that is written meanwhile, it may
-//! get any mixture of former and new members.
+//! Reads the keys of a running Redis with SCAN, and their members page by page. Of a key that is
+//! written meanwhile, it may get any mixture of former and new members.
 
 mod replies;
 mod streams;
@@ -264,7 +264,8 @@ impl Kind {
         }
     }
 
-    /// A list is asked for these ranks, and another kind for about as many members from the cursor on.
+    /// A list is asked for these ranks, and another kind for about as many members from the cursor
+    /// on.
     fn request(self, name: &Bytes, cursor: &Bytes, ranks: Range<usize>) -> Command {
         let scan = |scan| command(scan, [name, cursor, &word("COUNT"), &word(ranks.len())]);
         match self {

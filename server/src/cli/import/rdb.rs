@@ -1,7 +1,7 @@
 //! Reads the keys of an RDB file. `rdb.h` and `rdb.c` of Redis describe the format.
 //!
-//! It refuses a file only where Redis and Valkey would. They don't look into a listpack while they load it, so damage in
-//! there costs only its key.
+//! It refuses a file only where Redis and Valkey would. They don't look into a listpack while they
+//! load it, so damage in there costs only its key.
 //!
 //! The crate `rdb` would end at the first stream.
 
@@ -308,7 +308,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Passes items by a layout: `l` is a length, `s` a string, `m` the data of a module, and a digit that many bytes.
+    /// Passes items by a layout: `l` is a length, `s` a string, `m` the data of a module, and a
+    /// digit that many bytes.
     fn pass(&mut self, layout: &str) -> Result<()> {
         layout.bytes().try_for_each(|item| match item {
             b'l' => self.length().map(drop),
@@ -336,7 +337,8 @@ impl Reader<'_> {
     }
 }
 
-/// Each run is some literal bytes, or a copy of earlier ones (<http://oldhome.schmorp.de/marc/liblzf.html>).
+/// Each run is some literal bytes, or a copy of earlier ones
+/// (<http://oldhome.schmorp.de/marc/liblzf.html>).
 fn lzf(mut input: &[u8], whole: usize) -> Option<Vec<u8>> {
     let mut output = Vec::with_capacity(input.len());
     while output.len() <= whole

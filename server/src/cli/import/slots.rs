@@ -1,6 +1,8 @@
-//! Recognizes a shard of a Redis Cluster by its keys. Up to Redis 7.2, nothing else in its file tells.
+//! Recognizes a shard of a Redis Cluster by its keys. Up to Redis 7.2, nothing else in its file
+//! tells.
 //!
-//! A key's hash slot is defined in <https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/>.
+//! A key's hash slot is defined in
+//! <https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/>.
 
 use super::Key;
 use crc::{CRC_16_XMODEM, Crc};

@@ -17,7 +17,8 @@ const TLS_SCHEMES: [&str; 2] = ["rediss", "valkeys"];
 
 #[derive(Args)]
 pub struct Certificates {
-    /// For rediss://: the certificate of that server's authority. Without it, the system's authorities are trusted.
+    /// For rediss://: the certificate of that server's authority. Without it, the system's
+    /// authorities are trusted.
     #[arg(long, value_name = "FILE")]
     source_ca: Option<PathBuf>,
     /// For rediss://: a client certificate, if that server asks for one.

@@ -1,7 +1,7 @@
 //! What a stream has besides its entries, and the commands that rebuild it.
 //!
-//! An entry stays pending after it is deleted, but XCLAIM makes only an existing entry pending. So each deleted one is
-//! added as a placeholder, claimed, and deleted again.
+//! An entry stays pending after it is deleted, but XCLAIM makes only an existing entry pending. So
+//! each deleted one is added as a placeholder, claimed, and deleted again.
 
 use super::word;
 use super::writer::Addition;
@@ -104,7 +104,8 @@ impl Builder {
         }
         let placeholders = self.placeholders_up_to(StreamId::MAX);
         let first_entry = self.first_entry;
-        // XSETID of Redis 6 and 7.0 could set the last id below a deleted one, which it refuses today.
+        // XSETID of Redis 6 and 7.0 could set the last id below a deleted one, which it refuses
+        // today.
         let deleted = self.placeholders.last().filter(|_| first_entry.is_some());
         let last_id = (self.stream.last_id)
             .max(self.stream.max_deleted_id)
@@ -113,7 +114,8 @@ impl Builder {
             .placeholders
             .into_iter()
             .map(move |id| match id.next() {
-                // Unlike XDEL, this leaves the highest deleted id at 0-0, to which XSETID can't set it back.
+                // Unlike XDEL, this leaves the highest deleted id at 0-0, to which XSETID can't set
+                // it back.
                 Some(next) if first_entry.is_none_or(|first| id < first) => {
                     ("XTRIM", vec![word("MINID"), word(next)])
                 }

@@ -1,7 +1,7 @@
 //! Writes what a source finds to the cluster, in requests of a bounded size.
 //!
-//! A key is replaced whole or not at all. A small collection is one transaction. A large one grows under a temporary name,
-//! which expires if the program is interrupted, and is renamed at the end.
+//! A key is replaced whole or not at all. A small collection is one transaction. A large one grows
+//! under a temporary name, which expires if the program is interrupted, and is renamed at the end.
 
 use super::destination::Destination;
 use super::stream::{Builder, Stream};

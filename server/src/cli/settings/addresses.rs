@@ -83,7 +83,8 @@ fn host_name() -> String {
         .to_ascii_lowercase()
 }
 
-/// The server that has this machine's name, or else one of its addresses. The error says why there is none.
+/// The server that has this machine's name, or else one of its addresses. The error says why there
+/// is none.
 pub(super) fn own_place(all: &[Address]) -> Result<NodeId, String> {
     let own = host_name();
     let places = |is_own: &dyn Fn(&Address) -> bool| {

@@ -111,7 +111,8 @@ impl Given {
         })
     }
 
-    /// A relative folder follows the working directory. If a file names it, its data may lie beside that file instead.
+    /// A relative folder follows the working directory. If a file names it, its data may lie beside
+    /// that file instead.
     fn dir(&mut self) -> Result<PathBuf, SettingsError> {
         let source = self.source_of("dir");
         let dir = self.required("dir", "the folder for the server's data", path)?;

@@ -15,8 +15,8 @@ impl Given {
         self.texts.get(POLICY).map(|(name, _)| name.clone())
     }
 
-    /// Takes the settings that only level 3 has. The others stay for [`Config::cache`], and replace the defaults of
-    /// a new cluster.
+    /// Takes the settings that only level 3 has. The others stay for [`Config::cache`], and replace
+    /// the defaults of a new cluster.
     pub(super) fn cache_overrides(&mut self) -> Result<CacheOverrides, SettingsError> {
         let mut overrides = CacheOverrides::for_servers();
         if self
@@ -60,7 +60,8 @@ impl Given {
     }
 }
 
-/// The tables of the core, each with its name and its description. The values are the defaults of a new cluster.
+/// The tables of the core, each with its name and its description. The values are the defaults of a
+/// new cluster.
 pub(crate) fn described_tables() -> [(&'static str, String, Vec<Setting>); 8] {
     let mut config = Config::for_servers();
     let cache = CacheOverrides::for_servers().of_new_cluster(&config.cache);

@@ -70,7 +70,8 @@ impl Given {
         self.parse(&name, &text)
     }
 
-    /// Adds the environment's variables, which replace the same settings of a file. An empty one counts as absent.
+    /// Adds the environment's variables, which replace the same settings of a file. An empty one
+    /// counts as absent.
     pub fn read_environment(&mut self) {
         let mut unknown = variables();
         unknown.retain(|it| *it != variable("config"));
@@ -180,7 +181,8 @@ impl Given {
     }
 }
 
-/// Where TOML is valid, but probably says something else than was meant. It quotes no value, which may be a password.
+/// Where TOML is valid, but probably says something else than was meant. It quotes no value, which
+/// may be a password.
 fn doubt(name: &str, value: &toml::Value) -> Option<&'static str> {
     use toml::Value::{Array, Float, Integer, String, Table};
     let is_password = name.starts_with("password") && !name.ends_with("_file");

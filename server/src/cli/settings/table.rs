@@ -1,7 +1,8 @@
 //! The settings of a server outside the core, one row each.
 //!
-//! A row has the setting's name and its description. After `=>` follow its field, its default, and the function that
-//! reads its text. A row without them is read in `checks.rs`, because it is required or belongs together with others.
+//! A row has the setting's name and its description. After `=>` follow its field, its default, and
+//! the function that reads its text. A row without them is read in `checks.rs`, because it is
+//! required or belongs together with others.
 
 use super::addresses::Address;
 use super::{Given, SettingsError, values};
@@ -56,7 +57,8 @@ server_settings! {
         dir: PathBuf = PathBuf::new();
         /// For Redis clients.
         listen: SocketAddr = (Ipv4Addr::LOCALHOST, 0).into();
-        /// Where each server listens for the others, n1 first. Of a server in `names`, only the port counts.
+        /// Where each server listens for the others, n1 first. Of a server in `names`, only the
+        /// port counts.
         servers: Vec<SocketAddr> = Vec::new();
         /// The servers that are listed by a host name.
         names: BTreeMap<NodeId, String> = BTreeMap::new();

@@ -1,7 +1,7 @@
 //! Ends a connection so that its client can still read why.
 //!
-//! Many clients send a whole command or pipeline before they read. If the socket were closed with unread input, the
-//! system would reset the connection, and such a client would see only that.
+//! Many clients send a whole command or pipeline before they read. If the socket were closed with
+//! unread input, the system would reset the connection, and such a client would see only that.
 
 use crate::security::tls::{Reader, Writer};
 use flotilla_redis::{Error, Value, Version};

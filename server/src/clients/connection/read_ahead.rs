@@ -1,4 +1,5 @@
-//! After a standstill, a socket is read beyond the commands that it may pass on, to see whether its input ends there.
+//! After a standstill, a socket is read beyond the commands that it may pass on, to see whether its
+//! input ends there.
 
 use crate::clients::registry::lock;
 use crate::security::tls::{Reader, Writer};
@@ -27,7 +28,8 @@ impl Input {
         (input.clone(), (Box::new(input), Box::new(writer)))
     }
 
-    /// Whether it has no bytes, and has not ended. It asks the system, because the runtime may not have heard of them yet.
+    /// Whether it has no bytes, and has not ended. It asks the system, because the runtime may not
+    /// have heard of them yet.
     fn is_empty(&self) -> io::Result<bool> {
         let half = lock(&self.0);
         let socket: &TcpStream = half.as_ref();

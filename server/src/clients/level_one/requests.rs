@@ -12,7 +12,8 @@ use std::sync::Arc;
 /// Level 1 does not count the keys that were created.
 const CREATED_UNKNOWN: EntryId = EntryId(u64::MAX);
 
-/// `None` if it needs no translation, or has none. Then the cluster refuses it, and names the level.
+/// `None` if it needs no translation, or has none. Then the cluster refuses it, and names the
+/// level.
 pub(in crate::clients) fn translate(original: &Operation, version: Version) -> Option<Translated> {
     let is_batch = matches!(original, Operation::Batch(_));
     let Question { ask, then } = match translated(original)? {

@@ -14,7 +14,8 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::warn;
 
 const RECONNECT_PAUSE: Duration = Duration::from_millis(50);
-/// After the other server has refused the connection. Its address or its certificate may be about to change.
+/// After the other server has refused the connection. Its address or its certificate may be about
+/// to change.
 const REFUSED_PAUSE: Duration = Duration::from_millis(500);
 /// A server that is gone for good costs one lookup in this time.
 const LONGEST_PAUSE: Duration = Duration::from_millis(250);

@@ -1,14 +1,15 @@
 //! Frees the blocks of removed files in the background.
 //!
-//! A file system may need a second for each GB, and the log would wait that long after every snapshot. But it frees
-//! nothing of a file that is still open.
+//! A file system may need a second for each GB, and the log would wait that long after every
+//! snapshot. But it frees nothing of a file that is still open.
 
 use flotilla_storage::{Directory, DiskError, DiskOp};
 use std::fs::File;
 use std::io;
 use std::thread::{self, JoinHandle};
 
-/// They are part of the server's reserve of open files. Further ones are segments, and are freed at once.
+/// They are part of the server's reserve of open files. Further ones are segments, and are freed at
+/// once.
 const MAX_OPEN: usize = if cfg!(unix) { 16 } else { 0 };
 
 /// A sync of the log may wait for one such piece.

@@ -1,7 +1,7 @@
 //! Looks at the folder of a running server. It has a thread of its own, because a disk may hang.
 //!
-//! Open files outlive their names. So a server whose folder is deleted could go on to acknowledge writes, all of which
-//! its next start would lack.
+//! Open files outlive their names. So a server whose folder is deleted could go on to acknowledge
+//! writes, all of which its next start would lack.
 
 use super::usage;
 use crate::clients::registry::lock;
@@ -38,7 +38,8 @@ impl FolderWatch {
         let shared = Arc::downgrade(&seen);
         let watch = move || {
             while let Some(seen) = shared.upgrade().filter(|seen| !lock(seen).is_gone) {
-                // An error says nothing about the folder: this process may have too many open files.
+                // An error says nothing about the folder: this process may have too many open
+                // files.
                 let is_gone = lock_file(&dir).is_ok_and(|found| found != own);
                 let usage = usage(&dir);
                 *lock(&seen) = Seen { usage, is_gone };
@@ -66,7 +67,8 @@ fn lock_file(dir: &Path) -> io::Result<Option<Handle>> {
         {
             Ok(None)
         }
-        // Windows may keep the name of a deleted file while it is open, and refuses to open it again.
+        // Windows may keep the name of a deleted file while it is open, and refuses to open it
+        // again.
         Err(error) if cfg!(windows) && error.kind() == ErrorKind::PermissionDenied => Ok(None),
         opened => opened.map(Some),
     }

@@ -1,8 +1,8 @@
 //! Brings the records of all servers into one order, on one clock.
 //!
-//! Each server's records begin with the times of its own calendar. If a message would then arrive before it was sent,
-//! its receiver's clock is put forward by as much as that needs, for good. So the common clock follows the one that is
-//! most ahead.
+//! Each server's records begin with the times of its own calendar. If a message would then arrive
+//! before it was sent, its receiver's clock is put forward by as much as that needs, for good. So
+//! the common clock follows the one that is most ahead.
 
 mod unwritten;
 
@@ -16,8 +16,8 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 /// Sender, receiver and [`message_key`].
 type Key = (NodeId, NodeId, u32);
 
-/// In microseconds. A message that a server sends so soon after a checkpoint may repeat one from before it.
-/// Not so one that follows a request or a write to the disk: that says something new.
+/// In microseconds. A message that a server sends so soon after a checkpoint may repeat one from
+/// before it. Not so one that follows a request or a write to the disk: that says something new.
 const EARLY: u64 = 200_000;
 
 /// In microseconds. How long a live recording waits for the step that has sent a message.
@@ -157,8 +157,8 @@ impl Merger {
         }
     }
 
-    /// Time 0 of a recording that should begin at `wanted`, or later: before the first record if that is a start, or
-    /// else when most servers are recorded. Before any record is ordered.
+    /// Time 0 of a recording that should begin at `wanted`, or later: before the first record if
+    /// that is a start, or else when most servers are recorded. Before any record is ordered.
     pub fn time_zero(&self, wanted: CalendarTime) -> CalendarTime {
         let firsts = self.servers.values().filter_map(|server| {
             server
@@ -236,8 +236,9 @@ impl Merger {
         }
     }
 
-    /// Whether the next record of this server has a message that was sent after its sender was read. The sender's
-    /// last record can't end the recording: it may have been idle since, while others went on.
+    /// Whether the next record of this server has a message that was sent after its sender was
+    /// read. The sender's last record can't end the recording: it may have been idle since, while
+    /// others went on.
     fn is_past_end(&self, node: NodeId) -> bool {
         let next = self.servers.get(&node).and_then(|own| own.items.front());
         next.iter().flat_map(|item| &item.received).any(|key| {
@@ -314,7 +315,8 @@ mod tests {
         }
     }
 
-    /// n1 and n2 send a message to and fro, which takes 100 µs. n2's clock is wrong by `skew(time)`.
+    /// n1 and n2 send a message to and fro, which takes 100 µs. n2's clock is wrong by
+    /// `skew(time)`.
     fn merged(skew: impl Fn(u64) -> i64) -> Vec<Timed> {
         let mut merger = Merger::default();
         for turn in 0..1_000 {

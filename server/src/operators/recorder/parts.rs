@@ -94,7 +94,8 @@ impl Folder {
         fs::metadata(path).map(drop)
     }
 
-    /// Writes the pieces as one [frame](flotilla_replica::recording::frame). A sync would delay those of the log.
+    /// Writes the pieces as one [frame](flotilla_replica::recording::frame). A sync would delay
+    /// those of the log.
     pub(super) fn write_begin(
         &self,
         number: u64,
@@ -115,8 +116,8 @@ impl Folder {
         new.rename()
     }
 
-    /// Removes the oldest parts, but never the newest. A file that several keep counts once, as do those that
-    /// are about to be kept.
+    /// Removes the oldest parts, but never the newest. A file that several keep counts once, as do
+    /// those that are about to be kept.
     pub(super) fn shrink_to(&self, max: u64, to_keep: &[FileInfo]) {
         let mut files = self.list().unwrap_or_default();
         files.sort_by_key(|(name, _)| split(name).map(|(number, _)| std::cmp::Reverse(number)));

@@ -108,8 +108,8 @@ impl Reader {
         self.parts.values().next_back().map(|part| part.head)
     }
 
-    /// Leaves out what is not needed to replay from this time on, and all of another cluster or server. Returns the
-    /// head of the first part that is left.
+    /// Leaves out what is not needed to replay from this time on, and all of another cluster or
+    /// server. Returns the head of the first part that is left.
     pub fn skip_to(&mut self, time: CalendarTime) -> Option<Head> {
         let newest = self.newest()?;
         let own = self.parts.iter().rev().take_while(|(_, part)| {

@@ -58,7 +58,8 @@ fn while_it_runs(mut serve: Command, check: impl FnOnce() -> Result<()>) -> Resu
     Ok(())
 }
 
-/// Prepares a cluster of one server with `verb`, and compares its replies with those in the file `data`.
+/// Prepares a cluster of one server with `verb`, and compares its replies with those in the file
+/// `data`.
 fn compare_data(verb: &str, from: &Path, flags: &[&str], data: &Path) -> Result<()> {
     let (place, cluster) = (tempfile::tempdir()?, "00000000000000f3");
     output(
@@ -93,8 +94,8 @@ fn newest_snapshot(folder: &Path) -> Result<u64> {
     Ok(all.max().unwrap_or(0))
 }
 
-/// A server shows its digests only in a snapshot, so it is made to take one of all that is committed. It has
-/// no leader, so a cluster that is rescued from its folder shows the data.
+/// A server shows its digests only in a snapshot, so it is made to take one of all that is
+/// committed. It has no leader, so a cluster that is rescued from its folder shows the data.
 fn compare_folder(folder: &Path) -> Result<()> {
     let place = tempfile::tempdir()?;
     let dir = place.path().join("n1");

@@ -1,4 +1,5 @@
-//! The programs, settings, data and recording in `tests/released` work as they did in their release.
+//! The programs, settings, data and recording in `tests/released` work as they did in their
+//! release.
 
 mod files;
 mod programs;
@@ -122,10 +123,11 @@ fn every_data_folder_opens_whole() -> Result<()> {
     Ok(())
 }
 
-/// The data comes from a cluster of one server, with `snapshot.entries=15`, `raft.trailing_entries=5` and
-/// `storage.segment_bytes=1024`, so it is partly in a snapshot and partly in the log after it. The server got
-/// 40 times `SET key-1 "value 1"` with these numbers, then `DEL key-7`, `SET color blue`, `APPEND color s`,
-/// `INCR counter`, `MSET a 1 b 2` and `SET later x EX 86400`.
+/// The data comes from a cluster of one server, with `snapshot.entries=15`,
+/// `raft.trailing_entries=5` and `storage.segment_bytes=1024`, so it is partly in a snapshot and
+/// partly in the log after it. The server got 40 times `SET key-1 "value 1"` with these numbers,
+/// then `DEL key-7`, `SET color blue`, `APPEND color s`, `INCR counter`, `MSET a 1 b 2` and
+/// `SET later x EX 86400`.
 fn serve(data: &Path) -> Result<()> {
     let place = tempfile::tempdir()?;
     // `server.toml` names this folder.
@@ -182,8 +184,9 @@ fn the_recording_is_read_whole() -> Result<()> {
     Ok(())
 }
 
-/// It has elections, snapshots and evictions. A change that only makes the server faster changes none of
-/// its effects. If they are meant to change, expect `ReplayError::Different` at the first such step.
+/// It has elections, snapshots and evictions. A change that only makes the server faster changes
+/// none of its effects. If they are meant to change, expect `ReplayError::Different` at the first
+/// such step.
 #[test]
 fn the_recording_has_the_same_effects() -> Result<()> {
     let file = fs::read(released("n1.recording"))?;

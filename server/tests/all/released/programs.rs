@@ -1,7 +1,7 @@
 //! Programs that were written against a release compile and run unchanged.
 //!
-//! They are included, not declared as modules or examples: so rustfmt leaves them alone, and they add no
-//! program to link.
+//! They are included, not declared as modules or examples: so rustfmt leaves them alone, and they
+//! add no program to link.
 
 use std::cell::RefCell;
 

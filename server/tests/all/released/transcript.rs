@@ -1,4 +1,5 @@
-//! What each entry of a log does, as text. Released folders have this text, so its form never changes.
+//! What each entry of a log does, as text. Released folders have this text, so its form never
+//! changes.
 
 use anyhow::{Context, Result};
 use flotilla_cache::{
@@ -25,8 +26,8 @@ fn recovered(folder: &Path) -> Result<Recovered> {
     Ok(recover(&disk, owner, &Default::default())?)
 }
 
-/// The digests of entries and of effects after each committed entry, as a replica that starts from the folder
-/// computes them.
+/// The digests of entries and of effects after each committed entry, as a replica that starts from
+/// the folder computes them.
 pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
     let mut config = Config::default();
     // One entry in each step.
@@ -55,7 +56,8 @@ pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
     }
 }
 
-/// The committed commands of a folder without a snapshot, each with whether servers compare their contents there.
+/// The committed commands of a folder without a snapshot, each with whether servers compare their
+/// contents there.
 fn commands(folder: &Path) -> Result<Vec<(Index, StampedCommand, bool)>> {
     let log = recovered(folder)?;
     let mut commands = Vec::new();

@@ -110,7 +110,8 @@ fn a_server_that_skips_messages_closes_its_subscribers() -> Result<()> {
     skip_entries(&mut cluster, follower, "PUBLISH news skipped")?;
     assert_eq!(skipped.receive()?, "closed");
     cluster.wait_for_log(follower, "may have skipped messages")?;
-    // If the leader was writing a snapshot, the follower gets that one too, and closes its subscribers again.
+    // If the leader was writing a snapshot, the follower gets that one too, and closes its
+    // subscribers again.
     cluster.wait_until_whole()?;
     wait_for_count(&cluster, follower, 0)?;
     let mut again = subscriber(&cluster, follower)?;

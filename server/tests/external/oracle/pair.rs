@@ -161,7 +161,8 @@ impl Pair<'_> {
         Ok(ours)
     }
 
-    /// Redis pops from a copy, for the form of its reply, and then loses the members that Flotilla has chosen.
+    /// Redis pops from a copy, for the form of its reply, and then loses the members that Flotilla
+    /// has chosen.
     fn pop_the_same(&mut self, words: &[Bytes], ours: &Value) -> Result<()> {
         let members = |reply: &Value| match reply {
             Value::Array(all) | Value::Set(all) => all.clone(),
@@ -191,7 +192,8 @@ impl Pair<'_> {
         Ok(())
     }
 
-    /// Redis leaves open what a range of names selects if scores differ. So they become equal, if there is room.
+    /// Redis leaves open what a range of names selects if scores differ. So they become equal, if
+    /// there is room.
     pub fn level_scores(&mut self, key: &Bytes) -> Result<bool> {
         let words = ["ZINTERSTORE", "", "1", "", "WEIGHTS", "0"];
         let words = words.map(|word| {
@@ -204,7 +206,8 @@ impl Pair<'_> {
         Ok(!is_oom(&self.compare(&words)?))
     }
 
-    /// Where Flotilla has undone a transaction, Redis must have an error in it, unless the reason is a limit.
+    /// Where Flotilla has undone a transaction, Redis must have an error in it, unless the reason
+    /// is a limit.
     fn undone(&mut self, ours: &Value) -> Result<()> {
         if ours
             .to_string()

@@ -57,7 +57,8 @@ fn can_compare(pair: &mut Pair<'_>, row: &Command, words: &[Bytes]) -> Result<bo
     let by_name = row.name.contains("lex") || has_word(words, "BYLEX");
     let by_pattern = row.name.starts_with("sort") && has_word(words, "BY");
     if pair.is_in_multi {
-        // A transaction leaves no room for commands in between. Redis tests a subcommand already when it queues it.
+        // A transaction leaves no room for commands in between. Redis tests a subcommand already
+        // when it queues it.
         return Ok(!by_name
             && !by_pattern
             && !["spop", "script", "pubsub", "xgroup", "xinfo"].contains(&row.name));
@@ -77,7 +78,8 @@ fn can_compare(pair: &mut Pair<'_>, row: &Command, words: &[Bytes]) -> Result<bo
 /// Both clients, before the step with this number.
 type Prepare = fn(&mut [Pair<'_>; 2], u64) -> Result<()>;
 
-/// Returns the rows that were sent and never succeeded. `FLOTILLA_ORACLE_SEEDS=100` tries more seeds.
+/// Returns the rows that were sent and never succeeded. `FLOTILLA_ORACLE_SEEDS=100` tries more
+/// seeds.
 fn run(
     seeds: u64,
     weight: fn(&Command) -> usize,

@@ -109,7 +109,8 @@ pub fn is_near(row: &Command, ours: &Value, theirs: &Value) -> bool {
             .is_some_and(|(ours, theirs)| (ours - theirs).abs() <= theirs.abs() * 1e-15)
 }
 
-/// All that a stream's command says is compared, but for the exact times and for Redis's radix tree.
+/// All that a stream's command says is compared, but for the exact times and for Redis's radix
+/// tree.
 fn are_alike_in_stream(ours: &Value, theirs: &Value) -> bool {
     let (Value::Array(one), Value::Array(other)) = (flat(ours), flat(theirs)) else {
         return ours == theirs;
@@ -150,7 +151,8 @@ pub fn with_short_floats(reply: &Value) -> Value {
     }
 }
 
-/// Redis loses the sign of 0 in a small set, and its Grisu2 sometimes finds other or more digits for the same number.
+/// Redis loses the sign of 0 in a small set, and its Grisu2 sometimes finds other or more digits
+/// for the same number.
 fn is_same_score(ours: &Value, theirs: &Value) -> bool {
     let digits = theirs
         .to_string()

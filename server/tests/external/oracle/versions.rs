@@ -58,7 +58,8 @@ impl Release {
         match name {
             "hscan" if has("NOVALUES") => self.note(self.number < [7, 4], "NOVALUES"),
             "zrank" | "zrevrank" if words.len() > 3 => self.is_too_old_for("WITHSCORE"),
-            // The rules for `lag` differ between the patches of 7.2, and later releases have more fields.
+            // The rules for `lag` differ between the patches of 7.2, and later releases have more
+            // fields.
             "xinfo" => self.note(self.number != CLAIMED || self.patch < 11, "XINFO"),
             "xsetid" => self.is_too_old_for("XSETID"),
             "bitcount" | "bitpos" => self.is_too_new_for("BITCOUNT and BITPOS"),

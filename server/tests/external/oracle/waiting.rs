@@ -7,9 +7,9 @@ use anyhow::{Context, Result, ensure};
 use flotilla_redis::Value;
 use flotilla_soak::cluster::Cluster;
 
-/// Runs a dialogue with Flotilla and with Redis, in both versions, and compares the bytes of the replies. A line
-/// names a client from `a` to `c`, how many replies it reads, and what it sends before. `a blocked` waits for that.
-/// Each client has another server of the cluster.
+/// Runs a dialogue with Flotilla and with Redis, in both versions, and compares the bytes of the
+/// replies. A line names a client from `a` to `c`, how many replies it reads, and what it sends
+/// before. `a blocked` waits for that. Each client has another server of the cluster.
 fn compare(cluster: &Cluster, dialogue: &str) -> Result<()> {
     let redis = Redis::start()?;
     let run = |ports: &[u16], version: u8| -> Result<Vec<String>> {

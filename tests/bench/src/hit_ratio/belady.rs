@@ -10,7 +10,8 @@ const NEVER: u64 = 1 << 40;
 /// How many objects the size-aware one compares for each eviction, as in libCacheSim.
 const COMPARED: usize = 128;
 
-/// Belady's MIN: evicts the object whose next request is furthest away. It misses least when all objects have one size.
+/// Belady's MIN: evicts the object whose next request is furthest away. It misses least when all
+/// objects have one size.
 pub(super) fn belady(trace: &Trace, capacity: u64) -> Missed {
     let mut missed = Missed::default();
     let mut held: HashMap<u64, (u64, u64)> = HashMap::new();
@@ -42,8 +43,8 @@ pub(super) fn belady(trace: &Trace, capacity: u64) -> Missed {
     missed
 }
 
-/// Evicts, from a sample, the object with the largest product of size and time until its next request.
-/// The true optimum for different sizes is too expensive to compute; this comes near.
+/// Evicts, from a sample, the object with the largest product of size and time until its next
+/// request. The true optimum for different sizes is too expensive to compute; this comes near.
 pub(super) fn size_aware(trace: &Trace, capacity: u64) -> Missed {
     let mut missed = Missed::default();
     let mut held: HashMap<u64, (u64, u64)> = HashMap::new();

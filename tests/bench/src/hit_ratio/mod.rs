@@ -3,8 +3,9 @@
 //! Read `simulate.rs` for the cache that is measured: it has the policies, model and feedback of a
 //! cluster, without the cluster. Without a trace file, it uses synthetic traces.
 //!
-//! A policy sees only a sample of the reads. This table shows what that costs on the trace `CloudPhysics`. Each column
-//! says how many hits are reported, and each cell has the miss ratios for cache sizes of 20% and 50%.
+//! A policy sees only a sample of the reads. This table shows what that costs on the trace
+//! `CloudPhysics`. Each column says how many hits are reported, and each cell has the miss ratios
+//! for cache sizes of 20% and 50%.
 //!
 //! | policy | all | 1 of 4 | 1 of 16 | none |
 //! |---|---|---|---|---|
@@ -32,8 +33,9 @@ use trace::Trace;
 #[derive(Debug, Parser)]
 #[command(name = "cargo xtask bench hit-ratio")]
 struct Arguments {
-    /// A trace: libCacheSim's oracleGeneral (24 bytes for each request), cache2k's keys if it is named .trace, or CSV if it is named .csv, with
-    /// the columns `object`, `object,size` or `time,object,size` [default: synthetic traces]
+    /// A trace: libCacheSim's oracleGeneral (24 bytes for each request), cache2k's keys if it is
+    /// named .trace, or CSV if it is named .csv, with the columns `object`, `object,size` or
+    /// `time,object,size` [default: synthetic traces]
     #[arg(long, value_name = "FILE")]
     trace: Option<PathBuf>,
     /// Cache sizes in percent of all distinct objects' bytes

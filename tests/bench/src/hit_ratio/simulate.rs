@@ -62,8 +62,8 @@ struct Asked {
 
 /// Keys in one question.
 const CANDIDATES: usize = 64;
-/// The leader evicts at most an eighth of the candidates, because the others are probably worth keeping.
-/// S3-FIFO evicts the rest.
+/// The leader evicts at most an eighth of the candidates, because the others are probably worth
+/// keeping. S3-FIFO evicts the rest.
 const MAX_EVICTED: usize = CANDIDATES / 8;
 /// S3-FIFO decides alone for this many uses, until the model has learned enough.
 const WARM_UP: u64 = 4_000;
@@ -266,7 +266,8 @@ mod tests {
     use super::*;
     use crate::hit_ratio::{belady, synthetic};
 
-    /// The first requests of a made-up trace, a cache of a tenth of their objects, and what it misses.
+    /// The first requests of a made-up trace, a cache of a tenth of their objects, and what it
+    /// misses.
     fn missed(trace: &Trace, kind: PolicyKind, service: Service, reported: u64) -> f64 {
         let capacity = trace.footprint() / 10;
         let missed = Cache::new(kind, capacity, service).run(trace, reported);

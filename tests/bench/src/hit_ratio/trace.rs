@@ -39,7 +39,8 @@ const RECORD_BYTES: usize = 4 + 8 + 4 + 8;
 const CSV_COLUMNS: &str = "time,object,size, or object,size, or object";
 
 impl Trace {
-    /// Reads a trace: CSV if the name ends in `.csv`, that of cache2k if in `.trace`, and libCacheSim's oracleGeneral otherwise.
+    /// Reads a trace: CSV if the name ends in `.csv`, that of cache2k if in `.trace`, and
+    /// libCacheSim's oracleGeneral otherwise.
     pub(crate) fn read(path: &Path) -> Result<Trace, TraceError> {
         let wrong = |place: Option<String>, what: String| TraceError {
             path: path.to_path_buf(),

@@ -1,4 +1,5 @@
-//! A follower with an empty folder catches up behind a slow link, while a client writes. The simulator runs the same case.
+//! A follower with an empty folder catches up behind a slow link, while a client writes. The
+//! simulator runs the same case.
 
 mod simulated;
 

@@ -1,7 +1,8 @@
 //! What the disk can do without a server: writers that append a block to a file, and sync it.
 //!
-//! A writer runs alone and then beside two others, in eight pairs of 0.4 s. Three servers on one disk each sync every
-//! write of a single connection, so the ratio of the two rates is about the most that they can reach of one Redis.
+//! A writer runs alone and then beside two others, in eight pairs of 0.4 s. Three servers on one
+//! disk each sync every write of a single connection, so the ratio of the two rates is about the
+//! most that they can reach of one Redis.
 
 use super::pairs::quartiles;
 use anyhow::Result;
@@ -17,7 +18,8 @@ const BLOCKS: usize = 2_000;
 const PAIRS: usize = 8;
 const RUN: Duration = Duration::from_millis(400);
 
-/// Three servers on one disk can't answer a single connection faster than one of three writers syncs.
+/// Three servers on one disk can't answer a single connection faster than one of three writers
+/// syncs.
 pub fn compare(place: &Path) -> Result<()> {
     let files = [1, 2, 3].map(|number| prepared(&place.join(format!("writer-{number}"))));
     let files = files.into_iter().collect::<Result<Vec<_>>>()?;

@@ -204,7 +204,8 @@ fn subjects_of(cluster: &Cluster) -> Result<[Subject; 2]> {
     ])
 }
 
-/// Reads find what the writes before them have stored. The second value says whether it also runs at a follower.
+/// Reads find what the writes before them have stored. The second value says whether it also runs
+/// at a follower.
 fn loads() -> Vec<(Load, bool)> {
     let mut loads = Vec::new();
     for value in [VALUE].into_iter().chain(LARGE_VALUES) {

@@ -11,7 +11,8 @@ use std::path::Path;
 use std::thread::sleep;
 use std::time::Duration;
 
-/// How many pairs, and the seconds of each run. A run with large values must last for several snapshots.
+/// How many pairs, and the seconds of each run. A run with large values must last for several
+/// snapshots.
 const SMALL: (usize, f64) = (12, 0.6);
 const LARGE: (usize, f64) = (4, 3.0);
 
@@ -21,8 +22,9 @@ const TICK: Duration = Duration::from_millis(10);
 /// What `flotilla dev` records.
 const RECORDED: &str = "record_size=256mb";
 
-/// `other` is a build of Flotilla, or `redis`, or `unrecorded`: this build without the recorder, which is then on in
-/// the first cluster. Beside Redis, a cluster of one server runs too. Only the rows that contain `only` are measured.
+/// `other` is a build of Flotilla, or `redis`, or `unrecorded`: this build without the recorder,
+/// which is then on in the first cluster. Beside Redis, a cluster of one server runs too. Only the
+/// rows that contain `only` are measured.
 pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
     let program = built_server()?;
     let set = Vec::from_iter((other == "unrecorded").then_some(RECORDED));
@@ -58,7 +60,8 @@ pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
     Ok(())
 }
 
-/// One server beside one Redis, without pipelines: what a request costs where no disk or core is shared.
+/// One server beside one Redis, without pipelines: what a request costs where no disk or core is
+/// shared.
 pub fn run_single(place: &Path, only: &str) -> Result<()> {
     let mut cluster = Cluster::new(&built_server()?, place, 1, &[])?;
     cluster.start_all()?;

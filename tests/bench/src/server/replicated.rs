@@ -1,6 +1,8 @@
-//! Three servers beside Valkey with two replicas, where two of three disks have a write before it counts.
+//! Three servers beside Valkey with two replicas, where two of three disks have a write before it
+//! counts.
 //!
-//! Each side gets what its user would send for that: Flotilla a `SET`, and Valkey a `SET` and `WAITAOF 1 1 0`.
+//! Each side gets what its user would send for that: Flotilla a `SET`, and Valkey a `SET` and
+//! `WAITAOF 1 1 0`.
 
 use super::pairs;
 use super::process::Child;
@@ -19,8 +21,9 @@ const SERVER: &str = "valkey-server";
 const BENCHMARK: &str = "valkey-benchmark";
 
 const PAIRS: usize = 8;
-/// A run ends after a time, and not after a number of requests. Valkey's last writes wait up to a second, because
-/// a replica reports its sync only when a later write asks for it, or once a second.
+/// A run ends after a time, and not after a number of requests. Valkey's last writes wait up to a
+/// second, because a replica reports its sync only when a later write asks for it, or once a
+/// second.
 const SECONDS: u32 = 3;
 
 const SET: &[&str] = &["SET", "key:__rand_int__", "__data__"];

@@ -1,4 +1,5 @@
-//! Three servers with a million small keys, and with ten million. One Redis gets the same keys right afterwards.
+//! Three servers with a million small keys, and with ten million. One Redis gets the same keys
+//! right afterwards.
 
 use super::process::Usage;
 use super::{VALUE, redis, work};

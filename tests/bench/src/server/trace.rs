@@ -8,7 +8,8 @@ use flotilla_soak::cluster::{Cluster, PATIENCE, built_server};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// So that a replay takes about a minute, later requests are left out, and large objects are scaled to this sum.
+/// So that a replay takes about a minute, later requests are left out, and large objects are scaled
+/// to this sum.
 const MAX_REQUESTS: usize = 500_000;
 const MAX_BYTES: u64 = 256_000_000;
 
@@ -66,7 +67,8 @@ pub fn run() -> Result<()> {
     Ok(())
 }
 
-/// Returns a cell of the table. `memory` is added to what the empty server uses: for Redis, about a megabyte.
+/// Returns a cell of the table. `memory` is added to what the empty server uses: for Redis, about a
+/// megabyte.
 fn replay(mut client: Client, trace: &Trace, memory: u64, policy: &str) -> Result<String> {
     let memory = &(memory + client.info("used_memory")?.parse::<u64>()?).to_string();
     let set = client.ask(&[

@@ -1,5 +1,6 @@
-//! One large value of each type on three Flotilla servers, and on one of Redis: the time of commands, the memory, and
-//! whether a server is busy with it for so long that another one is elected.
+//! One large value of each type on three Flotilla servers, and on one of Redis: the time of
+//! commands, the memory, and whether a server is busy with it for so long that another one is
+//! elected.
 
 use super::process::{self, Usage};
 use super::{redis, version};
@@ -26,8 +27,9 @@ const FILL_COMMAND: u64 = 500;
 /// How long the servers are watched while they free a value.
 const FREEING: Duration = Duration::from_millis(500);
 
-/// In commands, `KEY` is the key, `N` a random rank, `N+9` nine more, `ID` the id of that entry, `MEMBER` that member, and
-/// `NEW` a member that is not there. None changes the number of members for long.
+/// In commands, `KEY` is the key, `N` a random rank, `N+9` nine more, `ID` the id of that entry,
+/// `MEMBER` that member, and `NEW` a member that is not there. None changes the number of members
+/// for long.
 struct Type {
     name: &'static str,
     /// The command, and its words for each member.
@@ -325,7 +327,8 @@ fn fill(port: u16, kind: &Type, words: &mut Words) -> Result<f64> {
     Ok(words.size as f64 / begin.elapsed().as_secs_f64())
 }
 
-/// Returns commands per second. Each connection sends its next commands as soon as it has its replies.
+/// Returns commands per second. Each connection sends its next commands as soon as it has its
+/// replies.
 fn rate(port: u16, patterns: &[&str], words: &mut Words) -> Result<f64> {
     let connect = |_| Client::connect(port, PATIENCE);
     let mut clients = (0..CONNECTIONS)

@@ -76,7 +76,8 @@ fn a_failure_is_told_in_a_few_lines_and_passes_after_a_mend() {
         .says(0, &["That run passes now.\nSurvived 2 more"]);
 }
 
-/// Each test begins at the first run that finds its mistake. If the runs change, search again from 1.
+/// Each test begins at the first run that finds its mistake. If the runs change, search again
+/// from 1.
 macro_rules! mistakes {
     ($($mistake:ident: $run:literal, $check:literal;)+) => {
         $(#[test]

@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 
 pub const VERSIONS: [&str; 2] = ["0.4.0", "0.5.0"];
 
-/// Their values may change: they are words for people, a time, and the way in which a trace is packed.
+/// Their values may change: they are words for people, a time, and the way in which a trace is
+/// packed.
 const FREE: [&str; 8] = [
     "sentence",
     "rule",

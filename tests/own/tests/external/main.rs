@@ -139,7 +139,8 @@ fn a_raft_with_goroutines_runs_in_the_adapter() {
             "it needs Go 1.25: {built:?}"
         );
     };
-    // Go orders goroutines that wake at the same moment at random, so only the verdicts are certain.
+    // Go orders goroutines that wake at the same moment at random, so only the verdicts are
+    // certain.
     let program = ["raft-6.5840/server"];
     build();
     folder

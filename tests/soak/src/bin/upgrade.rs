@@ -1,9 +1,10 @@
-//! For `cargo xtask upgrade`: replaces the servers of a release one at a time, under load, goes back to the
-//! release, replaces them again and raises the level.
+//! For `cargo xtask upgrade`: replaces the servers of a release one at a time, under load, goes
+//! back to the release, replaces them again and raises the level.
 //!
-//! While the cluster has both programs, each of them leads once and sends a snapshot to the other. One
-//! history covers it all, so each program must return what the other one stored. At the end, a release that lacks
-//! the newest level must refuse a log and a snapshot of it, and leave their data whole.
+//! While the cluster has both programs, each of them leads once and sends a snapshot to the other.
+//! One history covers it all, so each program must return what the other one stored. At the end, a
+//! release that lacks the newest level must refuse a log and a snapshot of it, and leave their data
+//! whole.
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
@@ -39,7 +40,8 @@ const SETTINGS: [&str; 3] = [
 /// A server wins about every second election.
 const ELECTIONS: u32 = 40;
 
-/// Stores what a script sees of the additions of level 3. Servers that disagree about it get other digests.
+/// Stores what a script sees of the additions of level 3. Servers that disagree about it get other
+/// digests.
 const NEW_COMMANDS: &str = "local seen = { redis.pcall('swapdb', 5, 6), \
     redis.pcall('zrank', 'absent', 'a', 'withscore'), redis.call('command', 'count') } \
     redis.call('set', 'seen', cjson.encode(seen)) return seen[1]";

@@ -128,7 +128,8 @@ impl Case {
         self.link_of(if self.is_overloaded { 40 } else { 10_000 })
     }
 
-    /// It still carries one write of each writer within `request_timeout`. A slower one would owe no service.
+    /// It still carries one write of each writer within `request_timeout`. A slower one would owe
+    /// no service.
     pub fn slow_link(self) -> Link {
         self.link_of(if self.is_overloaded { 20 } else { 1 })
     }

@@ -1,10 +1,11 @@
 //! What must hold while a fault lasts.
 //!
-//! - Each server of a healthy majority takes small writes and writes of 10 kB within 10 seconds, and is ready at the
-//!   end of the fault.
-//! - A server at which no write has succeeded for 10 seconds is not ready. It also has a critical alert, unless its
-//!   link is only slow.
-//! - If one voter can't store, or two can't reach each other, a server has the alert `quorum-at-risk`.
+//! - Each server of a healthy majority takes small writes and writes of 10 kB within 10 seconds,
+//!   and is ready at the end of the fault.
+//! - A server at which no write has succeeded for 10 seconds is not ready. It also has a critical
+//!   alert, unless its link is only slow.
+//! - If one voter can't store, or two can't reach each other, a server has the alert
+//!   `quorum-at-risk`.
 //! - After the fault, all servers take writes, are ready, and have no critical alert.
 //! - Memory stays within the plan, and the answers are linearizable.
 

@@ -1,4 +1,5 @@
-//! Clients and a monitor that stay with one server each, and note when it served and what it said of itself.
+//! Clients and a monitor that stay with one server each, and note when it served and what it said
+//! of itself.
 
 use crate::client::{Client, Reply};
 use std::fmt;

@@ -303,8 +303,8 @@ impl Cluster {
         }
     }
 
-    /// The disk loses its log from `from` on, or everything including term and vote. The server restarts
-    /// with a new incarnation if it noticed.
+    /// The disk loses its log from `from` on, or everything including term and vote. The server
+    /// restarts with a new incarnation if it noticed.
     pub fn forget(&mut self, id: NodeId, from: Option<Index>, noticed: bool) {
         let machine = self.machine(id);
         match from {

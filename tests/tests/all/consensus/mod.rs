@@ -1,9 +1,10 @@
-//! One script for each behavior of consensus. Each script in `tests/transcripts` drives a few servers
-//! by hand and records what must happen. Its name is a claim; its first lines say what it shows, with
-//! the source.
+//! One script for each behavior of consensus. Each script in `tests/transcripts` drives a few
+//! servers by hand and records what must happen. Its name is a claim; its first lines say what it
+//! shows, with the source.
 //!
-//! `UPDATE_GOLDENFILES=1 cargo test -p flotilla-tests --test all consensus` records them again, and so
-//! does `cargo xtask bless`. Never record an expectation that you can't explain.
+//! `UPDATE_GOLDENFILES=1 cargo test -p flotilla-tests --test all
+//! consensus` records them again, and so does `cargo xtask bless`. Never record an expectation that
+//! you can't explain.
 
 mod cluster;
 mod runner;

@@ -2,8 +2,9 @@
 //!
 //! `run.rs` records every disk operation of a server that appends, removes conflicting entries,
 //! starts segments, takes a snapshot, installs one and removes old files. `memory.rs` says what the
-//! server knows after each record, without using recovery. `survivors.rs` lists what a power cut may
-//! leave. `crashes.rs` cuts the power, recovers, compares, and cuts it again during the repairs.
+//! server knows after each record, without using recovery. `survivors.rs` lists what a power cut
+//! may leave. `crashes.rs` cuts the power, recovers, compares, and cuts it again during the
+//! repairs.
 
 mod crashes;
 mod memory;

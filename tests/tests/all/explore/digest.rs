@@ -7,11 +7,12 @@
 //! - The random number generator. It only draws election timeouts, and the explorer chooses which
 //!   timer ends first.
 //! - Instants, if servers have separate clocks ([`Clocks::Own`]). Time then matters in three ways
-//!   only: a deadline comes, at any moment that the explorer chooses; a server stops sticking to its
-//!   leader, which the digest has as a yes or no; and a part of a snapshot is sent again at the next
-//!   heartbeat. Rounds matter only to leases and reads, which are not explored there.
-//!   Without rounds, no round trip is measured, so the windows of flow control never change.
-//! - What follows from the rest, such as the level, the founding and whether a vote is being stored.
+//!   only: a deadline comes, at any moment that the explorer chooses; a server stops sticking to
+//!   its leader, which the digest has as a yes or no; and a part of a snapshot is sent again at the
+//!   next heartbeat. Rounds matter only to leases and reads, which are not explored there. Without
+//!   rounds, no round trip is measured, so the windows of flow control never change.
+//! - What follows from the rest, such as the level, the founding and whether a vote is being
+//!   stored.
 //! - What only status messages use, and timers that last longer than any model.
 //!
 //! `steps.rs` fails a model in which two servers with equal digests take different steps.

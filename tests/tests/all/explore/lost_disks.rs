@@ -3,7 +3,8 @@
 //! The way from a lost disk to a restored vote is long. So most models begin at one of its stages,
 //! with one disk already lost.
 //!
-//! Messages are reordered and lost freely, and status messages are always lost. No model combines all faults.
+//! Messages are reordered and lost freely, and status messages are always lost. No model combines
+//! all faults.
 //!
 //! | model | begins with | lost disks in all | further elections | other bounds | states |
 //! |---|---|--:|--:|---|--:|

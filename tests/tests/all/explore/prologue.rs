@@ -17,7 +17,8 @@ fn act(cluster: &Cluster, state: &mut State, action: Action) {
     }
 }
 
-/// Delivers the messages that `wanted` accepts, and those that follow from them, until none is left.
+/// Delivers the messages that `wanted` accepts, and those that follow from them, until none is
+/// left.
 fn deliver(cluster: &Cluster, state: &mut State, wanted: impl Fn(&Envelope) -> bool) {
     let next = |state: &State| {
         let mut sent = state.network().iter();
@@ -48,8 +49,8 @@ const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);
 const N3: NodeId = NodeId(3);
 
-/// The first server led term 1 and the second leads term 2; each has an entry that no other server has
-/// (Raft paper, figure 8, on three servers).
+/// The first server led term 1 and the second leads term 2; each has an entry that no other server
+/// has (Raft paper, figure 8, on three servers).
 pub fn rivals(cluster: &Cluster, state: &mut State) {
     elect(cluster, state, N1, &[N3]);
     state.lose_messages();
@@ -101,7 +102,8 @@ pub fn third_has_the_committed_entry(cluster: &Cluster, state: &mut State) {
 }
 
 /// The first server leads term 2, and doesn't know that the third has elected the second in term 3.
-/// In flight are the first's heartbeats, and the third's acknowledgement of the first entry of term 2.
+/// In flight are the first's heartbeats, and the third's acknowledgement of the first entry of
+/// term 2.
 pub fn two_leaders(cluster: &Cluster, state: &mut State) {
     led(cluster, state);
     // This write stores that the first entry is committed.

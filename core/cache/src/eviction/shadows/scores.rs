@@ -1,4 +1,5 @@
-//! Chooses among the shadow caches by a sign test: of two, only the requests count that one has hit and the other missed.
+//! Chooses among the shadow caches by a sign test: of two, only the requests count that one has hit
+//! and the other missed.
 
 use super::{COUNT, USUAL};
 use serde::{Deserialize, Serialize};
@@ -7,7 +8,8 @@ use serde::{Deserialize, Serialize};
 const ONE: u32 = 256;
 const FADING_PART: u32 = 64;
 
-/// The lead that other parameters need, in standard deviations. The usual ones return with any lead.
+/// The lead that other parameters need, in standard deviations. The usual ones return with any
+/// lead.
 const OVER_USUAL: u64 = 3;
 const OVER_CHOSEN: u64 = 1;
 

@@ -1,4 +1,5 @@
-//! Shadow caches in a checkpoint of a recording at level 3. As in a snapshot, the queues follow from the positions.
+//! Shadow caches in a checkpoint of a recording at level 3. As in a snapshot, the queues follow
+//! from the positions.
 
 use super::{COUNT, Key, MAX_HALVINGS, Scores, Shadows};
 use crate::EntryId;

@@ -9,7 +9,8 @@ use twins::NaivePolicy;
 
 const CAPACITY: u64 = 1_000;
 
-/// Something that happens to a cache; numbers stand for one of the keys, or of the entries that live.
+/// Something that happens to a cache; numbers stand for one of the keys, or of the entries that
+/// live.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Insert { key: u64, size: u64 },

@@ -1,5 +1,5 @@
-//! The same policies again, deliberately naive: entries in vectors, oldest first, searched from one end to
-//! the other. What they say is easy to check against the papers.
+//! The same policies again, deliberately naive: entries in vectors, oldest first, searched from one
+//! end to the other. What they say is easy to check against the papers.
 
 use crate::EntryId;
 

@@ -37,14 +37,15 @@ impl Keyspace<'_> {
         result
     }
 
-    /// Whether the cache is above a limit, its policy can't bring it back, and no excess is allowed.
+    /// Whether the cache is above a limit, its policy can't bring it back, and no excess is
+    /// allowed.
     #[must_use]
     pub fn is_over_limit(&self) -> bool {
         !self.when_full.exceeds && self.state().is_over_limit()
     }
 
-    /// From here on, no write is refused for lack of room under a policy that refuses. The caller keeps the cache
-    /// within a bound, by [`Keyspace::beyond_excess`].
+    /// From here on, no write is refused for lack of room under a policy that refuses. The caller
+    /// keeps the cache within a bound, by [`Keyspace::beyond_excess`].
     pub fn allow_excess(&mut self) {
         self.when_full.exceeds = true;
     }
@@ -54,13 +55,15 @@ impl Keyspace<'_> {
         self.when_full.defers = true;
     }
 
-    /// By how many bytes the cache is above a limit plus the [excess](crate::MIN_EXCESS) that it allows.
+    /// By how many bytes the cache is above a limit plus the [excess](crate::MIN_EXCESS) that it
+    /// allows.
     #[must_use]
     pub fn beyond_excess(&self) -> u64 {
         self.state().beyond_excess()
     }
 
-    /// Whether this entry has paid for compiling the script. What a server has cached does not count.
+    /// Whether this entry has paid for compiling the script. What a server has cached does not
+    /// count.
     #[must_use]
     pub fn has_compiled(&self, name: &str) -> bool {
         self.compiled.names.contains(&Fingerprint::of(name))
@@ -84,8 +87,8 @@ mod tests {
     use crate::{Cache, Config, Kind};
     use flotilla_types::{CalendarTime, Index, LogTime, Rng};
 
-    /// Any change of keys. Some are within an inner savepoint, unless `is_plain`: then those that would be undone are
-    /// made in a clone.
+    /// Any change of keys. Some are within an inner savepoint, unless `is_plain`: then those that
+    /// would be undone are made in a clone.
     fn change(keyspace: &mut Keyspace<'_>, rng: &mut Rng, is_plain: bool) {
         let key = [rng.below(30) as u8];
         let expires = rng.chance(500_000).then(|| CalendarTime(1 + rng.below(9)));

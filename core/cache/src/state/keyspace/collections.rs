@@ -25,8 +25,9 @@ impl Keyspace<'_> {
             .map_or(Ok(&EMPTY), |entry| entry.as_collection(kind))
     }
 
-    /// Changes a collection in place, or a new one if the key is absent. It grows by at most `growth` of its
-    /// [size](Kind::size). The key keeps its expiry, and goes with its last item. After a refusal, nothing has changed.
+    /// Changes a collection in place, or a new one if the key is absent. It grows by at most
+    /// `growth` of its [size](Kind::size). The key keeps its expiry, and goes with its last item.
+    /// After a refusal, nothing has changed.
     pub fn change(
         &mut self,
         key: &[u8],
@@ -56,7 +57,8 @@ impl Keyspace<'_> {
         Ok(())
     }
 
-    /// Like [`Keyspace::set`]. A collection that does not [exist](Collection::exists) deletes the key.
+    /// Like [`Keyspace::set`]. A collection that does not [exist](Collection::exists) deletes the
+    /// key.
     pub fn set_collection(
         &mut self,
         key: &[u8],

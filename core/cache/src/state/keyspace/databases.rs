@@ -33,8 +33,9 @@ impl Keyspace<'_> {
         Ok(())
     }
 
-    /// Exchanges the keys of two databases, which are below [`DATABASES`](crate::DATABASES). Each key keeps its
-    /// expiry, and what the eviction policy knows of it. WATCH notices the change in both databases.
+    /// Exchanges the keys of two databases, which are below [`DATABASES`](crate::DATABASES). Each
+    /// key keeps its expiry, and what the eviction policy knows of it. WATCH notices the change in
+    /// both databases.
     pub fn swap(&mut self, databases: [u8; 2]) -> Result<(), Refusal> {
         let store = &self.state().store;
         let [one, other] = databases.map(|it| store.counts()[usize::from(it)].keys as usize);

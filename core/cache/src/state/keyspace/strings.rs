@@ -17,8 +17,8 @@ impl Keyspace<'_> {
         });
     }
 
-    /// Pads a string or an absent key with zeros to `len`, which is at least its length, and writes each part at its
-    /// offset. Otherwise it is like [`Keyspace::set_value`].
+    /// Pads a string or an absent key with zeros to `len`, which is at least its length, and writes
+    /// each part at its offset. Otherwise it is like [`Keyspace::set_value`].
     #[doc(hidden)]
     pub fn set_parts(
         &mut self,

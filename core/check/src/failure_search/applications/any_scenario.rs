@@ -1,7 +1,7 @@
 //! The checks of applications in a scenario that anyone may have written or changed.
 //!
-//! Only those run that hold whatever the delays and clocks are. And they end when the applications can no longer rely on
-//! their keys, which a random run rules out when it draws its cluster.
+//! Only those run that hold whatever the delays and clocks are. And they end when the applications
+//! can no longer rely on their keys, which a random run rules out when it draws its cluster.
 
 use super::super::discovery::is_sentinel_message;
 use super::history::{News, Topic};

@@ -1,5 +1,5 @@
-//! A consumer group delivers each job once as a new one, and keeps it pending until it is acknowledged. While nothing
-//! fails, no job is claimed early, and no consumer sleeps beside one.
+//! A consumer group delivers each job once as a new one, and keeps it pending until it is
+//! acknowledged. While nothing fails, no job is claimed early, and no consumer sleeps beside one.
 
 use super::history::{Call, History, Op, Outcome, Reply, Topic};
 use super::{Judged, SOON};

@@ -1,4 +1,5 @@
-//! Turns the traffic of connections into operations: a command, a script or a transaction, each with its outcome.
+//! Turns the traffic of connections into operations: a command, a script or a transaction, each
+//! with its outcome.
 
 use core::fmt;
 use flotilla_replica::ClientId;

@@ -1,5 +1,5 @@
-//! Each job has one taker. One that was acknowledged is lost only by a pop without a reply, and never by BLMOVE. While
-//! nothing fails, no worker sleeps beside a job.
+//! Each job has one taker. One that was acknowledged is lost only by a pop without a reply, and
+//! never by BLMOVE. While nothing fails, no worker sleeps beside a job.
 
 use super::history::{Call, History, Op, Outcome, Topic};
 use super::{Judged, SOON};

@@ -1,5 +1,5 @@
-//! Appends of unique values: each list has one order, which agrees with real time. Nothing is there twice, nothing of
-//! what was refused, and all or nothing of a transaction or a script.
+//! Appends of unique values: each list has one order, which agrees with real time. Nothing is there
+//! twice, nothing of what was refused, and all or nothing of a transaction or a script.
 
 use super::Judged;
 use super::history::{Call, History, Moment, Op, Outcome, Reply};
@@ -106,7 +106,8 @@ impl Lists {
         }
     }
 
-    /// A connection's writes take effect in their order, also those whose outcome it has not learned.
+    /// A connection's writes take effect in their order, also those whose outcome it has not
+    /// learned.
     fn judge_order(&self, history: &History, op: &Op, read: &Call) -> Judged {
         let mut latest = BTreeMap::new();
         for value in read.reply.texts() {

@@ -1,11 +1,13 @@
-//! A lock has one holder, and is gone when it has expired. Both hold within the tolerance of log time.
+//! A lock has one holder, and is gone when it has expired. Both hold within the tolerance of log
+//! time.
 
 use super::Judged;
 use super::history::{History, Op, Outcome, Reply, Topic};
 use flotilla_types::{Duration, Instant};
 
-/// With the server's settings, as docs/operate/memory.md states it under "Expiry": a round trip of at most 200 ms and 60 ms of
-/// drift at the leader, and the delay of a message and 10 ms of drift at a follower.
+/// With the server's settings, as docs/operate/memory.md states it under "Expiry": a round trip of
+/// at most 200 ms and 60 ms of drift at the leader, and the delay of a message and 10 ms of drift
+/// at a follower.
 const TOLERANCE: Duration = Duration::millis(300);
 /// If all clocks are right, and the network takes at most 5 ms.
 const CALM_TOLERANCE: Duration = Duration::millis(25);

@@ -1,5 +1,5 @@
-//! As long as its connection is open, a subscriber gets each message once, in order and without a gap. PUBLISH
-//! counts it for that long.
+//! As long as its connection is open, a subscriber gets each message once, in order and without a
+//! gap. PUBLISH counts it for that long.
 
 use super::history::{Call, History, News, Op, Outcome, Reply};
 use super::{Judged, SOON};

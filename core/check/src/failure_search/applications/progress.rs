@@ -1,5 +1,5 @@
-//! Each command gets one reply. While nothing fails, it gets it soon, however many others are sent meanwhile, and
-//! each idle worker gets a share of the jobs.
+//! Each command gets one reply. While nothing fails, it gets it soon, however many others are sent
+//! meanwhile, and each idle worker gets a share of the jobs.
 
 use super::history::{Call, History, News, Op, Reply, Topic};
 use super::{Judged, SOON};
@@ -10,7 +10,8 @@ use std::collections::BTreeMap;
 /// Of so many jobs, each idle worker gets at least a tenth.
 const SHARED_JOBS: usize = 150;
 
-/// Whether it may wait. The keys `own:…` get their element from the command before, so only a fault lets their pop wait.
+/// Whether it may wait. The keys `own:…` get their element from the command before, so only a fault
+/// lets their pop wait.
 fn may_block(history: &History, op: &Op, is_calm: bool) -> bool {
     let is_pushed = || history.before(op).next().is_some_and(Op::is_done);
     let blocks = op.calls.first().filter(|call| call.blocks());

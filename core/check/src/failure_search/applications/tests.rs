@@ -9,8 +9,8 @@ use flotilla_sim::{ConnectionEvent, RunMode, Traffic};
 use flotilla_types::{Duration, Instant, Mutants, NodeId};
 use std::collections::BTreeSet;
 
-/// Each part is `wait`, or a client with a command (`1 GET k`), its reply (`> :1`) or both, or with a message (`1 ! +m`).
-/// Returns the check that fails.
+/// Each part is `wait`, or a client with a command (`1 GET k`), its reply (`> :1`) or both, or with
+/// a message (`1 ! +m`). Returns the check that fails.
 fn failure(history: &str) -> Option<&'static str> {
     let mut checks = Applications::of(Some(RunMode::ShippedCalm))?;
     let (mut now, mut known) = (Instant::ZERO, BTreeSet::new());

@@ -1,4 +1,5 @@
-//! The one element of a key ends the wait for it, whatever has happened to the waiter's server meanwhile.
+//! The one element of a key ends the wait for it, whatever has happened to the waiter's server
+//! meanwhile.
 
 use super::Judged;
 use super::history::{History, Op, Outcome, Topic};
@@ -10,7 +11,8 @@ fn key(op: &Op) -> Option<&String> {
     words.find(|word| word.starts_with("once:"))
 }
 
-/// `is_late` says whether a client should have got an element that it could have had since this time.
+/// `is_late` says whether a client should have got an element that it could have had since this
+/// time.
 pub(super) fn look(history: &History, is_late: impl Fn(ClientId, Instant) -> bool) -> Judged {
     let (waits, writes): (Vec<_>, Vec<_>) = history
         .of(Topic::Wakeups)

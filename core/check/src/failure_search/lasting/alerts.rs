@@ -12,11 +12,13 @@ use flotilla_types::{Duration, Incarnation, Instant, NodeId, SmallMap, SmallSet,
 const CLEARED_WITHIN: Duration = Duration::millis(20);
 /// Servers look at some of their alerts only twice a second.
 const RAISED_WITHIN: Duration = Duration::secs(1);
-/// A write that takes so long needs an alert, and a disk that syncs in a fiftieth of it must have none.
+/// A write that takes so long needs an alert, and a disk that syncs in a fiftieth of it must have
+/// none.
 const DISK_STALLS: Duration = Duration::secs(5);
 /// When all servers have been throttled for so long, one must name that.
 const THROTTLING_LASTS: Duration = Duration::secs(3);
-/// When nothing stops its work any more, a server gets some done, and the others learn of that, within this time.
+/// When nothing stops its work any more, a server gets some done, and the others learn of that,
+/// within this time.
 const RECOVERS_WITHIN: Duration = Duration::secs(3);
 /// A disk that needs longer for a sync may rightly count as one that makes no progress.
 const SLOWEST_SYNC: Duration = Duration::secs(2);
@@ -27,7 +29,8 @@ const SLOW_TRANSFER: Duration = Duration::secs(1);
 pub(super) struct Alerts {
     /// Appends, pieces of snapshots, and their answers.
     in_flight: SmallMap<MessageId, (NodeId, Incarnation, Term)>,
-    /// When a follower last got such a request of its own term from another server, or a leader such an answer.
+    /// When a follower last got such a request of its own term from another server, or a leader
+    /// such an answer.
     replicated: SmallMap<(NodeId, NodeId), Instant>,
     /// When it last got any message from it.
     heard: SmallMap<(NodeId, NodeId), Instant>,
@@ -265,8 +268,8 @@ impl Alerts {
         }
     }
 
-    /// What is true instead, if the alert is false. The faults of these runs found no second cluster, touch no calendar, and
-    /// fill no disk and no cache.
+    /// What is true instead, if the alert is false. The faults of these runs found no second
+    /// cluster, touch no calendar, and fill no disk and no cache.
     fn contradiction(
         &self,
         world: &World,
@@ -405,7 +408,8 @@ impl Alerts {
         })
     }
 
-    /// Of a distant voter, and of voters that answer their leader and can't stand in for each other.
+    /// Of a distant voter, and of voters that answer their leader and can't stand in for each
+    /// other.
     fn missing_warning(&self, world: &World, health: &Health, node: &Node) -> Option<String> {
         let (id, members) = (node.id(), node.replica()?.raft().membership());
         let (leads, since) = *self.roles.get(&id)?;

@@ -1,7 +1,7 @@
 //! A follower catches up if its link is more than twice as fast as the writes.
 //!
-//! It must reach what the leader had committed at some moment at half the speed of its link, and then again. So it gains on
-//! the writes, unless it needs one snapshot after the other.
+//! It must reach what the leader had committed at some moment at half the speed of its link, and
+//! then again. So it gains on the writes, unless it needs one snapshot after the other.
 
 use super::health::{Health, Link, times};
 use flotilla_raft::Raft;
@@ -34,7 +34,8 @@ struct Round {
     target: Index,
     /// The size of the largest snapshot that it has needed since.
     snapshot_bytes: u64,
-    /// How many the leader has begun to send, in this round and in those before it that needed one too.
+    /// How many the leader has begun to send, in this round and in those before it that needed one
+    /// too.
     snapshots: u64,
 }
 

@@ -1,5 +1,5 @@
-//! From level 3 on, a server has stored its commit index after a second of silence. After a power cut, it defends only the
-//! entries that its disk calls committed.
+//! From level 3 on, a server has stored its commit index after a second of silence. After a power
+//! cut, it defends only the entries that its disk calls committed.
 
 use super::health::{Health, times};
 use crate::failure_search::disks::recovered;

@@ -1,4 +1,5 @@
-//! A healthy leader stays, one whose disk hangs does not, and a majority that runs at all elects one.
+//! A healthy leader stays, one whose disk hangs does not, and a majority that runs at all elects
+//! one.
 
 use super::health::{Health, Link, are_majority, runs_freely, times};
 use super::service::HANDS_OVER;
@@ -181,7 +182,8 @@ impl Elections {
     }
 }
 
-/// Whether this server is in the healthy majority, and no other one has a faster disk by more than an election timeout.
+/// Whether this server is in the healthy majority, and no other one has a faster disk by more than
+/// an election timeout.
 fn may_stay(world: &World, health: &Health, leader: NodeId) -> bool {
     let scenario = world.current_scenario();
     let own = health.longest_sync(leader);

@@ -1,5 +1,5 @@
-//! A client finds no expired key: not before an entry has advanced log time, and not while the key waits to be removed.
-//! The keys `gone…` are written only by batches, and database 3 has no others.
+//! A client finds no expired key: not before an entry has advanced log time, and not while the key
+//! waits to be removed. The keys `gone…` are written only by batches, and database 3 has no others.
 
 use super::health::{Link, times};
 use bytes::Bytes;

@@ -1,8 +1,8 @@
 //! What the simulator knows: which servers and links are healthy, and since when.
 //!
-//! A *healthy majority* consists of voters that run without pauses, whose disks hang in no part, and whose links to
-//! each other lose nothing and pass messages of any size. Over such a link, a heartbeat behind the largest entry is
-//! answered within `election_timeout_min`.
+//! A *healthy majority* consists of voters that run without pauses, whose disks hang in no part,
+//! and whose links to each other lose nothing and pass messages of any size. Over such a link, a
+//! heartbeat behind the largest entry is answered within `election_timeout_min`.
 
 use flotilla_raft::Membership;
 use flotilla_sim::internal::{Action, Bandwidth, Cause, DiskPart, Scenario, Step};
@@ -21,19 +21,21 @@ pub(super) struct Health {
     pub load: u64,
     /// Since when each server has been [well](is_well).
     pub well: SmallMap<NodeId, Instant>,
-    /// Voters that are well and have [fast links](Health::are_close) to each other, and since when. Empty unless they are
-    /// a majority. It has the leader if it can.
+    /// Voters that are well and have [fast links](Health::are_close) to each other, and since when.
+    /// Empty unless they are a majority. It has the leader if it can.
     pub majority: SmallMap<NodeId, Instant>,
     /// Since when those that are in it now have been a majority.
     pub majority_since: Instant,
     pub leader: Option<(NodeId, Term)>,
-    /// The latest action that was no request. One that sets a clock back counts until that shows the same time again.
+    /// The latest action that was no request. One that sets a clock back counts until that shows
+    /// the same time again.
     pub acted_at: Instant,
     /// The latest one that may rightly depose a healthy leader.
     pub ordered_at: Instant,
     /// Whether a transfer that an action has ordered still lasts. It waits for earlier writes.
     is_transferring: bool,
-    /// Those whose log has worked while their snapshot hung. Only a leader can hold writes back then.
+    /// Those whose log has worked while their snapshot hung. Only a leader can hold writes back
+    /// then.
     pub hung_snapshots: SmallSet<NodeId>,
     /// The longest sync of each disk, and when the last such sync ends.
     syncs: SmallMap<NodeId, (Duration, Instant)>,
@@ -122,7 +124,8 @@ pub(super) fn memberships(world: &World) -> Option<[&Arc<Membership>; 2]> {
     Some([raft.membership_at(raft.commit()), raft.membership()])
 }
 
-/// Whether these servers run, have their votes, and are more than half of the old voters and of the new ones.
+/// Whether these servers run, have their votes, and are more than half of the old voters and of the
+/// new ones.
 pub(super) fn are_majority(world: &World, has: impl Fn(NodeId) -> bool) -> bool {
     memberships(world).is_some_and(|both| {
         both.iter().all(|members| {
@@ -271,7 +274,8 @@ impl Health {
         group
     }
 
-    /// Whether a heartbeat that waits for the largest entry is answered within the shortest election timeout.
+    /// Whether a heartbeat that waits for the largest entry is answered within the shortest
+    /// election timeout.
     pub(super) fn are_close(&self, world: &World, one: NodeId, other: NodeId) -> bool {
         let (link, raft) = (
             Link::round_trip(world, one, other),

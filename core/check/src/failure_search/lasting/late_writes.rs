@@ -1,4 +1,5 @@
-//! A server that has stood still for a second begins no write of a client that has given up meanwhile.
+//! A server that has stood still for a second begins no write of a client that has given up
+//! meanwhile.
 
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::{SimEventKind, Step};

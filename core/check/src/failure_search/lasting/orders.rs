@@ -1,4 +1,5 @@
-//! The members become those that the operator has asked for, and no order merges with an unfinished one.
+//! The members become those that the operator has asked for, and no order merges with an unfinished
+//! one.
 
 use flotilla_raft::Membership;
 use flotilla_replica::internal::Event;

@@ -1,5 +1,6 @@
-//! A server whose cache was altered notices that soon after a result has depended on it. The run's end shows that it was
-//! repaired. Its answers may be wrong meanwhile, so the other checks are off from then on.
+//! A server whose cache was altered notices that soon after a result has depended on it. The run's
+//! end shows that it was repaired. Its answers may be wrong meanwhile, so the other checks are off
+//! from then on.
 
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Apply, Operation, Query};

@@ -1,10 +1,12 @@
 //! The clients of a healthy majority get their answers in time.
 //!
-//! An *exchange* is the slowest round trip among the majority and the leader, with one value of each client, a sync,
-//! and the pauses of a throttled leader. An answer may take 6 exchanges, plus `backoff_max` and `election_timeout_max`.
+//! An *exchange* is the slowest round trip among the majority and the leader, with one value of
+//! each client, a sync, and the pauses of a throttled leader. An answer may take 6 exchanges, plus
+//! `backoff_max` and `election_timeout_max`.
 //!
-//! After a fault of the leader, the wait begins to count later. The cluster gets 10 election timeouts, and 5 s more if
-//! the leader's disk hangs. The client gets its `timeout` and `backoff_max` for each faulty server, and once more.
+//! After a fault of the leader, the wait begins to count later. The cluster gets 10 election
+//! timeouts, and 5 s more if the leader's disk hangs. The client gets its `timeout` and
+//! `backoff_max` for each faulty server, and once more.
 
 use super::health::{Health, Link, times};
 use flotilla_replica::ClientId;
@@ -87,7 +89,8 @@ impl Service {
     }
 }
 
-/// A leader outside the majority may stay. It owes nothing if it loses messages, or reaches only some of the majority.
+/// A leader outside the majority may stay. It owes nothing if it loses messages, or reaches only
+/// some of the majority.
 fn is_reliable(world: &World, health: &Health) -> bool {
     let Some((leader, _)) = health.leader.filter(|_| !health.has_healthy_leader()) else {
         return true;
@@ -110,7 +113,8 @@ fn serving(health: &Health) -> impl Iterator<Item = NodeId> {
         .chain(health.leader.map(|(leader, _)| leader))
 }
 
-/// The slowest exchange of two servers: a round trip with all that clients wait for, a sync, and a stand of each.
+/// The slowest exchange of two servers: a round trip with all that clients wait for, a sync, and a
+/// stand of each.
 fn exchange(world: &World, health: &Health) -> Duration {
     let stands = |node| {
         world
@@ -134,8 +138,8 @@ fn exchange(world: &World, health: &Health) -> Duration {
         .unwrap_or_default()
 }
 
-/// A request opens a session and then writes. Each of the two goes to the leader, waits for the append before it, and
-/// has its own. Once it may be told to wait, and wait for a heartbeat.
+/// A request opens a session and then writes. Each of the two goes to the leader, waits for the
+/// append before it, and has its own. Once it may be told to wait, and wait for a heartbeat.
 fn answer_time(world: &World, health: &Health) -> Duration {
     let scenario = world.current_scenario();
     times(6, exchange(world, health))

@@ -1,4 +1,5 @@
-//! The Redis clients of a healthy majority get small and large writes done, and a server at which none succeeds says so.
+//! The Redis clients of a healthy majority get small and large writes done, and a server at which
+//! none succeeds says so.
 //!
 //! It judges the application `bulk`, by its commands and their replies. An error is no answer here.
 
@@ -10,7 +11,8 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
 
 const SERVES_WITHIN: Duration = Duration::secs(10);
 const SAYS_SO_WITHIN: Duration = Duration::secs(10);
-/// In all. A server looks twice a second, and is rightly ready just before its first write succeeds.
+/// In all. A server looks twice a second, and is rightly ready just before its first write
+/// succeeds.
 const MAY_SEEM_WELL: Duration = Duration::millis(1_500);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

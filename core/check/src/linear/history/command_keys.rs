@@ -1,6 +1,7 @@
 //! The keys of database 0 that Redis commands may have changed.
 //!
-//! The model doesn't know what a command does. So it can't judge the answers to other requests on these keys.
+//! The model doesn't know what a command does. So it can't judge the answers to other requests on
+//! these keys.
 
 use crate::linear::call::Footprint;
 use flotilla_redis::{Run, find, split_line};

@@ -1,9 +1,9 @@
 //! What the servers did with writes that their clients gave up.
 //!
-//! Such a write may take effect at any time, so each doubles the orders to try. But in a simulation it is
-//! known whether a server applied it, and mostly what that server answered. The search leaves the write
-//! out until then, and uses that answer. This can't hide a wrong one: an order that it finds also explains
-//! what the clients saw.
+//! Such a write may take effect at any time, so each doubles the orders to try. But in a simulation
+//! it is known whether a server applied it, and mostly what that server answered. The search leaves
+//! the write out until then, and uses that answer. This can't hide a wrong one: an order that it
+//! finds also explains what the clients saw.
 
 use super::History;
 use crate::linear::call::{self, AnswerKind, Call, Outcome};
@@ -33,7 +33,8 @@ pub(super) struct Writes {
     applied: SmallMap<(Index, usize), Arc<Call>>,
     /// The answers that were sent to open calls.
     sent: SmallMap<u64, OperationResult>,
-    /// Calls whose entry was applied without an answer to them: a series may end early, or be refused.
+    /// Calls whose entry was applied without an answer to them: a series may end early, or be
+    /// refused.
     unsure: Map<u64, ()>,
 }
 

@@ -5,7 +5,8 @@ use crate::linear::call::Response;
 use flotilla_cache::Description;
 
 impl State {
-    /// An answer revealed that the key has this version, or is absent. `None` if that is impossible.
+    /// An answer revealed that the key has this version, or is absent. `None` if that is
+    /// impossible.
     fn seen(&self, context: &Context<'_>, key: &str, version: Option<u64>) -> Option<State> {
         let mut possible = self.possible(key, context).into_iter();
         possible.find_map(|content| match (content, version) {

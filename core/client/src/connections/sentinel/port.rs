@@ -1,4 +1,5 @@
-//! What a connection may do at a port that is only a Sentinel. Some libraries accept no other kind of Sentinel.
+//! What a connection may do at a port that is only a Sentinel. Some libraries accept no other kind
+//! of Sentinel.
 //!
 //! None of its commands reaches the cluster, so it works without a leader and at every level.
 

@@ -1,5 +1,5 @@
-//! The member that a server without a leader names as the master. Several libraries ask no further Sentinel after
-//! "none", and any member that has a leader serves them.
+//! The member that a server without a leader names as the master. Several libraries ask no further
+//! Sentinel after "none", and any member that has a leader serves them.
 
 use flotilla_replica::PeerReport;
 use flotilla_types::{Duration, Instant, NodeId};
@@ -24,8 +24,8 @@ impl Substitutes {
         self.heard_at.insert(server, now);
     }
 
-    /// `others` are the other members, in the order of their turns. A turn begins only when a client asks, so one
-    /// that asks at a fixed interval does not always get the same member.
+    /// `others` are the other members, in the order of their turns. A turn begins only when a
+    /// client asks, so one that asks at a fixed interval does not always get the same member.
     pub fn name(&mut self, now: Instant, others: &[NodeId], majority: usize) -> Option<NodeId> {
         if let Some((member, since)) = self.current
             && now.since(since) < TURN

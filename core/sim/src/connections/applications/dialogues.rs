@@ -1,5 +1,5 @@
-//! Dialogues on keys that no other connection uses, so each reply is known beforehand. The first command tells the
-//! check which ones to expect.
+//! Dialogues on keys that no other connection uses, so each reply is known beforehand. The first
+//! command tells the check which ones to expect.
 
 use super::{Draw, Memory, Turn, long_strings};
 

@@ -1,4 +1,5 @@
-//! A client of Sentinel. Its first connection listens for a new master, and the others ask for it and write.
+//! A client of Sentinel. Its first connection listens for a new master, and the others ask for it
+//! and write.
 
 use super::{Draw, Memory, Turn};
 use flotilla_types::Rng;

@@ -1,5 +1,5 @@
-//! Adds unique jobs to the key `stream:jobs`, and works on them as the consumers of one group. A worker forgets some
-//! of its jobs, which others then claim.
+//! Adds unique jobs to the key `stream:jobs`, and works on them as the consumers of one group. A
+//! worker forgets some of its jobs, which others then claim.
 
 use super::{Draw, Turn, is_error, script, transaction};
 use flotilla_redis::Value;

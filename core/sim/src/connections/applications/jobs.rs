@@ -1,5 +1,5 @@
-//! Pushes unique jobs to the keys `queue:…`, and takes them with blocking commands. Those of `queue:moved` are moved to
-//! `queue:taken`, and stay there.
+//! Pushes unique jobs to the keys `queue:…`, and takes them with blocking commands. Those of
+//! `queue:moved` are moved to `queue:taken`, and stay there.
 
 use super::{Draw, Turn, script, transaction};
 

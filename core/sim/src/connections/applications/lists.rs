@@ -1,4 +1,5 @@
-//! Appends unique values to the lists `list:…`, alone, in transactions and in scripts, and reads the lists.
+//! Appends unique values to the lists `list:…`, alone, in transactions and in scripts, and reads
+//! the lists.
 
 use super::{Draw, Turn, script, transaction};
 use flotilla_cache::MAX_WORK;

@@ -1,5 +1,5 @@
-//! Random dialogues on a string that is so long that servers change it in place. The expected replies come from a copy
-//! that the program keeps.
+//! Random dialogues on a string that is so long that servers change it in place. The expected
+//! replies come from a copy that the program keeps.
 
 use super::{Draw, script};
 use flotilla_cache::MAX_WORK;
@@ -61,7 +61,8 @@ fn transaction(commands: &[&str], reply: &str) -> String {
     format!("MULTI > OK | {queued} > QUEUED | EXEC > {reply}")
 }
 
-/// Returns a command and its reply. The value has only letters, and writes often overlap at its end.
+/// Returns a command and its reply. The value has only letters, and writes often overlap at its
+/// end.
 fn write(draw: &mut Draw, value: &mut String) -> (String, usize) {
     let at = value.len() - draw.rng.between(1, 8) as usize;
     let (byte, text) = (value.as_bytes()[at], draw.one_of(["d", "efg", "hijkl"]));

@@ -108,7 +108,8 @@ pub(super) fn scans(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn
     Turn::of(Vec::from_iter((0..4).map(change)))
 }
 
-/// The first connection fills the cache now and then. The others write as `redis-benchmark -P` does.
+/// The first connection fills the cache now and then. The others write as `redis-benchmark -P`
+/// does.
 pub(super) fn load(draw: &mut Draw) -> Turn {
     if draw.place == 0 && draw.percent(30) {
         // Whatever the policy, a script keeps its keys, even if they are more than the cache holds.

@@ -1,5 +1,6 @@
-//! Moves amounts between the keys `account:…` under WATCH. There is one of each type. An absent key counts as 0, and so
-//! does their total. Other transactions watch the keys `flag:…`, which come, go and expire.
+//! Moves amounts between the keys `account:…` under WATCH. There is one of each type. An absent key
+//! counts as 0, and so does their total. Other transactions watch the keys `flag:…`, which come, go
+//! and expire.
 
 use super::{Draw, Memory, Turn, is_error, transaction};
 use flotilla_redis::{Value, number};

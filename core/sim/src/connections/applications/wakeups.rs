@@ -1,5 +1,5 @@
-//! Each key `once:…` gets one element, from another client than the one that waits for it. No later write makes up for
-//! a wakeup that was missed.
+//! Each key `once:…` gets one element, from another client than the one that waits for it. No later
+//! write makes up for a wakeup that was missed.
 
 use super::{Draw, Turn, script, transaction};
 use flotilla_redis::Value;

@@ -1,5 +1,5 @@
-//! The cluster of a run with episodes. Its servers have the timeouts of real ones, and its links have real speeds. Only
-//! the amounts of data are smaller.
+//! The cluster of a run with episodes. Its servers have the timeouts of real ones, and its links
+//! have real speeds. Only the amounts of data are smaller.
 
 use super::links::Link;
 use super::{FAULTS_END, FIRST, Theme, half_broken};
@@ -84,11 +84,13 @@ fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
         server.snapshot.log_bytes = 32 << 10 << rng.below(3);
     }
     match theme {
-        // A leader whose disk hangs reaches this limit within seconds, as a real one does under load.
+        // A leader whose disk hangs reaches this limit within seconds, as a real one does under
+        // load.
         Theme::Minority => server.raft.uncommitted_bytes = 8 << 10 << rng.below(3),
         // Snapshots are as rare as on real servers, beside what is in flight.
         Theme::Overload => server.snapshot.log_bytes = 512 << 10,
-        // A leader that stores no snapshot holds its writers within seconds, and a follower soon needs entries from the disk.
+        // A leader that stores no snapshot holds its writers within seconds, and a follower soon
+        // needs entries from the disk.
         Theme::HalfBroken => {
             (server.snapshot.log_bytes, server.raft.memory_bytes) = (96 << 10, 32 << 10)
         }

@@ -1,6 +1,8 @@
-//! Episodes in which a server half works for good, while Redis clients write small and large values at every server.
+//! Episodes in which a server half works for good, while Redis clients write small and large values
+//! at every server.
 //!
-//! The seed chooses the fault, so that few seeds have them all. Its server, the distance and the load are drawn.
+//! The seed chooses the fault, so that few seeds have them all. Its server, the distance and the
+//! load are drawn.
 
 use super::cluster::pairs;
 use super::{Episode, FAULTS_END, minority, overload};

@@ -104,7 +104,8 @@ pub(super) fn wipe_next(episode: &mut Episode, slow: Link, wiped: &mut Option<No
         return;
     }
     let node = episode.follower();
-    // Behind a slow link, it knows for longer of no members but the first ones. It could not take over in time.
+    // Behind a slow link, it knows for longer of no members but the first ones. It could not take
+    // over in time.
     if wiped.is_some() && episode.percent(50) {
         slow.put_before(episode, node);
         episode.wipe(node);
@@ -115,7 +116,8 @@ pub(super) fn wipe_next(episode: &mut Episode, slow: Link, wiped: &mut Option<No
     episode.wait(500, 1_500);
 }
 
-/// A link needs up to 40 ms for one value, and longer than an election timeout for those of all writers.
+/// A link needs up to 40 ms for one value, and longer than an election timeout for those of all
+/// writers.
 pub(super) fn write_large_values(episode: &mut Episode) {
     let scenario = episode.world.current_scenario();
     let usual = episode

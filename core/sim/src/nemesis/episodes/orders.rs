@@ -1,4 +1,5 @@
-//! Episodes in which an operator adds, removes and replaces members, also while an order is unfinished.
+//! Episodes in which an operator adds, removes and replaces members, also while an order is
+//! unfinished.
 
 use super::Episode;
 use crate::nemesis::pick;

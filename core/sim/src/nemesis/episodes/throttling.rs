@@ -27,7 +27,8 @@ pub(super) fn crash_leader(episode: &mut Episode) {
     episode.act(Action::crash(episode.leader));
 }
 
-/// The leader is cut off while its lease lasts. The others must not take a jump of their clocks for running time.
+/// The leader is cut off while its lease lasts. The others must not take a jump of their clocks for
+/// running time.
 pub(super) fn threaten_lease(episode: &mut Episode) {
     let leader = episode.leader;
     let mut throttled = episode.servers();

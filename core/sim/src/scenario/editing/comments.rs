@@ -32,8 +32,9 @@ impl Comments {
         }
     }
 
-    /// `written` with these comments. Each stays with the field, table or action that it stood behind or
-    /// above. If that is gone, as a setting with its default is, the comment's whole line stands above the next one.
+    /// `written` with these comments. Each stays with the field, table or action that it stood
+    /// behind or above. If that is gone, as a setting with its default is, the comment's whole line
+    /// stands above the next one.
     #[must_use]
     pub fn added_to(&self, written: &str) -> String {
         if self.spans.is_empty() {

@@ -1,7 +1,7 @@
 //! What an editor needs to know about the text of a scenario. Places are offsets in bytes.
 //!
-//! `items.rs` finds the parts of a text, `comments.rs` moves comments to another one, and `cursor.rs` and
-//! `complete.rs` say what can be typed at a place.
+//! `items.rs` finds the parts of a text, `comments.rs` moves comments to another one, and
+//! `cursor.rs` and `complete.rs` say what can be typed at a place.
 
 use super::model::Scenario;
 use super::parse::ScenarioError;
@@ -87,8 +87,8 @@ pub fn action_places(text: &str, scenario: &Scenario) -> Vec<(Instant, usize)> {
     places
 }
 
-/// Adds a step to the story, after `before` others, and lets the run last until then. Also returns the place of
-/// the step's title.
+/// Adds a step to the story, after `before` others, and lets the run last until then. Also returns
+/// the place of the step's title.
 #[must_use]
 pub fn with_step(
     text: &str,

@@ -81,7 +81,8 @@ fn measure(scenario: Scenario, is_done: impl Fn(&World) -> bool) -> Outcome {
     outcome
 }
 
-/// n3 loses `kilobytes` of data, and returns behind a link of `mbits`. A client writes at 40% of that speed.
+/// n3 loses `kilobytes` of data, and returns behind a link of `mbits`. A client writes at 40% of
+/// that speed.
 fn catch_up((kilobytes, mbits, round_trip): (u64, u64, u64), by_snapshot: bool) -> (Outcome, u64) {
     let (keys, rate, delay) = (kilobytes / 10, 5 * mbits, round_trip / 2);
     let values = format!(

@@ -1,4 +1,5 @@
-//! What servers do about disks that hang or are slow, and about other faults that stop their progress.
+//! What servers do about disks that hang or are slow, and about other faults that stop their
+//! progress.
 
 use super::{at, run};
 use crate::internal::{Action, Scenario, SimEventKind, Step, TimedAction};
@@ -52,7 +53,8 @@ fn has_alert(world: &World, node: NodeId) -> bool {
     alert(world, node, AlertKind::DiskStalled).is_some()
 }
 
-/// Adds actions as they are written in a file, in which L is the leader, and F and G are its followers.
+/// Adds actions as they are written in a file, in which L is the leader, and F and G are its
+/// followers.
 fn plan(world: &mut World, actions: &str) {
     let leader = world.leader().expect("there is one").0;
     let mut actions = actions.to_owned();

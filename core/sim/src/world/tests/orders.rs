@@ -8,7 +8,8 @@ use flotilla_types::internal::HEADER;
 use flotilla_types::words::list;
 use std::sync::Arc;
 
-/// n4 is to replace n3, and dies at once. Returns the voters after a further order, and why that was refused.
+/// n4 is to replace n3, and dies at once. Returns the voters after a further order, and why that
+/// was refused.
 fn after(order: &str) -> (String, Option<String>) {
     let text = format!(
         r#"{HEADER}

@@ -10,7 +10,8 @@ use flotilla_types::{Duration, Level, NodeId};
 const MENDED: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
 const NEWEST: u8 = Level::NEWEST.number();
 
-/// From 1 s on, all run for 75 ms and stand for 250, each `apart` ms after the one before. Also returns the leader at 3 s.
+/// From 1 s on, all run for 75 ms and stand for 250, each `apart` ms after the one before. Also
+/// returns the leader at 3 s.
 fn throttled(head: &str, (level, seed, apart): (u8, u64, u64)) -> (World, NodeId) {
     let text =
         format!("flotilla = {level}\n{head}\nname = 'x'\nseed = {seed}\nend = '20s'\nnodes = 3");

@@ -1,9 +1,10 @@
 //! Which command an entry belongs to, and when a command gets none any more.
 //!
-//! An entry names a session and a request, so it is known who sent it and when. It belongs to an equal command of
-//! that sender: the request that was made at that time, or else the oldest open command, or else the latest one that
-//! ended without a reply. The time doesn't tell among connections, because their server may ask later, or twice. A
-//! reply that shows another choice corrects it.
+//! An entry names a session and a request, so it is known who sent it and when. It belongs to an
+//! equal command of that sender: the request that was made at that time, or else the oldest open
+//! command, or else the latest one that ended without a reply. The time doesn't tell among
+//! connections, because their server may ask later, or twice. A reply that shows another choice
+//! corrects it.
 
 use super::{Command, Commands, digest};
 use crate::journal::AppliedEntry;
@@ -63,7 +64,8 @@ fn with_digest(
 }
 
 impl Commands {
-    /// Sorts commands as they took effect. One without an entry stands where it ended, or else where it was sent.
+    /// Sorts commands as they took effect. One without an entry stands where it ended, or else
+    /// where it was sent.
     pub fn place_in_log(&self, id: usize) -> (Instant, usize, usize) {
         let command = &self.all[self.all[id].exec.unwrap_or(id)];
         match command.entry {
@@ -119,7 +121,8 @@ impl Commands {
             .or_else(|| own.next_back())
     }
 
-    /// Equal commands don't always run in their order. One that gets its reply takes the entry that gave it.
+    /// Equal commands don't always run in their order. One that gets its reply takes the entry that
+    /// gave it.
     pub(super) fn correct_entry(&mut self, id: usize, has_it: impl Fn(&Command) -> bool) {
         if has_it(&self.all[id]) {
             return;
@@ -150,8 +153,8 @@ impl Commands {
         }
     }
 
-    /// Finds the writes without a reply that get no entry any more. A recording doesn't show what is in the network,
-    /// so there it is those that ended before `overtaken`.
+    /// Finds the writes without a reply that get no entry any more. A recording doesn't show what
+    /// is in the network, so there it is those that ended before `overtaken`.
     pub fn settle(&mut self, world: &World, overtaken: Instant) {
         if self.unsettled.is_empty() {
             return;
@@ -169,8 +172,9 @@ impl Commands {
     }
 }
 
-/// Once a leader has applied an entry of its term, what its log lacks can only come by a message. Returns when the
-/// oldest request in flight was sent, and the digests of the entries that the leader has yet to apply.
+/// Once a leader has applied an entry of its term, what its log lacks can only come by a message.
+/// Returns when the oldest request in flight was sent, and the digests of the entries that the
+/// leader has yet to apply.
 fn still_possible(world: &World) -> Option<(Instant, Vec<u64>)> {
     let leader = world.node(world.leader()?).replica()?;
     let (log, applied) = (leader.raft().log(), leader.applied());

@@ -1,4 +1,5 @@
-//! How large a command is. A recording has only the beginning of a long one, but its entry has all of it.
+//! How large a command is. A recording has only the beginning of a long one, but its entry has all
+//! of it.
 
 use super::{Command, Commands};
 use bytes::Bytes;

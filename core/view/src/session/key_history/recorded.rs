@@ -12,7 +12,8 @@ fn around<T>(all: &[T], past: usize) -> &[T] {
     &all[past.saturating_sub(ROWS + 1)..all.len().min(past + ROWS + 1)]
 }
 
-/// How many items there are up to the last one that has happened. The log's order is not quite that of their times.
+/// How many items there are up to the last one that has happened. The log's order is not quite that
+/// of their times.
 fn past<T>(all: &[T], has_happened: impl Fn(&T) -> bool) -> usize {
     all.iter().rposition(has_happened).map_or(0, |at| at + 1)
 }

@@ -1,4 +1,5 @@
-//! The actions `redis`, `watch` and `batch` as lines of a prompt. The prompt of release 0.2.0 made them.
+//! The actions `redis`, `watch` and `batch` as lines of a prompt. The prompt of release 0.2.0 made
+//! them.
 
 use super::label;
 use crate::model::{ExchangeView, TranscriptLine};

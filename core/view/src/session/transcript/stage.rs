@@ -1,4 +1,5 @@
-//! A prompt's last command, as the stage shows it. The requests that its server makes for it would say less.
+//! A prompt's last command, as the stage shows it. The requests that its server makes for it would
+//! say less.
 
 use super::{What, commands, waiting};
 use crate::Session;

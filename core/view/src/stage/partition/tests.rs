@@ -1,4 +1,5 @@
-//! A label is a prediction. The random runs count no votes: they send a write, and see which servers apply it.
+//! A label is a prediction. The random runs count no votes: they send a write, and see which
+//! servers apply it.
 
 use crate::{Session, StageNetwork};
 use flotilla_types::internal::HEADER;

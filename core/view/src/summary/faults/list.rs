@@ -48,12 +48,14 @@ pub(in crate::summary) struct Fault {
     pub no_winner: Option<NoWinner>,
     /// A catch-up ended because its server was out again.
     pub was_interrupted: bool,
-    /// Slow syncs, missing entries, bytes of a snapshot, or the microseconds of the step with `suspects`.
+    /// Slow syncs, missing entries, bytes of a snapshot, or the microseconds of the step with
+    /// `suspects`.
     pub count: u64,
     /// Of those syncs or steps.
     pub longest: Duration,
     pub total: Duration,
-    /// The commands that may have made a step long. Or the large one, or the first one with the error.
+    /// The commands that may have made a step long. Or the large one, or the first one with the
+    /// error.
     pub suspects: Vec<usize>,
     /// How its server ended: at the beginning of a stop, or at the end of another fault.
     pub end: Option<End>,

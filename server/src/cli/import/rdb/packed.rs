@@ -1,5 +1,6 @@
-//! The forms in which Redis packs several members into one string: the zipmap (up to Redis 2.4), the ziplist (up to
-//! Redis 6), the listpack, the intset, and the nodes of a stream. Redis describes each in the C file of its name.
+//! The forms in which Redis packs several members into one string: the zipmap (up to Redis 2.4),
+//! the ziplist (up to Redis 6), the listpack, the intset, and the nodes of a stream. Redis
+//! describes each in the C file of its name.
 //!
 //! `None` means damage. Nothing is allocated by a length that the input states.
 
@@ -128,8 +129,8 @@ impl Packed {
             0xf4 => self.signed(8)?,
             _ => return None,
         };
-        // Its length again, seven bits to a byte. Before https://github.com/redis/redis/pull/15151, a length that
-        // fills two or more bytes exactly, such as 16,383, has a 0 in front.
+        // Its length again, seven bits to a byte. Before https://github.com/redis/redis/pull/15151,
+        // a length that fills two or more bytes exactly, such as 16,383, has a 0 in front.
         let len = before - self.rest.len();
         let padding = u64::from(*self.rest.first()? == 0);
         let trailer = self.take(padding + u64::from(len.ilog2() / 7 + 1))?;
@@ -191,7 +192,8 @@ const MAX_FIELDS: i64 = 1 << 19;
 const DELETED: i64 = 1;
 pub const SAME_FIELDS: i64 = 2;
 
-/// Some entries of a stream, in a listpack. They share the high part of their ids, and often their fields.
+/// Some entries of a stream, in a listpack. They share the high part of their ids, and often their
+/// fields.
 pub struct Node {
     packed: Packed,
     id: StreamId,

@@ -1,4 +1,5 @@
-//! The value of a key in an RDB file, by the number of its type. Above 21, Redis and Valkey use the numbers differently.
+//! The value of a key in an RDB file, by the number of its type. Above 21, Redis and Valkey use the
+//! numbers differently.
 
 use super::Reader;
 use super::packed::{Form, Packed};
@@ -181,7 +182,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Of Redis 8.8: a count, perhaps where to insert next, and each element's index, type and value.
+    /// Of Redis 8.8: a count, perhaps where to insert next, and each element's index, type and
+    /// value.
     fn sparse_array(&mut self) -> Result<()> {
         let count = self.length()?;
         if self.length()? != 0 {

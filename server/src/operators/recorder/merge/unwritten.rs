@@ -1,18 +1,19 @@
-//! Steps that were still in a recorder's queue. They show where another server has a message that no record sends.
+//! Steps that were still in a recorder's queue. They show where another server has a message that
+//! no record sends.
 
 use super::{Item, Key, Merger};
 use flotilla_replica::internal::recording::Record;
 use flotilla_types::{CalendarTime, NodeId};
 use std::collections::HashMap;
 
-/// A server has run on if so many such messages arrived over so many microseconds. The time alone does not show that,
-/// because their receiver may have been paused.
+/// A server has run on if so many such messages arrived over so many microseconds. The time alone
+/// does not show that, because their receiver may have been paused.
 const MANY_MESSAGES: usize = 8;
 const LONG_TIME: u64 = 250_000;
 
 impl Merger {
-    /// Marks a gap where a server has run on after its last record. A kill that has lost only a moment stays a kill.
-    /// After [`Merger::align`], and before any record is ordered.
+    /// Marks a gap where a server has run on after its last record. A kill that has lost only a
+    /// moment stays a kill. After [`Merger::align`], and before any record is ordered.
     pub fn mark_unwritten(&mut self) {
         let arrivals = self.unsent_arrivals();
         for (node, server) in &mut self.servers {

@@ -1,4 +1,5 @@
-//! A host for `flotilla-raft`, with the duties that `core/raft/examples/replicated_sum.rs` explains.
+//! A host for `flotilla-raft`, with the duties that `core/raft/examples/replicated_sum.rs`
+//! explains.
 
 use crate::{Action, Input, Server};
 use bytes::Bytes;

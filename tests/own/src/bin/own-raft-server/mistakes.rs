@@ -1,7 +1,9 @@
-//! What students get wrong: from figure 2 of the Raft paper, and from Jon Gjengset's Students' Guide to Raft.
+//! What students get wrong: from figure 2 of the Raft paper, and from Jon Gjengset's Students'
+//! Guide to Raft.
 //!
-//! The table says how soon `test-raft` finds each. Run 0 stands for the runs without faults. Times are seconds of one
-//! processor of an AMD EPYC, for the tool and its servers together, with shrinking.
+//! The table says how soon `test-raft` finds each. Run 0 stands for the runs without faults. Times
+//! are seconds of one processor of an AMD EPYC, for the tool and its servers together, with
+//! shrinking.
 //!
 //! ```text
 //! cargo build --profile quick -p flotilla-own-rafts --features raft-rs
@@ -35,8 +37,8 @@
 //! | `never-goes-back` | A leader ignores a rejection | `progress` | 1 | 2.5 | 3 | 2 |
 //! | `installs-old-snapshot` | A follower installs a snapshot that is older than its state | `applied-in-order` | 165 | 5.3 | 7 | 1 |
 //!
-//! A refusal that restarts the timer only delays elections, and no check measures that. An old append response does
-//! harm only if one server leads twice, and the entry is replaced in between.
+//! A refusal that restarts the timer only delays elections, and no check measures that. An old
+//! append response does harm only if one server leads twice, and the entry is replaced in between.
 //!
 //! These correct programs survive:
 //!

@@ -22,7 +22,8 @@ pub enum Quirk {
     Chatters,
     OwnRandomness,
     ExitsAtRestart,
-    /// At its first command, it starts a process that waits. Both note their ids in the folder `pids`.
+    /// At its first command, it starts a process that waits. Both note their ids in the folder
+    /// `pids`.
     Hangs,
     WakesInThePast,
     /// Its first answer has an unused entry 0.
