@@ -1,11 +1,12 @@
-//! Where printed links lead.
+//! The addresses of the page and the manual, for the links that the tools print.
 
-/// It is empty until `cargo xtask address` has set it.
+/// The address of the published site. It is empty until `cargo xtask address` has set it.
 const SITE: &str = env!("CARGO_PKG_HOMEPAGE");
-/// That of `flotilla play` and `cargo xtask play`.
+/// The address at which `flotilla play` and `cargo xtask play` serve the page.
 pub const LOCAL_PAGE: &str = "http://localhost:7878/";
 
-/// A clone may have changed the core, and then only its own page repeats its runs.
+/// Returns the page that links open by default. Under `cargo xtask` that is the local one: a clone
+/// may have changed the core, and then only its own page repeats its runs.
 pub fn page() -> &'static str {
     match SITE.is_empty() || std::env::var_os("FLOTILLA_XTASK").is_some() {
         true => LOCAL_PAGE,

@@ -11,7 +11,7 @@ use flotilla_core::check::kv::{
 use flotilla_core::types::terminal::one_line;
 use std::collections::BTreeSet;
 
-/// Returns false if the history is not linearizable.
+/// Checks the history and prints the verdict. Returns false if the history is not linearizable.
 pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
     let name = args.file.display();
     let text = file::read(&args.file)?;
@@ -24,12 +24,15 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
             "it is only for Jepsen's events",
         );
     }
+
     let found = match kv::check(&history.calls) {
         Ok(found) => found,
         Err(TooManyOrders) => bail!(
             "undecided: too many operations have no answer, or overlap; check a shorter part of {name}"
         ),
     };
+
+    // If the file has a second possible meaning, both must lead to the same verdict.
     if let Some(doubt) = &history.doubt
         && doubt.calls.as_ref().map_or(found.is_none(), |calls| {
             !kv::check(calls).is_ok_and(|other| other.is_some() == found.is_some())
@@ -37,6 +40,7 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
     {
         bail!("the verdict depends on what {name} means: {}", doubt.why);
     }
+
     let verdict = match &found {
         None => format!(
             "{} One order explains all answers: {}.\n",
@@ -59,6 +63,7 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
         };
         Some(format!("With `{reading}`, {verdict}. {why}\n"))
     });
+
     anstream::print!("{verdict}{}{}", differs.unwrap_or_default(), history.notes);
     Ok(found.is_none())
 }
@@ -130,7 +135,7 @@ fn explain(history: &History, found: &Contradiction) -> String {
     lines.join("\n")
 }
 
-/// The others are counted.
+/// The most answers that are drawn. Earlier ones are only counted.
 const MAX_ROWS: usize = 20;
 
 /// Draws these calls below each other, with time from left to right.
@@ -141,6 +146,7 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
     let times = calls().flat_map(|call| [(call.began, false), (ended(call), true)]);
     let times: BTreeSet<(i128, bool)> = times.collect();
     let column = |time| times.range(..time).count() * 2;
+
     let hidden = common_start(calls());
     let quote = if history.has_edn_values { "" } else { "\"" };
     let rows: Vec<[String; 4]> = places
@@ -162,6 +168,7 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
             [lines, client, says(call, &hidden, quote), bar].map(|cell| one_line(&cell))
         })
         .collect();
+
     let width = |column: usize| {
         let cells = rows.iter().map(|row| row[column].chars().count());
         cells.max().unwrap_or(0)
@@ -173,10 +180,10 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
     rows.iter().map(draw).collect()
 }
 
-/// Longer texts are cut.
+/// The most characters of a value that are printed.
 const LONG: usize = 40;
 
-/// What all long values begin with; only the rest differs.
+/// Returns the common prefix of all long values that were read, which the drawing hides.
 fn common_start<'a>(calls: impl Iterator<Item = &'a Call>) -> String {
     let found = calls.filter_map(|call| match &call.ended {
         Some((_, Answer::Found(Some(text)))) if text.chars().count() > LONG => Some(text.as_str()),
@@ -189,13 +196,14 @@ fn common_start<'a>(calls: impl Iterator<Item = &'a Call>) -> String {
             .take_while(|(one, other)| one == other);
         &one[..same.map(|(letter, _)| letter.len_utf8()).sum()]
     });
-    // Some letters before the difference stay.
+    // Keep a few characters before the first difference, as context.
     let end = common.and_then(|common| common.char_indices().nth_back(LONG / 4));
     end.map_or(String::new(), |(end, _)| {
         common.unwrap_or_default()[..end].into()
     })
 }
 
+/// Formats a call and its answer, with an ellipsis in place of the prefix `hidden`.
 fn says(call: &Call, hidden: &str, quote: &str) -> String {
     let text = |text: &str| {
         let (before, rest) = match text.strip_prefix(hidden) {

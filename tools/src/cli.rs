@@ -92,7 +92,7 @@ pub enum Command {
     },
 }
 
-/// Tells a flag that was typed from its default.
+/// The parsed command line, which knows whether a flag was typed or has its default.
 pub struct Flags(pub ArgMatches);
 
 impl Flags {
@@ -324,9 +324,10 @@ pub enum Tell {
     All,
 }
 
+/// One of several equal parts of a sweep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
-    /// Counted from 0.
+    /// The number of this part, counted from 0.
     pub index: u64,
     pub of: u64,
 }

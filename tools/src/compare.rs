@@ -66,6 +66,7 @@ fn changes(args: &CompareArgs) -> Result<Vec<SettingChange>> {
     Ok(changes)
 }
 
+/// Runs both variants with every seed, on several threads. The results are in no fixed order.
 fn outcomes(experiment: &Experiment, threads: Option<NonZeroUsize>) -> Vec<RunOutcome> {
     let runs = 2 * experiment.setup().seeds;
     let threads = threads.or_else(|| thread::available_parallelism().ok());
@@ -96,6 +97,7 @@ fn print(report: &CompareReport, [a, b]: &[String; 2], args: &CompareArgs) {
         .chain(&report.advice)
         .for_each(|text| println!("{text}"));
     println!("\nA  {a}\nB  {b}");
+
     let measured = report
         .rows
         .iter()
@@ -117,6 +119,7 @@ fn print(report: &CompareReport, [a, b]: &[String; 2], args: &CompareArgs) {
             println!("{}", text.trim_end());
         }
     }
+
     if !folded.is_empty() {
         println!();
     }

@@ -1,4 +1,5 @@
-//! How many answers the search for a linearization has decided. It claims nothing about the others.
+//! Counts the answers for which the linearizability check reached a verdict. Its search gives up
+//! when there are too many possible orders, and then claims nothing about the open answers.
 
 use flotilla_core::check::Checker;
 use flotilla_core::check::internal::Check;
@@ -7,7 +8,7 @@ use std::fmt;
 /// A sweep fails if more answers in a million stay undecided.
 const MAX_UNDECIDED_PPM: u64 = 1_000;
 
-/// In fewer answers, one unlucky run would decide the share.
+/// Smaller sweeps are measured against this many answers, so that one unlucky run can't fail them.
 const MIN_ANSWERS: u64 = 200_000;
 
 #[derive(Clone, Copy, Debug, Default)]

@@ -5,17 +5,17 @@ use std::fs;
 use std::io::{self, Read};
 use std::path::Path;
 
-/// The text without byte order marks, with `\n` at the end of each line. `-` stands for standard
-/// input.
+/// Reads a text file, removes byte order marks, and turns all line ends into `\n`. `-` stands for
+/// standard input.
 pub fn read(file: &Path) -> Result<String> {
     let text = bytes(file).map_err(Into::into).and_then(text);
     text.with_context(|| format!("can't read {}", file.display()))
 }
 
-/// The same for a file that is read already.
+/// Decodes the bytes of a file, and normalizes the text as `read` does.
 pub fn text(bytes: Vec<u8>) -> Result<String> {
     let text = decode(bytes)?.replace("\r\n", "\n").replace('\r', "\n");
-    // Files that were joined have a mark at the start of each part.
+    // Concatenated files have a byte order mark at the start of each part.
     Ok(text
         .trim_start_matches('\u{feff}')
         .replace("\n\u{feff}", "\n"))
@@ -41,7 +41,8 @@ fn decode(bytes: Vec<u8>) -> Result<String> {
             anyhow!("line {line} is not in UTF-8: unpack the file, or save it in this encoding")
         })?,
     };
-    // UTF-16 without a mark, or UTF-32. Later zeros may be what a log quotes.
+    // A zero at the start means UTF-16 without a byte order mark, or UTF-32. Later zeros may be
+    // data that a log quotes.
     ensure!(
         !text.chars().take(2).any(|letter| letter == '\0'),
         "it has zero bytes, so it is not a text in UTF-8: save it in this encoding"

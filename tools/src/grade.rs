@@ -13,7 +13,7 @@ use marks::Teacher;
 use std::fs;
 use std::io::{self, Write};
 
-/// Returns false if a file could not be graded.
+/// Grades all files and prints the table. Returns false if a file could not be graded.
 pub fn run(args: &GradeArgs, flags: &Flags) -> Result<bool> {
     let name = args.exercise.display();
     let teacher = Teacher::read(args).with_context(|| name.to_string())?;

@@ -42,11 +42,11 @@ use std::process::ExitCode;
 /// The exit code for a wrong command line.
 const UNUSABLE: u8 = 2;
 
-/// The one of the server.
+/// The same allocator as the server's.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// The whole program, for both of its names.
+/// Runs the program. Both `flotilla-tools` and its former name, in `tools/sweep`, call this.
 #[must_use]
 pub fn main() -> ExitCode {
     let flags = Flags(Cli::command().get_matches());

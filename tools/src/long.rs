@@ -18,6 +18,7 @@ use std::{fs, time};
 const STEPS: u64 = 100_000;
 /// How often the memory in use is measured.
 const MEASUREMENTS: u64 = 10;
+/// One second, in microseconds.
 const SECOND: u64 = 1_000_000;
 
 struct LongRun {
@@ -28,7 +29,8 @@ struct LongRun {
     in_use: Vec<u64>,
 }
 
-/// Returns false if a check failed or the cluster did not become idle.
+/// Runs the cluster and prints the result. Returns false if a check failed or the cluster did not
+/// become idle.
 pub fn run(args: &LongArgs) -> Result<bool> {
     let endurance = args.endurance();
     let lasting = endurance.duration.as_micros();
@@ -36,6 +38,7 @@ pub fn run(args: &LongArgs) -> Result<bool> {
     let began = time::Instant::now();
     let mut run = CheckedRun::enduring(&endurance);
     let mut in_use = Vec::new();
+
     let verdict = loop {
         let verdict = run.take_steps(STEPS);
         let now = run.world().now().0;
@@ -48,6 +51,7 @@ pub fn run(args: &LongArgs) -> Result<bool> {
         }
     };
     bar.finish_and_clear();
+
     let failure = match verdict {
         Verdict::Passed => None,
         Verdict::Failed(failure) => Some(failure),

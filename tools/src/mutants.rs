@@ -1,4 +1,5 @@
-//! `mutants`: how many runs it takes until a check catches each known bug.
+//! `mutants`: how many runs it takes until a check catches each known bug. A known bug, or mutant,
+//! is a deliberate mistake that can be switched on to test the checks.
 
 use crate::cli::MutantsArgs;
 use crate::pool::{self, Job, Problem};
@@ -26,14 +27,14 @@ struct Caught {
     runs: u64,
     job: Job,
     problem: Problem,
-    /// A failure counts only if an event shows that the bug has acted.
+    /// The event that shows that the bug has acted. Without one, the failure does not count.
     named: Option<Named>,
 }
 
 /// The last event before the failure that names the known bug.
 struct Named {
     caption: String,
-    /// 0 if it is in the failing step.
+    /// How many steps before the failure the event came: 0 if it is in the failing step.
     steps_before: u64,
 }
 
@@ -47,7 +48,7 @@ impl Named {
         let mut world = World::of(Arc::new(scenario));
         let (mut latest, mut steps) = (None, 0);
         while steps < failing && world.next_time().is_some_and(|next| next <= end) {
-            // What the core does last may be to panic.
+            // The run may end with a panic of the core.
             let step = panic::catch_unwind(AssertUnwindSafe(|| world.take_step()));
             let Ok(Some(step)) = step else {
                 break;
@@ -65,7 +66,8 @@ impl Named {
     }
 }
 
-/// Returns false if a known bug was missed, or if no event of the failed run names it.
+/// Searches for a failing run for each known bug. Returns false if a known bug was missed, or if no
+/// event of the failed run names it.
 pub fn run(args: &MutantsArgs) -> Result<bool> {
     pool::capture_panics();
     let mutants = match args.names.as_slice() {

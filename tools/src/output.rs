@@ -1,4 +1,5 @@
-//! Prints what may have text from a file. A closed pipe, as after `head`, is no error.
+//! Prints text that may come from a file, with its control characters escaped. A closed pipe, as
+//! after `head`, is no error.
 
 use flotilla_core::types::terminal;
 
@@ -13,7 +14,8 @@ macro_rules! print_line {
 }
 pub(crate) use print_line as println;
 
-/// `text` was made from `format`. If a value has added a line end, it all becomes one line.
+/// Escapes `text`, which was made from `format`. If a value has added a line end, the whole text
+/// becomes one line.
 pub fn escaped(format: &str, text: &str) -> String {
     match text.matches('\n').count() == format.matches('\n').count() {
         true => terminal::lines(text),
@@ -21,12 +23,12 @@ pub fn escaped(format: &str, text: &str) -> String {
     }
 }
 
-/// Each value from a file must have passed [`terminal::one_line`].
+/// Prints several lines. Each value from a file must have passed [`terminal::one_line`].
 pub fn print_lines(text: &str) {
     anstream::print!("{}", terminal::lines(text));
 }
 
-/// It goes to the standard error, so scripts read the same output with and without it.
+/// Prints a warning to standard error, so scripts read the same output with and without it.
 pub fn warn(text: &str) {
     let label = console::style("warning:").for_stderr().yellow().bold();
     anstream::eprintln!("{label} {}", terminal::message(text));

@@ -18,16 +18,17 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 
+/// The parameters of one random run.
 #[derive(Clone, Copy, Debug)]
 pub struct Job {
     pub mode: RunMode,
     pub seed: u64,
-    /// The highest that its cluster reaches.
+    /// The highest feature level that the run's cluster reaches.
     pub level: Level,
 }
 
 impl Job {
-    /// Without a level, it has that of its seed.
+    /// Makes a job. Without `level`, the seed decides the level.
     pub fn new(mode: RunMode, seed: u64, level: Option<Level>) -> Job {
         let level = level.unwrap_or(RunMode::level_of(seed));
         Job { mode, seed, level }
@@ -38,7 +39,7 @@ impl Job {
     }
 }
 
-/// `storm 17`, or `storm 17 3` if the level is not that of the seed.
+/// Formats a job like `storm 17`, or `storm 17 3` if the level is not that of the seed.
 impl fmt::Display for Job {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.mode.name(), self.seed)?;
@@ -99,7 +100,7 @@ pub enum Problem {
 }
 
 impl Problem {
-    /// A shrunk run shows the same problem if it has the same name.
+    /// Returns the kind of problem. A shrunk run shows the same problem if it has the same name.
     pub fn name(&self) -> &str {
         match self {
             Problem::Failure(failure) => failure.name(),
@@ -120,7 +121,7 @@ impl Problem {
 pub struct Tally {
     pub runs: u64,
     pub steps: u64,
-    /// Microseconds.
+    /// The simulated time, in microseconds.
     pub simulated: u64,
     pub coverage: Coverage,
     /// For each situation that came up: how many runs had it, and one of them.
@@ -129,7 +130,7 @@ pub struct Tally {
     pub first: Option<(u64, Job, Problem, Box<Scenario>)>,
 }
 
-/// All that a search should come across, and how often it has.
+/// Lists every situation and alert that a search should reach, with how often it has occurred.
 pub fn situations(coverage: &Coverage) -> impl Iterator<Item = (String, u64)> + '_ {
     let marks = coverage
         .iter()
@@ -185,6 +186,7 @@ pub fn run(
     let next = AtomicU64::new(0);
     let stop = AtomicU64::new(u64::MAX);
     let tally = Mutex::new(Tally::default());
+
     thread::scope(|scope| {
         for _ in 0..threads {
             scope.spawn(|| {

@@ -12,7 +12,7 @@ use std::time::Duration;
 /// A situation is rare if at most one run in this many has it.
 const RARE: u64 = 100;
 
-/// `missing` has the required situations that never came up.
+/// Prints a sweep's result. `missing` has the required situations that never came up.
 pub fn sweep(
     args: &SweepArgs,
     (tally, took): (&Tally, Duration),
@@ -36,6 +36,7 @@ pub fn sweep(
     coverage(&tally.coverage);
     rare(tally);
     println!("{}", tally.decisions);
+
     match found {
         None if tally.decisions.are_too_few() => {
             println!("{}", style("Too many answers stay undecided.").red())

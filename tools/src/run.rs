@@ -12,13 +12,15 @@ use flotilla_core::sim::internal::Timeline;
 use flotilla_core::view::Weight;
 use flotilla_core::view::internal::explain;
 
-/// Returns false if an expectation was not met or a check failed.
+/// Runs the scenario and prints its events. Returns false if an expectation was not met or a check
+/// failed.
 pub fn run(args: &RunArgs) -> Result<bool> {
     let name = args.file.display();
     let text = file::read(&args.file)?;
     let file = ScenarioFile::parse_to_run(&text).with_context(|| name.to_string())?;
     let scenario = file.scenario.clone();
     let mut warnings = file.warnings().to_vec();
+
     let min_weight = match args.tell {
         Tell::Story => Weight::Story,
         Tell::Detail => Weight::Detail,
@@ -29,6 +31,7 @@ pub fn run(args: &RunArgs) -> Result<bool> {
     for line in scenario.notice.lines() {
         println!("# {line}");
     }
+
     let end = scenario.end;
     let mut timeline = Timeline::new(scenario, Checker::default());
     timeline.run_until(end, u64::MAX, &mut |world, step| {
@@ -41,13 +44,15 @@ pub fn run(args: &RunArgs) -> Result<bool> {
             }
         }
     });
+
     let (world, checker) = (timeline.world(), timeline.observer());
     println!("\n# at {end}, after {} steps", world.steps());
     warnings.extend(file.unreached(world));
     warnings.extend(missed_steps(&file, &text));
     warnings.sort_by_key(|it| it.line);
-    // Beside the verdict, where they don't scroll away.
+    // Print warnings beside the verdict, where they don't scroll away.
     warn(&args.file, &warnings);
+
     let expectations = check::expectations(world, checker);
     for one in &expectations {
         let met = if one.met { "met" } else { "NOT MET" };
@@ -69,6 +74,7 @@ pub fn run(args: &RunArgs) -> Result<bool> {
             first.seen
         );
     }
+
     println!("fingerprint {:016x}", world.fingerprint());
     Ok(unexpected.is_empty() && expectations.iter().all(|one| one.met))
 }

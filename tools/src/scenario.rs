@@ -1,4 +1,4 @@
-//! Names what has no effect in a scenario file.
+//! Warns about the parts of a scenario file that have no effect.
 
 use crate::output;
 use flotilla_core::sim::{ScenarioFile, Warning};
@@ -13,7 +13,8 @@ pub fn warn(path: &Path, warnings: &[Warning]) {
     }
 }
 
-/// For a command that does not follow the file's own run.
+/// Parses a scenario and prints its warnings, for a command that does not follow the file's own
+/// run.
 pub fn check(path: &Path, text: &str) -> anyhow::Result<()> {
     let file = ScenarioFile::parse(text)?;
     warn(path, file.warnings());
@@ -21,7 +22,8 @@ pub fn check(path: &Path, text: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Runs the file as far as its last action, unless that takes more than about a second.
+/// Returns warnings for refused and unreached actions. Runs the file as far as its last action,
+/// unless that takes more than about a second.
 fn refusals(file: &ScenarioFile) -> Vec<Warning> {
     let (mut world, mut refusals) = (file.world(), Vec::new());
     while world.actions_done() < file.scenario.actions.len()

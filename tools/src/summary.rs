@@ -10,11 +10,12 @@ use flotilla_core::types::Instant;
 use flotilla_core::view::{Affected, Phrase, SentQuery, Session};
 use std::path::Path;
 
-/// Of one list.
+/// The most commands that one list prints.
 const MAX_COMMANDS: usize = 50;
-/// The errors of one incident are mostly alike.
+/// The most failed commands that are printed for an incident. Its errors are mostly alike.
 const MAX_ERRORS: usize = 3;
 
+/// Opens a recording or a scenario, which it tells apart by the first bytes and the extension.
 pub fn open(path: &Path) -> Result<Session> {
     let bytes = file::bytes(path)?;
     if bytes.starts_with(b"FLOT")
@@ -38,6 +39,7 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
     println!("{}", summary.title);
     println!("{}", summary.about);
     summary.lacks.iter().for_each(|text| println!("{text}"));
+
     for (at, incident) in summary.incidents.iter().enumerate() {
         let times = match incident.times {
             1 => ",".into(),
@@ -60,6 +62,7 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
     if summary.more > 0 {
         println!("\nSmaller incidents that are left out: {}.", summary.more);
     }
+
     if let Some(text) = &args.find {
         println!("\nCommands with {text}:");
         let mut query = SentQuery::default();
@@ -71,7 +74,7 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
     Ok(true)
 }
 
-/// Returns how many there are.
+/// Prints the commands that match `query`, and returns how many match in all.
 fn print_commands(session: &mut Session, mut query: SentQuery) -> usize {
     query.skip = Some(0);
     let list = session.sent(&query);

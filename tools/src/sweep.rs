@@ -34,8 +34,8 @@ pub struct Found {
     pub link: Result<String>,
 }
 
-/// Returns false if a check failed, a required situation never came up, or too many answers stay
-/// undecided.
+/// Runs the sweep and prints its result. Returns false if a check failed, a required situation
+/// never came up, or too many answers stay undecided.
 pub fn run(args: &SweepArgs) -> Result<bool> {
     let mutants = Mutants::named(&args.mutant)?;
     let jobs = jobs(args)?;
@@ -80,7 +80,7 @@ fn jobs(args: &SweepArgs) -> Result<Vec<Job>> {
     Ok(part.map(|(job, _)| job).collect())
 }
 
-/// One run in each line; `#` begins a comment.
+/// Reads a file with one run in each line; `#` begins a comment.
 fn listed_jobs(path: &Path) -> Result<Vec<Job>> {
     let mut jobs = Vec::new();
     for (line, number) in file::read(path)?.lines().zip(1..) {
@@ -93,6 +93,7 @@ fn listed_jobs(path: &Path) -> Result<Vec<Job>> {
     Ok(jobs)
 }
 
+/// Shrinks the sweep's first failure, and writes both the whole and the shrunk scenario.
 fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
     let (_, job, problem, scenario) = tally.first.clone().context("there is a failure")?;
     write(&args.out, (&job, "-whole"), &scenario.to_toml())?;
@@ -101,6 +102,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
     if !args.json {
         eprintln!("{job} fails: {}\nShrinking it ...", problem.says());
     }
+
     let fails = |scenario: &Scenario| {
         let (outcome, _) = pool::finish(CheckedRun::of_scenario(scenario.clone(), mode));
         let same = outcome
@@ -119,6 +121,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
         // The failure did not repeat. Report the run as it is: that is worth knowing too.
         None => (*scenario, 1, false),
     };
+
     let (outcome, mut small) = pool::finish(CheckedRun::of_scenario(small, mode));
     let shows = outcome
         .problem
@@ -132,6 +135,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
         small.expect.broken = vec![failure.name().into()];
         (small.expect.leader, small.expect.equal) = (false, false);
     }
+
     let at = at(&outcome);
     let toml = small.to_toml();
     let file = write(&args.out, (&job, ""), &toml)?;
@@ -148,6 +152,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
     })
 }
 
+/// Returns the time and step of a run's failure.
 fn at(outcome: &pool::Outcome) -> Option<(Instant, u64)> {
     match &outcome.problem {
         Some(Problem::Failure(failure)) => {

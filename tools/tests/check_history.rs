@@ -144,7 +144,7 @@ fn further_fields_are_named_and_refused_if_they_could_change_the_verdict() {
     }
 }
 
-/// As in `history.txt`.
+/// Events with a stale read, as in `history.txt`.
 const STALE_EVENTS: &str = "0\t:invoke\t:write\t1
 0\t:ok\t:write\t1
 0\t:invoke\t:cas\t[1 2]
@@ -153,7 +153,7 @@ const STALE_EVENTS: &str = "0\t:invoke\t:write\t1
 1\t:ok\t:read\t1
 ";
 
-/// Each line has a process, a type, a function and a value.
+/// Converts events to EDN maps. Each line has a process, a type, a function and a value.
 fn maps(events: &str) -> Vec<String> {
     let map = |line: &str| {
         let columns: Vec<&str> = line.trim().splitn(4, [' ', '\t']).collect();

@@ -18,7 +18,7 @@ pub struct Found {
     pub others: Vec<String>,
 }
 
-/// Looks into folders within it too, in the order of their names. Leaves out the teacher's
+/// Lists the files in `folder` and its subfolders, ordered by name. Leaves out the teacher's
 /// `exercise`.
 pub fn find(folder: &Path, exercise: &Path) -> Result<Found> {
     let mut found = Found::default();

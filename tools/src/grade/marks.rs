@@ -16,15 +16,16 @@ use std::panic::{self, AssertUnwindSafe};
 use std::path::Path;
 use std::sync::Arc;
 
-/// In bytes: UTF-16 and Windows' line ends make a file up to four times as large as its text.
+/// The largest file that is graded, in bytes: UTF-16 and Windows' line ends make a file up to four
+/// times as large as its text.
 const MAX_FILE: u64 = 4 * bounds::TEXT as u64;
-/// In the notes of a row.
+/// The most warnings from one source that a row's notes list.
 const MAX_WARNINGS: usize = 3;
 
-/// What gives one point.
+/// A part of an exercise that gives one point.
 #[derive(Clone, Copy)]
 pub enum Part {
-    /// By its place. It has a right answer.
+    /// The question with this index. Only questions with a right answer are graded.
     Question(usize),
     /// All goals together, because some are met without doing anything.
     Goals,
@@ -32,6 +33,7 @@ pub enum Part {
     Rule(RuleKind),
 }
 
+/// The teacher's copy of the exercise, against which answers are graded.
 pub struct Teacher {
     pub scenario: Scenario,
     pub exercise: Exercise,
@@ -41,6 +43,7 @@ pub struct Teacher {
     rule_runs: u64,
 }
 
+/// The result for one student's file.
 #[derive(Default)]
 pub struct Row {
     pub file: String,
@@ -60,6 +63,7 @@ impl Teacher {
             exercise.answer == Default::default(),
             "it has a student's `[answer]`: name your own copy of the exercise first, then the folder"
         );
+
         let task = &exercise.exercise;
         let questions = exercise.questions.iter().enumerate();
         let graded = questions.filter(|(_, question)| question.right.is_some());
@@ -69,6 +73,7 @@ impl Teacher {
         }
         parts.extend((!task.bugs.is_empty()).then_some(Part::Bug));
         parts.extend(task.rule_kind().map(Part::Rule));
+
         let mut teacher = Teacher {
             scenario,
             exercise,
@@ -77,10 +82,12 @@ impl Teacher {
             max_steps: args.max_steps,
             rule_runs: args.rule_runs,
         };
-        // Otherwise every student would fail for the teacher's reason.
+
+        // Run the teacher's own copy first, so that a mistake in it doesn't fail every student.
         let (world, checker, refusals) = teacher.run(teacher.scenario.clone(), &file)?;
         warn(&args.exercise, &refusals);
         teacher.warnings.extend(refusals);
+
         let task = &teacher.exercise.exercise;
         if goals(task, 0, &world, &checker).iter().all(|goal| goal.met) {
             let problem = "an empty answer meets all goals";
@@ -134,9 +141,11 @@ impl Teacher {
             "it answers another exercise, \"{}\"",
             theirs.name
         );
+
         row.predictions = answer.predictions;
         row.notes.extend(self.differences(theirs));
         row.notes.extend(self.new_warnings(file.warnings()));
+
         let task = &self.exercise.exercise;
         let judge = |part: &Part| match *part {
             Part::Question(place) => {
@@ -161,7 +170,8 @@ impl Teacher {
         Ok(self.parts.iter().map(judge).collect())
     }
 
-    /// They don't count, but explain why a student has seen another run.
+    /// Lists what the student changed in the given scenario. Grading ignores such changes, but they
+    /// explain why the student saw a different run.
     fn differences(&self, theirs: &Scenario) -> Option<String> {
         let ours = &self.scenario;
         let own = own_actions(&ours.actions, &theirs.actions).len();
@@ -192,7 +202,7 @@ impl Teacher {
         (!changed.is_empty()).then(|| format!("changes ignored: {}", changed.join(", ")))
     }
 
-    /// Those that the teacher's own file doesn't have.
+    /// Returns the first few of a student's warnings that the teacher's own file doesn't have.
     fn new_warnings(&self, theirs: &[Warning]) -> impl Iterator<Item = String> {
         let is_new = |it: &&Warning| self.warnings.iter().all(|own| own.message != it.message);
         theirs
@@ -218,7 +228,7 @@ impl Teacher {
         Ok(())
     }
 
-    /// The teacher's known bugs and rules, but for the rule that the student has to write.
+    /// Returns the teacher's known bugs and rules, with the student's version of the rule to write.
     fn with_their_rule(&self, theirs: &Scenario) -> Result<Mutants> {
         let ours = self.scenario.mutants;
         let Some(kind) = self.exercise.exercise.rule_kind() else {
@@ -227,10 +237,10 @@ impl Teacher {
         Ok(ours.with_rules(ours.rules().with(kind, &rule_text(theirs, kind))?)?)
     }
 
-    /// As in the page, Raft decides the other rules.
+    /// Tests the student's rule in random runs. As in the page, all other rules are Raft's own.
     fn check_rule(&self, kind: RuleKind, theirs: &Scenario) -> Result<()> {
         let text = rule_text(theirs, kind);
-        // Raft's own would decide, and pass.
+        // Without a rule, Raft's own rule would be tested, and would pass.
         ensure!(!text.is_empty(), "has no {} rule", kind.name());
         let mut scenario = self.scenario.clone();
         scenario.mutants = Mutants::default().with_rules(Rules::NONE.with(kind, &text)?)?;
@@ -246,7 +256,7 @@ impl Teacher {
         }
     }
 
-    /// Also returns the actions of `file` that the run refuses.
+    /// Runs `scenario` to its end. The warnings name the actions of `file` that had no effect.
     fn run(
         &self,
         scenario: Scenario,
@@ -271,7 +281,7 @@ impl Teacher {
 
 fn parse(text: &str) -> Result<(ScenarioFile, Exercise)> {
     ensure!(!text.trim().is_empty(), "it is empty");
-    // Without its causes, which repeat its text.
+    // Drop an error's causes, which repeat its text.
     let plain = |error| anyhow!("{error}");
     let file = ScenarioFile::parse_to_run(text).map_err(plain)?;
     let exercise = Exercise::read_from(text, &file.scenario).map_err(plain)?;
@@ -279,7 +289,7 @@ fn parse(text: &str) -> Result<(ScenarioFile, Exercise)> {
     Ok((file, exercise))
 }
 
-/// Empty where Raft decides.
+/// Returns the scenario's rule of this kind, or an empty string if it uses Raft's own.
 fn rule_text(scenario: &Scenario, kind: RuleKind) -> String {
     let rule = scenario.mutants.rules().get(kind);
     rule.map(ToString::to_string).unwrap_or_default()

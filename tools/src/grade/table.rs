@@ -1,10 +1,11 @@
-//! The results as a table for the terminal, and as CSV. Students wrote much of the text in both.
+//! Formats the grades as a table for the terminal, and as CSV. Much of the text comes from
+//! students, so it is escaped.
 
 use super::marks::{Part, Row, Teacher};
 use console::{Alignment, measure_text_width, pad_str, truncate_str};
 use flotilla_core::types::terminal::is_command;
 
-/// Of a file's or a student's name in the terminal, in columns.
+/// The most columns that a file's or a student's name takes in the terminal.
 const NAME_WIDTH: usize = 48;
 const NOTE_WIDTH: usize = 300;
 
@@ -27,6 +28,7 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
     header.extend(teacher.parts.iter().map(title));
     header.extend(["points".into(), "notes".into()]);
     let mut table = vec![header];
+
     for row in rows {
         let mut cells = vec![
             printable(&row.file, NAME_WIDTH),
@@ -44,6 +46,7 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
         cells.push(notes.collect::<Vec<_>>().join("; "));
         table.push(cells);
     }
+
     let mut lines = vec![printable(&teacher.scenario.name, NOTE_WIDTH), String::new()];
     lines.extend(aligned(&table));
     let graded = || rows.iter().filter_map(|row| row.marks.as_ref());
@@ -52,6 +55,7 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
     lines.push(format!(
         "\nGraded: {graded} of {all}. With all points: {full}."
     ));
+
     for (question, number) in teacher.exercise.questions.iter().zip(1..) {
         if question.right.is_none() {
             let why = match question.choices.is_empty() {
@@ -92,7 +96,7 @@ fn printable(text: &str, width: usize) -> String {
     truncate_str(&one_line(text), width, "…").into()
 }
 
-/// RFC 4180, with the byte order mark by which Excel recognizes UTF-8.
+/// Formats the grades as in RFC 4180, with the byte order mark by which Excel recognizes UTF-8.
 pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
     let (most, questions) = (teacher.parts.len(), teacher.exercise.questions.len());
     let mut header = ["file", "student", "points", "of"]
@@ -120,9 +124,9 @@ pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
     text
 }
 
-/// A spreadsheet takes `=1+1` for a formula, and `007` or `1/2` for a number or a date. An
-/// apostrophe before them keeps them text. Where semicolons separate cells, a formula can also
-/// begin after one.
+/// Quotes a CSV cell. A spreadsheet takes `=1+1` for a formula, and `007` or `1/2` for a number or
+/// a date. An apostrophe before them keeps them text. Where semicolons separate cells, a formula
+/// can also begin after one.
 fn cell(text: &str) -> String {
     let text = one_line(text);
     let mut parts: Vec<String> = text.split(';').map(String::from).collect();

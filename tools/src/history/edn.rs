@@ -14,7 +14,7 @@ const EXAMPLE: &str = "{:process 0, :type :invoke, :f :write, :value 1}";
 pub const FIELDS: [&str; 8] = [
     "process", "type", "f", "key", "value", "error", "index", "time",
 ];
-/// As in `serde_json`.
+/// The deepest nesting of values that is accepted, as in `serde_json`.
 const MAX_DEPTH: usize = 128;
 
 /// Whether the text begins with a map of keywords, which may have a tag like `#jepsen.history.Op`.
@@ -62,6 +62,7 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
     let Edn::Map(fields) = map else {
         bail!("an event is a map, like {EXAMPLE}");
     };
+
     let nil = Edn::Nil;
     let field = |name: &'static str| fields.get(&Edn::Key(name.into())).unwrap_or(&nil);
     let needed = |wanted: &'static str| {
@@ -77,6 +78,7 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
         _ => None,
     };
     let has = |name: &'static str| fields.contains_key(&Edn::Key(name.into()));
+
     let client = needed("process")?;
     let mut meant = Vec::new();
     for (key, value) in fields {
@@ -94,6 +96,7 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
             });
         }
     }
+
     Ok(Event {
         line,
         index: number("index"),
@@ -116,7 +119,8 @@ pub fn first(text: &str) -> Result<(Edn<'_>, &str)> {
     Ok((value, rest))
 }
 
-/// The library parses any depth, but copies and prints values by recursion.
+/// Refuses a value that is nested more than `left` deep. The EDN library parses any depth, but
+/// copies and prints values by recursion.
 fn check_depth(value: &Edn, left: usize) -> Result<()> {
     ensure!(left > 0, "a value is nested more than {MAX_DEPTH} deep");
     let check = |inner| check_depth(inner, left - 1);
@@ -159,7 +163,8 @@ pub fn elements<'v, 'a>(value: &'v Edn<'a>) -> Option<&'v [Edn<'a>]> {
     }
 }
 
-/// Equal values give equal texts: in Clojure, `1N` equals `1`, and `(1 2)` equals `[1 2]`.
+/// Formats a value so that equal values give equal texts: in Clojure, `1N` equals `1`, and `(1 2)`
+/// equals `[1 2]`.
 pub fn printed(value: &Edn) -> String {
     let plain = |value: &Edn| match value {
         Edn::BigInt(number) => number.to_string(),

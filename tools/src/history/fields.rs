@@ -1,11 +1,11 @@
-//! Fields that a format lacks. Most are harmless, but one may stand in the place of a field that is
-//! missing.
+//! Recognizes misnamed fields in a history. Most unknown fields are harmless, but one may be meant
+//! as a field that is missing, like `val` for `value`.
 
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::Value;
 use std::fmt;
 
-/// A JSON object. Unlike a map, it keeps a field that stands twice.
+/// A JSON object. Unlike a map, it keeps duplicate fields.
 pub struct Object(pub Vec<(String, Value)>);
 
 impl<'de> Deserialize<'de> for Object {

@@ -1,13 +1,14 @@
-//! Walks through the values of a file in EDN or JSON, which may stand in one pair of brackets.
+//! Iterates over the top-level values of an EDN or JSON file, which one pair of brackets may
+//! enclose.
 //!
-//! Libraries parse each value. They don't tell in which line it begins.
+//! Libraries parse each value. This module tracks the line numbers, which they don't report.
 
 use anyhow::{Result, bail};
 
 pub struct Items<'a> {
     text: &'a str,
     rest: &'a str,
-    /// Where `rest` begins, from 1.
+    /// The line in which `rest` begins, counted from 1.
     pub line: usize,
     /// The bracket that must end the file, and the line of the one that began it.
     closing: Option<(char, usize)>,
@@ -68,7 +69,7 @@ impl<'a> Items<'a> {
         line
     }
 
-    /// Line and column, this many bytes ahead.
+    /// Formats the line and column of the position `ahead` bytes into the remaining text.
     pub fn place(&self, ahead: usize) -> String {
         let end = self.text.len() - self.rest.len() + ahead;
         let before = self.text.char_indices().take_while(|(at, _)| *at < end);
@@ -79,7 +80,7 @@ impl<'a> Items<'a> {
         format!("line {line}, column {column}")
     }
 
-    /// In EDN, commas are white space, and `;` begins a comment.
+    /// Skips white space and comments. In EDN, commas are white space, and `;` begins a comment.
     fn skip_blanks(&mut self) {
         loop {
             let is_blank = |letter: char| letter.is_whitespace() || letter == ',';

@@ -1,4 +1,4 @@
-//! Makes operations of Jepsen's events.
+//! Pairs Jepsen's events, a request and its answer, into operations.
 //!
 //! A process invokes one operation at a time. `ok` says that it took effect, `fail` that it did
 //! not, and `info` that the process does not know. Checkers differ in what else they conclude: see
@@ -25,13 +25,13 @@ pub struct Event<'a> {
     pub function: String,
     pub key: Edn<'a>,
     pub value: Edn<'a>,
-    /// Otherwise `value` is nil because the field is missing.
+    /// Whether the event has the field `value`. If not, `value` is nil.
     pub has_value: bool,
     pub has_error: bool,
     pub meant: Vec<Meant<'a>>,
 }
 
-/// A further field whose name resembles that of a missing one.
+/// An unknown field whose name resembles that of a missing one.
 #[derive(Clone)]
 pub struct Meant<'a> {
     pub written: String,
@@ -57,6 +57,7 @@ pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<
         has_edn_values: !values.are_texts,
         ..History::default()
     };
+
     for pair in &pairs {
         let (began, request) = pair.request;
         let at = |event: &Event| format!("line {}", event.line);
@@ -107,6 +108,7 @@ pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<
         };
         history.add(request.client.clone(), Some(lines), call);
     }
+
     if let Some(initial) = &reading.initial {
         write_first(&mut history, &values, initial).context("--initial")?;
     }
@@ -115,6 +117,7 @@ pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<
     Ok(history)
 }
 
+/// Reads the history again with its misnamed fields renamed. Returns `None` if it has none.
 pub fn doubt(events: &[Event], reading: &Reading) -> Option<Doubt> {
     let (line, first) = events
         .iter()
@@ -137,7 +140,7 @@ pub fn doubt(events: &[Event], reading: &Reading) -> Option<Doubt> {
     })
 }
 
-/// Each key gets the value before the first event.
+/// Adds a write of the initial value `text` to each key, before the first event.
 fn write_first(history: &mut History, values: &Values, text: &str) -> Result<()> {
     let (value, rest) = edn::first(text)?;
     ensure!(rest.trim().is_empty(), "`{text}` is more than one value");
@@ -160,6 +163,7 @@ fn pairs<'e>(events: &'e [Event<'e>], notes: &mut Notes) -> Result<Vec<Pair<'e>>
     // By client, the place in `pairs` of its request without an answer.
     let mut open: BTreeMap<&str, usize> = BTreeMap::new();
     let (mut index, mut written_time) = (None, None);
+
     for (time, event) in (0..).zip(events) {
         let Event { line, client, .. } = event;
         ensure!(

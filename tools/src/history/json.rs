@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 pub const EXAMPLE: &str =
     r#"{"client": 1, "key": "x", "op": "put", "value": "a", "start": 0, "end": 10}"#;
 
-/// Further fields that tell whether an operation has failed.
+/// Names of extra fields that may tell whether an operation has failed.
 const OUTCOMES: [&str; 9] = [
     "error", "err", "failed", "timeout", "ok", "success", "status", "outcome", "type",
 ];
@@ -33,10 +33,10 @@ struct Fields {
     #[serde(default)]
     value: Value,
     start: Value,
-    /// `null` means that there was no answer.
+    /// The time of the answer. `null` means that there was no answer.
     #[serde(default, deserialize_with = "present")]
     end: Option<Value>,
-    /// `null` means that the key was absent.
+    /// The answer. `null` means that the key was absent.
     #[serde(default, deserialize_with = "present")]
     result: Option<Value>,
     #[serde(flatten)]
@@ -58,6 +58,7 @@ impl Fields {
     }
 }
 
+/// Deserializes `null` as `Some`, so that it differs from a missing field.
 fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Error> {
     Value::deserialize(from).map(Some)
 }
@@ -86,7 +87,8 @@ pub fn read(text: &str) -> Result<Content<'static>> {
     Ok(Content::Operations(history))
 }
 
-/// A further field may stand for a missing one if its value fits, and no operation has both.
+/// Returns a second reading of the operations, if they are ambiguous. An unknown field may stand
+/// for a missing one if its value fits, and no operation has both.
 fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
     let mut together = BTreeSet::new();
     for (_, fields) in all {
@@ -94,6 +96,7 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
             together.extend(fields.further.0.iter().map(|(name, _)| (known, name)));
         }
     }
+
     let has_keys = calls.iter().any(|call| !call.key.is_empty());
     let (mut calls, mut why) = (calls.to_vec(), None);
     for ((line, fields), call) in all.iter().zip(&mut calls) {
@@ -123,8 +126,8 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
         };
         let told = fields.result.as_ref().and_then(telling);
         let renamed = results.find_map(|(name, result)| Some((name, telling(result)?)));
-        // A number that is too small for an end may be a duration. An end that can't be read may be
-        // at once.
+        // Rank the candidates for `end`: a time, then a smaller number as a duration, then an
+        // unreadable time, which is taken to equal the start.
         let ends = ends.filter_map(
             |(name, value)| match Time::of(value).map(|it| it.billionths) {
                 Ok(end) if end >= call.began => Some((0, end, name)),
@@ -232,6 +235,7 @@ fn call(fields: &Fields, line: usize, first_start: &Value, notes: &mut Notes) ->
         );
         Ok(time.billionths)
     };
+
     for (name, value) in &fields.further.0 {
         check_further(fields, name, value)?;
         notes.ignored(name, line);
@@ -249,6 +253,7 @@ fn call(fields: &Fields, line: usize, first_start: &Value, notes: &mut Notes) ->
             Some((time(end)?, answer(&operation, fields.result.as_ref())?))
         }
     };
+
     if ended.is_none() {
         notes.add(NO_ANSWER, line);
     }
@@ -270,7 +275,7 @@ fn call(fields: &Fields, line: usize, first_start: &Value, notes: &mut Notes) ->
     })
 }
 
-/// Refuses a further field if the verdict could be wrong without it.
+/// Refuses an unknown field if ignoring it could make the verdict wrong.
 fn check_further(fields: &Fields, name: &str, value: &Value) -> Result<()> {
     let lower = name.to_lowercase();
     let missing = [
@@ -284,6 +289,7 @@ fn check_further(fields: &Fields, name: &str, value: &Value) -> Result<()> {
             || [format!("{known}_time"), format!("{known}time")].contains(&lower);
         ensure!(!(is_missing && is_similar), misnamed(name, known));
     }
+
     let text = shown(value).to_lowercase();
     let has_failed = match lower.as_str() {
         "error" | "err" | "failed" | "timeout" => {

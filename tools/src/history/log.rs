@@ -10,7 +10,7 @@ use super::{Content, edn};
 use anyhow::{Context, Result, ensure};
 use clojure_reader::edn::Edn;
 
-/// Older and newer versions of Jepsen.
+/// The names of the logger that prints events, in older and newer versions of Jepsen.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 const FORM: &str =
     "an event has a process, a type, a function and a value, like `1 :invoke :write 5`";
@@ -30,7 +30,8 @@ pub fn read(text: &str) -> Result<Content<'_>> {
     for (number, line) in (1..).zip(text.lines()) {
         let columns = if is_log { message(line) } else { Some(line) };
         match columns.filter(|columns| is_event(columns)) {
-            // Its values may be any objects of Java.
+            // The nemesis, Jepsen's fault injector, logs arbitrary Java objects, so don't parse
+            // them.
             Some(columns) if word(columns).0 == ":nemesis" => notes.add(NEMESIS, number),
             Some(columns) => {
                 let event = event(number, columns);
@@ -57,7 +58,8 @@ fn message(line: &str) -> Option<&str> {
     Some(rest.strip_prefix("- ").unwrap_or(rest))
 }
 
-/// Generous, so that a damaged event gets an error and is not skipped.
+/// Tells whether a line looks like an event. The test is generous, so that a damaged event gets an
+/// error and is not skipped.
 fn is_event(text: &str) -> bool {
     let (process, rest) = word(text);
     let (kind, _) = word(rest);

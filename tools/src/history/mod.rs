@@ -36,15 +36,16 @@ pub struct History {
     pub doubt: Option<Doubt>,
 }
 
-/// What the file may have been meant to say.
+/// A second possible meaning of an ambiguous file.
 #[derive(Clone, Debug)]
 pub struct Doubt {
     /// The first line that could mean something else, and how to write it clearly.
     pub why: String,
-    /// `None` if that is no valid history.
+    /// The operations under that meaning, or `None` if they form no valid history.
     pub calls: Option<Vec<Call>>,
 }
 
+/// Where an operation stands in the file, and which client made it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Source {
     pub client: String,
@@ -79,7 +80,7 @@ pub enum Content<'a> {
 }
 
 impl<'a> Content<'a> {
-    /// Lines must end with `\n`.
+    /// Detects the format of `text`, and parses it. Lines must end with `\n`.
     pub fn parse(text: &'a str) -> Result<Content<'a>> {
         let first = Items::new(text).next().ok().flatten();
         let is_edn = |text: &str| edn::is_map(text.trim_start().trim_start_matches(['[', '(']));
@@ -121,7 +122,7 @@ impl<'a> Content<'a> {
     }
 }
 
-/// What both kinds of files can ask of a store.
+/// The kind of an operation, in either kind of file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Function {
     Get,

@@ -4,9 +4,10 @@ use flotilla_core::types::terminal::one_line;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// Further ranges of lines are counted.
+/// The most ranges of lines that a note lists. The remaining lines are only counted.
 const MAX_RANGES: usize = 5;
 
+/// The text of each note, with the numbers of the lines that it applies to.
 #[derive(Clone, Debug, Default)]
 pub struct Notes(BTreeMap<String, BTreeSet<usize>>);
 

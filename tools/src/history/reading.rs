@@ -1,4 +1,4 @@
-//! What Jepsen's events don't say themselves, and checkers assume in different ways.
+//! Options for how to interpret Jepsen's events, on the points where other checkers disagree.
 
 use clap::{Args, ValueEnum};
 use std::fmt;

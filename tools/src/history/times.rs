@@ -1,4 +1,4 @@
-//! The times of whole operations.
+//! Parses the `start` and `end` of an operation in JSON: a number or a date.
 
 use anyhow::{Context, Result};
 use serde_json::Value;
@@ -6,9 +6,10 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 pub struct Time {
-    /// Of the file's unit, because some programs write seconds as a fraction.
+    /// The time in billionths of the file's unit, because some programs write seconds as a
+    /// fraction.
     pub billionths: i128,
-    /// Only times of one form can be compared.
+    /// How the time was written, in words. Only times of one form can be compared.
     pub form: &'static str,
 }
 

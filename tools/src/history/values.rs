@@ -12,11 +12,13 @@ use std::mem;
 pub struct Values {
     /// Each value is `[key value]`, as `jepsen.independent` and Maelstrom write it.
     have_keys: bool,
-    /// Something is appended, which the checker can do only with texts.
+    /// Whether values are texts: the history has appends, which the checker can do only with texts.
     pub are_texts: bool,
-    /// Something is added. Jepsen's tests of sets use the same word.
+    /// Whether values must be numbers: the history has `add`. Jepsen's tests of sets use that word
+    /// too.
     are_numbers: bool,
-    /// Porcupine's histories say `get` and `put`, and write "" for a key that is absent.
+    /// Whether "" means no value. Porcupine's histories say `get` and `put`, and write "" for a key
+    /// that is absent.
     empty_is_absent: bool,
 }
 
@@ -30,7 +32,7 @@ impl Values {
             let (_, request) = pair.request;
             let parts = two(&request.value).filter(|_| request.key == Edn::Nil);
             parts.is_some_and(|[first, second]| match pair.function {
-                // The value that it writes may be a pair.
+                // A put proves nothing, because the value that it writes may be a pair.
                 Function::Put => false,
                 Function::Cas => two(first).is_none() && two(second).is_some(),
                 Function::Get | Function::Append | Function::Delete | Function::Add => true,
@@ -101,7 +103,7 @@ impl Values {
         })
     }
 
-    /// What an `ok` says; `None` if every order explains it.
+    /// Returns the answer in an `ok` event, or `None` if it fits every order of the operations.
     pub fn answer(&self, pair: &Pair, event: &Event, reading: &Reading) -> Result<Option<Answer>> {
         let (_, request) = pair.request;
         let (key, asked) = self.split(request)?;
@@ -120,6 +122,7 @@ impl Values {
             "the key differs from that of the request in line {}",
             request.line
         );
+
         Ok(match pair.function {
             Function::Get => {
                 let (other_key, found) = self.split(event)?;

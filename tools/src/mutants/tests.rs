@@ -15,8 +15,8 @@ const SEEDS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds"
 /// In each line a known bug, and the mode and seed of a run at the newest level that catches it.
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-bugs.txt");
 
-/// A run that takes too long to find again is kept as its shrunk scenario, with the behavior of a
-/// release.
+/// Tells whether the bug has a stored scenario that catches it. A run that takes too long to find
+/// again is kept as its shrunk scenario, with the behavior of a release.
 fn is_caught_by_scenario(bug: KnownBug) -> Result<bool> {
     let Ok(text) = fs::read_to_string(format!("{SEEDS_FOLDER}/{}.toml", bug.name())) else {
         return Ok(false);

@@ -62,7 +62,7 @@ impl TestRaftArgs {
         self.without.contains(&Omitted::Fault(kind))
     }
 
-    /// About the options that have no effect.
+    /// Returns a warning for each option that has no effect.
     pub fn warnings(&self) -> Vec<String> {
         let mut unused = Vec::new();
         if self.trace.is_some() {
@@ -101,7 +101,8 @@ pub fn own_name() -> &'static str {
     }
 }
 
-/// Double quotes work in the shells of Unix and of Windows.
+/// Quotes a word for a shell, if necessary. Double quotes work in the shells of Unix and of
+/// Windows.
 pub fn quoted(word: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "+,-./:=@\\_".contains(c);
     match !word.is_empty() && word.chars().all(is_plain) {
@@ -110,6 +111,7 @@ pub fn quoted(word: &str) -> String {
     }
 }
 
+/// A check or a kind of fault that `--without` leaves out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Omitted {
     Check(Check),

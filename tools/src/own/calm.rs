@@ -1,20 +1,25 @@
-//! The end of a run, when the faults are over: the two checks that only the runner can decide.
+//! The calm phase of a `test-raft` run, after all faults have ended. It decides the two checks that
+//! a trace alone can't: that the cluster makes progress, and that its leader stays.
 //!
 //! Commands are proposed until every running server has applied a new one. In a run without faults,
-//! the cluster is then left alone, and must keep its leader.
+//! the cluster is then left alone, and must keep its leader. Times are simulated milliseconds, and
+//! a unit is the time that the program needs to apply its first command without faults.
 
 use super::plan::{MAX_UNIT, Plan};
 use flotilla_core::trace::internal::{Applied, Check, Role, Server, Step, Verdict};
 use flotilla_core::types::{Index, Term};
 use std::collections::BTreeSet;
 
+/// How many units a cluster gets to apply a new command.
 const PROGRESS_UNITS: u64 = 20;
 const LEAST_PROGRESS_TIME: u64 = 10_000;
-/// For a program whose progress is not checked, so that the other checks see it recover.
+/// How many units the phase lasts if progress is not checked, so that the other checks see the
+/// program recover.
 const RECOVERY_UNITS: u64 = 4;
+/// For how many units an undisturbed leader must stay.
 const WATCHED_UNITS: u64 = 10;
-/// A follower has heard this often from a leader before that counts as undisturbed. The first
-/// message may be a late answer, which restarts no timer.
+/// How many messages each follower must get from a leader before the leader counts as undisturbed.
+/// The first message may be a late answer, which restarts no timer.
 const SETTLING_MESSAGES: u32 = 2;
 
 /// How a run ends.
@@ -38,7 +43,8 @@ pub struct Calm {
     checks_progress: bool,
     checks_leader: bool,
     new_commands: BTreeSet<String>,
-    /// The lowest index at which one of them was applied.
+    /// The lowest index at which one of `new_commands` was applied. Every running server must reach
+    /// it.
     goal: Option<Index>,
     first_applied: Option<u64>,
     first_elected: Option<u64>,
@@ -47,7 +53,8 @@ pub struct Calm {
 }
 
 impl Calm {
-    /// Without `checks`, the run shows which fields the program has, so it waits for `apply`.
+    /// Prepares the calm phase of `plan`. `checks` is `None` in the first run, which finds out
+    /// which fields the program reports, and therefore waits for `apply`.
     pub fn new(plan: &Plan, checks: Option<&[Check]>) -> Calm {
         let has = |check| checks.is_some_and(|checks| checks.contains(&check));
         Calm {
@@ -78,7 +85,8 @@ impl Calm {
         now >= self.began && self.watched_until.is_none()
     }
 
-    /// The pauses grow, so that a cluster without progress gets few commands.
+    /// Returns when to propose the next command. The pauses grow, so that a cluster without
+    /// progress gets few commands.
     pub fn next_command(&self, now: u64) -> u64 {
         now + self
             .unit
@@ -103,7 +111,8 @@ impl Calm {
         })
     }
 
-    /// `origin` is the sender of the step's message, and when it sent that.
+    /// Observes a step, and returns the run's end if the step decides it. `origin` has the sender
+    /// of the step's message, and the time of sending.
     pub fn step(
         &mut self,
         now: u64,
@@ -115,6 +124,7 @@ impl Calm {
         if now < self.began {
             return None;
         }
+
         for applied in &step.apply {
             if let Applied::Entry(index, Some(command)) = applied
                 && self.new_commands.contains(&**command)
@@ -129,6 +139,7 @@ impl Calm {
             return (is_deposed || server.term > leader.term)
                 .then(|| deposed(leader, step.node, server, names));
         }
+
         if server.leads()
             && self
                 .leader
@@ -147,6 +158,7 @@ impl Calm {
         if let (Some(leader), Some((from, sent))) = (&mut self.leader, origin) {
             leader.heard[step.node] += u32::from(from == leader.node && sent >= leader.since);
         }
+
         let has_progressed = self.lagging(servers).next().is_none();
         if !self.checks_leader {
             return has_progressed.then_some(End::Passed);
@@ -183,6 +195,7 @@ impl Calm {
         let Some(node) = lagging.filter(|_| self.checks_progress) else {
             return End::Passed;
         };
+
         let seconds = (self.deadline() - self.began) / 1_000;
         let when = match self.began {
             0 => format!("in {seconds} s without faults"),

@@ -1,4 +1,5 @@
-//! The processes and folders with which one thread makes run after run.
+//! The processes and data folders of a `test-raft` cluster, which one thread reuses for all its
+//! runs.
 
 use super::process::{Process, Program, Reply};
 use anyhow::{Context, Result};
@@ -82,7 +83,7 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// Comes before each `start`.
+    /// Spawns a process for the server, unless it has one. Call this before each `start` input.
     pub fn revive(&mut self, node: usize) -> Result<()> {
         let slot = &mut self.slots[node];
         if slot.process.is_none() {
@@ -106,6 +107,8 @@ impl<'a> Cluster<'a> {
         }
     }
 
+    /// Sends one input to a server, and waits up to `seconds` for its answer. A process that gives
+    /// no valid answer is ended.
     pub fn ask(
         &mut self,
         node: usize,

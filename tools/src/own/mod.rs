@@ -28,7 +28,7 @@ use flotilla_core::trace::internal::{MAX_BYTES, ReadError, Trace};
 use std::fs;
 use std::path::Path;
 
-/// Returns false if a run or the trace fails.
+/// Runs the command. Returns false if a run or the trace fails.
 pub fn run(args: &TestRaftArgs) -> Result<bool> {
     if let Some(starter) = args.new {
         starter.write()?;

@@ -1,6 +1,7 @@
-//! When a message arrives, and whether.
+//! The simulated network of `test-raft`: whether a message arrives, and when, in milliseconds.
 //!
-//! Without faults each link keeps its order, so a story can name the reason for every late message.
+//! Without faults each link keeps its order, so a report can name the reason for every late
+//! message.
 
 use super::plan::{Plan, Trigger, rng_for};
 use flotilla_core::trace::internal::{FaultKind, MAX_SERVERS, Network as Expected};
@@ -18,15 +19,15 @@ pub type Link = (usize, usize);
 
 pub struct Arrival {
     pub at: u64,
-    /// A late message arrives sooner if its receiver does this: an answer of an earlier term does
-    /// most harm while those of the new term are due.
+    /// An event at the receiver that makes a late message arrive early. An answer from an earlier
+    /// term does most harm while the receiver awaits those of the new term.
     pub or_after: Option<Trigger>,
 }
 
 #[derive(Default)]
 pub struct Route {
     pub arrivals: Vec<Arrival>,
-    /// The delay or copy that waited for this message.
+    /// The planned delay or copy that hit this message.
     pub fault: Option<FaultKind>,
 }
 
@@ -61,7 +62,8 @@ impl Network {
         self.cut_until[from][to] = self.cut_until[from][to].max(until);
     }
 
-    /// It is asked at the arrival, so a cut also loses what is in flight.
+    /// Tells whether the link is cut. It is called on arrival, so a cut also loses messages in
+    /// flight.
     pub fn is_cut(&self, (from, to): Link, now: u64) -> bool {
         now < self.cut_until[from][to]
     }
@@ -70,17 +72,20 @@ impl Network {
         self.flaky_until = self.flaky_until.max(until);
     }
 
+    /// Arranges for the next message on `link` to be delayed or copied.
     pub fn await_message(&mut self, link: Link, kind: FaultKind, span: u64) {
         if kind != FaultKind::Copy || self.expected == Expected::Any {
             self.waiting.push((link, kind, span));
         }
     }
 
-    /// `place` counts the messages of one step.
+    /// Decides when a message and its copy arrive, if at all. `place` is its index among the
+    /// messages of one step.
     pub fn route(&mut self, link: Link, now: u64, place: usize) -> Route {
         let (from, to) = link;
         let mut rng = rng_for(self.seed, &[now, from as u64, to as u64, place as u64]);
         let on_time = (now + rng.between(1, MAX_LATENCY)).max(self.last_arrival[from][to]);
+
         let (mut route, mut delay, mut copy) = (Route::default(), None, None);
         let waiting = self.waiting.iter().position(|(own, ..)| *own == link);
         if let Some(place) = waiting.filter(|_| now < self.until) {
@@ -99,6 +104,7 @@ impl Network {
             copy = (rng.chance(COPIED) && self.expected == Expected::Any)
                 .then(|| self.flaky_delay(&mut rng));
         }
+
         let is_ordered = self.expected == Expected::Ordered;
         let triggers = [None, Some(Trigger::Candidacy), Some(Trigger::Election)];
         let or_after = triggers[rng.below(3) as usize].filter(|_| !is_ordered);

@@ -1,7 +1,9 @@
-//! The commands and faults of a run. All times are simulated milliseconds.
+//! The plan of a `test-raft` run: its commands and faults. All times are simulated milliseconds.
+//! They scale with the unit, the time that the program needs to apply its first command without
+//! faults.
 //!
-//! An action names its servers by their role at its moment, not by their names. So it keeps its
-//! meaning when shrinking removes an earlier one, and after a mend of the program.
+//! An action names its servers by their current role, not by their names. So it keeps its meaning
+//! when shrinking removes an earlier action, and after the program is changed.
 
 use anyhow::{Result, ensure};
 use flotilla_core::trace::internal::{FaultKind, Field, Fields, MAX_SERVERS};
@@ -9,22 +11,23 @@ use flotilla_core::types::Rng;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::sync::LazyLock;
 
-/// A calm run waits this long for a command to be applied, so no unit is longer.
+/// The longest unit: a run without faults waits only this long for a command to be applied.
 pub const MAX_UNIT: u64 = 60_000;
+/// The most units for which the faults of a run go on.
 const MAX_UNITS: u64 = 20;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// The number under which it was drawn. Shrinking may change the seed.
+    /// The number of the run, which is its first seed. Shrinking may change the seed.
     pub run: u64,
     pub seed: u64,
     pub servers: usize,
-    /// `None` in a run without faults, which measures it.
+    /// The program's unit of time. `None` in a run without faults, which measures it.
     pub unit: Option<u64>,
     /// When all faults end.
     pub until: u64,
-    /// By their time.
+    /// The actions, ordered by time.
     pub actions: Vec<Action>,
 }
 
@@ -34,14 +37,15 @@ pub struct Action {
     pub at: u64,
     #[serde(rename = "do")]
     pub kind: Kind,
-    /// It waits from `at` for this.
+    /// The event that the action waits for, from `at` on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Trigger>,
-    /// Counted from the server that caused the trigger, or else from the leader. A link is its
-    /// sender and its receiver. A command without a server goes to all that may lead.
+    /// The affected servers, as offsets from the server that caused the trigger, or else from the
+    /// leader. A link is its sender and its receiver. A command without a server goes to all that
+    /// may lead.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub on: Vec<usize>,
-    /// A crash without it is final.
+    /// How long the fault lasts. A crash without a span is final.
     #[serde(rename = "for", default, skip_serializing_if = "Option::is_none")]
     pub span: Option<u64>,
 }
@@ -98,7 +102,7 @@ pub enum Trigger {
     Election,
     /// A leader has added an entry.
     Append,
-    /// It is the first to commit or apply an entry.
+    /// The server is the first to commit or apply an entry.
     Commit,
 }
 
@@ -139,8 +143,9 @@ impl Plan {
         }
     }
 
-    /// Each run has only some kinds of faults and triggers: the same few, again and again, reach
-    /// states that a mixture of all rarely does (Groce and others, Swarm Testing, 2012).
+    /// Draws a random plan. Each run has only some kinds of faults and triggers: the same few,
+    /// again and again, reach states that a mixture of all rarely does (Groce and others, Swarm
+    /// Testing, 2012).
     pub fn draw(run: u64, choices: &Choices) -> Plan {
         let mut rng = Rng::new(run);
         let servers = if rng.below(4) == 0 { 5 } else { 3 };
@@ -193,7 +198,7 @@ impl Plan {
         }
     }
 
-    /// From a trace's header, which a person may have edited.
+    /// Parses and validates the plan in a trace's header, which a person may have edited.
     pub fn read(json: &str) -> Result<Plan> {
         let plan: Plan = serde_json::from_str(json)?;
         let longest = MAX_UNIT * MAX_UNITS;
@@ -234,7 +239,8 @@ impl Plan {
     }
 }
 
-/// A generator for one purpose at one moment. Removing an action shifts no other draw.
+/// Returns a random generator that depends only on `seed` and `keys`, so that removing an action
+/// shifts no other draw.
 pub fn rng_for(seed: u64, keys: &[u64]) -> Rng {
     Rng::new(
         keys.iter()
@@ -254,7 +260,7 @@ impl Draw {
         all[self.rng.below(all.len() as u64) as usize]
     }
 
-    /// Not empty, unless `all` is.
+    /// Draws a subset, which is empty only if `all` is.
     fn some<T: Copy>(&mut self, all: &[T]) -> Vec<T> {
         let mut some = Vec::from_iter(all.iter().copied().filter(|_| self.rng.below(5) < 2));
         if some.is_empty() && !all.is_empty() {
@@ -267,7 +273,8 @@ impl Draw {
         self.rng.between(1, self.servers as u64 - 1) as usize
     }
 
-    /// Mostly the leader, or the server that caused the trigger.
+    /// Draws a server's offset: mostly 0, which is the leader or the server that caused the
+    /// trigger.
     fn server(&mut self) -> usize {
         if self.rng.below(3) < 2 {
             0
@@ -284,7 +291,7 @@ impl Draw {
         }
     }
 
-    /// Shorter than a message's way, than an election timeout, or longer.
+    /// Draws a fault's duration: about a message's latency, up to an election timeout, or longer.
     fn span(&mut self) -> u64 {
         match self.rng.below(5) {
             0 => self.rng.between(1, 30),

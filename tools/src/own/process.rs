@@ -1,4 +1,5 @@
-//! One server's process: a line in, and lines out until its answer.
+//! Talks to the process of one server in `test-raft`: writes an input line, and reads lines until
+//! the answer comes. All other output is kept as notes.
 
 use super::tree::Tree;
 use anyhow::{Context, Result, anyhow, bail};
@@ -14,20 +15,21 @@ use std::time::Duration;
 
 /// The most output of one step.
 const MAX_STEP_BYTES: usize = 1 << 20;
-/// A step keeps its first and last notes, because the cause of a crash may be at either end.
+/// The most notes of a step. It keeps the first and last ones, because the cause of a crash may be
+/// at either end.
 const MAX_NOTES: usize = 100;
-/// It stands for the notes between them.
+/// The placeholder for omitted notes.
 pub const LEFT_OUT: &str = "(more lines)";
 const MAX_NOTE_CHARS: usize = 1_000;
 
 pub const SECONDS_FOR_START: u32 = 30;
 pub const SECONDS_FOR_STEP: u32 = 5;
 
-/// A wait is counted in these ticks, so the time in which the whole machine stands still is no
-/// hang.
+/// The rate of the watchdog thread. Timeouts count its ticks, so a pause of the whole machine is
+/// not taken for a hang.
 const TICKS_PER_SECOND: u32 = 10;
 
-/// The first tick may come at once.
+/// Converts seconds to ticks, and adds one because the first tick may come at once.
 fn ticks(seconds: u32) -> u32 {
     seconds * TICKS_PER_SECOND + 1
 }
@@ -42,10 +44,10 @@ pub fn says_done(text: &str) -> bool {
 /// Why a step has no answer.
 #[derive(Clone, Debug)]
 pub enum Silence {
-    /// Without a status, it has only closed its output.
+    /// The process has exited. Without a status, it has only closed its output.
     Exited(Option<ExitStatus>),
     Hung,
-    /// With the cause that the program gives as `hangs`.
+    /// The program reports that it hangs, with this cause.
     SaysItHangs(String),
     TooMuchOutput,
 }
@@ -58,7 +60,7 @@ pub struct Reply {
 /// What a process shares with the thread that ends it when it hangs.
 struct Watched {
     tree: Mutex<Tree>,
-    /// 0 while no answer is due.
+    /// The ticks until the process counts as hung, or 0 while no answer is due.
     ticks_left: AtomicU32,
     has_hung: AtomicBool,
 }
@@ -75,7 +77,8 @@ impl Watched {
             == Ok(1)
         {
             self.has_hung.store(true, SeqCst);
-            // That closes the pipes on which the process's owner waits.
+            // Killing the process closes its pipes, which wakes the thread that waits for the
+            // answer.
             lock(&self.tree).kill();
         }
     }
@@ -87,7 +90,7 @@ pub struct Program {
 }
 
 impl Program {
-    /// `words` is not empty.
+    /// Takes the program's command line, which must not be empty, and starts the watchdog thread.
     pub fn new(words: &[OsString]) -> Program {
         let watched = Arc::new(Mutex::new(Vec::<Weak<Watched>>::new()));
         let list = Arc::downgrade(&watched);
@@ -126,8 +129,9 @@ impl Program {
     }
 }
 
-/// `Command` adds only `.exe` to a name, but `npx` and `gradlew` are batch files. This looks for
-/// all extensions in `PATHEXT`, on the path and then in the current folder.
+/// Finds the program's file. `Command` adds only `.exe` to a name, but `npx` and `gradlew` are
+/// batch files. This looks for all extensions in `PATHEXT`, on the path and then in the current
+/// folder.
 #[cfg(windows)]
 fn find(program: &OsStr) -> OsString {
     let here = std::path::Path::new(".").join(program);
@@ -147,13 +151,13 @@ pub struct Process {
 }
 
 impl Process {
-    /// `input` ends with a newline.
+    /// Sends `input`, which ends with a newline, and waits up to `seconds` for the answer.
     ///
     /// # Errors
     /// The answer breaks the protocol.
     pub fn ask(&mut self, input: &str, seconds: u32, nodes: &[String]) -> Result<Reply> {
         self.watched.ticks_left.store(ticks(seconds), SeqCst);
-        // If it has exited, its last output is still to be read.
+        // Ignore a failed write: if the process has exited, its last output is still to be read.
         drop(self.input.write_all(input.as_bytes()));
         let mut notes = VecDeque::new();
         let answer = self.read(nodes, &mut notes);
@@ -227,8 +231,8 @@ impl Process {
         }
     }
 
-    /// It would be taken for the answer to the next input. Only one that has arrived already is
-    /// noticed.
+    /// Fails if a second answer follows, which would be taken for the answer to the next input.
+    /// Only one that has arrived already is noticed.
     fn refuse_second_answer(&self, nodes: &[String]) -> Result<()> {
         let rest = String::from_utf8_lossy(self.output.buffer());
         if let Some(line) = rest
@@ -259,7 +263,7 @@ impl Process {
 }
 
 impl Drop for Process {
-    /// Before its input closes, and even if the watching thread still holds it.
+    /// Kills the process before its input closes, even if the watchdog thread still refers to it.
     fn drop(&mut self) {
         lock(&self.watched.tree).kill();
     }

@@ -20,21 +20,22 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-/// A longer link would push the story out of a terminal's window.
+/// The longest link that is printed. A longer one would scroll the failure out of the terminal.
 const MAX_PRINTED_LINK: usize = 2_500;
-/// A server with several timers may serve one in each step.
+/// How many wake-up times in the past go without a warning. A server with several timers may serve
+/// one in each step.
 const USUAL_PAST_WAKES: u64 = 20;
 
 #[derive(Default)]
 pub struct Outcome {
-    /// With faults, up to the one that fails.
+    /// The number of runs with faults, up to the one that fails.
     pub runs: u64,
-    /// Without shrinking.
+    /// How long the search took, without shrinking.
     pub took: Duration,
-    /// Whether the run of `--again` does.
+    /// Whether the run of `--again` passes now.
     pub passes_now: bool,
     pub difference: Option<[String; 2]>,
-    /// In the run of `--again`.
+    /// Sentences about planned actions that did not happen in the run of `--again`.
     pub missed_actions: Vec<String>,
     pub seen: Seen,
     pub failure: Option<Shrunk>,
@@ -43,7 +44,7 @@ pub struct Outcome {
 pub struct Shrunk {
     pub run: Run,
     pub actions_before: usize,
-    /// Both are `None` if it was not shrunk.
+    /// Whether shrinking finished in time. This and `repeats` are `None` if the run was not shrunk.
     pub is_finished: Option<bool>,
     pub repeats: Option<usize>,
 }
@@ -102,6 +103,7 @@ impl<'a> Report<'a> {
         }
     }
 
+    /// Reports that two runs with the same seed differ, first in these two lines.
     pub fn difference(&self, [one, other]: &[String; 2], survey: &Survey) {
         // Long lines are shown from shortly before their first difference.
         let same = one
@@ -141,6 +143,7 @@ impl<'a> Report<'a> {
             survey.traits.fields,
             outcome.failure.is_some(),
         );
+
         let warnings = Vec::from_iter(outcome.seen.warnings.iter().map(ToString::to_string));
         warn(self.args, &warnings);
         json["warnings"] = json!([self.args.warnings(), warnings].concat());
@@ -149,6 +152,7 @@ impl<'a> Report<'a> {
             None => coverage::not_covered(self.args, survey, outcome),
         };
         json["not_covered"] = json!(gaps);
+
         json["runs"] = json!(outcome.runs);
         json["seconds"] = json!(outcome.took.as_millis() as f64 / 1e3);
         json["unit_ms"] = json!(survey.applied_after);
@@ -157,6 +161,7 @@ impl<'a> Report<'a> {
         if self.args.again.is_some() {
             json["passes_now"] = json!(outcome.passes_now);
         }
+
         match &outcome.failure {
             Some(shrunk) => json["failure"] = self.failure(survey, shrunk)?,
             None => self.say(&format!(
@@ -237,7 +242,7 @@ impl<'a> Report<'a> {
     }
 }
 
-/// For `--trace`. Returns false if it fails.
+/// Checks the trace of `--trace`, and prints the verdict. Returns false if a check fails.
 pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool> {
     trace.omit(
         Check::ALL
@@ -259,6 +264,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
             printable(&doubt.to_string())
         );
     }
+
     let gaps = match failure {
         Some(_) => Vec::new(),
         None => trace.not_covered(),
@@ -269,6 +275,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
         path.display(),
         crate::address::protocol()
     );
+
     let link = link::trace_link(&args.page, &trace.text());
     if args.json {
         let mut json = summary(&on, trace.fields(), failure.is_some());
@@ -300,7 +307,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
     Ok(failure.is_none())
 }
 
-/// For a program that does not answer its first input.
+/// Returns the error message for a program that does not answer its first input.
 pub fn no_answer(run: &Run) -> String {
     let mut text = String::from("the program does not answer.");
     for line in &run.lines {
@@ -366,6 +373,7 @@ fn shrinking(shrunk: &Shrunk) -> String {
     text
 }
 
+/// Returns instructions for watching the trace in the page.
 fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
     let serve = match args.page == crate::address::LOCAL_PAGE {
         true => "Watch:  serve the page with `flotilla play` or `cargo xtask play`",
@@ -382,8 +390,8 @@ fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
     }
 }
 
-/// For each text from a trace or a program. Loggers often color their lines, and those codes would
-/// be noise.
+/// Makes text from a trace or a program safe to print. Loggers often color their lines, and those
+/// codes would be noise.
 fn printable(text: &str) -> String {
     terminal::one_line(&console::strip_ansi_codes(text))
 }
@@ -392,7 +400,7 @@ fn print(text: &str) {
     output::print_lines(&format!("{text}\n"));
 }
 
-/// With `--json`, they are part of the one object instead.
+/// Prints the warnings. With `--json`, they are part of the one object instead.
 pub fn warn(args: &TestRaftArgs, warnings: &[String]) {
     for warning in warnings.iter().filter(|_| !args.json) {
         output::warn(&printable(warning));

@@ -1,4 +1,5 @@
-//! One run. Only one server works at a time, and simulated time stands still meanwhile.
+//! One run of `test-raft`: the event loop that plays a plan against the user's processes. Only one
+//! server works at a time, and simulated time stands still meanwhile. Times are in milliseconds.
 
 mod actions;
 mod step;
@@ -15,20 +16,20 @@ use flotilla_core::types::{Index, Instant};
 use std::collections::BTreeMap;
 use step::Request;
 
-/// What a program has shown of itself.
+/// The properties of a program that its answers have revealed.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Traits {
     pub has_answered: bool,
     pub fields: Fields,
     pub stores: bool,
-    /// The answers to `wake` that name a time in the past.
+    /// The number of answers to `wake` that name a time in the past.
     pub past_wakes: u64,
     /// Whether its log begins with an entry of term 0 that is not committed.
     pub has_entry_zero: bool,
     pub network: trace::Network,
 }
 
-/// What the answers of one or more runs had.
+/// The situations, warnings and fields that occurred in one or more runs.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
     pub coverage: Coverage,
@@ -47,7 +48,7 @@ impl Seen {
 /// What all runs of a search share.
 #[derive(Clone, Debug, Default)]
 pub struct Setup {
-    /// `None` until the program's fields are known.
+    /// The checks to run. `None` until the program's fields are known.
     pub checks: Option<Vec<Check>>,
     pub network: trace::Network,
     pub restarts: bool,
@@ -56,12 +57,12 @@ pub struct Setup {
 pub struct Run {
     pub plan: Plan,
     pub lines: Vec<Line>,
-    /// The id of the check, or the name of the verdict.
+    /// If the run failed, the id of the check, or the name of the verdict.
     pub failed: Option<String>,
     pub traits: Traits,
     pub advice: Advice,
     pub seen: Seen,
-    /// In the time without faults.
+    /// When a command was first applied after the faults ended.
     pub first_applied: Option<u64>,
     pub first_elected: Option<u64>,
 }
@@ -123,10 +124,10 @@ struct InFlight {
 
 enum Event {
     Start(usize),
-    /// The trigger makes it arrive sooner.
+    /// A message arrives. If the trigger occurs at its receiver first, it arrives early.
     Arrival(InFlight, Option<Trigger>),
     Action(Action),
-    /// For these servers, or all that may lead.
+    /// A command is proposed to these servers or, if there are none, to all that may lead.
     Command(Vec<usize>),
     CalmCommand,
 }
@@ -137,7 +138,7 @@ struct Host {
     stored: Option<Json>,
     started: u64,
     clock_ahead: u64,
-    /// `None` while it is down.
+    /// When the server gets its next `wake`. `None` while it is down.
     wake: Option<u64>,
     /// Whether the server chose that time.
     has_timer: bool,
@@ -150,12 +151,12 @@ struct Running<'a, 'p> {
     cluster: &'a mut Cluster<'p>,
     names: Vec<String>,
     now: u64,
-    /// By their time, and then in the order of their making.
+    /// The pending events, ordered by time and then by when they were scheduled.
     events: BTreeMap<(u64, u64), Event>,
     events_made: u64,
     hosts: Vec<Host>,
     network: Network,
-    /// Those that wait for their trigger.
+    /// The actions that wait for their trigger.
     armed: Vec<Action>,
     /// The server that was last seen to lead, or to commit first.
     leader: usize,
@@ -197,11 +198,13 @@ pub fn run(cluster: &mut Cluster, setup: &Setup, plan: Plan) -> Result<Run> {
         advice: Advice::default(),
         seen: Seen::default(),
     };
+
     let failed = match running.play() {
         Stop::Passed => None,
         Stop::Failed(name) => Some(name),
         Stop::Unusable(error) => return Err(error),
     };
+
     let Running {
         lines,
         mut traits,
@@ -246,6 +249,7 @@ impl Running<'_, '_> {
         self.events.insert((at, self.events_made), event);
     }
 
+    /// Handles the next event or wake-up, whichever comes first.
     fn advance(&mut self) -> Result<(), Stop> {
         let wakes = self.hosts.iter().enumerate();
         let wake = wakes
@@ -254,6 +258,7 @@ impl Running<'_, '_> {
         let event = self.events.keys().next().map_or(u64::MAX, |(at, _)| *at);
         let wake = wake.filter(|(at, _)| *at < event);
         self.now = wake.map_or(event, |(at, _)| at);
+
         if self.now > self.calm.deadline() {
             self.now = self.calm.deadline();
             return Err(self.end(self.calm.at_deadline(self.checker.servers(), &self.names)));
@@ -261,6 +266,7 @@ impl Running<'_, '_> {
         if let Some((_, node)) = wake {
             return self.step(node, Request::Wake);
         }
+
         let (_, event) = self
             .events
             .pop_first()

@@ -1,4 +1,5 @@
-//! The order of the work: runs without faults, one run twice, the search, and shrinking.
+//! The stages of `test-raft`: runs without faults, one run twice to test that the program is
+//! repeatable, the search for a failure, and shrinking.
 
 use super::args::TestRaftArgs;
 use super::plan::{Choices, Kind, Plan};
@@ -16,6 +17,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::{Duration, Instant};
 
+/// The default duration of the search.
 const SECONDS: u32 = 60;
 /// How often a shrunk failure is tried with new processes.
 pub const REPEATS: usize = 3;
@@ -27,7 +29,7 @@ struct Search<'a> {
     began: Instant,
 }
 
-/// Returns false if a run fails.
+/// Goes through all stages and prints the report. Returns false if a run fails.
 pub fn run(args: &TestRaftArgs) -> Result<bool> {
     let mut outcome = Outcome::default();
     let again = args
@@ -43,6 +45,7 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
         report: Report::new(args),
         began: Instant::now(),
     };
+
     let (survey, mut failed) = Survey::take(args, &mut search.workers)?;
     search.report.survey(&survey);
     if failed.is_none() {
@@ -61,6 +64,7 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
             (outcome.runs, failed) = search.find_failure(&survey.setup, &choices)?;
         }
     }
+
     outcome.seen.add(&search.workers.seen);
     outcome.took = search.began.elapsed();
     outcome.failure = failed.map(|run| search.shrink(&survey.setup, run));
@@ -87,7 +91,8 @@ fn plan_in(path: &Path, args: &TestRaftArgs, outcome: &mut Outcome) -> Result<Pl
 }
 
 impl Search<'_> {
-    /// Returns a run that fails. The second has new processes, which also tests `reusable`.
+    /// Runs `plan` twice, reports a difference, and returns a run that failed, if any. The second
+    /// has new processes, which also tests `reusable`.
     fn run_twice(
         &mut self,
         survey: &Survey,
@@ -110,7 +115,8 @@ impl Search<'_> {
         Ok([first, second].into_iter().find(|run| run.failed.is_some()))
     }
 
-    /// Also returns how many runs it took.
+    /// Tries random plans until one fails or a limit is reached. Returns the number of runs, and
+    /// the failed one.
     fn find_failure(&mut self, setup: &Setup, choices: &Choices) -> Result<(u64, Option<Run>)> {
         let (args, began, bar) = (self.args, self.began, self.report.bar());
         let seconds = args.seconds.or(args.runs.is_none().then_some(SECONDS));
@@ -137,7 +143,7 @@ impl Search<'_> {
 
     fn shrink(&mut self, setup: &Setup, run: Run) -> Shrunk {
         let actions_before = run.plan.actions.len();
-        // Each try would wait for seconds.
+        // A hang is not shrunk, because each try would wait for seconds.
         if run.failed.as_deref() == Some(HANGS) {
             return Shrunk {
                 run,

@@ -8,7 +8,8 @@ use indicatif::ProgressBar;
 use std::time::{Duration, Instant};
 
 const TIME_LIMIT: Duration = Duration::from_secs(15);
-/// Removing a fault shifts what follows, so a smaller plan may fail only with other timeouts.
+/// How many other seeds a smaller plan is tried with. Removing a fault shifts what follows, so a
+/// smaller plan may fail only with other timeouts.
 const OTHER_SEEDS: u64 = 12;
 
 struct Shrinking<'a, 'p> {
@@ -19,7 +20,7 @@ struct Shrinking<'a, 'p> {
     best: Run,
 }
 
-/// Also returns whether it finished in time.
+/// Returns the smallest failing run that it finds, and whether shrinking finished in time.
 pub fn shrink(workers: &mut Workers, setup: &Setup, bar: &ProgressBar, failed: Run) -> (Run, bool) {
     let deadline = Instant::now() + TIME_LIMIT;
     let mut shrinking = Shrinking {
@@ -113,7 +114,8 @@ fn changed(plan: &Plan, plans: impl IntoIterator<Item = Plan>) -> Vec<Plan> {
     plans.into_iter().filter(|other| other != plan).collect()
 }
 
-/// It leaves time for a smaller plan to fail a little later.
+/// Returns the plan without the actions after the failure. It leaves time for a smaller plan to
+/// fail a little later.
 fn without_later_actions(run: &Run) -> Vec<Plan> {
     let (plan, end) = (
         &run.plan,
@@ -124,7 +126,8 @@ fn without_later_actions(run: &Run) -> Vec<Plan> {
     changed(plan, [Plan { until, ..shorter }])
 }
 
-/// A flaky network goes first, because its story says least.
+/// Returns plans that each lack one kind of action. A flaky network goes first, because it explains
+/// a failure least.
 fn without_a_kind(plan: &Plan) -> Vec<Plan> {
     let kinds = [FaultKind::Flaky]
         .into_iter()
@@ -136,7 +139,7 @@ fn without_a_kind(plan: &Plan) -> Vec<Plan> {
     changed(plan, plans)
 }
 
-/// Each has one late message instead of a flaky network.
+/// Returns plans that each have one late message instead of a flaky network.
 fn with_one_delay(plan: &Plan) -> Vec<Plan> {
     let is_flaky = |action: &Action| action.kind == Kind::Fault(FaultKind::Flaky);
     let (Some(place), Some(unit)) = (plan.actions.iter().position(is_flaky), plan.unit) else {
@@ -165,7 +168,7 @@ fn with_one_delay(plan: &Plan) -> Vec<Plan> {
     plans
 }
 
-/// In the cluster, or in one fault.
+/// Returns plans with fewer servers in the cluster, or in one fault.
 fn with_fewer_servers(plan: &Plan) -> Vec<Plan> {
     let mut plans = Vec::new();
     if plan.servers > 3 {
@@ -196,7 +199,7 @@ fn seeds(plan: &Plan) -> impl Iterator<Item = Plan> + use<> {
     })
 }
 
-/// Each lacks one fault.
+/// Returns plans that each lack one fault, with several seeds.
 fn with_other_seeds(plan: &Plan) -> Vec<Plan> {
     let faults = (0..plan.actions.len())
         .filter(|place| plan.faults() > 2 && plan.actions[*place].kind != Kind::Command);
@@ -206,7 +209,8 @@ fn with_other_seeds(plan: &Plan) -> Vec<Plan> {
     plans
 }
 
-/// Each has a shorter wait before an action, a shorter fault, or an earlier end of all faults.
+/// Returns plans with a shorter wait before an action, a shorter fault, or an earlier end of all
+/// faults.
 fn with_less_time(plan: &Plan) -> Vec<Plan> {
     let least = plan.unit.unwrap_or(0) / 4;
     let mut plans = Vec::new();
@@ -230,6 +234,7 @@ fn with_less_time(plan: &Plan) -> Vec<Plan> {
             plans.push(earlier);
         }
     }
+
     for (place, action) in plan.actions.iter().enumerate() {
         if let Some(span) = action.span.filter(|span| span / 2 > least) {
             let mut shorter = plan.clone();

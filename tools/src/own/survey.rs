@@ -1,5 +1,5 @@
-//! The runs before the search: what the program reports, how fast it is, and whether it repeats
-//! itself.
+//! The runs without faults before the search of `test-raft`. They show which fields the program
+//! reports, whether it is repeatable, and its unit: the milliseconds until it applies a command.
 
 use super::args::TestRaftArgs;
 use super::plan::{Choices, MAX_UNIT, Plan, fault_kinds};
@@ -12,24 +12,24 @@ use flotilla_core::trace::internal::{
 };
 
 const CALM_RUNS: u64 = 5;
-/// A server may start an election at once, but faults must outlast its timeouts.
+/// The shortest unit. A server may start an election at once, but faults must outlast its timeouts.
 const LEAST_UNIT: u64 = 100;
-/// For a program that reports neither commands nor leaders.
+/// The unit for a program that reports neither commands nor leaders.
 const ASSUMED_UNIT: u64 = 500;
 
 pub struct Survey {
     pub traits: Traits,
     pub advice: Advice,
-    /// If the first run ends early, the program has not shown all its traits.
+    /// Whether the first run passed. If it ended early, the program has not shown all its traits.
     pub is_complete: bool,
     pub setup: Setup,
-    /// The medians of the runs without faults.
+    /// The median time until a command is applied, in the runs without faults.
     pub applied_after: Option<u64>,
     pub elected_after: Option<u64>,
 }
 
 impl Survey {
-    /// Also returns a run without faults that fails.
+    /// Surveys the program. If one of the runs fails, returns that run too.
     pub fn take(args: &TestRaftArgs, workers: &mut Workers) -> Result<(Survey, Option<Run>)> {
         let first = workers.run(&Setup::default(), Plan::calm(1))?;
         if !first.traits.has_answered {

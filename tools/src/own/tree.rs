@@ -11,8 +11,8 @@ use std::sync::{Mutex, PoisonError};
 
 pub use system::Folder;
 
-/// macOS can't make a pipe and mark it as private at once, so another thread's child could inherit
-/// it.
+/// Lets one thread spawn at a time. macOS can't create a pipe and mark it close-on-exec atomically,
+/// so another thread's child could inherit it.
 static SPAWNING: Mutex<()> = Mutex::new(());
 
 pub struct Tree {
@@ -21,7 +21,7 @@ pub struct Tree {
 }
 
 impl Tree {
-    /// Both of its output streams go into one pipe, which keeps their order.
+    /// Starts the program. Both of its output streams go into one pipe, which keeps their order.
     pub fn spawn(mut command: Command) -> io::Result<(Tree, ChildStdin, PipeReader)> {
         let _alone = SPAWNING.lock().unwrap_or_else(PoisonError::into_inner);
         let (output, writer) = io::pipe()?;
@@ -35,7 +35,7 @@ impl Tree {
         Ok((Tree { child, group }, input, output))
     }
 
-    /// `None` while the program runs.
+    /// Returns the exit status, or `None` while the program runs.
     pub fn status(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().ok().flatten()
     }
@@ -67,7 +67,7 @@ mod system {
     struct AtEnd(Child);
 
     impl AtEnd {
-        /// It leads a process group, so Ctrl C does not reach it.
+        /// Starts the shell in a process group of its own, so Ctrl C does not reach it.
         fn new(script: &str, argument: &OsStr) -> io::Result<AtEnd> {
             let mut shell = Command::new("/bin/sh");
             shell
@@ -131,7 +131,8 @@ mod system {
     use tempfile::TempDir;
     use win32job::{ExtendedLimitInfo, Job};
 
-    /// Has this process, and so also what a program starts before it is in its own job.
+    /// The job of this process. It catches the children that a program starts before the program is
+    /// assigned to its own job.
     static EVERYTHING: OnceLock<Option<Job>> = OnceLock::new();
 
     fn job() -> io::Result<Job> {

@@ -1,4 +1,4 @@
-//! Makes runs on all processors, with the result that one processor would have.
+//! Spreads the runs of `test-raft` over threads, with the same result as one thread would give.
 
 use super::cluster::Cluster;
 use super::plan::Plan;
@@ -13,7 +13,7 @@ use std::thread;
 
 pub struct Workers<'a> {
     clusters: Vec<Cluster<'a>>,
-    /// In all runs so far.
+    /// What has occurred in all runs so far.
     pub seen: Seen,
 }
 
@@ -77,8 +77,8 @@ impl<'a> Workers<'a> {
     }
 }
 
-/// Raises the limit of open files, which on macOS is only 256. If the system refuses, fewer jobs
-/// fit.
+/// Returns how many of `jobs` fit within the limit of open files. First tries to raise that limit,
+/// which on macOS is only 256.
 #[cfg(unix)]
 fn jobs_that_fit(jobs: usize) -> usize {
     use flotilla_core::trace::internal::MAX_SERVERS;

@@ -5,7 +5,7 @@ use flotilla_core::types::internal::with_header;
 use std::path::Path;
 use std::process::Command;
 
-/// With the exit code.
+/// Runs `compare`, and returns its output and exit code.
 fn compare(file: &str, options: &[&str]) -> (String, Option<i32>) {
     let file = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../tests")

@@ -104,7 +104,7 @@ fn image(path: &Path) -> BTreeMap<String, (Vec<u8>, SystemTime)> {
     image
 }
 
-/// A file of the directory whose name begins and ends so; the last by name.
+/// Returns the last file, by name, with this prefix and suffix.
 fn file(path: &Path, begins: &str, ends: &str) -> std::path::PathBuf {
     let names = image(path).into_keys();
     let found = names.filter(|name| {

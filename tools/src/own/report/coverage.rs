@@ -1,4 +1,4 @@
-//! What was checked, and what a good verdict does not cover.
+//! Reports which checks of `test-raft` ran, and which situations a passing search never reached.
 
 use super::{Outcome, printable};
 use crate::own::args::TestRaftArgs;
@@ -53,6 +53,7 @@ pub fn not_covered(args: &TestRaftArgs, survey: &Survey, outcome: &Outcome) -> V
     {
         *gap += &format!(" {advice}");
     }
+
     if !seen.fields.has(Field::Apply) && !args.omits_check(Check::Progress) {
         gaps.push("No answer has `apply`. If your program leaves out an empty one, it never applies a command.".into());
     }
@@ -63,6 +64,7 @@ pub fn not_covered(args: &TestRaftArgs, survey: &Survey, outcome: &Outcome) -> V
             field.name()
         ));
     }
+
     let faults = survey.choices(args).faults;
     let unused = Vec::from_iter(
         fault_kinds()

@@ -1,12 +1,13 @@
-//! A failure as text, and as JSON.
+//! Formats a failure of `test-raft` as text, and as JSON.
 
 use super::printable;
 use crate::own::process::LEFT_OUT;
 use flotilla_core::trace::internal::{Check, Failure, Json, Trace, shorten, time};
 use serde_json::{Value, json};
 
+/// How many lines of the failing step's output are shown.
 const NOTES: usize = 6;
-/// Enough for a stack trace.
+/// How many lines are shown if the program exits or hangs: enough for a stack trace.
 pub const NOTES_OF_EXIT: usize = 20;
 const MAX_CHARS: usize = 240;
 
@@ -22,6 +23,7 @@ pub fn text(trace: &Trace, failure: &Failure) -> String {
     for step in &failure.story {
         text += &format!("\n  {:>width$}  {}", at(step.line), printable(&step.text));
     }
+
     if let Some(line) = failure.step {
         text += &details(trace, failure, line);
     }
@@ -47,7 +49,7 @@ pub fn text(trace: &Trace, failure: &Failure) -> String {
 fn details(trace: &Trace, failure: &Failure, line: usize) -> String {
     let mut text = String::new();
     let received = trace.received_in(line);
-    // Without progress, that is often a refusal.
+    // If progress failed, also show the server's reply, which is often a refusal.
     let answer = (trace.messages().iter())
         .find(|own| own.sent == line && received.is_some_and(|got| got.from == own.to))
         .filter(|_| failure.check == Some(Check::Progress));
@@ -72,7 +74,8 @@ fn details(trace: &Trace, failure: &Failure, line: usize) -> String {
     text
 }
 
-/// Both ends of a long output: Go and Java print the cause of a crash first, and Python last.
+/// Formats a step's output, and keeps both ends of a long output: Go and Java print the cause of a
+/// crash first, and Python last.
 pub fn notes(heading: &str, notes: &[String], most: usize) -> String {
     let mut lines = Vec::from_iter(
         notes

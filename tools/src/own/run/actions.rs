@@ -1,4 +1,4 @@
-//! Carries out the actions of a plan.
+//! Carries out the actions of a `test-raft` plan: injects faults and proposes commands.
 
 use super::step::Request;
 use super::{Event, Running, Stop};
@@ -7,8 +7,9 @@ use flotilla_core::trace::internal::{self as trace, Fault, FaultKind, Server};
 use flotilla_core::types::Duration;
 
 impl Running<'_, '_> {
-    /// Called after a step, and before its messages leave. A trigger releases one fault and one
-    /// command, so that several faults with the same trigger follow each other.
+    /// Fires the actions that wait for what `node` has just done. It runs after a step, before the
+    /// step's messages leave. A trigger releases one fault and one command, so that several faults
+    /// with the same trigger follow each other.
     pub(super) fn trigger(&mut self, node: usize, before: &Server) -> Result<(), Stop> {
         let after = &self.checker.servers()[node];
         let commit = after.commit.max(after.applied);
@@ -27,6 +28,7 @@ impl Running<'_, '_> {
             (Trigger::Commit, commit > self.highest_commit),
         ];
         let has_happened = |trigger| happened.contains(&(trigger, true));
+
         self.highest_commit = self.highest_commit.max(commit);
         if has_happened(Trigger::Election)
             || (has_happened(Trigger::Commit) && after.role.is_none())
@@ -39,6 +41,7 @@ impl Running<'_, '_> {
         if has_happened(Trigger::Candidacy) || has_happened(Trigger::Election) {
             self.release_messages(node, has_happened);
         }
+
         for is_command in [true, false] {
             let is_due = |action: &Action| {
                 (action.kind == Kind::Command) == is_command
@@ -61,12 +64,13 @@ impl Running<'_, '_> {
         }
     }
 
-    /// The action's servers are counted from `first`.
+    /// Carries out an action, whose servers are offsets from the server `first`.
     pub(super) fn act(&mut self, action: &Action, first: usize) -> Result<(), Stop> {
         let (servers, left) = (self.plan.servers, self.plan.until.saturating_sub(self.now));
         if left == 0 {
             return Ok(());
         }
+
         let mut on = Vec::new();
         for node in action
             .on
@@ -81,12 +85,13 @@ impl Running<'_, '_> {
             self.schedule(self.now, Event::Command(on));
             return Ok(());
         };
+
         let span = action.span.map_or(left, |span| span.clamp(1, left));
         let end = self.now + span;
         match (kind, &on[..]) {
             (FaultKind::Crash, _) => return self.crash(on, action.span.map(|_| span)),
             (FaultKind::Delay | FaultKind::Copy, &[from, to]) => {
-                // Its line follows the message.
+                // The fault is recorded later, when it hits a message.
                 self.network.await_message((from, to), kind, span);
                 return Ok(());
             }
@@ -115,6 +120,7 @@ impl Running<'_, '_> {
         self.record_fault(kind, on, Some(span), None)
     }
 
+    /// Crashes servers for `span`, or for good without one. Only a minority may stay down for good.
     fn crash(&mut self, mut on: Vec<usize>, span: Option<u64>) -> Result<(), Stop> {
         match span {
             Some(_) => {
@@ -154,7 +160,8 @@ impl Running<'_, '_> {
         self.record(trace::Event::Fault(Fault { kind, on, span, id }))
     }
 
-    /// Without `nodes`, each server that leads gets a command, and each whose role is unknown.
+    /// Proposes a new command to each of `nodes`. Without `nodes`, each server that leads gets a
+    /// command, and each whose role is unknown.
     pub(super) fn propose(&mut self, nodes: Vec<usize>) -> Result<(), Stop> {
         for node in 0..self.plan.servers {
             let server = &self.checker.servers()[node];

@@ -1,4 +1,5 @@
-//! One input of a server, and what follows from its answer.
+//! One step of a `test-raft` run: gives a server an input, checks its answer, and sends its
+//! messages. Notes are the other lines that the program prints.
 
 use super::{Event, InFlight, Running, Stop};
 use crate::own::calm::End;
@@ -11,11 +12,12 @@ use flotilla_core::trace::internal::{
 use flotilla_core::types::{Index, Instant, Term};
 use serde_json::json;
 
-/// Without idle ticks. It also limits the messages.
+/// The most steps of a run, not counting idle ticks, and also the most messages.
 const MAX_STEPS: u64 = 50_000;
 const MAX_MESSAGE_BYTES: usize = 256 << 20;
-/// Beyond these, the oldest notes go, and idle ticks are left out although they have notes.
+/// The most bytes of notes in a run. Beyond that, the oldest notes are dropped.
 const MAX_NOTE_BYTES: usize = 8 << 20;
+/// Once a trace has this many lines, idle ticks are left out even if they have notes.
 const MAX_LINES_WITH_IDLE_TICKS: usize = 40_000;
 
 pub(super) enum Request {
@@ -25,7 +27,7 @@ pub(super) enum Request {
     Propose(String),
 }
 
-/// What a run has used.
+/// How much of its limits a run has used.
 #[derive(Default)]
 pub(super) struct Budget {
     steps: u64,
@@ -155,6 +157,7 @@ impl Running<'_, '_> {
         traits.has_answered = true;
         traits.fields = traits.fields.union(answer.fields);
         traits.stores |= answer.store.is_some();
+
         if step.input == Input::Start {
             let trace::Change { log, commit, .. } = &answer.change;
             let first = log.as_ref().and_then(|log| log.first());
@@ -184,6 +187,7 @@ impl Running<'_, '_> {
                     .warn(format!("`{field}` has an effect only at `start`"));
             }
         }
+
         let host = &mut self.hosts[node];
         let is_past = |wake: Instant| wake.0 / 1_000 < self.now + host.clock_ahead;
         traits.past_wakes +=
@@ -191,6 +195,7 @@ impl Running<'_, '_> {
         if answer.store.is_some() {
             host.stored.clone_from(&answer.store);
         }
+
         let tick = || self.now + rng_for(!self.plan.seed, &[self.now, node as u64]).between(5, 25);
         host.wake = Some(match (answer.wake, host.wake) {
             (Some(wake), _) => wake
