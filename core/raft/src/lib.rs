@@ -36,25 +36,26 @@
 //! | what is decided | rule | who asks it |
 //! |---|---|---|
 //! | what a message's term means | `message_term` | `handle_message` in `raft.rs` |
-//! | whether to grant a vote | `vote` | `on_vote_request` in `voting.rs` |
-//! | whether a candidate has won | `election` | `count_vote` in `election.rs` |
-//! | whether to accept an append | `append` | `on_append` in `follower.rs` |
-//! | which entries are removed | `merge` | `append_entries` in `follower.rs` |
-//! | how far a follower commits | `follower_commit` | `follow_commit` in `commit.rs` |
-//! | how far the leader commits | `leader_commit` | `advance_commit` in `commit.rs` |
-//! | whether a read is confirmed | `read` | `confirm_reads` in `reads.rs` |
-//! | whether the lease holds | `lease` | `reads_by_lease` in `lease.rs` |
-//! | what a snapshot does to the log | `install` | `handle_snapshot_stored` in `snapshot.rs` |
-//! | how a change of members begins | `change` | `begin_change` in `membership_change.rs` |
+//! | whether to grant a vote | `vote` | `on_vote_request` in `paper/voting.rs` |
+//! | whether a candidate has won | `election` | `count_vote` in `paper/election.rs` |
+//! | whether to accept an append | `append` | `on_append` in `paper/follower.rs` |
+//! | which entries are removed | `merge` | `append_entries` in `paper/follower.rs` |
+//! | how far a follower commits | `follower_commit` | `follow_commit` in `paper/commit.rs` |
+//! | how far the leader commits | `leader_commit` | `advance_commit` in `paper/commit.rs` |
+//! | whether a read is confirmed | `read` | `confirm_reads` in `paper/reads.rs` |
+//! | whether the lease holds | `lease` | `reads_by_lease` in `dissertation/lease.rs` |
+//! | what a snapshot does to the log | `install` | `handle_snapshot_stored` in `paper/snapshot.rs` |
+//! | how a change of members begins | `change` | `begin_change` in `paper/membership_change.rs` |
 //!
-//! To follow one write, begin with `propose_commands` in `leader.rs`, and go on to
-//! `replication.rs`, `follower.rs`, `durability.rs` and `commit.rs`. `rejoin.rs` goes beyond the
-//! papers: it lets a server that lost data return without breaking any rule.
+//! To follow one write, begin with `propose_commands` in `paper/leader.rs`, and go on to
+//! `paper/replication.rs`, `paper/follower.rs`, `paper/durability.rs` and `paper/commit.rs`.
+//! `additions/rejoin.rs` goes beyond the papers: it lets a server that lost data return without
+//! breaking any rule.
 //!
-//! On a first reading, skip `mutants.rs`, `own_rules.rs` and every call of a function `bug_*`. They
-//! let the playground break the rules, and do nothing in a real server. Skip `released.rs` too. It
-//! has the functions that programs call, such as [`Raft::on_message`], which only pass their
-//! arguments on.
+//! On a first reading, skip `deviations/mutants.rs`, `deviations/own_rules.rs` and every call of a
+//! function `bug_*`. They let the playground break the rules, and do nothing in a real server. Skip
+//! `released.rs` too. It has the functions that programs call, such as [`Raft::on_message`], which
+//! only pass their arguments on.
 //!
 //! # What is missing
 //!
@@ -62,30 +63,16 @@
 //! - A leader sends the whole log itself. Followers don't pass entries on to each other.
 //! - Followers don't forward commands. The host sends clients to the leader.
 
-mod clock;
-mod commit;
+mod additions;
 mod config;
-mod durability;
-mod election;
-mod entry;
+mod deviations;
+mod dissertation;
 mod event;
-mod flow_control;
-mod follower;
-mod founding;
-mod leader;
-mod lease;
-mod log;
-mod membership;
-mod membership_change;
 mod message;
-mod mutants;
 mod output;
-mod own_rules;
-mod progress;
+mod paper;
 pub mod quorum;
 mod raft;
-mod reads;
-mod rejoin;
 mod release;
 #[cfg_attr(
     all(clippy, not(test)),
@@ -93,54 +80,44 @@ mod release;
 )]
 #[allow(deprecated)]
 mod released;
-mod replication;
-mod role;
 #[rustfmt::skip]
 mod rules;
-mod running_time;
-mod slow_disk;
-mod snapshot;
-mod snapshot_sending;
-mod stickiness;
 #[cfg(test)]
 mod tests;
-mod transfer;
-mod voting;
-mod window;
 
-pub use clock::{ClockRate, ClockReadings};
+pub use additions::clock::{ClockRate, ClockReadings};
+pub use additions::rejoin::MemberIncarnation;
 pub use config::Config;
-pub use entry::{Entry, Payload};
+pub use deviations::own_rules::{RuleAnswer, RuleDecision, RuleQuestion};
+pub use dissertation::stickiness::{Contact, LeaderStickiness, StickinessReason};
+pub use dissertation::transfer::HandOver;
 pub use event::{
     AppendRefusal, CampaignReason, ClockJump, CommitReason, FollowReason, InstalledLog,
     LeaseRefusal, TransferRefusal, VoteRefusal,
 };
-pub use leader::ProposeRefusal;
-pub use log::{Fit, Log};
-pub use membership::{ChangeRefusal, Membership, MembershipChange, Standing};
 pub use message::{
     AppendOutcome, AppendRequest, AppendResponse, CampaignType, Conflict, Message, PreVoteRequest,
     PreVoteResponse, ReadIndexRequest, ReadIndexResponse, ReadTag, ReadVia, SnapshotOutcome,
     SnapshotRequest, SnapshotResponse, Status, TimeoutNow, VoteRequest, VoteResponse,
 };
 pub use output::{CommittedConflict, EventLevel, Persist, ReadId, ReadOutcome, ReceivedSnapshot};
-pub use own_rules::{RuleAnswer, RuleDecision, RuleQuestion};
-pub use progress::{Inflight, Progress, ProgressState, SnapshotTransfer};
+pub use paper::entry::{Entry, Payload};
+pub use paper::leader::ProposeRefusal;
+pub use paper::log::{Fit, Log};
+pub use paper::membership::{ChangeRefusal, Membership, MembershipChange, Standing};
+pub use paper::progress::{Inflight, Progress, ProgressState, SnapshotTransfer};
+pub use paper::role::{Candidate, Follower, Leader, PreCandidate, Role, Timer};
+pub use paper::snapshot::{IncomingSnapshot, Snapshot};
 pub use raft::{Raft, Restored};
-pub use rejoin::MemberIncarnation;
 #[allow(deprecated)]
 pub use released::{BugEffect, Event, Output};
-pub use role::{Candidate, Follower, Leader, PreCandidate, Role, Timer};
-pub use snapshot::{IncomingSnapshot, Snapshot};
-pub use stickiness::{Contact, LeaderStickiness, StickinessReason};
-pub use transfer::HandOver;
 
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::additions::flow_control::StoredEntries;
+    pub use crate::deviations::mutants::BugEffect;
     pub use crate::event::Event;
-    pub use crate::flow_control::StoredEntries;
-    pub use crate::mutants::BugEffect;
     pub use crate::output::Output;
     pub use crate::release::{ReleaseFive, ReleaseFour};
     pub use crate::rules::{Ask, Election, Voter, election, vote};

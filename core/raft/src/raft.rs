@@ -12,12 +12,12 @@
 //! Each ends with `after_input`, in which a leader sends what its followers lack. Only the
 //! `become_*` functions change the role.
 
-use super::slow_disk::VoteTimes;
-use crate::durability::{After, Durability};
-use crate::flow_control::FlowControl;
+use crate::additions::flow_control::FlowControl;
+use crate::additions::slow_disk::VoteTimes;
 use crate::internal::{Event, Output};
-use crate::membership_change::Memberships;
-use crate::reads::ForwardedReads;
+use crate::paper::durability::{After, Durability};
+use crate::paper::membership_change::Memberships;
+use crate::paper::reads::ForwardedReads;
 use crate::rules::{self, MessageTerm};
 use crate::{
     AppendOutcome, AppendResponse, Config, Conflict, Entry, FollowReason, Follower,
@@ -61,53 +61,53 @@ pub struct Restored {
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Raft {
-    pub(super) id: NodeId,
-    pub(super) incarnation: Incarnation,
+    pub(crate) id: NodeId,
+    pub(crate) incarnation: Incarnation,
     /// The newest incarnation of each server that this run has heard from, if it is not the first.
-    pub(super) heard_incarnations: Vec<Address>,
-    pub(super) memberships: Memberships,
+    pub(crate) heard_incarnations: Vec<Address>,
+    pub(crate) memberships: Memberships,
     /// Like `mutants`, it is not encoded: see [`Raft::configure`].
     #[serde(skip)]
-    pub(super) config: Arc<Config>,
-    pub(super) rng: Rng,
+    pub(crate) config: Arc<Config>,
+    pub(crate) rng: Rng,
     /// Tells the runs of this server apart.
-    pub(super) run: u64,
-    pub(super) term: Term,
-    pub(super) vote: Option<NodeId>,
-    pub(super) log: Log,
-    pub(super) commit: Index,
-    pub(super) snapshot: Option<Snapshot>,
-    pub(super) role: Role,
-    pub(super) durability: Durability,
+    pub(crate) run: u64,
+    pub(crate) term: Term,
+    pub(crate) vote: Option<NodeId>,
+    pub(crate) log: Log,
+    pub(crate) commit: Index,
+    pub(crate) snapshot: Option<Snapshot>,
+    pub(crate) role: Role,
+    pub(crate) durability: Durability,
     /// See [`Restored::unsynced`].
-    pub(super) unsynced: bool,
-    pub(super) stickiness: LeaderStickiness,
+    pub(crate) unsynced: bool,
+    pub(crate) stickiness: LeaderStickiness,
     /// When it last led: when it sent the newest round that a majority answered. `None` if unknown.
-    pub(super) led_at: Option<Instant>,
+    pub(crate) led_at: Option<Instant>,
     /// Survives a change of leader, because equal snapshots of two leaders have equal bytes.
-    pub(super) incoming: Option<IncomingSnapshot>,
+    pub(crate) incoming: Option<IncomingSnapshot>,
     /// The time of the latest input.
-    pub(super) latest: Instant,
+    pub(crate) latest: Instant,
     #[serde(skip)]
-    pub(super) mutants: Mutants,
+    pub(crate) mutants: Mutants,
     /// See [`Raft::set_founding_command`].
-    pub(super) founding_command: Option<Bytes>,
+    pub(crate) founding_command: Option<Bytes>,
     /// See [`Raft::set_foreign_from`].
-    pub(super) foreign_from: Option<Index>,
+    pub(crate) foreign_from: Option<Index>,
     /// See [`Raft::set_level`].
-    pub(super) level: Level,
-    pub(super) vote_times: VoteTimes,
+    pub(crate) level: Level,
+    pub(crate) vote_times: VoteTimes,
     #[serde(skip)]
-    pub(super) flow: FlowControl,
+    pub(crate) flow: FlowControl,
     /// See [`Raft::set_release`].
     #[serde(skip)]
-    pub(super) release: Release,
+    pub(crate) release: Release,
     /// Set by a late timer: see `running_time.rs`.
     #[serde(skip)]
-    pub(super) short_timers_until: Option<Instant>,
+    pub(crate) short_timers_until: Option<Instant>,
     /// See [`Raft::step_down`].
     #[serde(skip)]
-    pub(super) abstains_until: Option<Instant>,
+    pub(crate) abstains_until: Option<Instant>,
 }
 
 impl Raft {
@@ -239,7 +239,7 @@ impl Raft {
     }
 
     /// Lets a leader continue its work after an input, and checks the invariants.
-    pub(super) fn after_input(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn after_input(&mut self, now: Instant, out: &mut Output) {
         if let Role::Leader(_) = &self.role {
             self.renew_lease(out);
             self.advance_hand_over(out);
@@ -423,14 +423,14 @@ impl Raft {
         self.log.unload_all(applied);
     }
 
-    pub(super) fn persist_hard_state(&mut self, out: &mut Output) -> u64 {
+    pub(crate) fn persist_hard_state(&mut self, out: &mut Output) -> u64 {
         let term = self.term;
         let vote = self.bug_forgetting_vote(self.vote, out);
         out.records.push(Persist::HardState { term, vote });
         self.durability.hard_state_issued()
     }
 
-    pub(super) fn send_after(
+    pub(crate) fn send_after(
         &mut self,
         after: After,
         to: NodeId,
@@ -446,7 +446,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn assert_invariants(&self) {
+    pub(crate) fn assert_invariants(&self) {
         let base = self.log.base().index;
         let last = self.log.last().index;
         assert!(

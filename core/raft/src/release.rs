@@ -1,8 +1,8 @@
 //! Which release's behavior a server has, and the state that releases after 0.3.0 have added.
 
-use crate::flow_control::{FlowControl, Limits};
+use crate::additions::flow_control::{FlowControl, Limits};
+use crate::additions::window::Window;
 use crate::internal::Output;
-use crate::window::Window;
 use crate::{FollowReason, Raft, Role};
 use flotilla_types::Instant;
 use flotilla_types::internal::{FormerBehavior, Release};

@@ -2,7 +2,7 @@
 
 use super::{Cluster, N1, N2, N3, at, default_config, paper_config, start};
 use crate::internal::Event;
-use crate::voting::{ask_for_pre_vote, judge};
+use crate::paper::voting::{ask_for_pre_vote, judge};
 use crate::{
     CampaignReason, CampaignType, Config, Membership, Message, Persist, PreVoteRequest,
     PreVoteResponse, ReadId, ReadOutcome, ReadVia, Restored, Role, TimeoutNow, VoteRefusal,

@@ -1,8 +1,8 @@
 //! Leases, stickiness to a leader, and check-quorum.
 
 use super::{Cluster, N1, N2, N3, N4, N5, default_config, start};
+use crate::dissertation::lease::Lease;
 use crate::internal::Event;
-use crate::lease::Lease;
 use crate::{
     CampaignType, ClockJump, Config, Contact, FollowReason, LeaseRefusal, Membership, Message,
     ReadId, ReadOutcome, ReadVia, Restored, Role, StickinessReason, VoteRefusal, VoteRequest,

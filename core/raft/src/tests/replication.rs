@@ -420,10 +420,10 @@ fn the_answers_that_wait_for_a_hanging_disk_are_bounded() {
     cluster.fast_disks = false;
     cluster.propose(N1, "never stored");
     let append = cluster.messages.pop_front().expect("the append for N2");
-    for _ in 0..=crate::durability::MAX_WAITING {
+    for _ in 0..=crate::paper::durability::MAX_WAITING {
         cluster.messages.push_back(append.clone());
         cluster.deliver();
     }
     let waiting = cluster.server(N2).waiting_messages().count();
-    assert_eq!(waiting, crate::durability::MAX_WAITING);
+    assert_eq!(waiting, crate::paper::durability::MAX_WAITING);
 }

@@ -19,7 +19,7 @@ use flotilla_types::{Index, Instant, NodeId, Position};
 
 impl Raft {
     /// Lets a leader commit what it can. It is called whenever some disk has stored more.
-    pub(super) fn advance_commit(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn advance_commit(&mut self, now: Instant, out: &mut Output) {
         let Some(me) = self.leading().filter(|me| me.commit < me.log.last().index) else {
             return;
         };
@@ -40,7 +40,7 @@ impl Raft {
     }
 
     /// A majority has this entry of an older term. Returns whether that is new to the leader.
-    pub(super) fn note_older_entry(&mut self, entry: Position) -> bool {
+    pub(crate) fn note_older_entry(&mut self, entry: Position) -> bool {
         let Role::Leader(leader) = &mut self.role else {
             return false;
         };
@@ -50,7 +50,7 @@ impl Raft {
     }
 
     /// How far each server's copy of the log counts: not at all, while its vote is on hold.
-    pub(super) fn counted_copies(&self) -> impl Fn(NodeId) -> Index {
+    pub(crate) fn counted_copies(&self) -> impl Fn(NodeId) -> Index {
         let on_hold = self.votes_on_hold();
         move |node| match node == self.id || !on_hold.contains(&node) {
             true => self.stored_by(node),
@@ -59,7 +59,7 @@ impl Raft {
     }
 
     /// How far a server has stored this leader's log for certain.
-    pub(super) fn stored_by(&self, node: NodeId) -> Index {
+    pub(crate) fn stored_by(&self, node: NodeId) -> Index {
         match &self.role {
             _ if node == self.id => self.durability.durable_last(),
             Role::Leader(leader) => {
@@ -70,7 +70,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn commit_as_leader(&mut self, now: Instant, held: Index, out: &mut Output) {
+    pub(crate) fn commit_as_leader(&mut self, now: Instant, held: Index, out: &mut Output) {
         let membership = self.membership();
         let matched = match out.level {
             EventLevel::All => {
@@ -102,7 +102,7 @@ impl Raft {
     }
 
     /// The leader has committed up to `commit`, and this log matches its own up to `matched`.
-    pub(super) fn follow_commit(
+    pub(crate) fn follow_commit(
         &mut self,
         leader: NodeId,
         commit: Index,
@@ -117,7 +117,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn raise_commit(
+    pub(crate) fn raise_commit(
         &mut self,
         to: Index,
         why: impl FnOnce() -> CommitReason,

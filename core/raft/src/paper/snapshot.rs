@@ -10,9 +10,9 @@
 //! 3. `handle_snapshot_stored` asks [`rules::install`] what stays of the log, and answers the
 //!    leader.
 
-use crate::durability::After;
 use crate::internal::{Event, Output};
-use crate::membership_change::Memberships;
+use crate::paper::durability::After;
+use crate::paper::membership_change::Memberships;
 use crate::rules::{self, Install};
 use crate::{
     CommitReason, InstalledLog, Log, Membership, Message, Persist, Raft, ReceivedSnapshot,
@@ -63,7 +63,7 @@ impl IncomingSnapshot {
 }
 
 impl Raft {
-    pub(super) fn on_snapshot(
+    pub(crate) fn on_snapshot(
         &mut self,
         now: Instant,
         leader: NodeId,
@@ -218,7 +218,7 @@ impl Raft {
     }
 
     /// The entry before those that stay in the log although a snapshot covers them.
-    pub(super) fn first_trailing(&self, covered: Index) -> Index {
+    pub(crate) fn first_trailing(&self, covered: Index) -> Index {
         let first = Index(covered.0.saturating_sub(self.config.trailing_entries));
         // The disk keeps the entries since the snapshot before the newest.
         let newest = self

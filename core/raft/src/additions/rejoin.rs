@@ -51,7 +51,7 @@ impl Membership {
         self.with_incarnation(address, false)
     }
 
-    pub(super) fn with_vote(&self, address: Address) -> Membership {
+    pub(crate) fn with_vote(&self, address: Address) -> Membership {
         self.with_incarnation(address, true)
     }
 
@@ -119,7 +119,7 @@ impl Raft {
         self.heard_incarnations.is_empty() && self.membership().incarnations.is_empty()
     }
 
-    pub(super) fn has_vote_in(&self, membership: &Membership) -> bool {
+    pub(crate) fn has_vote_in(&self, membership: &Membership) -> bool {
         membership.counts(self.address())
     }
 
@@ -176,7 +176,7 @@ impl Raft {
 
     /// Records the incarnation of a message's sender. Returns false if it is outdated: the server
     /// may have lost what it said under it.
-    pub(super) fn record_incarnation(
+    pub(crate) fn record_incarnation(
         &mut self,
         now: Instant,
         from: Address,
@@ -221,7 +221,7 @@ impl Raft {
     ///
     /// Safety doesn't need this while servers notice their own losses. It limits the harm of an old
     /// copy of a disk, which looks complete.
-    pub(super) fn detect_lost_entries(
+    pub(crate) fn detect_lost_entries(
         &mut self,
         now: Instant,
         (node, round): (NodeId, u64),
@@ -308,7 +308,7 @@ impl Raft {
     /// - the wait until a server has caught up: a server that counts its vote has the entry that
     ///   restored it, and so all earlier ones. The wait makes sure that a restored voter can help
     ///   to commit at once.
-    pub(super) fn next_rejoin_step(&self, now: Instant, out: &mut Output) -> Option<Membership> {
+    pub(crate) fn next_rejoin_step(&self, now: Instant, out: &mut Output) -> Option<Membership> {
         if self.knows_only_first_incarnations() {
             return None;
         }
@@ -343,7 +343,7 @@ impl Raft {
 
     /// Records the incarnations of servers that become voters. Safety doesn't need this, but their
     /// votes would begin on hold, and the change might never find its quorum.
-    pub(super) fn with_incarnations_of_new_voters(&self, next: Membership) -> Membership {
+    pub(crate) fn with_incarnations_of_new_voters(&self, next: Membership) -> Membership {
         let new_voters = next.voters.clone();
         new_voters
             .into_iter()

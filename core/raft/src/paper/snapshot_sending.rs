@@ -10,7 +10,7 @@
 //! past those, the follower begins again with the newest. So a slow follower never makes the
 //! leader's disk exceed its bound.
 
-use crate::flow_control::Link;
+use crate::additions::flow_control::Link;
 use crate::internal::{Event, Output};
 use crate::{
     Leader, Message, Progress, ProgressState, Raft, Role, Snapshot, SnapshotOutcome,
@@ -21,7 +21,7 @@ use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId, Position};
 
 impl Raft {
     /// The leader has dropped the entries that the follower needs.
-    pub(super) fn switch_to_snapshot(
+    pub(crate) fn switch_to_snapshot(
         &self,
         follower: &mut Progress,
         link: &mut Link,
@@ -90,7 +90,7 @@ impl Raft {
     /// A newer snapshot is about to replace the newest one. The disk keeps that one, and the
     /// entries after it, until the next. So followers that catch up may go on using them. Returns
     /// up to which entry none needs the log.
-    pub(super) fn keep_for_followers(&mut self, out: &mut Output) -> Option<Index> {
+    pub(crate) fn keep_for_followers(&mut self, out: &mut Output) -> Option<Index> {
         if !self.flow_policy().helps_to_catch_up() {
             return None;
         }
@@ -129,7 +129,7 @@ impl Raft {
         needed.chain(is_in_flight.then_some(held.index)).min()
     }
 
-    pub(super) fn drop_unused_snapshot(&mut self) {
+    pub(crate) fn drop_unused_snapshot(&mut self) {
         let Some(covers) = self.flow.previous_snapshot.as_ref().map(|it| it.covers) else {
             return;
         };
@@ -155,7 +155,7 @@ impl Raft {
     }
 
     /// Sends pieces as far as the follower's window and the leader's bandwidth allow.
-    pub(super) fn send_snapshot_pieces(
+    pub(crate) fn send_snapshot_pieces(
         &self,
         now: Instant,
         (follower, link): (&mut Progress, &mut Link),
@@ -185,7 +185,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn snapshot_piece_due(&self, leader: &Leader) -> Option<Instant> {
+    pub(crate) fn snapshot_piece_due(&self, leader: &Leader) -> Option<Instant> {
         let waits = leader.progress.iter().any(|follower| {
             let ProgressState::Snapshot(transfer) = &follower.state else {
                 return false;
@@ -200,7 +200,7 @@ impl Raft {
 
     /// How many bytes of its snapshot a heartbeat would follow on the link. Those from a file may
     /// still be at the host, so they count only once nothing has moved for a while.
-    pub(super) fn bytes_on_link(&self, now: Instant, follower: &Progress) -> u64 {
+    pub(crate) fn bytes_on_link(&self, now: Instant, follower: &Progress) -> u64 {
         let ProgressState::Snapshot(transfer) = &follower.state else {
             return 0;
         };
@@ -212,13 +212,13 @@ impl Raft {
         }
     }
 
-    pub(super) fn restarts_snapshots(&self) -> bool {
+    pub(crate) fn restarts_snapshots(&self) -> bool {
         self.release.has(FormerBehavior::SnapshotRestarts)
             || self.has_mutant(KnownBug::SnapshotRestarts)
     }
 
     /// An empty piece keeps the follower from starting an election, and asks how much it has.
-    pub(super) fn send_snapshot_heartbeat(
+    pub(crate) fn send_snapshot_heartbeat(
         &self,
         now: Instant,
         follower: &mut Progress,
@@ -274,7 +274,7 @@ impl Raft {
         (!self.restarts_snapshots()).then(|| timed.map_or(0, |timed| timed.snapshot_bytes))
     }
 
-    pub(super) fn on_snapshot_response(
+    pub(crate) fn on_snapshot_response(
         &mut self,
         now: Instant,
         from: NodeId,

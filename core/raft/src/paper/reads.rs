@@ -29,19 +29,19 @@ pub enum Reader {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaderReads {
     /// Reads that the current round will confirm.
-    pub(super) confirming: Option<Confirming>,
+    pub(crate) confirming: Option<Confirming>,
     /// Reads for the next round, or for when the term's first entry is committed.
     queued: Vec<Reader>,
 }
 
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct Confirming {
+pub(crate) struct Confirming {
     /// A later round, of a heartbeat, confirms these reads as well.
     round: u64,
     /// The commit index when the round began.
     index: Index,
-    pub(super) readers: Vec<Reader>,
+    pub(crate) readers: Vec<Reader>,
 }
 
 /// Reads of a follower that wait for the leader's answer, with the time of the request.
@@ -59,12 +59,12 @@ impl ForwardedReads {
     }
 
     /// When the oldest read fails.
-    pub(super) fn next_timeout(&self, timeout: Duration) -> Option<Instant> {
+    pub(crate) fn next_timeout(&self, timeout: Duration) -> Option<Instant> {
         self.asked.first().map(|(_, asked_at)| *asked_at + timeout)
     }
 
     /// The clock jumped, so the waits of all reads get a new beginning.
-    pub(super) fn move_timeouts(&mut self, moved: impl Fn(Instant) -> Instant) {
+    pub(crate) fn move_timeouts(&mut self, moved: impl Fn(Instant) -> Instant) {
         self.asked
             .iter_mut()
             .for_each(|(_, asked_at)| *asked_at = moved(*asked_at));
@@ -102,7 +102,7 @@ impl Raft {
         self.assert_invariants();
     }
 
-    pub(super) fn on_read_index_request(
+    pub(crate) fn on_read_index_request(
         &mut self,
         now: Instant,
         from: NodeId,
@@ -129,7 +129,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn on_read_index_response(
+    pub(crate) fn on_read_index_response(
         &mut self,
         leader: NodeId,
         response: &ReadIndexResponse,
@@ -200,7 +200,7 @@ impl Raft {
 
     /// Starts a round for the queued reads. Waits if a round is in progress, if more reads are
     /// about to come, or if the leader does not know yet what is committed.
-    pub(super) fn begin_read_round(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn begin_read_round(&mut self, now: Instant, out: &mut Output) {
         let is_due = matches!(&self.role, Role::Leader(leader)
             if leader.reads.confirming.is_none() && !leader.reads.queued.is_empty());
         if !is_due || out.more_inputs || self.judge_read(&[]) == Some(Read::NothingCommittedInTerm)
@@ -222,7 +222,7 @@ impl Raft {
     }
 
     /// Answers the reads of the current round if a majority has confirmed it.
-    pub(super) fn confirm_reads(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn confirm_reads(&mut self, now: Instant, out: &mut Output) {
         let Role::Leader(leader) = &self.role else {
             return;
         };
@@ -271,7 +271,7 @@ impl Raft {
     }
 
     /// The role changes, so its reads fail.
-    pub(super) fn abandon_reads(&mut self, out: &mut Output) {
+    pub(crate) fn abandon_reads(&mut self, out: &mut Output) {
         let term = self.term;
         match &mut self.role {
             Role::Leader(leader) => {
@@ -305,7 +305,7 @@ impl Raft {
     }
 
     /// How long a follower waits for a read index, which may travel behind large entries.
-    pub(super) fn read_index_timeout(&self) -> Duration {
+    pub(crate) fn read_index_timeout(&self) -> Duration {
         match self.release.has(FormerBehavior::SlowReadsPassedOn) {
             true => self.config.election_timeout_max,
             false => self.config.election_timeout_max.times(5),
@@ -313,7 +313,7 @@ impl Raft {
     }
 
     /// The request or the answer was lost.
-    pub(super) fn expire_forwarded_reads(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn expire_forwarded_reads(&mut self, now: Instant, out: &mut Output) {
         let timeout = self.read_index_timeout();
         let Role::Follower(follower) = &mut self.role else {
             return;

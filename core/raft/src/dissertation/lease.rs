@@ -18,7 +18,7 @@ use std::collections::VecDeque;
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Lease {
-    pub(super) round: u64,
+    pub(crate) round: u64,
     /// Oldest first.
     began: VecDeque<(u64, Instant)>,
     /// When the newest round began that a quorum has answered.
@@ -31,7 +31,7 @@ pub struct Lease {
 const REMEMBERED_ROUNDS: usize = 256;
 
 impl Lease {
-    pub(super) fn begin_round(&mut self, now: Instant) {
+    pub(crate) fn begin_round(&mut self, now: Instant) {
         self.round += 1;
         if self.began.len() == REMEMBERED_ROUNDS {
             self.began.pop_front();
@@ -40,13 +40,13 @@ impl Lease {
     }
 
     /// `None` if the round is no longer remembered.
-    pub(super) fn began(&self, round: u64) -> Option<Instant> {
+    pub(crate) fn began(&self, round: u64) -> Option<Instant> {
         let (first, _) = self.began.front()?;
         let place = usize::try_from(round.checked_sub(*first)?).ok()?;
         self.began.get(place).map(|(_, at)| *at)
     }
 
-    pub(super) fn confirmed(&self) -> Option<Instant> {
+    pub(crate) fn confirmed(&self) -> Option<Instant> {
         self.confirmed
     }
 
@@ -57,19 +57,19 @@ impl Lease {
     }
 
     /// Times measured before a clock jump mean nothing.
-    pub(super) fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.confirmed = None;
         self.began.clear();
     }
 
-    pub(super) fn forfeit(&mut self) {
+    pub(crate) fn forfeit(&mut self) {
         self.forfeited = true;
     }
 }
 
 impl Raft {
     /// Lets the lease count from the newest round that a majority has answered.
-    pub(super) fn renew_lease(&mut self, out: &mut Output) {
+    pub(crate) fn renew_lease(&mut self, out: &mut Output) {
         let Role::Leader(Leader {
             lease, progress, ..
         }) = &self.role
@@ -117,7 +117,7 @@ impl Raft {
     }
 
     /// Whether this leader's lease allows it to answer a read now. Reports the reason either way.
-    pub(super) fn reads_by_lease(&self, now: Instant, out: &mut Output) -> bool {
+    pub(crate) fn reads_by_lease(&self, now: Instant, out: &mut Output) -> bool {
         let (Some(me), Some(lease)) = (self.leading(), self.lease()) else {
             return false;
         };

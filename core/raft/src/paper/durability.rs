@@ -15,7 +15,7 @@ use std::collections::VecDeque;
 
 /// While a disk hangs, each heartbeat can add a message. Further ones are dropped, as a network may
 /// do.
-pub(super) const MAX_WAITING: usize = 10_000;
+pub(crate) const MAX_WAITING: usize = 10_000;
 
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -98,11 +98,11 @@ impl Durability {
         }
     }
 
-    pub(super) fn has_stored(&self, what: After) -> bool {
+    pub(crate) fn has_stored(&self, what: After) -> bool {
         self.is_durable(self.newest(what))
     }
 
-    pub(super) fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.waiting.len() >= MAX_WAITING
     }
 

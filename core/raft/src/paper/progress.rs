@@ -105,7 +105,7 @@ pub struct SnapshotTransfer {
 }
 
 impl SnapshotTransfer {
-    pub(super) fn new(covers: Position, total: u64) -> SnapshotTransfer {
+    pub(crate) fn new(covers: Position, total: u64) -> SnapshotTransfer {
         SnapshotTransfer {
             covers,
             acknowledged: 0,
@@ -122,7 +122,7 @@ impl SnapshotTransfer {
     }
 
     /// The follower has `bytes` without a gap.
-    pub(super) fn received(&mut self, bytes: u64, now: Instant) {
+    pub(crate) fn received(&mut self, bytes: u64, now: Instant) {
         let bytes = bytes.min(self.total);
         match bytes.cmp(&self.acknowledged) {
             Ordering::Less => self.claimed = Some(bytes),
@@ -137,7 +137,7 @@ impl SnapshotTransfer {
     }
 
     /// Pieces were lost, so the leader continues from what the follower has.
-    pub(super) fn rewind(&mut self) {
+    pub(crate) fn rewind(&mut self) {
         self.acknowledged = self.claimed.take().unwrap_or(self.acknowledged);
         self.sent = self.acknowledged;
         self.moved_at = None;
@@ -186,12 +186,12 @@ impl Progress {
     }
 
     /// Whether entries from the disk are in flight that left in this round or later.
-    pub(super) fn awaits_read(&self, round: u64) -> bool {
+    pub(crate) fn awaits_read(&self, round: u64) -> bool {
         self.state == (ProgressState::Probe { waiting: true }) && self.read_round >= Some(round)
     }
 
     /// Panics if an invariant is broken.
-    pub(super) fn check_invariants(&self) {
+    pub(crate) fn check_invariants(&self) {
         let (node, matched, next) = (self.node, self.matched, self.next);
         assert!(matched < next, "{node}: matched {matched} < next {next}");
         if let ProgressState::Replicate { inflight } = &self.state {
@@ -207,7 +207,7 @@ impl Progress {
     }
 
     /// The clock jumped, so `moved_at` means nothing.
-    pub(super) fn forget_snapshot_time(&mut self) {
+    pub(crate) fn forget_snapshot_time(&mut self) {
         if let ProgressState::Snapshot(transfer) = &mut self.state {
             transfer.moved_at = None;
         }

@@ -227,7 +227,7 @@ impl Log {
         self.unload_all(index);
     }
 
-    pub(super) fn unload_all(&mut self, upto: Index) {
+    pub(crate) fn unload_all(&mut self, upto: Index) {
         while self.disk_only < upto {
             self.unload_first();
         }

@@ -68,7 +68,7 @@ impl Raft {
 
     /// Asks the successor to start an election once it has every entry and all are committed. So
     /// clients get their answers from the leader that they asked.
-    pub(super) fn advance_hand_over(&mut self, out: &mut Output) {
+    pub(crate) fn advance_hand_over(&mut self, out: &mut Output) {
         let term = self.term;
         let commit = self.commit;
         let last = self.log.last().index;
@@ -98,7 +98,7 @@ impl Raft {
     }
 
     /// Repeats the request with each heartbeat, because it may have been lost.
-    pub(super) fn remind_successor(&self, out: &mut Output) {
+    pub(crate) fn remind_successor(&self, out: &mut Output) {
         let term = self.term;
         if let Role::Leader(leader) = &self.role
             && let Some(HandOver {
@@ -126,7 +126,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn expire_hand_over(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn expire_hand_over(&mut self, now: Instant, out: &mut Output) {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
@@ -137,7 +137,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn on_timeout_now(&mut self, now: Instant, leader: NodeId, out: &mut Output) {
+    pub(crate) fn on_timeout_now(&mut self, now: Instant, leader: NodeId, out: &mut Output) {
         match &self.role {
             Role::Follower(_) | Role::PreCandidate(_) if self.may_campaign() => {
                 self.campaign_for_transfer(now, leader, out);

@@ -24,10 +24,10 @@ use std::sync::Arc;
 /// base. The last one counts, committed or not.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct Memberships(Vec<(Index, Arc<Membership>)>);
+pub(crate) struct Memberships(Vec<(Index, Arc<Membership>)>);
 
 impl Memberships {
-    pub(super) fn from_log(base: Arc<Membership>, log: &Log) -> Memberships {
+    pub(crate) fn from_log(base: Arc<Membership>, log: &Log) -> Memberships {
         let mut memberships = Memberships(vec![(log.base().index, base)]);
         for entry in log.range(log.base().index, log.last().index) {
             if let Payload::Membership(membership) = &entry.payload {
@@ -69,7 +69,7 @@ impl Memberships {
         (self.latest().0 < latest).then_some(latest)
     }
 
-    pub(super) fn compact(&mut self, base: Index) {
+    pub(crate) fn compact(&mut self, base: Index) {
         let reached = self.0.partition_point(|(at, _)| *at <= base);
         self.0.drain(..reached.saturating_sub(1));
         self.0[0].0 = self.0[0].0.max(base);
@@ -108,7 +108,7 @@ impl Raft {
     }
 
     /// A membership counts as soon as its entry is in the log.
-    pub(super) fn adopt_membership(&mut self, index: Index, payload: &Payload, out: &mut Output) {
+    pub(crate) fn adopt_membership(&mut self, index: Index, payload: &Payload, out: &mut Output) {
         if let Payload::Membership(membership) = payload {
             self.memberships.adopt(index, Arc::clone(membership));
             let membership = Arc::clone(membership);
@@ -117,7 +117,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn revert_membership(&mut self, cut: Index, out: &mut Output) {
+    pub(crate) fn revert_membership(&mut self, cut: Index, out: &mut Output) {
         if let Some(index) = self.memberships.truncate(cut) {
             let membership = Arc::clone(self.membership());
             out.events
@@ -126,7 +126,7 @@ impl Raft {
     }
 
     /// Reports the latest membership if it was committed since `from`.
-    pub(super) fn report_committed_membership(&self, from: Index, out: &mut Output) {
+    pub(crate) fn report_committed_membership(&self, from: Index, out: &mut Output) {
         let (index, membership) = self.memberships.latest();
         if from < *index && *index <= self.commit && *index > self.log.base().index {
             let index = *index;
@@ -140,7 +140,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn other_voters(&self) -> Vec<NodeId> {
+    pub(crate) fn other_voters(&self) -> Vec<NodeId> {
         let mut voters = self.membership().all_voters();
         if self.has_mutant(KnownBug::RemovedServersVote) {
             voters.extend(&self.membership().retired);
@@ -205,7 +205,7 @@ impl Raft {
     }
 
     /// Takes the next stage of a change once the one before is committed.
-    pub(super) fn advance_membership_change(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn advance_membership_change(&mut self, now: Instant, out: &mut Output) {
         let Role::Leader(leader) = &self.role else {
             return;
         };
@@ -255,7 +255,7 @@ impl Raft {
 
     /// Whether a server may get a vote. A server that is down must not: it would raise the majority
     /// without ever voting.
-    pub(super) fn is_caught_up(&self, now: Instant, progress: &Progress) -> bool {
+    pub(crate) fn is_caught_up(&self, now: Instant, progress: &Progress) -> bool {
         let behind = self.log.last().index.since(progress.matched);
         let streams = matches!(progress.state, ProgressState::Replicate { .. });
         let silence = now.since(progress.heard_at);
@@ -291,7 +291,7 @@ impl Raft {
 
     /// Heartbeats have just told all servers what is committed. Forgets former members that know of
     /// their removal, or have been silent for too long.
-    pub(super) fn stop_sending_to_removed(&mut self, now: Instant) {
+    pub(crate) fn stop_sending_to_removed(&mut self, now: Instant) {
         let settled = self.membership_index() <= self.commit;
         let index = self.membership_index();
         let timeout = self.config.election_timeout_max;

@@ -125,7 +125,7 @@ impl Membership {
 
     /// The first stage of a change: new servers join as learners. If no vote changes, it is the
     /// only stage.
-    pub(super) fn begin(&self, change: MembershipChange) -> Result<Membership, ChangeRefusal> {
+    pub(crate) fn begin(&self, change: MembershipChange) -> Result<Membership, ChangeRefusal> {
         let wanted = MembershipChange {
             voters: sorted(change.voters),
             learners: sorted(change.learners),
@@ -191,7 +191,7 @@ impl Membership {
     }
 
     /// The second stage: joint consensus. `None` if no vote changes.
-    pub(super) fn joint(&self) -> Option<Membership> {
+    pub(crate) fn joint(&self) -> Option<Membership> {
         let wanted = self.wanted.as_ref()?;
         if self.is_joint() {
             return None;
@@ -208,7 +208,7 @@ impl Membership {
     }
 
     /// The last stage: the new voters alone. `None` outside joint consensus.
-    pub(super) fn leave_joint(&self) -> Option<Membership> {
+    pub(crate) fn leave_joint(&self) -> Option<Membership> {
         if !self.is_joint() {
             return None;
         }

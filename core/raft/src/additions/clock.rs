@@ -40,10 +40,10 @@ pub struct ClockReadings {
 /// The follower read `theirs` between `sent` and `received` of the leader's clock.
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct Reading {
-    pub(super) sent: Instant,
-    pub(super) received: Instant,
-    pub(super) theirs: Instant,
+pub(crate) struct Reading {
+    pub(crate) sent: Instant,
+    pub(crate) received: Instant,
+    pub(crate) theirs: Instant,
 }
 
 impl ClockReadings {
@@ -53,11 +53,11 @@ impl ClockReadings {
         self.rate
     }
 
-    pub(super) fn forget(&mut self) {
+    pub(crate) fn forget(&mut self) {
         *self = ClockReadings::default();
     }
 
-    pub(super) fn add(&mut self, reading: Reading, window: Duration) {
+    pub(crate) fn add(&mut self, reading: Reading, window: Duration) {
         let Some(anchor) = self.anchor else {
             self.anchor = Some(reading);
             return;
@@ -83,7 +83,7 @@ impl ClockReadings {
 
 impl Raft {
     /// Two readings of the follower's clock, far enough apart, show its speed.
-    pub(super) fn record_clock(&mut self, now: Instant, from: NodeId, response: &AppendResponse) {
+    pub(crate) fn record_clock(&mut self, now: Instant, from: NodeId, response: &AppendResponse) {
         let window = self.config.clock_window;
         let timeout = self.config.election_timeout_max;
         let Role::Leader(leader) = &mut self.role else {

@@ -8,8 +8,8 @@
 //! second connection. These name only what the follower has acknowledged, so they may overtake
 //! other messages.
 
+use crate::additions::window::{TimedHeartbeat, Window};
 use crate::internal::{Event, Output};
-use crate::window::{TimedHeartbeat, Window};
 use crate::{AppendRequest, Message, Progress, ProgressState, Raft, Role, Snapshot};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};

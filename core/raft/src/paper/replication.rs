@@ -13,7 +13,7 @@
 //! A heartbeat is an append without entries, so its answer also shows whether an earlier append was
 //! lost. Start with `replicate` for what leaves, and with `on_append_response` for what comes back.
 
-use crate::flow_control::Link;
+use crate::additions::flow_control::Link;
 use crate::internal::{Event, Output};
 use crate::{
     AppendOutcome, AppendRequest, AppendResponse, Conflict, Message, Progress, ProgressState, Raft,
@@ -23,7 +23,7 @@ use flotilla_types::{Index, Instant, NodeId, Position};
 
 impl Raft {
     /// Sends each follower the entries that it lacks, as far as its window allows.
-    pub(super) fn replicate(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn replicate(&mut self, now: Instant, out: &mut Output) {
         let Role::Leader(leader) = &self.role else {
             return;
         };
@@ -110,7 +110,7 @@ impl Raft {
 
     /// At most `count` entries from `next` on, and of those in memory at most `bytes`. A single
     /// entry always fits.
-    pub(super) fn append_from(&self, next: Index, count: u64, bytes: u64) -> AppendRequest {
+    pub(crate) fn append_from(&self, next: Index, count: u64, bytes: u64) -> AppendRequest {
         let before = next.prev().unwrap_or(Index::ZERO);
         let term = self
             .log
@@ -132,7 +132,7 @@ impl Raft {
 
     /// A heartbeat is an append without entries. It names the last entry that was sent, so the
     /// follower's answer shows whether an earlier message was lost.
-    pub(super) fn send_heartbeats(&mut self, now: Instant, except: &[NodeId], out: &mut Output) {
+    pub(crate) fn send_heartbeats(&mut self, now: Instant, except: &[NodeId], out: &mut Output) {
         let Role::Leader(leader) = &self.role else {
             return;
         };
@@ -162,7 +162,7 @@ impl Raft {
 
     /// The followers whose links are full, if the others are a majority. Rounds for reads can
     /// follow each other faster than such a link carries them.
-    pub(super) fn followers_to_skip_for_reads(&self) -> Vec<NodeId> {
+    pub(crate) fn followers_to_skip_for_reads(&self) -> Vec<NodeId> {
         let Role::Leader(leader) = &self.role else {
             return Vec::new();
         };
@@ -194,7 +194,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn on_append_response(
+    pub(crate) fn on_append_response(
         &mut self,
         now: Instant,
         from: NodeId,
@@ -243,7 +243,7 @@ impl Raft {
     }
 
     /// The follower answered this round, so it still follows this leader.
-    pub(super) fn record_contact(
+    pub(crate) fn record_contact(
         &mut self,
         now: Instant,
         node: NodeId,

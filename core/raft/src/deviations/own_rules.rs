@@ -76,7 +76,7 @@ impl RuleDecision {
 
 impl Output {
     /// Returns whether the server does what it was asked.
-    pub(super) fn report_decision(&mut self, decision: RuleDecision) -> bool {
+    pub(crate) fn report_decision(&mut self, decision: RuleDecision) -> bool {
         let agrees = decision.answer == RuleAnswer::Yes;
         self.events.push(Event::RuleDiffers(decision));
         agrees
@@ -87,7 +87,7 @@ impl Raft {
     /// The rule replaces the reasons of the Raft paper's figure 2. Sticking to a leader, a vote on
     /// hold and a tie still come first. A pre-vote is judged as the vote that the candidate would
     /// ask for next.
-    pub(super) fn vote_decision(&self, now: Instant, ask: &Ask) -> Option<RuleDecision> {
+    pub(crate) fn vote_decision(&self, now: Instant, ask: &Ask) -> Option<RuleDecision> {
         let rule = self.mutants.rules().get(RuleKind::Vote)?;
         let me = self.voter(now, ask);
         rules::stick_to_leader(&me, ask).ok()?;
@@ -127,7 +127,7 @@ impl Raft {
         (grants != raft_grants).then(|| RuleDecision::new(question, grants, &values))
     }
 
-    pub(super) fn append_decision(
+    pub(crate) fn append_decision(
         &self,
         leader: NodeId,
         request: &AppendRequest,
@@ -168,7 +168,7 @@ impl Raft {
 
     /// The decision about the last entry on which the two differ, and the index that the rule
     /// commits. During joint consensus, the rule must hold for the old and for the new voters.
-    pub(super) fn commit_decision(&self) -> Option<(RuleDecision, Index)> {
+    pub(crate) fn commit_decision(&self) -> Option<(RuleDecision, Index)> {
         let rule = self.mutants.rules().get(RuleKind::Commit)?;
         let Role::Leader(_) = &self.role else {
             return None;
@@ -213,7 +213,7 @@ impl Raft {
     }
 
     /// Commits as the rule says. A refusal is reported once for each entry.
-    pub(super) fn commit_by_rule(
+    pub(crate) fn commit_by_rule(
         &mut self,
         now: Instant,
         (decision, committed): (RuleDecision, Index),

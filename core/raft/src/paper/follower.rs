@@ -10,9 +10,9 @@
 //!
 //! The answer waits until the disk has stored the entries, because the leader counts it as a copy.
 
-use crate::durability::After;
 use crate::internal::{Event, Output};
-use crate::reads::ForwardedReads;
+use crate::paper::durability::After;
+use crate::paper::reads::ForwardedReads;
 use crate::rules::{self, Merge};
 use crate::{
     AppendOutcome, AppendRequest, AppendResponse, CommittedConflict, Conflict, Entry, Fit,
@@ -23,7 +23,7 @@ use flotilla_types::{Index, Instant, NodeId, Position, Term};
 
 impl Raft {
     /// Adopts a newer term, or follows the leader of the present one.
-    pub(super) fn become_follower(
+    pub(crate) fn become_follower(
         &mut self,
         now: Instant,
         term: Term,
@@ -40,7 +40,7 @@ impl Raft {
         out.events.push(Event::BecameFollower { term, why });
     }
 
-    pub(super) fn become_follower_of(
+    pub(crate) fn become_follower_of(
         &mut self,
         now: Instant,
         term: Term,
@@ -77,7 +77,7 @@ impl Raft {
     }
 
     /// An append or a heartbeat from the leader of this term.
-    pub(super) fn on_append(
+    pub(crate) fn on_append(
         &mut self,
         now: Instant,
         leader: NodeId,
@@ -123,7 +123,7 @@ impl Raft {
 
     /// Follows `leader` and resets the election timer. Returns false if this server leads the term
     /// itself.
-    pub(super) fn follow(&mut self, now: Instant, leader: NodeId, out: &mut Output) -> bool {
+    pub(crate) fn follow(&mut self, now: Instant, leader: NodeId, out: &mut Output) -> bool {
         match &self.role {
             Role::Leader(_) => return false,
             Role::Follower(follower) if follower.leader == Some(leader) => {}
@@ -142,7 +142,7 @@ impl Raft {
 
     /// The first entry of the leader that contradicts a committed one. There is none unless a
     /// majority lost entries that it had stored (Leader Completeness; Raft paper, section 5.4).
-    pub(super) fn committed_conflict(
+    pub(crate) fn committed_conflict(
         &self,
         leader: NodeId,
         request: &AppendRequest,

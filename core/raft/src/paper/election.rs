@@ -12,8 +12,8 @@
 //! A candidate that hears from the leader of its term follows it. If the votes are split, nobody
 //! wins, and the timers run out again.
 
-use crate::durability::After;
 use crate::internal::{Event, Output};
+use crate::paper::durability::After;
 use crate::rules::{self, Election};
 use crate::{
     CampaignReason, CampaignType, Candidate, Message, PreCandidate, PreVoteRequest,
@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 impl Raft {
     /// The election timer ran out.
-    pub(super) fn campaign(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn campaign(&mut self, now: Instant, out: &mut Output) {
         self.abstains_until.take_if(|until| *until <= now);
         if self.is_storing_vote() || self.abstains_until.is_some() {
             return self.reset_election_timer(now);
@@ -38,7 +38,7 @@ impl Raft {
     }
 
     /// The leader asked for this election, so no pre-votes are needed.
-    pub(super) fn campaign_for_transfer(&mut self, now: Instant, leader: NodeId, out: &mut Output) {
+    pub(crate) fn campaign_for_transfer(&mut self, now: Instant, leader: NodeId, out: &mut Output) {
         let why = CampaignReason::AskedByLeader { leader };
         self.become_candidate(now, why, CampaignType::Transfer, out);
     }
@@ -63,7 +63,7 @@ impl Raft {
         self.count_pre_vote(now, self.id, true, out);
     }
 
-    pub(super) fn on_pre_vote_response(
+    pub(crate) fn on_pre_vote_response(
         &mut self,
         now: Instant,
         from: NodeId,
@@ -155,7 +155,7 @@ impl Raft {
     }
 
     /// The candidate's own vote counts once it is durable.
-    pub(super) fn count_own_vote(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn count_own_vote(&mut self, now: Instant, out: &mut Output) {
         let id = self.id;
         let Role::Candidate(candidate) = &self.role else {
             return;
@@ -166,7 +166,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn on_vote_response(
+    pub(crate) fn on_vote_response(
         &mut self,
         now: Instant,
         from: NodeId,
@@ -204,7 +204,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn new_timer(&mut self, now: Instant) -> Timer {
+    pub(crate) fn new_timer(&mut self, now: Instant) -> Timer {
         let (low, high) = (
             self.config.election_timeout_min,
             self.config.election_timeout_max,
@@ -216,14 +216,14 @@ impl Raft {
         }
     }
 
-    pub(super) fn reset_election_timer(&mut self, now: Instant) {
+    pub(crate) fn reset_election_timer(&mut self, now: Instant) {
         let fresh = self.new_timer(now);
         if let Some(timer) = self.timer_mut() {
             *timer = fresh;
         }
     }
 
-    pub(super) fn timer_mut(&mut self) -> Option<&mut Timer> {
+    pub(crate) fn timer_mut(&mut self) -> Option<&mut Timer> {
         match &mut self.role {
             Role::Follower(follower) => Some(&mut follower.timer),
             Role::PreCandidate(pre_candidate) => Some(&mut pre_candidate.timer),
@@ -247,7 +247,7 @@ impl Raft {
 
     /// Such a candidate waits only for its disk. Each further election would wait as long again, so
     /// a disk that is slower than the timer would keep it from ever leading.
-    pub(super) fn needs_no_other_vote(&self) -> bool {
+    pub(crate) fn needs_no_other_vote(&self) -> bool {
         let quorum = self.membership().quorum();
         quorum.is_quorum(|node| node == self.id)
     }

@@ -3,8 +3,8 @@
 //! Every server starts as a follower. A timeout makes it a pre-candidate, a majority of pre-votes a
 //! candidate, and a majority of votes the leader. A higher term makes any of them a follower again.
 
-use crate::lease::Lease;
-use crate::reads::{ForwardedReads, LeaderReads};
+use crate::dissertation::lease::Lease;
+use crate::paper::reads::{ForwardedReads, LeaderReads};
 use crate::{HandOver, Progress};
 use flotilla_types::{Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};

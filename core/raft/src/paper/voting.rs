@@ -11,8 +11,8 @@
 //! A vote request is judged twice. `ignored_vote_request` comes before the server adopts the
 //! request's term, and `on_vote_request` after that.
 
-use crate::durability::After;
 use crate::internal::{BugEffect, Event, Output};
+use crate::paper::durability::After;
 use crate::rules::{self, Ask, Voter};
 use crate::{
     CampaignType, Message, PreVoteRequest, PreVoteResponse, Raft, Role, VoteRefusal, VoteRequest,
@@ -21,7 +21,7 @@ use crate::{
 use flotilla_types::{Instant, Level, NodeId};
 
 /// The paper's rule, and the three steps beyond it. The first refusal counts.
-pub(super) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
+pub(crate) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     let by_paper = rules::vote(me, ask);
     if let Err(VoteRefusal::StaleTerm { candidate, own }) = by_paper {
         let candidate = if ask.is_pre_vote {
@@ -41,7 +41,7 @@ pub(super) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     rules::break_tie(me, ask)
 }
 
-pub(super) fn ask_for_pre_vote(candidate: NodeId, request: &PreVoteRequest) -> Ask {
+pub(crate) fn ask_for_pre_vote(candidate: NodeId, request: &PreVoteRequest) -> Ask {
     Ask {
         candidate,
         term: request.term,
@@ -62,7 +62,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn voter(&self, now: Instant, ask: &Ask) -> Voter {
+    pub(crate) fn voter(&self, now: Instant, ask: &Ask) -> Voter {
         // In a later term, which every pre-vote is about, this server has not voted yet.
         let is_about_this_term = !ask.is_pre_vote && ask.term == self.term;
         Voter {
@@ -90,7 +90,7 @@ impl Raft {
             && pre_candidate.votes.iter().all(|(voter, _)| *voter != other)
     }
 
-    pub(super) fn on_pre_vote_request(
+    pub(crate) fn on_pre_vote_request(
         &mut self,
         now: Instant,
         candidate: NodeId,
@@ -133,7 +133,7 @@ impl Raft {
 
     /// Why this server must ignore a vote request, without an answer and without adopting its term.
     /// Adopting it would depose a working leader (dissertation, section 4.2.3).
-    pub(super) fn ignored_vote_request(
+    pub(crate) fn ignored_vote_request(
         &self,
         now: Instant,
         candidate: NodeId,
@@ -148,7 +148,7 @@ impl Raft {
         for_leader.then_some(refusal)
     }
 
-    pub(super) fn on_vote_request(
+    pub(crate) fn on_vote_request(
         &mut self,
         now: Instant,
         candidate: NodeId,

@@ -26,7 +26,7 @@ impl Raft {
     }
 
     /// `before` is the time of the last input before the jump.
-    pub(super) fn correct_waits(&mut self, before: Instant, jump: ClockJump, out: &mut Output) {
+    pub(crate) fn correct_waits(&mut self, before: Instant, jump: ClockJump, out: &mut Output) {
         let now = self.latest;
         if !self.continues_waits_after(jump) {
             self.report_restarted_timers(jump, out);
@@ -72,7 +72,7 @@ impl Raft {
     }
 
     /// Nothing happens at this deadline, except that the server sees that it still runs.
-    pub(super) fn short_timer(&self) -> Option<Instant> {
+    pub(crate) fn short_timer(&self) -> Option<Instant> {
         let span = Duration(self.config.election_timeout_min.0 / SHORT_TIMERS);
         let until = self.short_timers_until?;
         Some(self.latest + span).filter(|at| *at <= until)

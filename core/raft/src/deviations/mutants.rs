@@ -6,12 +6,12 @@
 //! ever on.
 
 use crate::internal::{Event, Output};
+use crate::paper::reads::Reader;
 use crate::quorum::majority;
-use crate::reads::Reader;
 use crate::rules::{self, Ask, Commit, Leading, Merge, Voter};
 use crate::{
     AppendOutcome, AppendRefusal, AppendResponse, ClockJump, Entry, Membership, Message, Raft,
-    Role, StickinessReason, VoteRefusal, voting,
+    Role, StickinessReason, VoteRefusal, paper::voting,
 };
 use flotilla_types::open;
 use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
@@ -116,7 +116,7 @@ open! {
 }
 
 impl Output {
-    pub(super) fn report_bug(&mut self, mutant: KnownBug, effect: BugEffect) {
+    pub(crate) fn report_bug(&mut self, mutant: KnownBug, effect: BugEffect) {
         self.events.push(Event::KnownBug { mutant, effect });
     }
 }
@@ -134,7 +134,7 @@ impl Raft {
         (self.config, self.mutants) = (config, mutants);
     }
 
-    pub(super) fn has_mutant(&self, mutant: KnownBug) -> bool {
+    pub(crate) fn has_mutant(&self, mutant: KnownBug) -> bool {
         self.mutants.is_on(mutant)
     }
 
@@ -151,18 +151,18 @@ impl Raft {
     }
 
     /// Known bugs break invariants that are asserted otherwise.
-    pub(super) fn has_no_mutants(&self) -> bool {
+    pub(crate) fn has_no_mutants(&self) -> bool {
         !self.mutants.any()
     }
 
     /// Raft refuses the message, so a reader's rule that differs accepts it.
-    pub(super) fn accepts_older_leader(&self, from: NodeId, message: &Message) -> bool {
+    pub(crate) fn accepts_older_leader(&self, from: NodeId, message: &Message) -> bool {
         matches!(message, Message::AppendRequest(request)
             if self.has_mutant(KnownBug::AcceptsLowerTerm) || self.append_decision(from, request).is_some())
     }
 
     /// Changes a message that waited for the disk, as it leaves.
-    pub(super) fn with_mutants_applied(
+    pub(crate) fn with_mutants_applied(
         &self,
         (to, mut message): (NodeId, Message),
         out: &mut Output,
@@ -189,7 +189,7 @@ impl Raft {
 impl Raft {
     /// Asks [`voting::judge`] until it grants the vote, or has a reason that no known bug ignores.
     /// With the vote comes the first reason that was ignored.
-    pub(super) fn judge_with_bugs(
+    pub(crate) fn judge_with_bugs(
         &self,
         mut me: Voter,
         mut ask: Ask,
@@ -237,7 +237,7 @@ impl Raft {
     }
 
     /// The vote that goes to the disk.
-    pub(super) fn bug_forgetting_vote(
+    pub(crate) fn bug_forgetting_vote(
         &self,
         vote: Option<NodeId>,
         out: &mut Output,
@@ -250,13 +250,13 @@ impl Raft {
     }
 
     /// Whether a server gets its vote back although it has not caught up.
-    pub(super) fn bug_restoring_vote(&self, node: NodeId, out: &mut Output) -> bool {
+    pub(crate) fn bug_restoring_vote(&self, node: NodeId, out: &mut Output) -> bool {
         let effect = || BugEffect::VoteRestoredEarly { node };
         self.acts(KnownBug::VoteRestoredEarly, effect, out)
     }
 
     /// Reports waits that begin again after this jump, although they should continue.
-    pub(super) fn report_restarted_timers(&self, jump: ClockJump, out: &mut Output) {
+    pub(crate) fn report_restarted_timers(&self, jump: ClockJump, out: &mut Output) {
         if matches!(jump, ClockJump::Forward { .. }) {
             let effect = || BugEffect::TimersRestarted;
             self.acts(KnownBug::LateTimerRestarts, effect, out);
@@ -264,7 +264,7 @@ impl Raft {
     }
 
     /// Whether a candidate without a majority wins, because it counts removed servers too.
-    pub(super) fn bug_winning(&self, votes: &[NodeId], out: &mut Output) -> bool {
+    pub(crate) fn bug_winning(&self, votes: &[NodeId], out: &mut Output) -> bool {
         let effect = || BugEffect::RemovedVotersCounted {
             votes: votes.to_vec(),
         };
@@ -276,7 +276,7 @@ impl Raft {
 /// The log.
 impl Raft {
     /// What is left of the refusal of an append. Also reports an append of an older `term`.
-    pub(super) fn bug_accepting(
+    pub(crate) fn bug_accepting(
         &self,
         leader: NodeId,
         term: Term,
@@ -298,7 +298,7 @@ impl Raft {
     }
 
     /// Replaces even the entries that match.
-    pub(super) fn bug_replacing(&self, merge: Merge, entries: &[Entry], out: &mut Output) -> Merge {
+    pub(crate) fn bug_replacing(&self, merge: Merge, entries: &[Entry], out: &mut Output) -> Merge {
         let bug = KnownBug::TruncatesOnEveryAppend;
         if !self.has_mutant(bug) {
             return merge;
@@ -319,7 +319,7 @@ impl Raft {
     }
 
     /// Whether the disk's report about these removed entries will count for the new ones.
-    pub(super) fn bug_expecting_removed(
+    pub(crate) fn bug_expecting_removed(
         &self,
         first: Index,
         last: Index,
@@ -330,7 +330,7 @@ impl Raft {
     }
 
     /// How far a follower takes its log for the leader's when it commits.
-    pub(super) fn bug_committing_uncompared(
+    pub(crate) fn bug_committing_uncompared(
         &self,
         leaders: Index,
         matched: Index,
@@ -344,7 +344,7 @@ impl Raft {
     }
 
     /// How far a follower takes its log for the leader's when it answers.
-    pub(super) fn bug_acknowledging_uncompared(&self, matched: Index, out: &mut Output) -> Index {
+    pub(crate) fn bug_acknowledging_uncompared(&self, matched: Index, out: &mut Output) -> Index {
         let index = self.log.last().index;
         let effect = || BugEffect::AcknowledgedUncompared { index, matched };
         let goes_on = index > matched && self.acts(KnownBug::AcknowledgesUncompared, effect, out);
@@ -352,7 +352,7 @@ impl Raft {
     }
 
     /// Whether an answer leaves without waiting for the disk.
-    pub(super) fn bug_answering_early(
+    pub(crate) fn bug_answering_early(
         &self,
         leader: NodeId,
         message: &Message,
@@ -370,7 +370,7 @@ impl Raft {
     }
 
     /// Commits with copies that don't count, or despite an older term.
-    pub(super) fn bug_committing(&mut self, right: Commit, out: &mut Output) -> Commit {
+    pub(crate) fn bug_committing(&mut self, right: Commit, out: &mut Output) -> Commit {
         let miscounts = self.first_on([KnownBug::LearnerCounted, KnownBug::LeaderCountsUnsynced]);
         let mut decision = miscounts.and_then(|_| self.miscounted()).unwrap_or(right);
         if let Commit::OlderTerm(entry) = decision {
@@ -406,7 +406,7 @@ impl Raft {
     }
 
     /// Reports the bytes of a snapshot that are sent again while they are in flight.
-    pub(super) fn report_repeated_pieces(&self, follower: NodeId, bytes: u64, out: &mut Output) {
+    pub(crate) fn report_repeated_pieces(&self, follower: NodeId, bytes: u64, out: &mut Output) {
         if bytes > 0 {
             let effect = || BugEffect::PiecesRepeated { follower, bytes };
             self.acts(KnownBug::SnapshotRestarts, effect, out);
@@ -414,7 +414,7 @@ impl Raft {
     }
 
     /// The entries that stay although a snapshot replaces the log.
-    pub(super) fn bug_keeping_suffix(&self, covered: Index, out: &mut Output) -> Vec<Entry> {
+    pub(crate) fn bug_keeping_suffix(&self, covered: Index, out: &mut Output) -> Vec<Entry> {
         let first = covered.next();
         let last = self.log.last().index;
         let effect = || BugEffect::SuffixKept { first, last };
@@ -425,7 +425,7 @@ impl Raft {
     }
 
     /// Whether the entries up to `cut` stay, although a snapshot covers them.
-    pub(super) fn bug_keeping_log(&self, cut: Index, covers: Position, out: &mut Output) -> bool {
+    pub(crate) fn bug_keeping_log(&self, cut: Index, covers: Position, out: &mut Output) -> bool {
         let bug = KnownBug::LogKeptForEver;
         if cut > self.log.base().index {
             self.acts(bug, || BugEffect::OldEntriesKept { covers }, out);
@@ -434,7 +434,7 @@ impl Raft {
     }
 
     /// Goes from the `first` stage of a change straight to the last.
-    pub(super) fn bug_changing_at_once(&self, first: Membership, out: &mut Output) -> Membership {
+    pub(crate) fn bug_changing_at_once(&self, first: Membership, out: &mut Output) -> Membership {
         let last = first.joint().as_ref().unwrap_or(&first).leave_joint();
         let effect = || BugEffect::MembersChangedAtOnce;
         last.filter(|_| self.acts(KnownBug::SingleStepChange, effect, out))
@@ -445,14 +445,14 @@ impl Raft {
 /// Reads.
 impl Raft {
     /// Whether a follower answers a read without asking its leader.
-    pub(super) fn bug_reading_alone(&self, out: &mut Output) -> bool {
+    pub(crate) fn bug_reading_alone(&self, out: &mut Output) -> bool {
         let effect = || BugEffect::FollowerReadAlone;
         matches!(self.role, Role::Follower(_))
             && self.acts(KnownBug::FollowerReadsAlone, effect, out)
     }
 
     /// Hides from a rule that the leader has committed nothing in its term.
-    pub(super) fn bug_reading_early<'a>(&self, mut me: Leading<'a>) -> Leading<'a> {
+    pub(crate) fn bug_reading_early<'a>(&self, mut me: Leading<'a>) -> Leading<'a> {
         if self.has_mutant(KnownBug::ReadsBeforeOwnTerm) {
             me.first_of_term = Index::ZERO;
         }
@@ -460,7 +460,7 @@ impl Raft {
     }
 
     /// Reports a read for which [`Raft::bug_reading_early`] matters.
-    pub(super) fn report_early_read(&self, out: &mut Output) {
+    pub(crate) fn report_early_read(&self, out: &mut Output) {
         if self
             .leading()
             .is_some_and(|me| me.commit < me.first_of_term)
@@ -472,7 +472,7 @@ impl Raft {
 
     /// The readers of the round under way, if a new read joins them although that round began
     /// before it.
-    pub(super) fn bug_joining_round(&mut self, out: &mut Output) -> Option<&mut Vec<Reader>> {
+    pub(crate) fn bug_joining_round(&mut self, out: &mut Output) -> Option<&mut Vec<Reader>> {
         let bug = KnownBug::ReadJoinsEarlierRound;
         let (true, Role::Leader(leader)) = (self.has_mutant(bug), &mut self.role) else {
             return None;
@@ -483,7 +483,7 @@ impl Raft {
     }
 
     /// Whether reads are answered that no majority has confirmed.
-    pub(super) fn bug_confirming(&self, reads: u64, out: &mut Output) -> bool {
+    pub(crate) fn bug_confirming(&self, reads: u64, out: &mut Output) -> bool {
         let mutant = KnownBug::ReadsWithoutConfirming;
         if self.has_mutant(mutant) {
             let effect = BugEffect::ReadsUnconfirmed { reads };
@@ -493,7 +493,7 @@ impl Raft {
     }
 
     /// From when a lease counts. Only a leader's first one is reported, though all are too long.
-    pub(super) fn bug_starting_lease(
+    pub(crate) fn bug_starting_lease(
         &self,
         sent: Instant,
         former: Option<Instant>,
@@ -510,7 +510,7 @@ impl Raft {
     }
 
     /// How long a lease lasts.
-    pub(super) fn bug_ignoring_drift(&self, lasts: Duration) -> Duration {
+    pub(crate) fn bug_ignoring_drift(&self, lasts: Duration) -> Duration {
         match self.has_mutant(KnownBug::DriftIgnored) {
             true => self.config.election_timeout_min,
             false => lasts,

@@ -4,11 +4,11 @@
 //! being stored, and a candidate waits as much longer as votes take. The time for which a follower
 //! sticks to its leader stays the same, and so does the lease.
 
-use super::durability::After;
-use super::message::{AppendOutcome, AppendResponse, Message};
-use super::output::Output;
-use super::raft::Raft;
-use super::role::Role;
+use crate::message::{AppendOutcome, AppendResponse, Message};
+use crate::output::Output;
+use crate::paper::durability::After;
+use crate::paper::role::Role;
+use crate::raft::Raft;
 use flotilla_types::{Duration, Instant, Level, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +18,7 @@ const MAX_TIMEOUTS: u64 = 10;
 /// How long votes take.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct VoteTimes {
+pub(crate) struct VoteTimes {
     /// Since when its own vote waits for the disk.
     storing_since: Option<Instant>,
     /// When it last asked for votes, and in which term.
@@ -29,7 +29,7 @@ pub(super) struct VoteTimes {
 
 impl VoteTimes {
     /// The server has not run for so long.
-    pub(super) fn skip(&mut self, span: Duration) {
+    pub(crate) fn skip(&mut self, span: Duration) {
         self.storing_since = self.storing_since.map(|since| since + span);
         self.asked = self.asked.map(|(term, at)| (term, at + span));
     }
@@ -43,7 +43,7 @@ impl Raft {
 
     /// Confirms the round of a heartbeat at once if `response` must wait. Returns whether an answer
     /// that waits already says the same about the log.
-    pub(super) fn confirm_heartbeat(
+    pub(crate) fn confirm_heartbeat(
         &self,
         leader: NodeId,
         response: &AppendResponse,
@@ -69,18 +69,18 @@ impl Raft {
         )
     }
 
-    pub(super) fn note_vote(&mut self, now: Instant) {
+    pub(crate) fn note_vote(&mut self, now: Instant) {
         if self.level > Level::ONE {
             self.vote_times.storing_since = Some(now);
         }
     }
 
-    pub(super) fn is_storing_vote(&self) -> bool {
+    pub(crate) fn is_storing_vote(&self) -> bool {
         self.vote_times.storing_since.is_some()
     }
 
     /// The election begins only now, when the vote or the requests for votes leave.
-    pub(super) fn note_stored_vote(&mut self, now: Instant) {
+    pub(crate) fn note_stored_vote(&mut self, now: Instant) {
         let is_stored = self.durability.has_stored(After::HardState);
         let Some(since) = self.vote_times.storing_since.take_if(|_| is_stored) else {
             return;
@@ -101,7 +101,7 @@ impl Raft {
     }
 
     /// The voter's disk may be slower than this server's.
-    pub(super) fn note_late_vote(&mut self, now: Instant) {
+    pub(crate) fn note_late_vote(&mut self, now: Instant) {
         if let Some((_, at)) = self.vote_times.asked.filter(|(term, _)| *term == self.term) {
             self.vote_times.late = now.since(at);
         }

@@ -11,10 +11,10 @@
 //! majority and still gets nothing done can't be recognized here, so the layer above calls
 //! `step_down`.
 
-use crate::flow_control::Links;
+use crate::additions::flow_control::Links;
+use crate::dissertation::lease::Lease;
 use crate::internal::{Event, Output};
-use crate::lease::Lease;
-use crate::reads::LeaderReads;
+use crate::paper::reads::LeaderReads;
 use crate::rules::Leading;
 use crate::{Entry, FollowReason, Leader, Payload, Persist, Progress, Raft, Role};
 use bytes::Bytes;
@@ -43,7 +43,7 @@ pub enum ProposeRefusal {
 impl Raft {
     /// The new leader first appends an empty entry. Only an entry of its own term tells it what is
     /// committed (Raft paper, section 5.4.2).
-    pub(super) fn become_leader(&mut self, now: Instant, votes: Vec<NodeId>, out: &mut Output) {
+    pub(crate) fn become_leader(&mut self, now: Instant, votes: Vec<NodeId>, out: &mut Output) {
         assert!(
             matches!(self.role, Role::Candidate(_)),
             "only a candidate is elected"
@@ -114,7 +114,7 @@ impl Raft {
         Ok(self.log.last())
     }
 
-    pub(super) fn append_own(&mut self, payload: Payload, out: &mut Output) -> Position {
+    pub(crate) fn append_own(&mut self, payload: Payload, out: &mut Output) -> Position {
         let position = self.log.append(self.term, payload.clone());
         self.durability.log_issued(position.index);
         self.adopt_membership(position.index, &payload, out);
@@ -124,7 +124,7 @@ impl Raft {
     }
 
     /// What the rules for a leader need. `None` unless this server leads.
-    pub(super) fn leading(&self) -> Option<Leading<'_>> {
+    pub(crate) fn leading(&self) -> Option<Leading<'_>> {
         let Role::Leader(leader) = &self.role else {
             return None;
         };
@@ -138,14 +138,14 @@ impl Raft {
     }
 
     /// The number of the newest round of heartbeats, or 0 unless this server leads.
-    pub(super) fn round(&self) -> u64 {
+    pub(crate) fn round(&self) -> u64 {
         match &self.role {
             Role::Leader(leader) => leader.lease.round,
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => 0,
         }
     }
 
-    pub(super) fn heartbeat(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn heartbeat(&mut self, now: Instant, out: &mut Output) {
         let interval = self.config.heartbeat_interval;
         let Role::Leader(leader) = &mut self.role else {
             return;
@@ -174,13 +174,13 @@ impl Raft {
         }
     }
 
-    pub(super) fn abstention(&self) -> Duration {
+    pub(crate) fn abstention(&self) -> Duration {
         self.config.election_timeout_max.times(ABSTAINS)
     }
 
     /// Steps down if no quorum answered for too long. The others may have elected another leader,
     /// and clients would wait here in vain (dissertation, section 6.2).
-    pub(super) fn step_down_without_quorum(&mut self, now: Instant, out: &mut Output) -> bool {
+    pub(crate) fn step_down_without_quorum(&mut self, now: Instant, out: &mut Output) -> bool {
         let id = self.id;
         let waited = self.config.election_timeout_max;
         let Role::Leader(leader) = &self.role else {

@@ -22,7 +22,7 @@ impl Raft {
         self.foreign_from = index;
     }
 
-    pub(super) fn first_payload_of_term(&mut self) -> Payload {
+    pub(crate) fn first_payload_of_term(&mut self) -> Payload {
         let command = self.founding_command.take();
         let command = command.filter(|_| self.log.last() == Position::ZERO);
         command.map_or(Payload::Noop, Payload::Command)
@@ -30,20 +30,20 @@ impl Raft {
 
     /// Whether this log's entry at `index` differs from the leader's, even if their terms are
     /// equal.
-    pub(super) fn is_foreign(&self, index: Index) -> bool {
+    pub(crate) fn is_foreign(&self, index: Index) -> bool {
         self.foreign_from
             .is_some_and(|from| from <= index && self.commit < from)
     }
 
     /// Follows [`rules::append`](crate::rules::append), which compares only terms.
-    pub(super) fn refuse_foreign(&self, previous: Position) -> Option<AppendRefusal> {
+    pub(crate) fn refuse_foreign(&self, previous: Position) -> Option<AppendRefusal> {
         let held = previous.term;
         self.is_foreign(previous.index)
             .then_some(AppendRefusal::TermConflict { previous, held })
     }
 
     /// Follows [`rules::merge`](crate::rules::merge), which compares only terms.
-    pub(super) fn replace_foreign(&self, merge: Merge, entries: &[Entry]) -> Merge {
+    pub(crate) fn replace_foreign(&self, merge: Merge, entries: &[Entry]) -> Merge {
         let sent = entries.iter().map(|entry| entry.position);
         let mut kept = sent.take_while(|sent| Some(*sent) != merge.first());
         let foreign = kept.find(|kept| self.is_foreign(kept.index));

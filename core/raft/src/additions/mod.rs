@@ -1,0 +1,9 @@
+//! What Flotilla adds for real disks, networks and clocks.
+
+pub(crate) mod clock;
+pub(crate) mod flow_control;
+pub(crate) mod founding;
+pub(crate) mod rejoin;
+pub(crate) mod running_time;
+pub(crate) mod slow_disk;
+pub(crate) mod window;

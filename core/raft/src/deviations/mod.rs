@@ -1,0 +1,5 @@
+//! Deliberate deviations from Raft's rules, with which the playground shows why each rule is
+//! needed.
+
+pub(crate) mod mutants;
+pub(crate) mod own_rules;

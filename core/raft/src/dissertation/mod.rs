@@ -1,0 +1,5 @@
+//! The extensions from Ongaro's dissertation. Raft is safe without them.
+
+pub(crate) mod lease;
+pub(crate) mod stickiness;
+pub(crate) mod transfer;
