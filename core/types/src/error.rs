@@ -21,12 +21,13 @@ impl ConfigError {
         }
     }
 
-    /// The text can't be parsed as the field's type. The error quotes at most 40 characters.
+    /// Creates the error for a text that can't be parsed. It quotes at most 40 characters.
     pub fn unread(field: &str, text: &str, accepted: impl Into<String>) -> ConfigError {
         let quoted: String = text.chars().take(40).collect();
         ConfigError::new(field, format_args!("{quoted:?}"), accepted)
     }
 
+    /// Creates the error for an unknown setting, with a suggestion from `known`.
     pub fn unknown(field: &str, known: &[&str]) -> ConfigError {
         let quoted: String = field.chars().take(40).collect();
         let accepted = match similar(field, known.iter().copied()) {
@@ -45,18 +46,18 @@ impl ConfigError {
     }
 }
 
-/// The known name that is most similar to a mistyped one.
+/// Returns the known name that is most similar to a mistyped one.
 pub fn nearest<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> &'k str {
     let given: String = given.chars().take(40).collect();
     let distance = |name: &&str| strsim::osa_distance(&given, name);
     known.into_iter().min_by_key(distance).unwrap_or_default()
 }
 
-/// A longer list of names would hide the error.
+/// The most names that an error lists. A longer list of names would hide the error.
 const MAX_LISTED: usize = 20;
 
-/// The known name that `given` probably stands for: at most a third of the letters differ, or one
-/// contains the other.
+/// Returns the known name that `given` probably stands for: at most a third of the letters differ,
+/// or one contains the other.
 pub fn similar<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> Option<&'k str> {
     let given = String::from_iter(given.chars().take(40)).to_ascii_lowercase();
     let close = known.into_iter().filter_map(|name| {
@@ -69,8 +70,8 @@ pub fn similar<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> Opt
     close.min_by_key(|it| it.0).map(|(_, name)| name)
 }
 
-/// What follows "there is no field `x`": a full stop and the [`similar`] name, or else all names if
-/// they are few.
+/// Returns what follows "there is no field `x`": a full stop and the [`similar`] name, or else all
+/// names if they are few.
 pub fn did_you_mean<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> String {
     let known = Vec::from_iter(known);
     match (similar(given, known.iter().copied()), &known[..]) {

@@ -24,6 +24,7 @@ impl Fingerprint {
         fingerprint.finish()
     }
 
+    /// Mixes 64 bits into the digest.
     fn word(&mut self, word: u64) {
         let mixed = (self.0 ^ word).wrapping_mul(SPREAD);
         self.0 = mixed ^ (mixed >> 29);

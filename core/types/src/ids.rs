@@ -14,8 +14,8 @@ impl fmt::Display for NodeId {
     }
 }
 
-/// Every data directory and every message names its cluster, so data of another cluster is never
-/// mixed in.
+/// The identity of a cluster. Every data directory and every message names its cluster, so data of
+/// another cluster is never mixed in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ClusterId(pub u64);
 
@@ -121,7 +121,7 @@ impl Index {
         self.0.checked_sub(1).map(Index)
     }
 
-    /// How many entries are in `(other, self]`; 0 if `other` is not before `self`.
+    /// Returns how many entries are in `(other, self]`; 0 if `other` is not before `self`.
     #[must_use]
     pub fn since(self, other: Index) -> u64 {
         self.0.saturating_sub(other.0)
@@ -150,13 +150,13 @@ impl fmt::Display for Index {
 )]
 pub struct Position {
     pub term: Term,
-    /// Stands after `term`, so that `Ord` is the order by which votes compare logs (Raft paper,
-    /// section 5.4.1).
+    /// This field follows `term`, so that `Ord` compares logs as voters do (Raft paper, section
+    /// 5.4.1).
     pub index: Index,
 }
 
 impl Position {
-    /// `entry 13 of term 2`
+    /// Formats the position like `entry 13 of term 2`.
     #[must_use]
     pub fn in_words(self) -> String {
         format!("entry {} of term {}", self.index, self.term)

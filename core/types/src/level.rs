@@ -1,4 +1,4 @@
-//! The level of a cluster.
+//! The feature level of a cluster, which lets servers of different releases work together.
 
 use core::fmt;
 use serde::{Deserialize, Serialize};
@@ -21,10 +21,10 @@ impl Level {
     pub const FIVE: Level = Level(5);
     /// What release 0.6.0 adds. Servers of release 0.5.0 can't be members.
     pub const SIX: Level = Level(6);
-    /// The highest that this version can use.
+    /// The highest level that this version supports.
     pub const NEWEST: Level = Level::SIX;
 
-    /// `None` if this version does not know the level.
+    /// Returns the level with this number, or `None` if this version does not know it.
     #[must_use]
     pub const fn new(number: u8) -> Option<Level> {
         if Level::ONE.0 <= number && number <= Level::NEWEST.0 {

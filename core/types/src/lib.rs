@@ -1,5 +1,16 @@
-//! Types that all crates share: ids, log positions, time, settings, seeded randomness, digests,
-//! and collections with cheap clones.
+//! Types that all crates share: ids, log positions, time, settings, seeded randomness, digests, and
+//! collections with cheap clones.
+//!
+//! Start with `ids.rs` and `time.rs`. The other parts are independent of each other:
+//!
+//! - Determinism: `rng.rs` draws seeded numbers, and `fingerprint.rs` hashes alike on every target.
+//! - Data: `collections/` has ordered maps and lists, and `rope.rs` bytes that arrive in pieces.
+//! - Settings: `settings.rs` declares them, `units.rs` parses values such as `64mb`, and `error.rs`
+//!   and `pasted.rs` explain bad input.
+//! - Compatibility: `level.rs` says which features a cluster may use, `release.rs` keeps the
+//!   behavior of old scenarios, and `open.rs` lets released types grow.
+//! - Teaching: `mutants.rs` switches known bugs on, and `rules.rs` replaces rules of Raft.
+//! - Output: `words.rs` formats parts of sentences, and `terminal.rs` escapes untrusted text.
 
 mod collections;
 pub mod crc32c;

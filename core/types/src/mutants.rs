@@ -19,8 +19,8 @@ pub enum Subject {
     Cache,
 }
 
-/// For each known bug: its subject, its name in scenario files, what a server does wrong, and a
-/// source.
+/// Declares `KnownBug`. A row has the bug's subject, its name in scenario files, what a server does
+/// wrong, and a source.
 macro_rules! known_bugs {
     ($($([$later:ident])? $bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+) => {
         crate::open! {
@@ -35,7 +35,7 @@ macro_rules! known_bugs {
         impl KnownBug {
             pub const ALL: &[KnownBug] = &[$(KnownBug::$bug),+];
 
-            /// Its name in scenario files.
+            /// Returns the bug's name in scenario files.
             #[must_use]
             pub fn name(self) -> &'static str {
                 match self { $(KnownBug::$bug => $name,)+ }
@@ -51,7 +51,7 @@ macro_rules! known_bugs {
                 match self { $(KnownBug::$bug => $description,)+ }
             }
 
-            /// Where it happened, or who warns of it.
+            /// Returns where the bug has happened, or who warns of it.
             #[must_use]
             pub fn source(self) -> &'static str {
                 match self { $(KnownBug::$bug => $source,)+ }
@@ -208,7 +208,7 @@ known_bugs! {
         "Flotilla 0.4.0; Bronson and others, Metastable Failures in Distributed Systems, 2021";
 }
 
-// Each has one bit of `Mutants::switched_on`.
+// Each bug needs one bit of `Mutants::switched_on`.
 const _: () = assert!(KnownBug::ALL.len() <= u64::BITS as usize);
 
 impl KnownBug {
@@ -231,7 +231,8 @@ pub struct Mutants {
 const NOT_BUILT_IN: &str = "none in this build: it was made without the feature `mutants`";
 
 impl Mutants {
-    /// Fails for an unknown name, and for any name in a build without the feature `mutants`.
+    /// Switches on the bugs with these names. Fails for an unknown name, and for any name in a
+    /// build without the feature `mutants`.
     pub fn named(names: &[String]) -> Result<Mutants, ConfigError> {
         let mut mutants = Mutants::default();
         for name in names {
@@ -256,7 +257,7 @@ impl Mutants {
         Err(ConfigError::new("mutants", bug.name(), NOT_BUILT_IN))
     }
 
-    /// The same known bugs with these rules.
+    /// Returns the same known bugs with these rules.
     ///
     /// # Errors
     /// There are rules, and the build lacks the feature `mutants`.
@@ -279,7 +280,7 @@ impl Mutants {
         &Rules::NONE
     }
 
-    /// Whether a known bug is on.
+    /// Tells whether a known bug is on.
     #[must_use]
     #[inline]
     pub fn has_bugs(&self) -> bool {
@@ -289,7 +290,7 @@ impl Mutants {
         false
     }
 
-    /// Whether a known bug is on, or a rule is replaced.
+    /// Tells whether a known bug is on, or a rule is replaced.
     #[must_use]
     #[inline]
     pub fn any(self) -> bool {
@@ -310,7 +311,7 @@ impl Mutants {
         false
     }
 
-    /// The known bugs that are on.
+    /// Returns the known bugs that are on.
     pub fn bugs(self) -> impl Iterator<Item = KnownBug> {
         let all = KnownBug::ALL.iter().copied();
         all.filter(move |bug| self.is_on(*bug))

@@ -1,4 +1,7 @@
-//! Types that grow, although a release has promised them closed.
+//! Macros that let an enum or struct grow without breaking callers of earlier releases.
+//!
+//! Such a type exists twice: the *open* type gains cases and fields, and the *closed* or *released*
+//! type stays as it was published.
 //!
 //! [`open!`](crate::open) declares the type that working code uses. What follows `[later]` in it
 //! was added after release 0.3.0. In the crate's `released.rs`, [`released!`](crate::released)
@@ -144,9 +147,9 @@ macro_rules! released {
     (@name $name:ident $_type:ty) => { $name };
 }
 
-/// Between an open type and its released one.
+/// A conversion between an open type and its released one, in either direction.
 pub trait Convert<To> {
-    /// `None` if the released type can't say it.
+    /// Converts the value. Returns `None` if the target type can't represent it.
     fn convert(self) -> Option<To>;
 }
 
@@ -155,7 +158,8 @@ pub fn field<To, How>(value: impl Field<To, How>) -> Option<To> {
     value.convert_field()
 }
 
-/// `How` only keeps the implementations apart. The compiler finds it.
+/// The conversion of one field. `How` is inferred, and only keeps the implementations from
+/// overlapping.
 pub trait Field<To, How> {
     fn convert_field(self) -> Option<To>;
 }
@@ -190,13 +194,13 @@ impl<A: Convert<B>, B> Convert<Vec<B>> for Vec<A> {
     }
 }
 
-/// Leaves out what the released type can't say.
+/// Converts all items, and skips those that the target type can't represent.
 pub fn convert_all<A: Convert<B>, B>(all: impl IntoIterator<Item = A>) -> Vec<B> {
     all.into_iter().filter_map(A::convert).collect()
 }
 
-/// A value of which a released function returns a reference, in a released type. It keeps that copy
-/// until it changes.
+/// A value with a cached copy in its released type, so that a released function can return a
+/// reference to that. Changing the value drops the copy.
 #[derive(Clone, Default)]
 pub struct Convertible<T> {
     value: T,
@@ -209,6 +213,8 @@ impl<T> Convertible<T> {
         Convertible { value, converted }
     }
 
+    /// Returns the cached copy, which `convert` makes if there is none.
+    ///
     /// # Panics
     /// An earlier call asked for another type.
     pub fn converted<R: Any + Send + Sync>(&self, convert: impl FnOnce(&T) -> R) -> &R {

@@ -1,8 +1,8 @@
-//! Why a text is no TOML although it looks right: what chats, web pages and word processors put
-//! into it.
+//! Explains TOML syntax errors in pasted text that looks right. Chats, web pages and word
+//! processors add Markdown fences, typographic quotes and invisible characters.
 
-/// The cause of a syntax error at the byte `offset`, and what to do. It quotes nothing, because a
-/// line may have a password.
+/// Returns the cause of a syntax error at the byte `offset`, and what to do. It quotes nothing,
+/// because a line may have a password.
 #[must_use]
 pub fn cause_of_syntax_error(text: &str, offset: usize) -> Option<String> {
     let (before, after) = text.split_at_checked(offset)?;
@@ -23,7 +23,8 @@ pub fn cause_of_syntax_error(text: &str, offset: usize) -> Option<String> {
     in_line(line.trim_end_matches('\r'), offset - start)
 }
 
-/// Looks only outside of strings and comments, where any character is allowed.
+/// Looks for the cause within one line. Lookalike characters count only outside strings and
+/// comments.
 fn in_line(line: &str, offset: usize) -> Option<String> {
     let (mut quote, mut chars) = (None, line.char_indices());
     while let Some((at, c)) = chars.next() {
@@ -53,6 +54,7 @@ fn in_line(line: &str, offset: usize) -> Option<String> {
     None
 }
 
+/// Returns a description and advice if `c` is invisible or only looks like ASCII.
 fn lookalike(c: char) -> Option<(&'static str, &'static str)> {
     const SPACE: &str = "replace each with an ordinary space";
     Some(match c {

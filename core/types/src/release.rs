@@ -1,7 +1,8 @@
-//! The switch that keeps the histories of released scenarios, links and recordings.
+//! Lets scenarios, shared links and recordings of earlier releases replay exactly as they did.
 //!
-//! Their actions name moments and messages, so a mend that changes a history would break them. A
-//! run therefore names the release whose behavior it has. Running servers have the newest one.
+//! Their actions refer to times and message ids, so a fix that changes the order of events would
+//! break them. A run therefore names the release whose behavior it has. Real servers use the
+//! newest.
 
 use crate::Level;
 use core::fmt;
@@ -19,7 +20,8 @@ macro_rules! with_header {
     };
 }
 
-/// Releases 0.1.0 and 0.2.0 behave as 0.3.0 does at their levels.
+/// The release whose behavior a run has. Releases 0.1.0 and 0.2.0 behave as 0.3.0 does at their
+/// levels.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Release {
     V0_3,
@@ -29,7 +31,8 @@ pub enum Release {
     V0_6,
 }
 
-/// All that a later release does differently. Each is one branch in the code.
+/// A behavior that a later release has changed. Each variant describes the old behavior, and is one
+/// branch in the code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FormerBehavior {
     /// Below level 3, a server whose log is slow takes further snapshots, although only the log
@@ -73,7 +76,7 @@ pub enum FormerBehavior {
     /// A server whose log lacks the entries that restored other votes reports that too many are on
     /// hold.
     OutdatedVotesOnHold,
-    /// A server that stood still begins the waiting writes of connections that have ended.
+    /// After a pause, a server starts the queued writes of connections that have ended.
     LateWritesApply,
     /// A Redis client is told that its write was refused, although another copy of it may be
     /// applied.
@@ -90,7 +93,7 @@ pub enum FormerBehavior {
     HoldsRequestsInOrder,
     /// While log time is ahead of the calendar, downtime does not count.
     DowntimeLostWhileAhead,
-    /// A server that has stood still follows a request to take over that has waited meanwhile.
+    /// After a pause, a server obeys a request to take over leadership that was queued meanwhile.
     LateTransfersCount,
     /// SENTINEL lacks Valkey's names with PRIMARY.
     NoPrimaryNames,
@@ -135,6 +138,7 @@ impl Release {
     pub const ALL: [Release; 4] = [Release::V0_3, Release::V0_4, Release::V0_5, Release::V0_6];
     pub const NEWEST: Release = Release::V0_6;
 
+    /// Tells whether this release still has the old behavior.
     #[must_use]
     #[inline]
     pub fn has(self, behavior: FormerBehavior) -> bool {
@@ -182,7 +186,7 @@ impl Release {
         self <= last
     }
 
-    /// As in a scenario.
+    /// Returns the version as a scenario file spells it.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -193,7 +197,7 @@ impl Release {
         }
     }
 
-    /// Its servers refuse to rise above this level.
+    /// Returns the highest level that servers of this release accept.
     #[must_use]
     pub fn highest_level(self) -> Level {
         match self {
@@ -204,15 +208,14 @@ impl Release {
         }
     }
 
-    /// The behavior of a scenario that names no release.
+    /// Returns the first release that supports `level`. A scenario that names no release uses it.
     #[must_use]
     pub fn first_with(level: Level) -> Release {
         let has_it = |release: &Release| release.highest_level() >= level;
         Release::ALL.into_iter().find(has_it).unwrap_or_default()
     }
 
-    /// The behavior of the program that has this version. For a later one, the newest is the
-    /// nearest.
+    /// Returns the release for a program's version, or the newest one if the version is unknown.
     #[must_use]
     pub fn of_version(version: &str) -> Release {
         let mut numbers = version.split('.').map(|number| number.parse::<u32>().ok());

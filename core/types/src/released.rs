@@ -1,4 +1,4 @@
-//! What only callers of earlier releases need.
+//! Types and functions that are kept only for callers of earlier releases. See `open.rs`.
 
 use crate::internal::Convert;
 use crate::mutants::{self, KnownBug, Mutants, Subject};
@@ -14,7 +14,7 @@ crate::released! {
 impl Mutant {
     pub const ALL: &[Mutant] = <Mutant as strum::VariantArray>::VARIANTS;
 
-    /// Its name in scenario files.
+    /// Returns the bug's name in scenario files.
     #[must_use]
     pub fn name(self) -> &'static str {
         KnownBug::from(self).name()
@@ -30,7 +30,7 @@ impl Mutant {
         KnownBug::from(self).description()
     }
 
-    /// Where it happened, or who warns of it.
+    /// Returns where the bug has happened, or who warns of it.
     #[must_use]
     pub fn source(self) -> &'static str {
         KnownBug::from(self).source()
@@ -38,7 +38,7 @@ impl Mutant {
 }
 
 impl KnownBug {
-    /// Whether the released events, which hold a [`Mutant`], name it when it acts.
+    /// Tells whether released events can name this bug, which needs a [`Mutant`] for it.
     #[must_use]
     pub fn has_events(self) -> bool {
         Convert::<Mutant>::convert(self).is_some()
@@ -52,7 +52,7 @@ impl Mutants {
         self.is_on(mutant.into())
     }
 
-    /// The part of [`Mutants::bugs`] that release 0.2.0 has.
+    /// Returns the part of [`Mutants::bugs`] that release 0.2.0 has.
     pub fn iter(self) -> impl Iterator<Item = Mutant> {
         self.bugs().filter_map(Convert::convert)
     }

@@ -19,18 +19,18 @@ impl Rng {
         self.0.next_u64()
     }
 
-    /// A number below `bound`, or 0 if `bound` is 0. Multiply-shift (Lemire 2019) without the
-    /// rejection step: the bias is below 2^-32 for every bound that Flotilla uses.
+    /// Returns a number below `bound`, or 0 if `bound` is 0. Multiply-shift (Lemire 2019) without
+    /// the rejection step: the bias is below 2^-32 for every bound that Flotilla uses.
     pub fn below(&mut self, bound: u64) -> u64 {
         ((u128::from(self.bits()) * u128::from(bound)) >> 64) as u64
     }
 
-    /// A number in `low..=high`, or `low` if the range is empty.
+    /// Returns a number in `low..=high`, or `low` if the range is empty.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.below(high.saturating_sub(low).saturating_add(1))
     }
 
-    /// True with a probability of `ppm` in a million.
+    /// Returns true with a probability of `ppm` in a million.
     pub fn chance(&mut self, ppm: u32) -> bool {
         self.below(1_000_000) < u64::from(ppm)
     }

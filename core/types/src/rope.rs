@@ -13,8 +13,7 @@ use serde::{Deserialize, Serialize};
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Rope {
-    /// By the offset at which each piece begins. None is empty. All are missing after
-    /// [`Rope::forget`].
+    /// The pieces, by starting offset. No piece is empty. [`Rope::forget`] removes them all.
     pieces: NumberMap<Bytes>,
     len: u64,
     checksum: u32,
@@ -41,7 +40,7 @@ impl Rope {
         self.len == 0
     }
 
-    /// The offset of the first byte that is here.
+    /// Returns the offset of the first byte that is still in memory.
     #[must_use]
     pub fn start(&self) -> u64 {
         self.pieces.first().map_or(self.len, |(offset, _)| offset)
@@ -71,7 +70,7 @@ impl Rope {
         }
     }
 
-    /// Whether the bytes are here.
+    /// Tells whether the rope is empty, or still has pieces in memory.
     #[must_use]
     pub fn has_bytes(&self) -> bool {
         self.is_empty() || !self.pieces.is_empty()
@@ -81,7 +80,7 @@ impl Rope {
         self.pieces.values()
     }
 
-    /// At most `max_len` bytes from `start` on. Copies only what spans several pieces.
+    /// Returns at most `max_len` bytes from `start` on. Copies only what spans several pieces.
     #[must_use]
     pub fn slice(&self, start: u64, max_len: u64) -> Bytes {
         let end = start.saturating_add(max_len).min(self.len);
@@ -98,7 +97,7 @@ impl Rope {
         join(within)
     }
 
-    /// All bytes in one piece.
+    /// Returns all bytes in one piece.
     #[must_use]
     pub fn to_bytes(&self) -> Bytes {
         join(self.pieces().cloned())

@@ -1,4 +1,4 @@
-//! Rules of Raft that a reader has replaced by expressions.
+//! Rules of Raft that a user has replaced with expressions, to see what then goes wrong.
 //!
 //! Like known bugs, they travel in [`Mutants`](crate::Mutants), and only in builds with the feature
 //! `mutants`. This file names the values that each rule sees; `expression.rs` reads and evaluates.
@@ -27,7 +27,7 @@ pub enum RuleKind {
 impl RuleKind {
     pub const ALL: &[RuleKind] = &[RuleKind::Vote, RuleKind::Append, RuleKind::Commit];
 
-    /// Its key in the table `[rules]` of a scenario file.
+    /// Returns the rule's key in the table `[rules]` of a scenario file.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -37,6 +37,8 @@ impl RuleKind {
         }
     }
 
+    /// Looks up a rule by its name.
+    ///
     /// # Errors
     /// There is no rule of this name.
     pub fn named(name: &str) -> Result<RuleKind, ConfigError> {
@@ -46,8 +48,8 @@ impl RuleKind {
             .ok_or_else(|| ConfigError::unread("rule", name, "vote, append or commit"))
     }
 
-    /// The name and the meaning of each value, in the order in which [`Expression::holds`] takes
-    /// them.
+    /// Returns the name and the meaning of each value, in the order in which [`Expression::holds`]
+    /// takes them.
     #[must_use]
     pub fn values(self) -> &'static [(&'static str, &'static str)] {
         match self {
@@ -104,7 +106,7 @@ pub struct Rules([Option<Expression>; 3]);
 impl Rules {
     pub const NONE: Rules = Rules([None; 3]);
 
-    /// Replaces one rule. A text without words gives it back to Raft.
+    /// Replaces one rule. A blank text restores Raft's own.
     ///
     /// # Errors
     /// What is wrong in the text, and at which column.

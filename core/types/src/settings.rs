@@ -24,7 +24,7 @@ pub struct Setting {
     pub default: String,
     pub low: String,
     pub high: String,
-    /// Empty unless the setting accepts only a few words.
+    /// The accepted words, if the setting is a choice.
     pub choices: Vec<&'static str>,
 }
 
@@ -80,10 +80,10 @@ impl SettingKind {
 pub trait SettingValue: Display + Sized {
     type Bound: Display;
 
-    /// `unit` is the one in the setting's declaration.
+    /// Returns the kind of a setting that is declared with this type and `unit`.
     fn kind(unit: &str) -> SettingKind;
 
-    /// The error describes what a value looks like.
+    /// Parses a value. The error describes what a value looks like.
     fn read(text: &str) -> Result<Self, String>;
 
     fn check(&self, field: &str, accepted: RangeInclusive<Self::Bound>) -> Result<(), ConfigError>;
@@ -94,7 +94,7 @@ pub trait SettingValue: Display + Sized {
         Ok(())
     }
 
-    /// Empty unless only a few words are accepted.
+    /// Returns the accepted words, if the type is a choice.
     #[must_use]
     fn choices() -> Vec<&'static str> {
         Vec::new()
@@ -105,7 +105,7 @@ pub trait SettingValue: Display + Sized {
 pub trait Settings {
     fn about(&self) -> String;
 
-    /// In the order of the declaration.
+    /// Describes all settings, in the order of their declaration.
     fn settings(&self) -> Vec<Setting>;
 
     /// Sets one setting by its name. [`Settings::check_ranges`] checks the value later.

@@ -2,21 +2,21 @@
 //!
 //! Such characters are shown as JSON escapes them, so JSON output keeps its meaning.
 
-/// Whether it begins a line or an escape code, moves the cursor back, or turns the direction of the
-/// text.
+/// Tells whether a character can begin a line or an escape code, move the cursor back, or change
+/// the direction of the text.
 #[must_use]
 pub fn is_command(letter: char) -> bool {
     (letter.is_control() && letter != '\t')
         || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// For a value within a line.
+/// Escapes control characters and newlines, for a value within a line.
 #[must_use]
 pub fn one_line(text: &str) -> String {
     lines(text).replace('\n', "\\n")
 }
 
-/// For a text whose line ends are all the program's own.
+/// Escapes control characters but keeps newlines, which must all be the program's own.
 #[must_use]
 pub fn lines(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
@@ -29,7 +29,8 @@ pub fn lines(text: &str) -> String {
     shown
 }
 
-/// For an error, which may quote a file anywhere: only its first line begins at the margin.
+/// Escapes an error message, which may quote a file anywhere. Lines after the first are indented,
+/// so that none can pass for a new message.
 #[must_use]
 pub fn message(text: &str) -> String {
     let text = lines(text);

@@ -14,7 +14,7 @@ pub struct Instant(pub u64);
 impl Instant {
     pub const ZERO: Instant = Instant(0);
 
-    /// Zero if `earlier` is later.
+    /// Returns the time since `earlier`, or zero if that is later.
     #[must_use]
     pub fn since(self, earlier: Instant) -> Duration {
         Duration(self.0.saturating_sub(earlier.0))
@@ -50,7 +50,7 @@ impl fmt::Display for Instant {
 pub struct CalendarTime(pub u64);
 
 impl CalendarTime {
-    /// Zero if `earlier` is later.
+    /// Returns the time since `earlier`, or zero if that is later.
     #[must_use]
     pub fn since(self, earlier: CalendarTime) -> Duration {
         Duration(self.0.saturating_sub(earlier.0))
@@ -83,7 +83,7 @@ pub struct LogTime(pub u64);
 impl LogTime {
     pub const ZERO: LogTime = LogTime(0);
 
-    /// Zero if `earlier` is later.
+    /// Returns the time since `earlier`, or zero if that is later.
     #[must_use]
     pub fn since(self, earlier: LogTime) -> Duration {
         Duration(self.0.saturating_sub(earlier.0))
@@ -200,7 +200,7 @@ impl<'de> Deserialize<'de> for Duration {
     }
 }
 
-/// The earlier of two times, where `None` is never.
+/// Returns the earlier of two times, where `None` is never.
 #[must_use]
 pub fn earlier<T: Ord>(one: Option<T>, other: Option<T>) -> Option<T> {
     match (one, other) {

@@ -38,13 +38,14 @@ impl Amount {
         u64::try_from(self.digits.checked_mul(factor.into())? / self.scale).ok()
     }
 
+    /// Multiplies by `factor`. Returns `None` unless the product is a whole number that fits.
     fn exactly(&self, factor: u64) -> Option<u64> {
         let product = self.digits.checked_mul(factor.into())?;
         self.rounded_down(factor)
             .filter(|_| product.is_multiple_of(self.scale))
     }
 
-    /// The power of the unit's prefix, and the rest: 2 and `b` for `mb`.
+    /// Returns the power of the unit's prefix, and the rest: 2 and `b` for `mb`.
     fn split_prefix(&self) -> (u32, &str) {
         let mut prefixes = (1..).zip(['k', 'm', 'g', 't']);
         let split = prefixes.find_map(|(power, it)| Some((power, self.unit.strip_prefix(it)?)));
@@ -52,7 +53,8 @@ impl Amount {
     }
 }
 
-/// In bytes, rounded down. As in Redis, `k` is 1,000 bytes and `kb` is 1,024, like `KiB` and `Ki`.
+/// Parses a size in bytes, rounded down. As in Redis, `k` is 1,000 bytes and `kb` is 1,024, like
+/// `KiB` and `Ki`.
 #[must_use]
 pub fn size(text: &str) -> Option<u64> {
     let amount = Amount::read(text)?;
@@ -64,7 +66,7 @@ pub fn size(text: &str) -> Option<u64> {
     })
 }
 
-/// It needs a unit. `m` is a minute.
+/// Parses a duration, which needs a unit. `m` is a minute.
 #[must_use]
 pub fn time(text: &str) -> Option<Duration> {
     let amount = Amount::read(text)?;
@@ -80,7 +82,7 @@ pub fn time(text: &str) -> Option<Duration> {
     micros.map(Duration)
 }
 
-/// In bits per second. `MBps` and `mb/s` are refused, because they may mean bytes.
+/// Parses a rate in bits per second. `MBps` and `mb/s` are refused, because they may mean bytes.
 #[must_use]
 pub fn rate(text: &str) -> Option<u64> {
     let amount = Amount::read(text)?;
@@ -89,7 +91,7 @@ pub fn rate(text: &str) -> Option<u64> {
     amount.exactly(1_000_u64.pow(power)).filter(|_| is_in_bits)
 }
 
-/// In millionths, which a number without a unit counts too.
+/// Parses a share into millionths. A number without a unit is in millionths already.
 #[must_use]
 pub fn share(text: &str) -> Option<u64> {
     let amount = Amount::read(text)?;
@@ -107,7 +109,7 @@ pub fn with_unit(text: &str, unit: &str) -> String {
     format!("{}{}", text.trim(), if is_bare { unit } else { "" })
 }
 
-/// A typed value of the setting `field` as [`Settings::set`] reads it.
+/// Translates what a user typed for `field` into the spelling that [`Settings::set`] reads.
 ///
 /// # Errors
 /// It is no size, time or share, although `kind` is one.
@@ -127,7 +129,8 @@ pub fn plain(field: &str, kind: SettingKind, typed: &str) -> Result<String, Conf
     plain.ok_or_else(|| ConfigError::unread(field, typed, accepted))
 }
 
-/// Like [`Settings::set`], whose errors can't change because they are results of log entries.
+/// Calls [`Settings::set`] and improves its error. That function's own errors can't change, because
+/// they are results of log entries.
 ///
 /// # Errors
 /// For a number that can't be read, it names the range of the setting instead of that of its type.
@@ -147,7 +150,7 @@ pub fn set(table: &mut dyn Settings, name: &str, text: &str) -> Result<(), Confi
     Err(error)
 }
 
-/// The reverse of [`plain`]: `64mb`, `5%`.
+/// Formats a plain value as a user would type it: `64mb`, `5%`. It is the reverse of [`plain`].
 #[must_use]
 pub fn typed(kind: SettingKind, plain: &str) -> String {
     match (kind, plain.parse::<u64>()) {

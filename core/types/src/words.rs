@@ -3,7 +3,7 @@
 use crate::{Index, Position};
 use core::fmt::Display;
 
-/// `n1, n2 and n3`.
+/// Joins items like `n1, n2 and n3`.
 pub fn list(items: impl IntoIterator<Item = impl Display>) -> String {
     let mut items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
     match items.pop() {
@@ -13,7 +13,7 @@ pub fn list(items: impl IntoIterator<Item = impl Display>) -> String {
     }
 }
 
-/// `two`, `12`.
+/// Spells out a number below ten, and uses digits for others.
 pub fn number(n: u64) -> String {
     let small = [
         "zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine",
@@ -22,7 +22,7 @@ pub fn number(n: u64) -> String {
     word.map_or_else(|| n.to_string(), ToString::to_string)
 }
 
-/// `no keys`, `one key`, `two keys`, `12 keys`.
+/// Formats a count: `no keys`, `one key`, `two keys`, `12 keys`.
 pub fn count(n: u64, one: &str, many: &str) -> String {
     match n {
         0 => format!("no {many}"),
@@ -31,12 +31,12 @@ pub fn count(n: u64, one: &str, many: &str) -> String {
     }
 }
 
-/// `0 reads`, `1 read`, `2 reads`.
+/// Formats a count in digits: `0 reads`, `1 read`, `2 reads`.
 pub fn count_in_digits(n: u64, noun: &str) -> String {
     format!("{n} {noun}{}", if n == 1 { "" } else { "s" })
 }
 
-/// A number of tenths of a unit: `4 s`, `48.8 KiB`.
+/// Formats a number of tenths of a unit: `4 s`, `48.8 KiB`.
 pub fn tenths(tenths: u64, unit: &str) -> String {
     match tenths % 10 {
         0 => format!("{} {unit}", tenths / 10),
@@ -44,8 +44,8 @@ pub fn tenths(tenths: u64, unit: &str) -> String {
     }
 }
 
-/// A size in the largest of `units` that it reaches, rounded to a tenth. The first unit is the
-/// byte, and each further one is 1,024 times as large.
+/// Formats a size in the largest of `units` that it reaches, rounded to a tenth. The first unit is
+/// the byte, and each further one is 1,024 times as large.
 pub fn size_in(bytes: u64, units: &[&str]) -> String {
     let step = (bytes.max(1).ilog2() as usize / 10).min(units.len() - 1);
     let unit = 1_u64 << (10 * step);
@@ -53,7 +53,7 @@ pub fn size_in(bytes: u64, units: &[&str]) -> String {
     tenths(bytes / unit * 10 + rest, units[step])
 }
 
-/// `entry 13`, `entries 13 and 14`, `entries 13 to 15`.
+/// Names a range of entries: `entry 13`, `entries 13 and 14`, `entries 13 to 15`.
 pub fn entries(first: Index, last: Index) -> String {
     match last.since(first) {
         0 => format!("entry {last}"),
@@ -66,7 +66,7 @@ pub fn entry(at: Position) -> String {
     at.in_words()
 }
 
-/// What a log does whose last entry this is: `ends at entry 13 of term 2`.
+/// Says where a log ends: `is empty`, or `ends at entry 13 of term 2`.
 pub fn ends(last: Position) -> String {
     match last.index.0 {
         0 => "is empty".into(),
@@ -74,7 +74,7 @@ pub fn ends(last: Position) -> String {
     }
 }
 
-/// An error as a sentence. Names of servers and files keep their first letter.
+/// Formats an error as a sentence. Names of servers and files keep their first letter.
 pub fn sentence(error: impl Display) -> String {
     let text = error.to_string();
     let (first, _) = text.split_once(' ').unwrap_or((&text, ""));

@@ -8,7 +8,7 @@ use core::ops::{Index, IndexMut, Range};
 /// A sequence with cheap clones, like [`NumberMap`].
 #[derive(Clone)]
 pub struct List<T> {
-    /// By consecutive numbers.
+    /// The items, under consecutive numbers.
     items: NumberMap<T>,
     /// The number of the first item.
     start: u64,
@@ -18,8 +18,8 @@ impl<T> Default for List<T> {
     fn default() -> List<T> {
         List {
             items: NumberMap::default(),
-            // Leaves numbers for items that are added before the first one, with the same first
-            // digits.
+            // Leaves room for `push_front`. Numbers on both sides share their leading digits, which
+            // keeps the radix tree shallow.
             start: 0x8888_8888_8888_8880,
         }
     }
@@ -61,7 +61,7 @@ impl<T: Item> List<T> {
         Items(self.items.iter())
     }
 
-    /// The items at these places.
+    /// Iterates over the items at these indexes.
     #[must_use]
     pub fn range(&self, places: Range<usize>) -> Items<'_, T> {
         let number = |at: usize| self.start + at as u64;
@@ -95,7 +95,7 @@ impl<T: Item> List<T> {
         self.items.get_mut(self.start + at as u64)
     }
 
-    /// Removes all items from this place on.
+    /// Keeps only the first `len` items.
     pub fn truncate(&mut self, len: usize) {
         while self.len() > len {
             self.pop_back();

@@ -21,17 +21,18 @@ pub struct Map<K, V> {
 #[derive(Clone)]
 enum Node<K, V> {
     Leaf(Items<K, V>),
-    /// The key is at most the first one of the child, and greater than all keys before it.
+    /// The children, each with a key that is at most its first one, and greater than all keys of
+    /// earlier children.
     Inner(Items<K, Node<K, V>>),
 }
 
 type Items<K, T> = EcoVec<(K, T)>;
 
-/// What belongs after a node that was split.
+/// The new right sibling of a node that was split, with its first key.
 type Rest<K, V> = Option<(K, Node<K, V>)>;
 
-/// More items split a node. A full one with its header of 16 bytes takes at most 1 kB: allocators
-/// have room of that size, and a write copies a shared node as a whole.
+/// Returns the capacity of a node, chosen so that a full one with its 16-byte header fits into
+/// 1 kB. Allocators have a size class for that, and a write copies a shared node whole.
 const fn max<K, T>() -> usize {
     match (1_024 - 16) / size_of::<(K, T)>() {
         0..6 => 6,
@@ -40,12 +41,12 @@ const fn max<K, T>() -> usize {
     }
 }
 
-/// Where a key stands, or belongs.
+/// Returns the index of a key, or as an error the index at which to insert it.
 fn place<K: Borrow<Q>, T, Q: Ord + ?Sized>(items: &[(K, T)], key: &Q) -> Result<usize, usize> {
     items.binary_search_by(|(known, _)| known.borrow().cmp(key))
 }
 
-/// The child that has the key, if any has it.
+/// Returns the index of the only child that can have the key.
 fn child<K: Borrow<Q>, T, Q: Ord + ?Sized>(children: &[(K, T)], key: &Q) -> usize {
     place(children, key).unwrap_or_else(|after| after.saturating_sub(1))
 }
@@ -67,7 +68,7 @@ fn insert_at<K: Clone, T: Clone>(
         items.insert(at, item);
         return None;
     }
-    // Keys are often added in their order. Nodes then stay full.
+    // Keys are often added in ascending order. Splitting at the end then leaves full nodes.
     let half = if at == max { max } else { max / 2 };
     let mut rest = with_room(&items[half..], max);
     if half < max {
@@ -96,6 +97,7 @@ impl<K, V> Node<K, V> {
         }
     }
 
+    /// Tells whether both nodes share one allocation.
     fn is_same(&self, other: &Node<K, V>) -> bool {
         match (self, other) {
             (Node::Leaf(one), Node::Leaf(other)) => {
@@ -108,7 +110,7 @@ impl<K, V> Node<K, V> {
         }
     }
 
-    /// The items of the first leaf that has any from this bound on.
+    /// Returns the items of the first leaf that has any from this bound on.
     fn first_from<Q: Ord + ?Sized>(&self, from: Bound<&Q>) -> Option<&[(K, V)]>
     where
         K: Borrow<Q>,
@@ -137,7 +139,7 @@ impl<K, V> Node<K, V> {
 }
 
 impl<K: Ord + Clone, V: Clone> Node<K, V> {
-    /// Returns the former value, and what belongs after this node.
+    /// Inserts an item. Returns the former value, and the new sibling if this node was split.
     fn insert(&mut self, key: K, value: V) -> (Option<V>, Rest<K, V>) {
         match self {
             Node::Leaf(items) => {
@@ -172,7 +174,8 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
         match self {
             Node::Leaf(items) => {
                 let at = place(items, key).ok()?;
-                // A map with one item that comes and goes would allocate each time.
+                // Tiny leaves don't shrink, or adding and removing one item would allocate each
+                // time.
                 Some(match items.capacity() {
                     ..=8 => items.remove(at),
                     _ => remove_and_shrink(items, at),
@@ -181,7 +184,7 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
             Node::Inner(children) => {
                 let at = child(children, key);
                 let removed = children.make_mut()[at].1.remove(key)?;
-                // Nodes that together have fewer items are joined.
+                // Two siblings are merged if together they have fewer items than this.
                 let few = children[at].1.max() / 2;
                 if children[at].1.len() == 0 {
                     children.remove(at);
@@ -280,7 +283,7 @@ impl<K: Ord, V> Map<K, V> {
         }
     }
 
-    /// The items with keys in this range, in order.
+    /// Returns the items with keys in this range, in order.
     pub fn range(&self, range: impl RangeBounds<K>) -> impl Iterator<Item = (&K, &V)> {
         let rest = self.iter_from(range.start_bound());
         rest.take_while(move |(key, _)| range.contains(key))
@@ -316,7 +319,7 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
         former
     }
 
-    /// The root was split: a new one holds its parts.
+    /// Adds a new root above the two halves, if the root was split.
     fn add_level(&mut self, rest: Rest<K, V>) {
         if let Some(rest) = rest {
             let first = self.first().expect("a node that was split has items").0;
@@ -373,7 +376,7 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
         }
     }
 
-    /// All items of both maps. For keys that both have, it takes the other one's values.
+    /// Returns the items of both maps. Where both have a key, the value of `other` wins.
     #[must_use]
     pub fn union(&self, other: &Map<K, V>) -> Map<K, V> {
         let mut all = self.clone();
@@ -385,7 +388,7 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
         all
     }
 
-    /// The value of the key, which is inserted if it is absent.
+    /// Returns the value of the key, which is inserted if it is absent.
     pub fn get_or_insert_with(&mut self, key: K, value: impl FnOnce() -> V) -> &mut V {
         if !self.contains_key(&key) {
             self.insert(key.clone(), value());

@@ -1,5 +1,6 @@
-//! Collections with cheap clones, because the simulation keeps a copy of the whole world for many
-//! moments of a run; and small ones.
+//! Ordered collections. `Map`, `Set`, `NumberMap` and `List` are copy-on-write trees with cheap
+//! clones, because the simulator keeps many checkpoints of its whole state. `SmallMap` and
+//! `SmallSet` are sorted vectors.
 
 mod encoding;
 mod list;
@@ -17,8 +18,8 @@ pub use prefetch::prefetch;
 pub use set::Set;
 pub use small::{SmallMap, SmallSet};
 
-/// Removes an item of a tree's node, which gives back room when it uses less than half. Some stays,
-/// so that a length which swings does not copy the node each time.
+/// Removes an item from a tree node, and shrinks the node if it is less than half full. Some spare
+/// capacity stays, so that alternating inserts and removals don't copy it each time.
 pub fn remove_and_shrink<T: Clone>(node: &mut ecow::EcoVec<T>, at: usize) -> T {
     let gone = node.remove(at);
     if node.len() < node.capacity() / 2 {

@@ -24,7 +24,7 @@ pub struct NumberMap<V> {
     values: PhantomData<V>,
 }
 
-/// In a small map, a leaf has room for so many values at least.
+/// The minimum capacity of a leaf in a small map.
 const FEW: usize = 4;
 
 const ONE_TYPE: &str = "all leaves have the type of their map";
@@ -33,7 +33,7 @@ fn read<V: Item>(values: &Values) -> &Vec<V> {
     values.downcast_ref().expect(ONE_TYPE)
 }
 
-/// Like `Arc::make_mut`.
+/// Returns a leaf's values for writing, and first copies them if they are shared.
 fn write<V: Item>(values: &mut Values) -> &mut Vec<V> {
     if Arc::strong_count(values) > 1 {
         *values = Arc::new(read::<V>(values).clone());
@@ -78,8 +78,8 @@ impl<V: Item> NumberMap<V> {
         read(values).get(at)
     }
 
-    /// The value of each number. In a large map, this is much faster than one lookup after the
-    /// other: see [`prefetch`].
+    /// Returns the value of each number. In a large map, this is much faster than one lookup after
+    /// the other: see [`prefetch`].
     #[must_use]
     pub fn get_all(&self, numbers: &[u64]) -> Vec<Option<&V>> {
         let Some(root) = &self.root else {
@@ -143,7 +143,7 @@ impl<V: Item> NumberMap<V> {
         Some(core::mem::replace(&mut values[at], value))
     }
 
-    /// The value of the number, which is inserted if it is absent.
+    /// Returns the value of the number, which is inserted if it is absent.
     pub fn get_or_insert_with(&mut self, number: u64, value: impl FnOnce() -> V) -> &mut V {
         let (values, at, is_new) = self.add(number);
         if is_new {
@@ -152,7 +152,8 @@ impl<V: Item> NumberMap<V> {
         &mut values[at]
     }
 
-    /// See [`Node::add`].
+    /// Makes room for a number. Returns its leaf, its index there, and whether it is new, in which
+    /// case the caller must insert the value.
     fn add(&mut self, number: u64) -> (&mut Vec<V>, usize, bool) {
         let empty: fn() -> Values = || Arc::new(Vec::<V>::new());
         // A leaf that continues the one before it will probably get all its digits.
@@ -182,8 +183,8 @@ impl<V: Item> NumberMap<V> {
         root.remove(number, true, &mut |values, at, is_first| {
             let values = write(values);
             removed = Some(values.remove(at));
-            // A few old keys may stay for long after their neighbors have left. But a queue soon
-            // empties its first leaf.
+            // Shrink sparse leaves, because a few old keys may long outlive their neighbors. Skip
+            // that at the front of the map, where a queue soon empties the leaf anyway.
             if !is_first && (1..=values.capacity() / 2).contains(&values.len()) {
                 values.shrink_to(least);
             }
@@ -196,7 +197,7 @@ impl<V: Item> NumberMap<V> {
         self.remove(self.root.as_ref()?.first_from(0)?.number)
     }
 
-    /// Saves memory if both maps are almost equal: equal nodes are then there only once.
+    /// Shares the nodes that are equal in both maps, to save memory.
     pub fn share_with(&mut self, other: &NumberMap<V>)
     where
         V: PartialEq,
@@ -214,7 +215,7 @@ pub struct Iter<'a, V>(Rest<'a>, PhantomData<V>);
 /// What an iterator has not returned yet.
 #[derive(Clone)]
 struct Rest<'a> {
-    /// `None` after the last number.
+    /// The root of the tree, or `None` once the iterator is exhausted.
     root: Option<&'a Node>,
     /// The first value from `from` on, if its leaf is known.
     next: Option<Found<'a>>,

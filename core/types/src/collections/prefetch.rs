@@ -1,12 +1,13 @@
-//! A lookup in a large map waits for memory several times, once for each pointer. If many lookups
-//! follow their pointers in turn and announce what they need next, the processor waits for all of
-//! them at once.
+//! Prefetching for batches of lookups.
+//!
+//! A lookup in a large map costs a cache miss for each pointer. If many lookups advance in turn and
+//! prefetch their next node, those misses overlap.
 
 use prefetch_index::prefetch_index;
 
 /// The bytes of a cache line.
 const LINE: usize = 64;
-/// Of a longer slice, the processor loads the rest by itself while it is read.
+/// The most cache lines to prefetch. The processor loads the rest of a longer slice by itself.
 const MOST_LINES: usize = 8;
 
 /// Begins to load `items` into the processor's cache, and does not wait. It does nothing in

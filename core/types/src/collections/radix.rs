@@ -58,6 +58,7 @@ impl<'a> Found<'a> {
     }
 }
 
+/// Clears the digit at `shift` and all lower digits.
 fn base_of(number: u64, shift: u32) -> u64 {
     number & (u64::MAX << shift << DIGIT_BITS)
 }
@@ -72,16 +73,16 @@ impl Node {
         }
     }
 
-    /// The bit in `digits` that stands for a number; 0 if the number belongs elsewhere.
+    /// Returns the bit in `digits` that stands for a number; 0 if the number belongs elsewhere.
     fn bit(&self, number: u64) -> u32 {
         let digit = (number ^ self.base) >> self.shift;
         if digit < WIDTH as u64 { 1 << digit } else { 0 }
     }
 
-    /// The place of a digit's child or value.
+    /// Returns the index of a digit's child or value.
     fn place(&self, bit: u32) -> usize {
         let before = self.digits & (bit - 1);
-        // Mostly no digit is missing, and some processors take long to count bits.
+        // Usually no digit is missing, and counting bits is slow on some processors.
         match before == bit - 1 {
             true => bit.trailing_zeros() as usize,
             false => before.count_ones() as usize,
@@ -110,7 +111,8 @@ impl Node {
             open.retain_mut(
                 |(turn, node)| match (&node.below, node.place_of(numbers[*turn])) {
                     (Below::Children(children), Some(at)) => {
-                        // A change reads the number of owners, which stands before the first child.
+                        // A write reads the reference count, which is stored before the first
+                        // child.
                         prefetch_index(children, 0);
                         prefetch(&children[at..=at]);
                         *node = &children[at];
@@ -173,9 +175,9 @@ impl Node {
         self.below = Below::Children(children);
     }
 
-    /// If the number is there, `take` must remove the value at the given place. It is also told
-    /// whether that is the first value of the map. `is_first` says that no number of the map comes
-    /// before this node.
+    /// Removes a number, if present, and calls `take` to remove its value. `take` gets the leaf,
+    /// the index, and whether the value is the map's first. `is_first` says that no number of the
+    /// map comes before this node.
     pub(super) fn remove(
         &mut self,
         number: u64,
@@ -205,7 +207,7 @@ impl Node {
         }
     }
 
-    /// The lowest number that is at least `from`.
+    /// Returns the lowest number that is at least `from`.
     pub(super) fn first_from(&self, from: u64) -> Option<Found<'_>> {
         let mut digits = self.digits & !self.bit(from.max(self.base)).wrapping_sub(1);
         while digits != 0 {
@@ -218,7 +220,7 @@ impl Node {
         None
     }
 
-    /// The highest number that is at most `to`.
+    /// Returns the highest number that is at most `to`.
     pub(super) fn last_to(&self, to: u64) -> Option<Found<'_>> {
         let mut digits = self.digits & (self.bit(to) << 1).wrapping_sub(1);
         while digits != 0 && to >= self.base {
@@ -231,6 +233,7 @@ impl Node {
         None
     }
 
+    /// Returns the value of `digit` in a leaf, or else applies `search` to that digit's child.
     fn look_at<'a>(
         &'a self,
         digit: u32,

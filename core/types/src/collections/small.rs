@@ -131,7 +131,7 @@ impl<K: Ord, V> SmallMap<K, V> {
         self.place(key).ok().map(|at| self.0.remove(at).1)
     }
 
-    /// The value of the key, which is inserted if it is absent.
+    /// Returns the value of the key, which is inserted if it is absent.
     pub fn get_or_insert_with(&mut self, key: K, value: impl FnOnce() -> V) -> &mut V {
         let at = self.place(&key).unwrap_or_else(|at| {
             self.0.insert(at, (key, value()));
@@ -140,7 +140,7 @@ impl<K: Ord, V> SmallMap<K, V> {
         &mut self.0[at].1
     }
 
-    /// The value of the key, which gets the default value if it is absent.
+    /// Returns the value of the key, which gets the default value if it is absent.
     pub fn get_or_default(&mut self, key: K) -> &mut V
     where
         V: Default,
@@ -148,7 +148,7 @@ impl<K: Ord, V> SmallMap<K, V> {
         self.get_or_insert_with(key, V::default)
     }
 
-    /// The items in this range, in order.
+    /// Returns the items in this range, in order.
     pub fn range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> Iter<'_, K, V>
     where
         K: Borrow<Q>,

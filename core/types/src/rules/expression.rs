@@ -1,14 +1,16 @@
-//! An expression over whole numbers that is true or false. It has no loops and no calls.
+//! A Boolean expression over integers, with which a user replaces a rule of Raft. It has no loops
+//! and no calls.
 //!
-//! It is kept as its words, one byte each, so that it can be copied with the known bugs. One reader
-//! both checks and evaluates it: that reads every word whatever the values are, so an expression
-//! that was read once can't fail later.
+//! It is stored as tokens ("words") of one byte each, so that it is `Copy`, like the known bugs.
+//! One parser both checks and evaluates it. The parser never short-circuits, so an expression that
+//! was accepted once can't fail later.
 
 use super::RuleKind;
 use crate::error::did_you_mean;
 use core::fmt;
 
-/// The code of a word is its place here, from 1. Longer signs come before their beginnings.
+/// The operators and keywords. A token's code is its position here, from 1. An operator comes
+/// before its prefixes, so that `<=` is not read as `<`.
 const SIGNS: [&str; 21] = [
     "or", "||", "and", "&&", "==", "!=", "<=", ">=", "<", ">", "+", "-", "*", "/", "not", "!", "(",
     ")", "true", "false", "none",
@@ -19,18 +21,18 @@ const FIRST_VALUE: u8 = 64;
 const ZERO: u8 = 128;
 const LARGEST_NUMBER: u8 = 100;
 
-/// How tightly signs bind. `not` lies between `and` and the comparisons, as in Python.
+/// The precedences of operators. `not` lies between `and` and the comparisons, as in Python.
 const OR: u8 = 1;
 const AND: u8 = 2;
 const COMPARISON: u8 = 3;
 const SUM: u8 = 4;
 const PRODUCT: u8 = 5;
 
-/// A reader's version of one rule.
+/// A user's version of one rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Expression {
     kind: RuleKind,
-    /// Zeros follow the last word.
+    /// The codes of the tokens, padded with zeros.
     words: [u8; Expression::WORDS],
 }
 
@@ -39,15 +41,17 @@ pub struct Expression {
 #[error("column {column}: {message}")]
 #[non_exhaustive]
 pub struct ExpressionError {
-    /// From 1, in characters.
+    /// The column in characters, counted from 1.
     pub column: usize,
     pub message: String,
 }
 
 impl Expression {
-    /// The most names, numbers and signs that it can have.
+    /// The most tokens in an expression.
     pub const WORDS: usize = 64;
 
+    /// Parses and checks an expression for the rule `kind`.
+    ///
     /// # Errors
     /// What is wrong in the text, and at which column.
     pub fn parse(kind: RuleKind, text: &str) -> Result<Expression, ExpressionError> {
@@ -80,7 +84,7 @@ impl Expression {
         self.kind
     }
 
-    /// `values` are those of [`RuleKind::values`]; a missing one is 0.
+    /// Evaluates the expression. `values` are those of [`RuleKind::values`]; a missing one is 0.
     #[must_use]
     pub fn holds(&self, values: &[u64]) -> bool {
         self.evaluate(values) == Ok(true)
@@ -105,7 +109,7 @@ impl Expression {
     }
 }
 
-/// The code and the length of the word that `text` begins with.
+/// Returns the code and the length of the word that `text` begins with.
 fn first_word(kind: RuleKind, text: &str) -> Result<(u8, usize), String> {
     let is_letter = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
     let name = &text[..text.bytes().take_while(is_letter).count()];
@@ -116,10 +120,12 @@ fn first_word(kind: RuleKind, text: &str) -> Result<(u8, usize), String> {
     if let Some(place) = SIGNS.iter().position(is_here) {
         return Ok((place as u8 + 1, SIGNS[place].len()));
     }
+
     let names = || kind.values().iter().map(|(name, _)| *name);
     if let Some(place) = names().position(|known| known == name) {
         return Ok((FIRST_VALUE + place as u8, name.len()));
     }
+
     match (text.as_bytes()[0], name.parse::<u64>()) {
         (_, Ok(number)) if number <= LARGEST_NUMBER.into() => Ok((ZERO + number as u8, name.len())),
         (b'0'..=b'9', _) => Err(format!(
@@ -145,7 +151,7 @@ fn sign(code: u8) -> &'static str {
     SIGNS.get(place).copied().unwrap_or_default()
 }
 
-/// With one space between words, whatever the text had.
+/// Writes the expression with normalized spaces.
 impl fmt::Display for Expression {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut before = "(";
@@ -175,6 +181,7 @@ enum Value {
 /// The place of a word, and what is wrong there.
 type Problem = (usize, &'static str);
 
+/// A precedence-climbing parser that evaluates as it reads.
 struct Reader<'a> {
     words: &'a [u8],
     values: &'a [u64],
@@ -190,7 +197,7 @@ impl Reader<'_> {
         sign(self.code())
     }
 
-    /// Reads on while the signs bind at least as tightly as `least`.
+    /// Evaluates tokens as long as the operators have a precedence of at least `least`.
     fn expression(&mut self, least: u8) -> Result<Value, Problem> {
         let mut left = self.operand()?;
         loop {
@@ -246,7 +253,7 @@ impl Reader<'_> {
     }
 }
 
-/// Arithmetic stops at the ends of the range, and division drops the remainder.
+/// Applies a binary operator. Arithmetic saturates, and division drops the remainder.
 fn combine(left: Value, (sign, binds): (&str, u8), right: Value) -> Result<Value, &'static str> {
     use Value::{Number, Truth};
     Ok(match (left, right) {
