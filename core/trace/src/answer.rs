@@ -1,4 +1,5 @@
-//! A program's answer to an input, and the fields that it shares with a step of a trace.
+//! Parses the line of JSON with which a user's Raft answers an input of `test-raft`. A step of a
+//! trace has most of the same fields, so `read.rs` uses these parsers too.
 
 use crate::check::Fields;
 use crate::json::{self, Json, Object, WHOLE, Whole};
@@ -13,8 +14,8 @@ pub const SHARED_FIELDS: [&str; 9] = [
     "send", "apply", "term", "role", "vote", "commit", "log", "base", "match",
 ];
 
-/// They are for the runner. A step of a trace may have them, so that a harness can print a whole
-/// answer.
+/// The fields that only the runner, `test-raft`, uses. A step of a trace may have them, so that a
+/// harness can print a whole answer.
 pub const RUNNER_FIELDS: [&str; 7] = [
     "done", "store", "wake", "reusable", "network", "advice", "hangs",
 ];
@@ -41,26 +42,26 @@ impl Network {
     }
 }
 
-/// An adapter's sentences for its users, who never see the protocol.
+/// Hints that an adapter adds to the report for its users, who never see the protocol.
 #[derive(Clone, Debug, Default)]
 pub struct Advice {
     pub failure: Option<String>,
-    /// For a search in which no server takes a snapshot.
+    /// The hint for a search in which no server takes a snapshot.
     pub snapshots: Option<String>,
-    /// For a program that is not repeatable.
+    /// The hint for a program that is not repeatable.
     pub difference: Option<String>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct Answer {
-    /// Each with the body that its receiver gets.
+    /// The messages as the trace shows them, each with the body that its receiver gets.
     pub send: Vec<(Sent, Option<Json>)>,
     pub apply: Vec<Applied>,
     pub change: Change,
-    /// Those that it has, even if they are empty.
+    /// The fields that the answer has, even if they are empty.
     pub fields: Fields,
     pub store: Option<Json>,
-    /// By the server's own clock.
+    /// When the server wants its next `wake`, by its own clock.
     pub wake: Option<Instant>,
     pub reusable: Option<bool>,
     pub network: Option<Network>,
@@ -71,7 +72,8 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// `None` if the line is no answer, and so a note.
+    /// Parses a line of the program's output. Returns `None` if the line is other output than an
+    /// answer.
     #[must_use]
     pub fn read(line: &str, nodes: &[String]) -> Option<Result<Answer, String>> {
         let line = line.trim_start_matches('\u{feff}').trim();
@@ -136,7 +138,7 @@ pub fn server(name: &str, field: &str, nodes: &[String]) -> Result<usize, String
     })
 }
 
-/// `None` if the field is left out or null.
+/// Returns the index of the server that `field` names, or `None` if the field is left out or null.
 pub fn server_in(object: &Object, field: &str, nodes: &[String]) -> Result<Option<usize>, String> {
     let raw: Option<&RawValue> = object.get(field, "a server's name")?;
     raw.map(|raw| server(&json::text(raw), field, nodes))
@@ -211,7 +213,7 @@ pub fn change(
     })
 }
 
-/// Null is an empty log, because Go writes an empty slice like that.
+/// Parses the field `log`. Null is an empty log, because Go writes an empty slice like that.
 fn log(object: &Object) -> Result<Arc<[Entry]>, String> {
     let all: Option<Vec<(Whole, Value)>> = object.get("log", "a list of [term, command]")?;
     let entry = |(Whole(term), value)| Entry {

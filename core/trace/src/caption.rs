@@ -1,4 +1,4 @@
-//! A line of a trace as a sentence.
+//! Describes a line of a trace in a sentence, for reports and the page.
 
 use crate::json::{Object, shorten};
 use crate::line::{Applied, Command, Event, Fault, FaultKind, Input, KINDS, Step};
@@ -7,8 +7,8 @@ use crate::trace::{Message, Trace};
 use flotilla_types::words::{self, entries, list};
 use flotilla_types::{Index, Instant};
 
-/// In bytes. A larger body is not searched for its `type`, because any number of lines can receive
-/// one message.
+/// The largest message body, in bytes, that is searched for its `type`. It is limited because any
+/// number of lines can receive one message.
 const MAX_NAMED_BODY: usize = 16 << 10;
 
 /// What a part of a caption is about. A story leaves out the parts that don't matter to its
@@ -30,7 +30,7 @@ pub fn command(command: &Option<Command>) -> String {
         .map_or_else(|| "an empty entry".into(), |text| shorten(text, 40))
 }
 
-/// `325 ms`.
+/// Formats a time like `325 ms`.
 #[must_use]
 pub fn time(at: Instant) -> String {
     format!("{} ms", at.0 as f64 / 1e3)
@@ -66,7 +66,7 @@ impl Trace {
         }
     }
 
-    /// `append #9`: by its kind, or else by the `type` in its body.
+    /// Names a message like `append #9`: by its kind, or else by the `type` in its body.
     #[must_use]
     pub fn label(&self, message: &Message) -> String {
         let sent = self.content(message);
@@ -84,7 +84,7 @@ impl Trace {
             .map_or_else(|| name.clone(), |id| format!("{name} #{id}"))
     }
 
-    /// `n1 sends append #9 to n2`.
+    /// Describes a message like `n1 sends append #9 to n2`.
     pub(crate) fn sending(&self, message: &Message) -> String {
         let names = &self.header().nodes;
         format!(
@@ -95,7 +95,7 @@ impl Trace {
         )
     }
 
-    /// `n1 leads term 3. Its log ends at entry 5 of term 3, …`: a server after `line`.
+    /// Describes a server after `line`: its role, term, log, commit index and applied index.
     #[must_use]
     pub fn state_in_words(&self, node: usize, line: usize) -> String {
         let (name, server) = (&self.header().nodes[node], self.after(node, line));
@@ -247,6 +247,7 @@ fn log(before: &Server, after: &Server) -> Vec<String> {
             new.base.index
         ));
     }
+
     if let Some(first) = old.first_not_in(new) {
         let verb = if before.is_down {
             "has lost"
@@ -255,6 +256,7 @@ fn log(before: &Server, after: &Server) -> Vec<String> {
         };
         parts.push(format!("{verb} {}", entries(first, old.last().index)));
     }
+
     if let Some(first) = new.first_not_in(old) {
         let last = new.last();
         let term = match new.term_at(first) == Some(last.term) {

@@ -2,11 +2,11 @@
 
 use crate::json::Object;
 
-/// What a trace may have or lack.
+/// An optional field of a trace. A check runs only if the trace has the fields that it needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Field {
     Apply,
-    /// Of a step `propose`.
+    /// The command of a `propose` step.
     Command,
     Term,
     Role,
@@ -50,7 +50,7 @@ impl Fields {
     pub(crate) fn of(object: &Object) -> Fields {
         let given = Field::OF_ANSWERS.into_iter().filter(|field| match field {
             Field::Term | Field::Role | Field::Commit => object.gives(field.name()),
-            // Here null means none.
+            // For these fields null is a value: no vote, or an empty list.
             _ => object.has(field.name()),
         });
         given.fold(Fields::default(), Fields::with)
@@ -83,7 +83,7 @@ macro_rules! checks {
         impl Check {
             pub const ALL: [Check; [$($id),+].len()] = [$(Check::$check),+];
 
-            /// In a trace, and for `--without`.
+            /// Returns the name by which a trace and `--without` refer to the check.
             #[must_use]
             pub fn id(self) -> &'static str {
                 match self { $(Check::$check => $id,)+ }

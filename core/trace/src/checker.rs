@@ -1,7 +1,7 @@
-//! Tests each line of a trace as it comes.
+//! Checks Raft's properties on a trace, one line at a time.
 //!
-//! A check must accuse no correct Raft, so it demands only what safety needs. Several fail before
-//! data is lost, and their sentence says what could follow.
+//! A check must never fail for a correct Raft, so it demands only what safety needs. Several checks
+//! fail before data is lost, and their message says what could follow.
 
 mod applied;
 mod elections;
@@ -87,7 +87,7 @@ impl Checker {
         }
     }
 
-    /// After the last line.
+    /// Returns the state of each server after the latest line.
     #[must_use]
     pub fn servers(&self) -> &[Server] {
         &self.servers
@@ -120,7 +120,7 @@ impl Checker {
             names: &self.names,
             checks: &self.checks,
         };
-        // Causes come before their effects.
+        // Check causes before their effects, so that the violation names the root of a failure.
         self.elections.check(&moment)?;
         self.logs.check(&moment)?;
         self.applied.check(&moment)

@@ -1,11 +1,12 @@
-//! What a good verdict does not cover: a check can't fail on what never happened.
+//! Tracks which situations a trace never reached, because a check can't fail on what never
+//! happened.
 
 use crate::line::{Applied, Step};
 use crate::state::Server;
 use crate::trace::Trace;
 use flotilla_types::words::{count, list};
 
-/// What any step has reported.
+/// The situations that have occurred in any step.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Coverage {
     elects: bool,
@@ -56,7 +57,7 @@ impl Coverage {
 }
 
 impl Trace {
-    /// Sentences about all but the checks that are off.
+    /// Returns a sentence for each gap in what the trace tests, apart from checks that are off.
     #[must_use]
     pub fn not_covered(&self) -> Vec<String> {
         let mut coverage = Coverage::default();
@@ -67,6 +68,7 @@ impl Trace {
                 silent[*node] = None;
             }
         }
+
         let mut gaps = coverage.gaps();
         if silent.iter().any(Option::is_some) {
             gaps.push(format!(

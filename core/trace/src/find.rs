@@ -1,6 +1,7 @@
-//! Tells the lines of a trace from the other output of a test.
+//! Picks the lines of a trace out of the other output of a test.
 //!
-//! A line that only resembles one is neither: to skip it in silence could hide a failure.
+//! A line that only resembles a trace line is reported, because skipping it silently could hide a
+//! failure.
 
 use crate::answer::{RUNNER_FIELDS, SHARED_FIELDS};
 use crate::json::{Object, shorten};
@@ -9,7 +10,7 @@ use crate::read::{FAULT_FIELDS, INPUTS, STEP_FIELDS, VERDICT_FIELDS};
 use flotilla_types::internal::similar;
 use serde_json::Deserializer;
 
-/// Each brace may cost a pass over the line, so only the first ones are tried.
+/// How many opening braces of a line are tried. Each may cost a pass over the line.
 const MAX_BRACES: usize = 16;
 /// With `at`, one of these makes an object a line of a trace.
 const SUBJECTS: [&str; 3] = ["node", "fault", "failed"];
@@ -17,9 +18,9 @@ const SUBJECTS: [&str; 3] = ["node", "fault", "failed"];
 const NO_JSON: &str = "it must be valid JSON in one line, with straight double quotes";
 
 pub enum Found<'a> {
-    /// With the logger's prefix.
+    /// A line of the trace: the logger's prefix, and the object.
     Own(&'a str, Object<'a>),
-    /// With what is wrong.
+    /// A line that only resembles one, with what is wrong.
     Similar(String),
     Other,
 }
@@ -34,7 +35,8 @@ pub fn find(line: &str) -> Result<Found<'_>, String> {
         let (prefix, json) = line.split_at(start);
         let mut objects = Deserializer::from_str(json).into_iter::<Object>();
         let Some(Ok(object)) = objects.next() else {
-            // Otherwise the brace is part of a prefix, like `node{id=1}: `.
+            // Broken JSON with the fields of a trace is an error. Any other brace is part of a
+            // prefix, like `node{id=1}: `.
             if json[1..].trim_start().starts_with('"')
                 && is_own(|field| json.contains(&format!("\"{field}\"")))
             {
@@ -61,13 +63,15 @@ pub fn find(line: &str) -> Result<Found<'_>, String> {
         }
         rest = end;
     }
+
     Ok(match resembles_text(&line[rest..]) {
         true => Found::Similar(NO_JSON.into()),
         false => found,
     })
 }
 
-/// Follows JSON that has each field in a line of its own. Other programs print that too.
+/// Detects a trace line that was pretty-printed over several lines. Other programs print such JSON
+/// too.
 #[derive(Default)]
 pub struct Indented {
     has_time: bool,
@@ -75,8 +79,8 @@ pub struct Indented {
 }
 
 impl Indented {
-    /// Whether a line has a field that marks those of a trace. It fails if the object then has all
-    /// that one needs.
+    /// Takes a line, and tells whether it has a field typical of a trace. Fails once the object has
+    /// both a time and a subject.
     pub fn take(&mut self, line: &str) -> Result<bool, String> {
         let Some((before, _)) = line
             .split_once("\":")
@@ -113,7 +117,8 @@ fn known_fields() -> impl Iterator<Item = &'static str> {
     all.into_iter().flatten().copied()
 }
 
-/// It says what happens in the words of a trace, or hints at that and has mostly the fields of one.
+/// Tells whether an object looks like a faulty trace line: it names an input, a fault or a time as
+/// a trace does, and in doubt has mostly a trace's fields.
 fn resembles(object: &Object) -> bool {
     // An input of the protocol, which a harness may log, has `do` too.
     if object.has("random") {
@@ -144,8 +149,8 @@ fn resembles(object: &Object) -> bool {
     (says_what && 2 * known() >= all) || (hints && 2 * known() > all)
 }
 
-/// For text that is no JSON: a line that is cut off or indented, or an object as Python or
-/// JavaScript prints it.
+/// Tells whether text that is not JSON looks like a trace line: one that is cut off or indented, or
+/// an object as Python or JavaScript prints it.
 fn resembles_text(text: &str) -> bool {
     let quotes = ['"', '\'', '“', '”', '‘', '’'];
     let (mut has_place, mut says_what) = (false, false);

@@ -8,7 +8,8 @@ use serde_json::value::RawValue;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Larger numbers are not exact in JavaScript. Sums of two don't overflow.
+/// The largest number accepted. Larger numbers are not exact in JavaScript. Sums of two don't
+/// overflow.
 const MAX_NUMBER: u64 = 1 << 53;
 
 /// Any JSON value, exactly as it was written.
@@ -51,7 +52,7 @@ pub const WHOLE: &str = "a whole number from 0 to 2^53";
 #[derive(Default)]
 pub struct Object<'a> {
     fields: BTreeMap<String, &'a RawValue>,
-    /// About the fields that it has twice. The later value counts.
+    /// Warnings about duplicate fields. The later value counts.
     pub doubled: Warnings,
 }
 
@@ -115,7 +116,7 @@ impl<'a> Object<'a> {
         fields.find(|field| !known.iter().any(|some| some.contains(field)))
     }
 
-    /// Refuses all other fields.
+    /// Fails if the object has a field that is not in `known`.
     pub fn only(&self, known: &[&[&str]]) -> Result<(), String> {
         match self.first_unknown(known) {
             Some(field) => Err(unknown_among("field", field, &known.concat())),
@@ -123,7 +124,8 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// `None` if the field is left out or null.
+    /// Parses a field, or returns `None` if it is missing or null. `right` describes a valid value,
+    /// for the error.
     pub fn get<T: Deserialize<'a>>(&self, field: &str, right: &str) -> Result<Option<T>, String> {
         self.raw(field)
             .map_or(Ok(None), |raw| parse(field, raw, right))
@@ -134,7 +136,7 @@ impl<'a> Object<'a> {
             .ok_or_else(|| format!("`{field}` is missing: it must be {right}"))
     }
 
-    /// In microseconds.
+    /// Reads a field of milliseconds, and returns microseconds.
     pub fn millis(&self, field: &str) -> Result<Option<u64>, String> {
         const RIGHT: &str = "a number of milliseconds from 0 to 9e12";
         match self.get::<f64>(field, RIGHT)? {
@@ -145,7 +147,7 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// One of `all`, by its name.
+    /// Returns the one of `all` whose name is the field's value.
     pub fn choice<T: Copy>(
         &self,
         field: &str,

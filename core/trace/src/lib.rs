@@ -29,7 +29,7 @@ mod trace;
 mod warning;
 mod write;
 
-/// For the other crates of this workspace. It is outside the promise of compatibility.
+/// Items for the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
     pub use crate::answer::{Advice, Answer, Network};

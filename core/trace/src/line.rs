@@ -1,4 +1,4 @@
-//! What the lines of a trace say. A server is its place in [`Header::nodes`].
+//! The types for the lines of a trace. A server is identified by its index in [`Header::nodes`].
 
 use crate::check::Check;
 use crate::json::Json;
@@ -9,7 +9,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Header {
     pub nodes: Vec<String>,
-    /// For a title, like `python3 raft.py, run 2`.
+    /// The run's title, like `python3 raft.py, run 2`.
     pub name: Option<String>,
     /// Checks that are off.
     pub without: BTreeSet<Check>,
@@ -64,7 +64,7 @@ pub struct Step {
 }
 
 impl Step {
-    /// A tick that did nothing. It may have notes.
+    /// Tells whether the step is a wake-up that did nothing. It may have notes.
     #[must_use]
     pub fn is_idle(&self) -> bool {
         self.input == Input::Wake
@@ -78,7 +78,7 @@ impl Step {
 pub enum Input {
     Start,
     Wake,
-    /// With the message's id, if the trace has ids.
+    /// A message arrives, with its id if the trace has ids.
     Receive(Option<u64>),
     Propose(Command),
 }
@@ -102,7 +102,7 @@ pub struct Sent {
     pub to: usize,
     /// One of [`KINDS`].
     pub kind: Option<&'static str>,
-    /// As people see it: `show`, if the message has that.
+    /// The body to display: the message's `show` if it has one, and otherwise its `body`.
     pub body: Option<Json>,
 }
 
@@ -200,9 +200,9 @@ pub struct Fault {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultKind {
     Crash,
-    /// `on` is one side.
+    /// The servers in `on` are cut off from the others.
     Partition,
-    /// `on` is the sender and the receiver.
+    /// One link loses its messages. `on` is the sender and the receiver.
     Cut,
     Delay,
     Copy,

@@ -1,4 +1,5 @@
-//! Reads a trace from a text, which may be the whole output of a test.
+//! Reads a trace from a text, which may be the whole output of a test. A doubt is a warning about
+//! an ambiguous line: the checks judge only the lines before the first one.
 
 use crate::answer::{self, RUNNER_FIELDS, SHARED_FIELDS};
 use crate::check::{Check, Field, Fields};
@@ -29,18 +30,18 @@ pub enum ReadError {
     TooLarge,
     #[error(r#"it has no line like {{"raft_trace":1,"nodes":["n1","n2","n3"]}}, with which a trace begins"#)]
     NoHeader,
-    /// `number` counts all lines of the text, from 1.
+    /// A line is invalid. `number` counts all lines of the text, from 1.
     #[error("line {number}: {what}")]
     Line { number: usize, what: String },
 }
 
-/// What a trace's lines don't say about its text.
+/// Facts about the text from which a trace was read.
 #[derive(Clone, Debug, Default)]
 pub struct Source {
     warnings: Warnings,
     /// How many of the trace's lines come before the first doubt.
     pub certain_lines: Option<usize>,
-    /// Kept only after a doubt.
+    /// The trace's lines as they were written, kept only after a doubt.
     text: Option<String>,
     /// The JSON of the header as `text` has it.
     header: String,
@@ -50,7 +51,8 @@ pub struct Source {
 }
 
 impl Source {
-    /// A logger's prefix stays, because it decides whether the other lines are comments.
+    /// Replaces the header's JSON. A logger's prefix stays, because it decides whether the other
+    /// lines are comments.
     pub fn replace_header(&mut self, json: String) {
         if let Some(text) = &mut self.text {
             *text = text.replacen(&self.header, &json, 1);
@@ -60,7 +62,8 @@ impl Source {
 }
 
 impl Trace {
-    /// Skips other lines, and whatever stands before the JSON in a line, such as a logger's time.
+    /// Parses the trace in `text`. Skips other lines, and whatever stands before the JSON in a
+    /// line, such as a logger's time.
     pub fn read(text: &str) -> Result<Trace, ReadError> {
         if text.len() > MAX_BYTES {
             return Err(ReadError::TooLarge);
@@ -78,8 +81,8 @@ impl Trace {
         &self.source.warnings
     }
 
-    /// Without the other output. A trace in doubt stays as it was written, so that its copy is in
-    /// doubt too.
+    /// Returns the trace as text, without the other output. A trace in doubt stays as it was
+    /// written, so that its copy is in doubt too.
     #[must_use]
     pub fn text(&self) -> String {
         self.source.text.clone().unwrap_or_else(|| self.to_string())
@@ -92,7 +95,8 @@ struct Reader {
     source: Source,
     terms: Terms,
     indented: Indented,
-    /// Some test runners print all output as comments.
+    /// Whether the header stands behind `#` or `//`. Some test runners print all output as
+    /// comments.
     has_header_in_comment: bool,
 }
 
@@ -134,7 +138,7 @@ impl Reader {
         ReadError::Line { number, what }
     }
 
-    /// Returns false for other output.
+    /// Reads one line. Returns false for other output.
     fn take(&mut self, line: &str, warnings: &mut Warnings) -> Result<bool, String> {
         let mut doubt = |what| {
             warnings.doubt(format!("it looks like a line of the trace, but {what}"));
@@ -166,7 +170,8 @@ impl Reader {
     }
 }
 
-/// A leader that never gave its term would lead term 0, where it meets no other leader.
+/// Detects a leader that never reported its term. It would count as leading term 0, and so never
+/// conflict with another leader.
 #[derive(Default)]
 struct Terms {
     given: [bool; MAX_SERVERS],
@@ -200,8 +205,10 @@ fn push(
     if trace.lines().last().is_some_and(|last| at < last.at) {
         warnings.warn("`at` goes back. The order of the lines counts, not their times");
     }
+
     let event = event(object, &trace.header().nodes, warnings)?;
     trace.add_fields(Fields::of(object));
+
     if let Event::Step(step) = &event {
         if matches!(step.input, Input::Propose(_)) {
             trace.add_fields(Fields::default().with(Field::Command));
@@ -224,7 +231,7 @@ fn push(
     trace.push(Line { at, event })
 }
 
-/// `line` is like `a step "wake"`.
+/// Warns if the object has any of `fields`. `line` describes the line, like `a step "wake"`.
 fn warn_of_unused(object: &Object, fields: &[&str], line: Arguments, warnings: &mut Warnings) {
     let given = fields.iter().filter(|field| object.gives(field));
     let given = Vec::from_iter(given.map(|field| format!("`{field}`")));
@@ -241,6 +248,7 @@ fn header(object: &Object) -> Result<Header, String> {
         ));
     }
     object.only(&[&["raft_trace", "nodes", "name", "without", "plan", "repeat"]])?;
+
     let nodes: Vec<&RawValue> = object.need("nodes", "a list of names")?;
     if !(1..=MAX_SERVERS).contains(&nodes.len()) {
         let count = nodes.len();
@@ -259,6 +267,7 @@ fn header(object: &Object) -> Result<Header, String> {
             return Err(format!("`nodes` has \"{name}\" twice"));
         }
     }
+
     let without: Vec<String> = object
         .get("without", "a list of checks")?
         .unwrap_or_default();
@@ -266,6 +275,7 @@ fn header(object: &Object) -> Result<Header, String> {
     let check =
         |id: &String| Check::with_id(id).ok_or_else(|| json::unknown_among("check", id, &ids));
     let without: BTreeSet<Check> = without.iter().map(check).collect::<Result<_, _>>()?;
+
     Ok(Header {
         nodes,
         name: object.get("name", "a string")?,
@@ -285,6 +295,7 @@ fn event(object: &Object, nodes: &[String], warnings: &mut Warnings) -> Result<E
         let says = object.get("says", "a string")?;
         return Ok(Event::Failed(Verdict { failed, node, says }));
     }
+
     object.only(&[&SHARED_FIELDS, &STEP_FIELDS, &RUNNER_FIELDS])?;
     let input = input(object)?;
     let unused: &[&str] = match input {
@@ -299,6 +310,7 @@ fn event(object: &Object, nodes: &[String], warnings: &mut Warnings) -> Result<E
         warnings,
     );
     warn_of_unused(object, &RUNNER_FIELDS, format_args!("a trace"), warnings);
+
     let send = answer::sends(object, nodes, warnings)?;
     Ok(Event::Step(Step {
         node: node.ok_or("`node` is missing: it must be a server's name")?,
@@ -354,6 +366,7 @@ fn fault(
             "`on` has {count} servers, but a {name} needs {least} to {most}"
         ));
     }
+
     let server = |raw| answer::server(&json::text(raw), "on", nodes);
     let on: Vec<usize> = on.into_iter().map(server).collect::<Result<_, _>>()?;
     if BTreeSet::from_iter(&on).len() < on.len() {
@@ -361,6 +374,7 @@ fn fault(
     } else if kind == FaultKind::Partition && on.len() == nodes.len() {
         warnings.warn("the partition has no effect, because `on` has all servers. Name one side");
     }
+
     let unused: &[&str] = match kind {
         FaultKind::Crash | FaultKind::Partition | FaultKind::Cut | FaultKind::Clock => &["id"],
         FaultKind::Delay | FaultKind::Copy => &["for"],

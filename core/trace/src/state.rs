@@ -1,4 +1,4 @@
-//! A server, as far as its steps have reported it.
+//! The state of a server, as far as the steps of a trace have reported it.
 
 use crate::line::{Change, Entry, Input, Role, Step};
 use flotilla_types::{Index, Position, Term};
@@ -35,7 +35,7 @@ impl Log {
         self.get(index).map(|entry| entry.term).or(base)
     }
 
-    /// In its entries or in its snapshot.
+    /// Tells whether the log has this entry, or its snapshot covers the index.
     #[must_use]
     pub fn has(&self, position: Position) -> bool {
         position.index <= self.base.index || self.term_at(position.index) == Some(position.term)
@@ -52,7 +52,8 @@ impl Log {
         indexes.find(|index| self.get(*index) != other.get(*index))
     }
 
-    /// True after a step that did not report the log. It compares no entries.
+    /// Tells whether both logs share their memory, as after a step that did not report the log. It
+    /// compares no entries.
     pub(crate) fn is_same(&self, other: &Log) -> bool {
         self.base == other.base && Arc::ptr_eq(&self.entries, &other.entries)
     }
@@ -60,17 +61,17 @@ impl Log {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Server {
-    /// From a crash until its next step. The other fields are as they were before the crash.
+    /// True from a crash until its next step. The other fields are as they were before the crash.
     pub is_down: bool,
     pub term: Term,
-    /// `None` until it reports one.
+    /// The server's role, or `None` until it reports one.
     pub role: Option<Role>,
     pub vote: Option<usize>,
     pub commit: Index,
-    /// Since its last start.
+    /// The last index that it has applied since its last start.
     pub applied: Index,
     pub log: Log,
-    /// Empty unless it leads.
+    /// The match index of each follower. Empty unless it leads.
     pub matched: Vec<(usize, Index)>,
 }
 
@@ -97,7 +98,8 @@ impl Server {
         self.is_down || step.input == Input::Start
     }
 
-    /// A start clears what figure 2 calls volatile, and a new term clears the vote.
+    /// Returns the server's state after `step`. A start clears what figure 2 calls volatile, and a
+    /// new term clears the vote.
     #[must_use]
     pub fn after(&self, step: &Step) -> Server {
         let (mut next, change) = (self.clone(), &step.change);
@@ -127,7 +129,8 @@ impl Server {
         next
     }
 
-    /// Leaves out of `change` what it would not change. Not for a start.
+    /// Returns `change` without the fields that keep their value. Don't use it for a start, which
+    /// resets fields.
     #[must_use]
     pub fn news(&self, change: Change) -> Change {
         let term = change.term.filter(|term| *term != self.term);

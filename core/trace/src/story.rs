@@ -1,4 +1,4 @@
-//! The first failure of a trace, and the few lines that lead to it.
+//! Finds the first failure of a trace, and its story: the few lines that lead to it, in words.
 
 use crate::caption::{Topic, time};
 use crate::check::Check;
@@ -15,7 +15,7 @@ pub const EXITS: &str = "exits";
 pub const HANGS: &str = "hangs";
 pub const NEVER_STOPS: &str = "never-stops";
 
-/// The most lines of each sort in a story. It has the latest ones.
+/// The most faults, elections and log changes that a story lists. It keeps the latest ones.
 const FAULTS: usize = 6;
 const ELECTIONS: usize = 3;
 const CHANGES: usize = 6;
@@ -25,9 +25,10 @@ pub struct Failure {
     /// The check's id, or the verdict's name.
     pub id: String,
     pub check: Option<Check>,
-    /// Like `A committed entry is lost`.
+    /// A short title, like `A committed entry is lost`.
     pub title: String,
-    /// Like `Committed is durable: entry 1 is committed, but n2 and n3 lack it.`
+    /// The check and what it saw, like `Committed is durable: entry 1 is committed, but n2 and n3
+    /// lack it.`
     pub sentence: String,
     /// The sentence with the title in the place of the check, for where it stands alone.
     pub headline: String,
@@ -48,7 +49,8 @@ pub struct StoryStep {
 }
 
 impl Trace {
-    /// Runs the checks over all lines before the first doubt, so keep the result.
+    /// Returns the first failure before any ambiguous line. Each call runs all checks again, so
+    /// keep the result.
     #[must_use]
     pub fn failure(&self) -> Option<Failure> {
         let mut checker = Checker::new(&self.header().nodes, &self.checks());
@@ -79,6 +81,7 @@ impl Trace {
             _ if entry.is_some() => &[Topic::Log, Topic::Commit],
             _ => &[Topic::Term],
         };
+
         let mut lines = Vec::from_iter(violation.earlier);
         match entry {
             Some(index) => {
@@ -95,6 +98,7 @@ impl Trace {
                 story.extend(self.old_votes(elected));
             }
         }
+
         Failure {
             id: check.id().into(),
             check: Some(check),
@@ -109,6 +113,7 @@ impl Trace {
         }
     }
 
+    /// Builds the failure for a verdict that the trace's writer has given.
     fn judged(&self, verdict: &Verdict, line: usize) -> Failure {
         let check = Check::with_id(&verdict.failed);
         let (title, rule) = match (check, verdict.failed.as_str()) {
@@ -125,6 +130,7 @@ impl Trace {
         };
         let title = shorten(title, 80);
         let name = check.map_or(title.as_str(), |check| check.name());
+
         let is_own = |line: usize| {
             let step = self.lines()[line].step();
             step.is_some_and(|step| {
@@ -139,6 +145,7 @@ impl Trace {
         // Any other name could read like a good verdict.
         let has_own_title =
             rule.is_some() || [EXITS, HANGS, NEVER_STOPS].contains(&&*verdict.failed);
+
         Failure {
             id: verdict.failed.clone(),
             check,
@@ -222,6 +229,7 @@ impl Trace {
             server.term == term || (asks && !server.leads())
         };
         let own = (0..=end).rev().filter(|line| node_of(*line) == Some(node));
+
         let (mut story, mut voters) = (Vec::new(), BTreeSet::new());
         for line in own.take_while(is_candidate) {
             let Some(message) = self.received_in(line) else {

@@ -22,7 +22,7 @@ pub struct Message {
     place: usize,
 }
 
-/// Lines are counted from 0, without the header.
+/// A recorded run of a Raft cluster. Lines are counted from 0, without the header.
 #[derive(Clone, Debug)]
 pub struct Trace {
     header: Header,
@@ -32,7 +32,7 @@ pub struct Trace {
     states: Vec<Vec<(usize, Server)>>,
     initial: Server,
     messages: Vec<Message>,
-    /// Places in `messages`.
+    /// The index in `messages` of each message id.
     by_id: BTreeMap<u64, usize>,
     pub(crate) source: Source,
 }
@@ -52,8 +52,8 @@ impl Trace {
         }
     }
 
-    /// The order of the lines is what counts, so a time that goes back becomes that of the line
-    /// before. After an error, the trace is of no use.
+    /// Appends a line. The order of the lines is what counts, so a time that goes back becomes that
+    /// of the line before. After an error, the trace is of no use.
     pub fn push(&mut self, mut line: Line) -> Result<(), String> {
         let number = self.lines.len();
         if let Some(last) = self.lines.last() {
@@ -94,6 +94,7 @@ impl Trace {
                 ));
             }
         }
+
         for (place, sent) in step.send.iter().enumerate() {
             if let Some(id) = sent.id
                 && self.by_id.insert(id, self.messages.len()).is_some()
@@ -109,6 +110,7 @@ impl Trace {
                 place,
             });
         }
+
         let before = self.before(step.node, number);
         before.accepts(&step.change)?;
         let after = before.after(step);
@@ -141,7 +143,7 @@ impl Trace {
         &self.header
     }
 
-    /// Their times never go back.
+    /// Returns all lines. Their times never go back.
     #[must_use]
     pub fn lines(&self) -> &[Line] {
         &self.lines
@@ -166,7 +168,7 @@ impl Trace {
         self.before(node, line + 1)
     }
 
-    /// In the order in which they were sent.
+    /// Returns all messages, in the order in which they were sent.
     #[must_use]
     pub fn messages(&self) -> &[Message] {
         &self.messages
@@ -193,7 +195,7 @@ impl Trace {
         &step.expect("only steps send messages").send[message.place]
     }
 
-    /// Those that the text had.
+    /// Returns the optional fields that occurred in the trace's text.
     #[must_use]
     pub fn fields(&self) -> Fields {
         self.fields

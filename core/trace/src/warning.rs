@@ -1,13 +1,13 @@
-//! What a reader accepts although it has no effect, or no certain meaning.
+//! Warnings about input that is accepted although it has no effect, or is ambiguous.
 
 use std::fmt::{self, Display};
 
-/// Further ones are left out, except for the first doubt.
+/// The most warnings that are kept. The first doubt is kept even beyond that.
 const MAX_WARNINGS: usize = 10;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Warning {
-    /// Like `line 7`: where it was first seen.
+    /// Where it was first seen, like `line 7`.
     pub place: String,
     pub what: String,
     /// Whether the writer may have meant something else. Then there is no verdict on what follows.
@@ -20,7 +20,7 @@ impl Display for Warning {
     }
 }
 
-/// Each is kept once, because a program repeats its slip in every line.
+/// A list of warnings. Each is kept once, because a program repeats its mistake in every line.
 #[derive(Clone, Debug, Default)]
 pub struct Warnings(Vec<Warning>);
 
@@ -33,7 +33,7 @@ impl Warnings {
         self.add(String::new(), what.into(), true);
     }
 
-    /// Takes those of one line.
+    /// Adds the warnings `others`, with `place` as their location.
     pub fn add_at(&mut self, place: impl Display, others: &Warnings) {
         for other in &others.0 {
             self.add(place.to_string(), other.what.clone(), other.is_doubt);

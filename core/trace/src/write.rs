@@ -14,7 +14,7 @@ impl Display for Trace {
     }
 }
 
-/// Keeps the order of its fields, so that a line begins with its time.
+/// Builds a JSON object. It keeps the order of its fields, so that a line begins with its time.
 #[derive(Default)]
 struct Writer(Vec<String>);
 

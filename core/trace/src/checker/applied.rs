@@ -1,4 +1,4 @@
-//! What the state machines get.
+//! Checks what servers apply to their state machines: the same commands, in order, without gaps.
 //!
 //! A server may leave out entries without a command, so a gap is wrong only if any server applies a
 //! command within it. After a start, it may begin again or continue: its state machine may be on
@@ -25,7 +25,7 @@ pub struct StateMachines {
     /// For each server, the ranges in which it applied no command: by first index, the last and the
     /// line.
     gaps: Vec<BTreeMap<Index, (Index, usize)>>,
-    /// For each server, over all its starts.
+    /// For each server, the highest index that it has applied in any of its starts.
     highest: Vec<Index>,
     /// For each server, the line in which it last applied something.
     lines: Vec<Option<usize>>,
@@ -52,6 +52,7 @@ impl StateMachines {
             last = Index::ZERO;
             self.highest[node] = self.highest[node].max(now.after.log.base.index);
         }
+
         for applied in &now.step.apply {
             self.order(now, last, applied)?;
             if let Applied::Entry(index, command) = applied {
@@ -104,6 +105,8 @@ impl StateMachines {
         })
     }
 
+    /// Records that the step's server applied no command from `first` to `last`. Fails if any
+    /// server has.
     fn gap(&mut self, now: &Moment, first: Index, last: Index) -> Result<(), Violation> {
         if first > last || !now.checks(Check::AppliedInOrder) {
             return Ok(());
@@ -131,6 +134,7 @@ impl StateMachines {
                 earlier: None,
             });
         }
+
         let first = self.commands.entry(index).or_insert_with(|| First {
             command: given.clone(),
             node: now.step.node,
@@ -152,6 +156,7 @@ impl StateMachines {
                 earlier: Some(first.line),
             });
         }
+
         for (node, gaps) in self.gaps.iter().enumerate() {
             if let Some((_, (last, line))) = gaps.range(..=index).next_back()
                 && index <= *last

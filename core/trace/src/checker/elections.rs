@@ -1,4 +1,4 @@
-//! Terms, votes and leaders.
+//! Checks terms, votes and leaders.
 //!
 //! A term or a vote binds a server only once it has sent something: until then, no other server
 //! depends on it. When a term has its leader, only the votes that elected it still bind. So a
@@ -13,14 +13,14 @@ use flotilla_types::Term;
 use flotilla_types::words::list;
 use std::collections::BTreeMap;
 
-/// With the line in which it was first seen.
+/// A value, with the line in which it was first seen.
 type Since<T> = (T, usize);
 
 pub struct Elections {
     leaders: BTreeMap<Term, Since<usize>>,
     /// For each server, the highest term in which it has sent something.
     terms: Vec<Since<Term>>,
-    /// By voter and term.
+    /// The candidate that got each vote, by voter and term.
     votes: BTreeMap<(usize, Term), Since<usize>>,
 }
 
@@ -78,6 +78,7 @@ impl Elections {
         if leader.is_some_and(|leader| leader != first) {
             return Ok(());
         }
+
         let (name, chosen, term) = (now.name(), &now.names[first], term.0);
         let (check, title, sentence, rule) = match now.after.vote {
             Some(second) if second != first && sends => (
@@ -103,6 +104,7 @@ impl Elections {
                 },
             ),
         };
+
         if !now.checks(check) {
             return Ok(());
         }

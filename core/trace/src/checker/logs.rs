@@ -1,4 +1,4 @@
-//! Logs, commit indexes and match indexes.
+//! Checks logs, commit indexes and match indexes.
 //!
 //! By Log Matching, a log that has an entry has all before it. So most checks look only for the
 //! last committed entry. A commit index may fall, as figure 2 allows: what was committed once stays
@@ -26,15 +26,15 @@ struct Seen {
 /// A step in which a server's log lost entries.
 #[derive(Clone)]
 struct Loss {
-    /// The log before it.
+    /// The log before the step.
     log: Log,
     term: Term,
-    /// What it broke, if the entries were needed.
+    /// The rule that the step broke, if the entries were needed.
     rule: Rule,
 }
 
 pub struct Logs {
-    /// Each with the term of the entry before it.
+    /// Every entry that any log has had, each with the term of the entry before it.
     entries: BTreeMap<(Index, Term), (Seen, Option<Term>)>,
     committed: BTreeMap<Index, Seen>,
     /// The last entry of each snapshot. One that is committed and replaced in one step is known
@@ -44,10 +44,11 @@ pub struct Logs {
     committed_in: BTreeMap<Term, Index>,
     /// How far each server's log has been compared with `committed`.
     compared: Vec<Index>,
-    /// The latest one of each server.
+    /// Each server's latest loss of entries.
     losses: Vec<Option<Loss>>,
     has_stepped: Vec<bool>,
-    /// Some Rafts begin with committed entries. A server has them before its first step too.
+    /// The commit index with which the cluster began. Some Rafts begin with committed entries. A
+    /// server has them before its first step too.
     initial: Index,
 }
 
@@ -125,6 +126,7 @@ impl Logs {
         let Some(first) = first.filter(|_| now.checks(Check::LogMatching)) else {
             return Ok(());
         };
+
         for (index, entry) in entries(log, first, log.last().index) {
             let previous = log.term_at(Index(index.0 - 1)).filter(|_| index.0 > 1);
             let known = self.entries.entry((index, entry.term));
@@ -278,6 +280,7 @@ impl Logs {
         })
     }
 
+    /// Checks that a majority has every committed entry.
     fn durable(&self, now: &Moment) -> Result<(), Violation> {
         if !now.checks(Check::CommittedIsDurable) {
             return Ok(());
@@ -287,6 +290,7 @@ impl Logs {
         let Some((position, seen)) = self.first_bad(self.last_committed(), is_rare) else {
             return Ok(());
         };
+
         let (index, lacking) = (position.index, lacking(position));
         let verb = if lacking.len() == 1 { "lacks" } else { "lack" };
         let mut sentence = format!(
@@ -305,6 +309,7 @@ impl Logs {
             }
             (None, None) => ("An entry is committed too early", rule_of_commit(now)),
         };
+
         Err(Violation {
             check: Check::CommittedIsDurable,
             title,
@@ -315,6 +320,7 @@ impl Logs {
         })
     }
 
+    /// Checks that no server that lacks a committed entry could win an election.
     fn safe(&self, now: &Moment) -> Result<(), Violation> {
         if !now.checks(Check::CommittedIsSafe) {
             return Ok(());
@@ -347,6 +353,7 @@ impl Logs {
         Ok(())
     }
 
+    /// Checks that each follower has the entry at its leader's match index.
     fn matches(&self, now: &Moment) -> Result<(), Violation> {
         if !now.checks(Check::MatchedIsStored) {
             return Ok(());
@@ -356,6 +363,7 @@ impl Logs {
             .iter()
             .zip(now.names)
             .filter(|(server, _)| server.leads());
+
         for (leader, name) in leaders {
             for &(node, index) in &leader.matched {
                 let follower = &now.servers[node];

@@ -85,7 +85,7 @@ fn a_vote_binds_unless_another_server_has_won() {
 
     passes(&["n2 'term':1,'role':'follower','vote':'n1'", second]);
     passes(&[VOTES, "n2 'term':2,'send':[{'to':'n1'}]", second]);
-    // It notes the leader as its vote, and need not store that.
+    // The server notes the leader as its vote, and need not store that.
     passes(&[VOTES, "n3 'term':1,'role':'leader'", second]);
     passes(&[LEADS, VOTES, CRASHES, "n2 'do':'start','vote':null"]);
 }

@@ -1,4 +1,4 @@
-//! Whatever a trace says has an effect, or is named.
+//! Tests that no mistake in a trace is silently ignored: every field has an effect, or is reported.
 
 use super::reading::EVERYTHING;
 use super::{HEADER, text, trace};
