@@ -31,7 +31,8 @@ struct Received {
     given_up: u64,
 }
 
-/// A client has so few requests in flight that all older ones have been answered.
+/// How many answered requests of a client are remembered. A client has so few requests in flight
+/// that all older ones have been answered.
 const REMEMBERED: usize = 256;
 
 impl Answers {
@@ -44,6 +45,7 @@ impl Answers {
         {
             return (0, None);
         }
+
         let (mut arrived, mut result, mut wrong) = (None, None, None);
         for SimEvent { place, kind } in &step.events {
             match (place, kind) {
@@ -86,6 +88,7 @@ impl Answers {
                 _ => {}
             }
         }
+
         let Some((client, request)) = arrived else {
             return (0, wrong);
         };
@@ -98,6 +101,7 @@ impl Answers {
             received.answered.remove(oldest);
             received.forgotten = oldest;
         }
+
         // A paused client reads its answers later.
         let is_paused = world.clients()[client.0 as usize - 1]
             .paused_until()
@@ -157,7 +161,8 @@ fn given_up_early(world: &World, client: ClientId, answered: &Answered) -> Optio
     })
 }
 
-/// A session remembers each answer until its client says that it has it.
+/// Reports a client that is told that its answer was forgotten. A session must remember each answer
+/// until its client has acknowledged it.
 fn forgotten(client: ClientId, answered: &Answered) -> Option<String> {
     let refusal = match &answered.result {
         OperationResult::Refused(refusal @ Refusal::AnswerForgotten { .. }) => refusal,

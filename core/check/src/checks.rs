@@ -24,7 +24,7 @@ macro_rules! checks {
                 match self { $(Check::$check => $name,)+ }
             }
 
-            /// For narrow places.
+            /// Returns a short name, for narrow places.
             #[must_use]
             pub fn short(self) -> &'static str {
                 match self { $(Check::$check => $short,)+ }
@@ -42,7 +42,8 @@ macro_rules! checks {
                 match self { $(Check::$check => $source,)+ }
             }
 
-            /// What is compared. The check says nothing until this has happened.
+            /// Names what the check counts as its comparisons. Until there is one, passing means
+            /// nothing.
             #[must_use]
             pub fn counted(self) -> &'static str {
                 match self { $(Check::$check => $counted,)+ }

@@ -29,6 +29,7 @@ pub(super) fn missing(
     if memberships.iter().any(|members| enough(members)) {
         return None;
     }
+
     let voters = leading.membership().all_voters();
     let without: Vec<String> = voters
         .iter()

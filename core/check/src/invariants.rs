@@ -50,7 +50,7 @@ open! {
 /// Observes a run. Cloning is cheap, so that it can travel in time with the simulation.
 #[derive(Clone, Debug, Default)]
 pub struct Checker {
-    /// By term.
+    /// The leader of each term.
     leaders: NumberMap<NodeId>,
     /// Votes by incarnation, because a new incarnation does not remember earlier votes.
     votes: Map<(Term, NodeId, Incarnation), NodeId>,
@@ -78,8 +78,8 @@ pub struct Checker {
     commits: SmallMap<NodeId, (u64, Index)>,
     /// Servers whose files a fault removed or replaced.
     files_removed: SmallSet<NodeId>,
-    /// Servers whose disk may have lost stored data: those, and those with flipped bits, torn
-    /// writes or failed syncs.
+    /// Servers whose disk may have lost stored data: those in `files_removed`, and those with
+    /// flipped bits, torn writes or failed syncs.
     damaged: SmallSet<NodeId>,
     /// The highest index that each server has acknowledged in a step that its recording lacks.
     unrecorded: SmallMap<NodeId, Index>,
@@ -90,7 +90,7 @@ pub struct Checker {
     contradictions: List<Contradiction>,
     pub(crate) replies: Replies,
     pub(crate) applications: ScenarioApplications,
-    /// By step, as many as are kept as violations.
+    /// Wrong replies to Redis commands with their steps, as many as are kept as violations.
     wrong_replies: List<(u64, Contradiction)>,
     pub(crate) violations: Convertible<List<Violation>>,
     /// The number of comparisons of each check.
@@ -117,7 +117,7 @@ struct Committed {
     within: Term,
 }
 
-/// Later violations are dropped: the first ones show the cause.
+/// The most violations that are kept. The first ones show the cause.
 const MAX_VIOLATIONS: usize = 100;
 /// The checker remembers this number of the newest facts of each kind, so that a run may last for
 /// weeks. Older entries are in snapshots on every server, and all later digests depend on them.
@@ -218,17 +218,20 @@ impl Observer for Checker {
                 _ => {}
             }
         }
+
         let moment = (step.time, self.watch.environment());
         let contradiction = self
             .history
             .use_answers(moment, |index| sent_answer(world, step, index));
         self.note_contradiction(contradiction, &mut failures);
+
         let (answers, wrong) = self.answers.observe(world, step);
         self.comparisons[Check::AnswersUsed as usize] += answers;
         failures.extend(wrong.map(|seen| (Check::AnswersUsed, Vec::new(), seen)));
         self.compare_replies(world, step, &mut failures);
         self.compare_leases(world, step, &mut failures);
         self.forget();
+
         for (check, mut nodes, seen) in failures {
             if self.violations.len() < MAX_VIOLATIONS {
                 if nodes.is_empty() {
@@ -252,7 +255,7 @@ impl Observer for Checker {
 type Failures = Vec<(Check, Vec<NodeId>, String)>;
 
 impl Checker {
-    /// For a random run, which has stricter checks of its applications.
+    /// Returns a checker for a random run, which has stricter checks of its applications.
     pub(crate) fn without_applications() -> Checker {
         Checker {
             applications: ScenarioApplications::ended(),
@@ -260,7 +263,7 @@ impl Checker {
         }
     }
 
-    /// In order of time.
+    /// Returns the violations, oldest first.
     #[must_use]
     #[doc(hidden)]
     pub fn failed(&self) -> &List<Violation> {
@@ -342,8 +345,8 @@ impl Checker {
         self.comparisons[check as usize] += 1;
     }
 
-    /// A new cluster owes nothing to the old one. Damage to disks and clocks stays, and so do
-    /// violations.
+    /// Forgets all facts about the old cluster when a new one replaces it. Damage to disks and
+    /// clocks stays, and so do violations.
     fn start_new_cluster(&mut self) {
         let before = std::mem::take(self);
         *self = Checker {

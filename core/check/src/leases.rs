@@ -61,7 +61,9 @@ impl Leases {
         let raft = place.replica()?.raft();
         let now = place.clock().at(world.now());
         let until = raft.lease_until().filter(|until| now < *until)?;
-        // It began when a message was sent, and the followers wait for so long after that.
+
+        // A lease begins when a message is sent, and followers refuse to vote for only this long
+        // after it.
         let promised = world.current_scenario().server.raft.election_timeout_min;
         if until > now + promised && !self.unaware.contains(&node) {
             let left = until.since(now);
@@ -71,6 +73,7 @@ impl Leases {
             let nodes = vec![node];
             return Some(Err(WrongLease { nodes, seen }));
         }
+
         if self.clock_beyond_bound {
             return None;
         }

@@ -4,8 +4,10 @@
 //! run. It sees every log, vote and answer, which no server does. A failed check is a bug of the
 //! core, whatever the network, the disks and the users did.
 //!
-//! Start with `checks.rs` (the list), then `invariants.rs`, `linear/`, `replies.rs` and
-//! `failure_search/`. `kv/` checks histories of other stores.
+//! Start with `checks.rs`, the list of checks, and `invariants.rs`, the checker. `linear/` checks
+//! linearizability, and `replies.rs` the replies to Redis commands. `failure_search/` makes random
+//! runs with further checks, and shrinks their failures. `rule_test.rs` tests Raft rules that a
+//! reader has written. `kv/` checks histories of other stores.
 
 mod answers;
 mod bounds;
@@ -42,7 +44,7 @@ pub use released::{
 };
 pub use rule_test::Decided;
 
-/// For the other crates of this workspace. It is outside the promise of compatibility.
+/// Items for the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
     pub use crate::checks::Check;

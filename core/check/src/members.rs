@@ -8,11 +8,11 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Members(SmallMap<Position, Arc<Membership>>);
 
-/// Older ones are in snapshots on every server.
+/// How many memberships are kept. Older ones are in snapshots on every server.
 const REMEMBERED: usize = 256;
 
 impl Members {
-    /// A server has this entry in its log.
+    /// Records a membership that a server has in its log at `index`.
     pub(super) fn on_adopted(&mut self, raft: &Raft, index: Index, membership: &Arc<Membership>) {
         // Another input of the same step may have replaced it.
         let is_there =

@@ -2,8 +2,8 @@
 //! log is then the order that makes them linearizable, if no reply comes from before an earlier
 //! one.
 //!
-//! It judges what the cluster answers. What a connection makes of that, it doesn't see: the checks
-//! of applications do.
+//! It checks the cluster's answers. The checks of applications cover what a connection then sends
+//! to its client.
 //!
 //! `single_cache.rs` knows the right replies, and `contradiction.rs` explains a wrong one.
 //!
@@ -27,10 +27,10 @@ use flotilla_types::{Index, Instant, SmallMap};
 use single_cache::SingleCache;
 use std::sync::Arc;
 
-/// Cloning is cheap.
+/// The state of this check. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Replies {
-    /// It begins with the first command.
+    /// The reference cache, which is created at the first Redis command.
     single: Option<SingleCache>,
     /// Commands without a reply, and their number. Of those that a client sends at the same time,
     /// the first one counts.
@@ -53,7 +53,7 @@ type Told = (Index, Arc<Answered>);
 #[derive(Debug, Default)]
 pub(crate) struct Compared {
     pub count: u64,
-    /// Its last call has the wrong reply.
+    /// The first contradiction. Its last call has the wrong reply.
     pub contradiction: Option<Contradiction>,
 }
 
@@ -66,8 +66,8 @@ pub fn is_command(operation: &Operation) -> bool {
     }
 }
 
-/// `None` for a stale read, and for what a server asks for itself, such as the versions for WATCH
-/// or a change of settings.
+/// Returns a reply and the index of the entry that it comes from. `None` for a stale read, and for
+/// what a server asks for itself, such as the versions for WATCH or a change of settings.
 fn reply(answered: &Answered) -> Option<(Index, &Answer)> {
     let is_stale =
         matches!(*answered.operation, Operation::Redis { path, .. } if path == ReadPath::Stale);
@@ -82,7 +82,7 @@ fn reply(answered: &Answered) -> Option<(Index, &Answer)> {
 }
 
 impl Replies {
-    /// `record` has the answers of this step already.
+    /// Checks the replies of one step. `record` has the answers of this step already.
     pub(crate) fn observe(&mut self, world: &World, step: &Step, record: &Record) -> Compared {
         let mut compared = Compared::default();
         // A recording may lack entries and servers, and shows commands without their protocol.
@@ -94,6 +94,7 @@ impl Replies {
                 self.open.values().map(|(known, _)| known.applied).min()
             });
         }
+
         for event in &step.events {
             match (event.place, &event.kind) {
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(operation)))
@@ -111,7 +112,7 @@ impl Replies {
                     compared.count += 1;
                     if let Err(wrong) = verdict {
                         compared.contradiction = Some(wrong.explain((client, answered), record));
-                        // Otherwise one lost write would make all later replies wrong.
+                        // Start over, or one lost write would make all later replies wrong.
                         *self = Replies::default();
                         break;
                     }
@@ -139,7 +140,7 @@ impl Replies {
         Some(known)
     }
 
-    /// `None` if the right reply is not known.
+    /// Checks one reply. Returns `None` if the right reply is not known.
     fn judge(&mut self, answered: &Arc<Answered>, known: Known) -> Option<Result<(), Wrong>> {
         let (index, answer) = reply(answered)?;
         if let Some(earlier) = known.newest.filter(|(seen, _)| *seen > index) {

@@ -4,7 +4,7 @@ use flotilla_raft::{AppendOutcome, Fit, Message, Raft};
 use flotilla_sim::World;
 use flotilla_types::{Incarnation, Index, NodeId, Position, SmallMap, Term};
 
-/// What each server has last said.
+/// The entries, term and vote that each server has last confirmed in a message.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Acknowledged {
     entries: SmallMap<NodeId, Acknowledgement>,

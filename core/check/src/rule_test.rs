@@ -1,4 +1,5 @@
-//! Tests a reader's rules on random runs: does a check fail, or does the cluster stop committing?
+//! Tests a reader's rules, the versions of Raft's rules that a learner writes, on random runs: does
+//! a check fail, or does the cluster stop committing?
 //!
 //! The runs are the same for every rule and on every target, so the page and a grader agree.
 //! `trial.rs` judges one run; this file searches, and shrinks what it finds.
@@ -23,7 +24,8 @@ const FEW_STEPS: u64 = 200;
 /// After a run without progress, this many more steps may show that the rule is unsafe, too.
 const STEPS_FOR_UNSAFE: u64 = 250_000;
 const SHRINK_RUNS: u64 = 300;
-/// With fewer, a majority is every server, and the failure would look like a special case.
+/// The fewest servers that shrinking leaves. With fewer, a majority is every server, and the
+/// failure would look like a special case.
 const FEWEST_SERVERS: u32 = 3;
 
 open! {
@@ -34,7 +36,7 @@ open! {
         Survived { runs: u64 },
         /// A check fails, or the rule demands what no server can do.
         Refuted {
-            /// Up to the first one that failed.
+            /// The number of runs up to the first one that failed.
             runs: u64,
             example: Box<Counterexample>,
         },
@@ -78,7 +80,7 @@ pub struct RuleTest {
     runs: u64,
     runs_that_differ: u64,
     difference: Option<(Scenario, Decided)>,
-    /// The shortest so far, and the number of runs up to the first.
+    /// The shortest counterexample so far, and the number of runs up to the first one.
     refuted: Option<(Counterexample, u64)>,
     blocked: Option<Counterexample>,
     steps_since_blocked: u64,
@@ -111,13 +113,13 @@ impl RuleTest {
         self.runs_that_differ
     }
 
-    /// Of those runs, the one in which that happened after the fewest steps.
+    /// Returns the run in which a rule decided differently from Raft after the fewest steps.
     #[must_use]
     pub fn difference(&self) -> Option<&(Scenario, Decided)> {
         self.difference.as_ref()
     }
 
-    /// Returns false, and does nothing, once no further run is needed.
+    /// Makes the next run. Returns false, and does nothing, once no further run is needed.
     pub fn run_next(&mut self) -> bool {
         let is_done = match &self.refuted {
             Some((found, first)) => {
@@ -128,6 +130,7 @@ impl RuleTest {
         if is_done || self.runs >= self.max_runs {
             return false;
         }
+
         let mut run = RuleRun::new(self.runs, self.mutants);
         let mut trial = Trial::default();
         let outcome = loop {
@@ -137,6 +140,7 @@ impl RuleTest {
             }
         };
         self.runs += 1;
+
         if let Some(decided) = trial.difference() {
             self.runs_that_differ += 1;
             if self
@@ -191,13 +195,15 @@ impl RuleTest {
     }
 }
 
-/// For a reader. A failure that shows only at a restart looks like the fault of a disk.
+/// Ranks how hard a counterexample is to understand. A failure that shows only at a restart looks
+/// like the fault of a disk.
 fn difficulty(found: &Counterexample) -> (bool, u64) {
     let needs_restart = matches!(&found.failure, RuleFailure::CheckFailed(it) if it.check == Check::AcknowledgedSurvives);
     (needs_restart, found.step)
 }
 
-/// A cluster without a majority commits nothing under any rule. So Raft must pass the same actions.
+/// Tells whether the reader's rule caused the failure. A cluster without a majority commits nothing
+/// under any rule. So Raft must pass the same actions.
 fn is_due_to_rule(found: &Counterexample) -> bool {
     let RuleFailure::NoProgress { .. } = found.failure else {
         return true;

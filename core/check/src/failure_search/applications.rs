@@ -1,8 +1,11 @@
-//! Judges the applications of a run by what their clients have sent and seen, and by nothing else.
-//! It shares no code with the commands: it even reads the replies itself.
+//! Checks the applications of a run: simulated Redis clients that use queues, locks and the like.
+//! The checks see only what these clients sent and received. They share no code with the commands,
+//! and even parse the replies themselves.
 //!
 //! `history.rs` turns the traffic into operations. `any_scenario.rs` says what holds outside random
-//! runs. Each other file is one check, which knows its keys by their names.
+//! runs. Each other file is one check, which knows its keys by their names. A check's `judge`
+//! handles an operation, and its `look` runs periodically to find what is overdue. A calm run is
+//! one without faults.
 
 mod any_scenario;
 mod dialogues;
@@ -28,18 +31,19 @@ use flotilla_types::{Duration, Instant};
 use history::{History, News, Topic};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// While nothing fails, all that can happen does so within this time.
+/// The time within which a reply or a wake-up is due in a run without faults.
 const SOON: Duration = Duration::millis(600);
 
-/// The same after the last fault is undone: servers start, catch up, and repeat lost requests.
+/// The time within which a wake-up is due after the last fault has ended: servers must start, catch
+/// up, and repeat lost requests.
 const AFTER_FAULTS: Duration = Duration::secs(8);
 
-/// What a check has seen that must not be.
+/// The result of a check. The error describes the violation.
 type Judged = Result<(), String>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Applications {
-    /// Nothing fails.
+    /// Whether the run has no faults.
     is_calm: bool,
     pub discovery: Discovery,
     history: History,
@@ -70,7 +74,7 @@ pub(super) fn is_served(world: &World, client: ClientId) -> bool {
 }
 
 impl Applications {
-    /// `None` for a mode without applications.
+    /// Returns the checks for a mode, or `None` if it has no applications.
     pub(super) fn of(mode: Option<RunMode>) -> Option<Applications> {
         mode.filter(|mode| {
             mode.is_shipped() || matches!(mode, RunMode::Overload | RunMode::HalfBroken)
@@ -81,7 +85,8 @@ impl Applications {
         })
     }
 
-    /// The error has the name of the check that fails, and what it saw.
+    /// Checks the traffic of one step. The error has the name of the check that fails, and what it
+    /// saw.
     pub(super) fn observe<'a>(
         &mut self,
         now: Instant,
@@ -97,6 +102,7 @@ impl Applications {
                 self.judge(&news)?;
             }
         }
+
         if now < self.next_look {
             return Ok(());
         }
@@ -138,7 +144,7 @@ impl Applications {
         self.judge_data(news)
     }
 
-    /// Unless the run is calm, no time matters here.
+    /// Runs the checks of the data itself. Unless the run is calm, they don't depend on timing.
     fn judge_data(&mut self, news: &News) -> Result<(), (&'static str, String)> {
         let (history, is_calm) = (&self.history, self.is_calm);
         named(

@@ -22,13 +22,14 @@ pub(super) struct Contents {
     applied: Index,
     /// Its newest answers.
     answers: SmallMap<Index, Answer>,
-    /// From some commands on, nothing can be compared.
+    /// Becomes false at the first entry that the naive cache can't follow. Nothing is compared
+    /// after that.
     is_comparable: bool,
     /// The newest reads, by their client and number.
     reads: SmallMap<(ClientId, u64), Query>,
 }
 
-/// A server answers soon after it has applied a command.
+/// How many answers and reads are remembered. A server answers soon after it has applied a command.
 const ANSWERS: usize = 1_000;
 
 impl Contents {
@@ -42,7 +43,7 @@ impl Contents {
         }
     }
 
-    /// Returns what differs.
+    /// Checks a step, and describes the first difference from the naive cache.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let mut changed = None;
         for (place, event) in step.events.iter().enumerate() {

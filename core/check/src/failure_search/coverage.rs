@@ -8,9 +8,9 @@
 //! cargo llvm-cov report --profile quick --show-missing-lines -p flotilla-raft -p flotilla-replica
 //! ```
 //!
-//! They miss RESP3, sharded channels, commands about other connections, the founding of a cluster,
-//! invalid input, former formats, the repair of a server that loses acknowledged entries under one
-//! leader, and what only large or long runs reach. Other tests must cover these.
+//! The fixed seeds miss RESP3, sharded channels, commands about other connections, the founding of
+//! a cluster, invalid input, former formats, the repair of a server that loses acknowledged entries
+//! under one leader, and what only large or long runs reach. Other tests must cover these.
 
 use flotilla_cache::internal::{LogCommand, RemovalReason};
 use flotilla_cache::{Answer, Execution, Kind, Refusal};
@@ -168,8 +168,8 @@ impl Coverage {
             .map(|mark| (*mark, self.count(*mark)))
     }
 
-    /// How often each alert was raised that a correct simulated server can have. It has no
-    /// addresses and no certificates, and applying an entry takes it no time.
+    /// Returns how often each alert was raised. Leaves out those that a correct simulated server
+    /// can't have: it has no addresses or certificates, and applies entries in no time.
     #[doc(hidden)]
     pub fn alerts(&self) -> impl Iterator<Item = (AlertKind, u64)> + '_ {
         use AlertKind::{

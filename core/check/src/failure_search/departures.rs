@@ -1,6 +1,6 @@
-//! A server sends no pop for a client that has left. Clients can't tell such a pop from one that
-//! the network has delayed, so this check reads the requests. It knows the pops of the keys
-//! `own:…`, each of which has only one.
+//! Checks that a server sends no pop for a client that has disconnected. Clients can't tell such a
+//! pop from one that the network has delayed, so this check reads the requests. It follows the keys
+//! `own:…`, each of which is popped only once.
 
 use bytes::Bytes;
 use flotilla_cache::{Command, Operation};
@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Departures {
     /// By connection, the key of its latest pop.
     popped: BTreeMap<(ClientId, u32), Bytes>,
-    /// The keys of those that have left.
+    /// The keys whose client has disconnected.
     left: BTreeSet<Bytes>,
 }
 
@@ -23,9 +23,9 @@ fn own_key(words: &[Bytes]) -> Option<&Bytes> {
         .filter(|key| words[0] == "BLPOP" && key.starts_with(b"own:"))
 }
 
-/// After the applications have ended, a server that serves connections has no subscriptions left.
-/// One that was cut off for as long as a session lasts, was no member or has lost data leaves them
-/// to its session.
+/// Reports a server that still has subscriptions after the applications have ended. Skips runs in
+/// which they may rightly stay until a session expires: those with short sessions, changing members
+/// or lost data.
 pub(super) fn left_subscriptions(world: &World) -> Option<String> {
     let (scenario, cache) = (
         world.current_scenario(),
@@ -47,6 +47,7 @@ pub(super) fn left_subscriptions(world: &World) -> Option<String> {
     {
         return None;
     }
+
     let serves = |server| {
         world
             .clients()

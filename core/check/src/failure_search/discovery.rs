@@ -1,6 +1,6 @@
-//! Clients of Sentinel learn of the leader that their server follows. Without one, it names another
-//! member. They are closed if it has long had none, and only then. A port that is only a Sentinel
-//! carries no data.
+//! Checks discovery through Redis Sentinel's commands. A server names the leader that it follows as
+//! the master. Without a leader, it names another member, the substitute. It closes such clients if
+//! it has long had no leader, and only then. A Sentinel-only port carries no data.
 
 use bytes::Bytes;
 use flotilla_raft::Standing;
@@ -44,16 +44,16 @@ struct Connection {
     /// When it first wrote or subscribed.
     works_since: Option<Instant>,
     is_subscriber: bool,
-    /// Of a subscriber: the master that it must assume.
+    /// For a subscriber, the master that it must assume from the messages so far.
     master: Option<String>,
 }
 
-/// Other checks leave it alone.
+/// Tells whether the event is a Sentinel notification, which the other checks ignore.
 pub(super) fn is_sentinel_message(event: &ConnectionEvent) -> bool {
     matches!(&event.traffic, Traffic::Message(bytes) if line(bytes, 4).starts_with('+'))
 }
 
-/// Of RESP2, from 0. Empty if there is none.
+/// Returns line `place` of a RESP2 reply, counted from 0, or an empty string.
 fn line(bytes: &[u8], place: usize) -> &str {
     let text = str::from_utf8(bytes).unwrap_or_default();
     text.lines().nth(place).unwrap_or_default()
@@ -161,6 +161,7 @@ impl Connection {
             let (command, reply) = (command.escape_ascii(), reply.escape_ascii());
             return Some(format!("gets {reply} for {command} from a Sentinel"));
         }
+
         let has_asked = command == "SENTINEL";
         let worked_before = (self.works_since).is_some_and(|it| it < server.had_leader_at);
         let right = match server.leader {

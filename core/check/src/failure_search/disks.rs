@@ -91,7 +91,7 @@ fn missing(disk: &SimDisk, raft: &Raft) -> Option<String> {
 /// has no log yet.
 pub(super) fn recovered(disk: &SimDisk) -> Option<Result<Recovered, String>> {
     let owner = survey(disk).ok()?.owner()?;
-    // Only counts if data is missing.
+    // Recovery uses the new incarnation only if data is missing.
     let incarnation = Incarnation(owner.incarnation.0.saturating_add(1));
     let identity = Identity {
         incarnation,

@@ -1,5 +1,6 @@
-//! Compares log time at level 2 with true time: keys expire neither early nor late. From level 3
-//! on, that also holds for the time by which a follower answers reads.
+//! Compares log time, the cluster's clock for expiry, with true time from feature level 2 on: keys
+//! expire neither early nor late. From level 3 on, that also holds for the time by which a follower
+//! answers reads.
 
 use flotilla_cache::internal::LogCommand;
 use flotilla_replica::Replica;
@@ -21,7 +22,8 @@ pub(super) struct Expiry {
     proposed: SmallMap<NodeId, Index>,
 }
 
-/// A host tells its replica of the calendar only if that has moved, and a step takes a microsecond.
+/// The error that even right clocks have. A host tells its replica of the calendar only if that has
+/// moved, and a step takes a microsecond.
 const PRECISION: Duration = Duration::millis(1);
 
 /// A server uses a reading of another clock for this long.
@@ -68,6 +70,7 @@ impl Expiry {
                 _ => {}
             }
         }
+
         let mut running = world.nodes().iter().filter_map(|node| node.replica());
         let wrong = running.find_map(|replica| self.wrong_entry(world, replica));
         wrong.or_else(|| {
@@ -85,8 +88,8 @@ impl Expiry {
         })
     }
 
-    /// The server has answered a read that is not stale. If it follows, its time may be later than
-    /// the leader's by a round trip and by its drift.
+    /// Checks the time by which a follower has answered a linearizable read. It may lag behind the
+    /// leader's by a round trip and the clock's drift.
     fn late_read(&self, world: &World, node: NodeId) -> Option<String> {
         let replica = world.node(node).replica()?;
         let epoch = replica.cache().calendar()?.epoch;
@@ -105,7 +108,7 @@ impl Expiry {
             .then(|| format!("{node} answers a read by a time that is {late} late"))
     }
 
-    /// Looks at the requests that the server has proposed in this step.
+    /// Checks the timestamps of the requests that the server has proposed in this step.
     fn wrong_entry(&mut self, world: &World, replica: &Replica) -> Option<String> {
         let (id, raft) = (replica.id(), replica.raft());
         let last = raft.log().last().index;
@@ -133,7 +136,8 @@ impl Expiry {
         })
     }
 
-    /// With a wrong clock of its own, a leader knows the time only within a round trip.
+    /// Returns how far log time may be from true time. With a wrong clock of its own, a leader
+    /// knows the time only within a round trip.
     fn tolerance(&self, world: &World) -> Duration {
         let config = &world.current_scenario().server;
         let exact = config.log_time.resolution + PRECISION;

@@ -1,12 +1,12 @@
-//! Checks that no folder grows beyond its bound from level 2 on, and that no half-stored snapshot
-//! stays.
+//! Checks that the log in a server's data directory stays within its bound from feature level 2 on,
+//! and that no half-written snapshot is left behind.
 
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Node, Place, World};
 use flotilla_types::{Level, NodeId};
 
-/// More than the entry of a request has in a run without faults.
+/// An upper bound for the size of a request's entry in a run without faults.
 pub(super) const ENTRY_BYTES: u64 = 400;
 
 /// Returns whose folder is too large. It is largest when a snapshot has become durable.
@@ -30,7 +30,8 @@ pub(super) fn observe(
         })
 }
 
-/// The log has the entries since the beginning of the third snapshot from the end.
+/// Reports a server whose log files exceed their bound. The log may reach back to the start of the
+/// third newest snapshot, hence the factor 3.
 pub(super) fn too_large(world: &World, node: &Node, entry_bytes: u64) -> Option<String> {
     let (replica, scenario) = (node.replica()?, world.current_scenario());
     let files = node.device().disk().files().map(|file| file.info);
@@ -51,7 +52,8 @@ pub(super) fn too_large(world: &World, node: &Node, entry_bytes: u64) -> Option<
     })
 }
 
-/// An idle server writes no snapshot, so such a file is left over from one that was given up.
+/// Reports temporary snapshot files. An idle server writes no snapshot, so such a file is left over
+/// from one that was given up.
 pub(super) fn half_stored_snapshots(world: &World) -> impl Iterator<Item = String> {
     let running = world.nodes().iter().filter(|node| node.replica().is_some());
     running.filter_map(|node| {

@@ -1,5 +1,5 @@
-//! What must hold even after a majority was told to forget: a server that still has committed
-//! entries keeps them, and does not go on with a leader that has others.
+//! Checks what must hold even after an operator has made a majority lose its data: a server that
+//! still has committed entries keeps them, and does not follow a leader that has others.
 
 use flotilla_replica::internal::Event;
 use flotilla_replica::{AppliedDigest, Replica};
@@ -12,9 +12,9 @@ type History = List<u64>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Histories {
-    /// Of the servers that run, as far as they are known.
+    /// The histories of the running servers, as far as they are known.
     applied: SmallMap<NodeId, History>,
-    /// Of every state that was seen, so that it is known again after a start or from a snapshot.
+    /// The history of every state seen so far, to recognize it after a restart or in a snapshot.
     known: SmallMap<AppliedDigest, History>,
     /// Whether servers have lost data without knowing it. No other check holds then.
     pub(super) is_majority_wrong: bool,

@@ -1,10 +1,11 @@
-//! The checks of runs whose faults last. They ask for progress meanwhile.
+//! The checks for runs with lasting faults. They demand progress while the faults go on.
 //!
-//! They don't know what the nemesis has drawn. `health.rs` finds a healthy majority in the world
-//! itself, and each bound follows from the settings and the links. So a shrunk run that has lost
-//! its majority, or its fast links, owes less.
+//! They don't know which faults were injected. `health.rs` finds a healthy majority in the
+//! simulated world itself, and each bound follows from the settings and the links. So less is
+//! demanded of a shrunk run that has lost its majority, or its fast links.
 //!
-//! Each other file is one check. Start with `service.rs`.
+//! Each other file is one check. Its `observe` sees every step, and its `look` runs periodically.
+//! Start with `service.rs`.
 
 mod alerts;
 mod catch_up;

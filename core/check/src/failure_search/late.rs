@@ -89,7 +89,7 @@ impl Late {
                 (Place::Node(node), SimEventKind::Replica(Event::Started { .. })) => {
                     self.unanswered.retain(|(at, ..), _| *at != node);
                 }
-                // It can't know for how long it has waited.
+                // After these events, the server can't know how long it has waited.
                 (
                     Place::Node(node),
                     SimEventKind::Resumed { .. }
@@ -108,9 +108,11 @@ impl Late {
                 _ => {}
             }
         }
+
         let running = world.nodes().iter().filter_map(Node::replica);
         let newest = running.map(|replica| replica.raft().commit()).max();
         self.commit = self.commit.max(newest.unwrap_or_default());
+
         // Through a server, requests wait for each other.
         let mut clients = world
             .clients()
@@ -153,7 +155,7 @@ impl Late {
         }
     }
 
-    /// The server has sent it, although it is never in flight.
+    /// Counts a message as sent although it is stuck in its connection, and so never in flight.
     fn on_stuck(&mut self, world: &World, (from, to): (NodeId, NodeId), kind: MessageKind) {
         match kind {
             MessageKind::Append | MessageKind::Heartbeat | MessageKind::Snapshot => {
@@ -172,6 +174,7 @@ impl Late {
         if queue.is_paused() || queue.slowness() > 1 || queue.waiting() > 0 {
             return None;
         }
+
         let config = &world.current_scenario().server.raft;
         if let Role::Leader(_) = raft.role() {
             // A leader may hold requests, and answers them when it has lost its place.
@@ -190,6 +193,7 @@ impl Late {
                 "{id} leads, and has sent nothing to {other} for {silence}"
             ));
         }
+
         // A read waits five timeouts for its index, by a clock that may be slow. Then it may wait
         // for entries that the server lacks.
         let patience = config.election_timeout_max.times(10);
@@ -232,7 +236,7 @@ impl Waiting {
         }
     }
 
-    /// The request has an answer. If it is late, the client may have given up before.
+    /// Records the answer to a request. If it is late, the client may have given up before.
     fn hear(&mut self, (now, deadline): (Instant, Duration), request: u64) {
         if let Some(first) = self.of_session.remove(&request) {
             let is_late = now >= first + deadline;
@@ -265,6 +269,7 @@ impl Waiting {
                 self.sent
             ));
         }
+
         // The client has given those up, and begins to count anew.
         let open = self.of_session.len();
         self.of_session

@@ -15,7 +15,7 @@ pub(super) struct Leases {
 }
 
 impl Leases {
-    /// Returns which lease is worth nothing.
+    /// Reports a lease during which another leader could be elected.
     pub(super) fn observe(
         &mut self,
         world: &World,

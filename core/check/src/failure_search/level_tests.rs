@@ -17,7 +17,7 @@ fn scenario(level: u8, actions: &str) -> Scenario {
     Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Without checks.
+/// Runs the scenario to its end, without checks.
 fn end(level: u8, actions: &str) -> World {
     let scenario = Arc::new(scenario(level, actions));
     let mut world = World::of(Arc::clone(&scenario));
@@ -227,7 +227,7 @@ fn slow_disks_have_one_leader_also_beside_a_fast_one() {
     }
 }
 
-/// Its sessions last, so no entry follows the last write.
+/// Returns a scenario whose sessions don't expire, so no entry follows the last write.
 fn quiet(level: u8, actions: &str) -> Scenario {
     let text = format!(
         "flotilla = {level}\nname = 'n'\nseed = 3\nend = '15s'\nnodes = 3\nactions = [
@@ -236,7 +236,8 @@ fn quiet(level: u8, actions: &str) -> Scenario {
     Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Without checks. Also returns how many writes n1 has issued to its disk.
+/// Runs the `quiet` scenario to its end, without checks. Also returns how many writes n1 has issued
+/// to its disk.
 fn quiet_end(level: u8, actions: &str) -> (World, usize) {
     let scenario = Arc::new(quiet(level, actions));
     let (mut world, mut writes) = (World::of(Arc::clone(&scenario)), 0);

@@ -1,6 +1,7 @@
 //! Compares how servers use log time with a simple model of it: between entries, log time goes on
 //! with the server's own clock, except while that clock jumped. So a leader must not let keys
-//! expire early or late, and no follower may return an expired key.
+//! expire early or late, and no follower may return an expired key. Log time is the cluster's clock
+//! for expiry, and this model holds only at feature level 1.
 
 use flotilla_cache::internal::StampedCommand;
 use flotilla_cache::{Found, VersionedValue};
@@ -21,7 +22,7 @@ pub(super) struct LogTimes {
 /// What is known of a server since its latest step.
 #[derive(Clone, Copy, Debug)]
 struct Known {
-    /// What it must take for log time.
+    /// The log time that the server should have.
     time: LogTime,
     /// The same moment on its own clock.
     at: Instant,
@@ -39,6 +40,7 @@ impl LogTimes {
             self.servers.remove(&node);
             return None;
         }
+
         let now = world.node(node).clock().at(step.time);
         let wrong = self.servers.get_mut(&node).and_then(|known| {
             let jumped = step.events.iter().any(|event| is_clock_jump(&event.kind));
@@ -48,6 +50,7 @@ impl LogTimes {
             known.at = now;
             known.wrong_proposal(replica)
         });
+
         for event in &step.events {
             match event.kind {
                 SimEventKind::Replica(Event::Started { .. }) => {
@@ -72,7 +75,8 @@ impl LogTimes {
         wrong.or_else(|| self.expired_answer(world, replica, step))
     }
 
-    /// A follower takes the time from the entry. A leader's clock goes on, unless it was behind.
+    /// Updates the model for an applied entry. A follower takes the time from the entry. A leader's
+    /// clock goes on, unless it was behind.
     fn on_applied(&mut self, replica: &Replica, index: Index) {
         let node = replica.id();
         match (stamp(replica, index), self.servers.get_mut(&node)) {
@@ -85,8 +89,8 @@ impl LogTimes {
         }
     }
 
-    /// The leader may return a key that has expired since the read arrived, but a follower answers
-    /// at once.
+    /// Reports a follower that answers with an expired value. The leader may return a key that has
+    /// expired since the read arrived, but a follower answers at once.
     fn expired_answer(&self, world: &World, replica: &Replica, step: &Step) -> Option<String> {
         let (node, known) = (replica.id(), self.servers.get(&replica.id())?);
         let time = known.rounded(replica, known.time);

@@ -27,9 +27,10 @@ struct Sent {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum What {
     FromLeader,
-    /// It changes no term while the server hears from a leader, and one for a pre-vote never does.
+    /// A request for a vote or pre-vote. It changes no term while the server hears from a leader,
+    /// and one for a pre-vote never does.
     AsksForVote,
-    /// The leader gave up its lease before.
+    /// A request for a vote in a leadership transfer. The leader gave up its lease before.
     TakesOver,
     Other,
 }
@@ -47,7 +48,8 @@ impl What {
     }
 }
 
-/// Consensus never sees a status, and pieces of a snapshot may wait for the disk.
+/// Tells whether Raft handles the message in the step in which it arrives. Consensus never sees a
+/// status, and pieces of a snapshot may wait for the disk.
 fn is_handled_at_once(world: &World, message: &Message) -> bool {
     let may_wait = world.current_scenario().disk.snapshots_in_files
         && matches!(message, Message::SnapshotRequest(_));
@@ -102,6 +104,7 @@ impl Messages {
                 _ => {}
             }
         }
+
         if world.current_scenario().network.gather > Duration::ZERO {
             // Of several messages in one step, it is not known which one a vote answers.
             voted = None;
@@ -141,7 +144,7 @@ impl Messages {
         let raft = world.node(node).replica()?.raft();
         let config = &world.current_scenario().server.raft;
         let comparable = raft.incarnation() == *incarnation && !self.clock_set.contains(&node);
-        // Its clock may be so much faster.
+        // Allow for a clock that is fast by the whole drift bound.
         let least =
             config.election_timeout_min.0 * 1_000_000 / (1_000_000 + config.clock_drift_ppm);
         let ago = now.since(*heard);

@@ -3,7 +3,8 @@
 
 use flotilla_cache::{Cache, Found, Query};
 
-/// A page has each key from its cursor up to the next one. Only the last page has no next cursor.
+/// Tells whether a page has exactly the keys from its cursor up to the next cursor. Only the last
+/// page has no next cursor.
 pub(super) fn is_right(cache: &Cache, query: &Query, found: &Found) -> bool {
     let (Query::Scan { after, .. }, Found::Scanned { keys, next }) = (query, found) else {
         return true;

@@ -34,8 +34,8 @@ struct Promise {
 }
 
 impl Promises {
-    /// Servers as they are shipped keep long logs. Recovering one for each entry would take most of
-    /// a run's time.
+    /// Sets up the check for a mode. Modes with the real server's settings keep long logs, and
+    /// recovering one for each entry would take most of a run's time.
     pub(super) fn of(mode: Option<RunMode>) -> Promises {
         Promises {
             unchecked_entries: if mode
@@ -88,6 +88,7 @@ impl Promises {
                 _ => {}
             }
         }
+
         let mut reported =
             step.events
                 .iter()
@@ -98,7 +99,8 @@ impl Promises {
         reported.find_map(|node| self.wrongly_stored(world, node, checker))
     }
 
-    /// The disk's report may be about entries that were overwritten since it began to write them.
+    /// Reports a server that takes an entry for durable which its disk lacks. The disk's report may
+    /// be about entries that were overwritten since it began to write them.
     fn wrongly_stored(&mut self, world: &World, node: NodeId, checker: &Checker) -> Option<String> {
         let raft = world
             .member(node)
@@ -123,6 +125,8 @@ impl Promises {
         Some(format!("{node} takes entry {stored} for stored, but {why}"))
     }
 
+    /// Recovers a copy of the server's disk as after a power failure, and describes what it lacks
+    /// of `promise`.
     fn broken(
         &mut self,
         world: &World,
@@ -148,7 +152,7 @@ impl Promises {
 }
 
 impl Promise {
-    /// `None` if the message promises nothing that must be durable.
+    /// Returns what a message promises, or `None` if it promises nothing that must be durable.
     fn of(world: &World, envelope: &Envelope) -> Option<Promise> {
         let raft = world.node(envelope.from).replica()?.raft();
         let term = envelope.message.term();
@@ -172,9 +176,10 @@ impl Promise {
             | Message::StatusResponse(_)
             | Message::ReadIndexResponse(_) => return None,
         };
+
         // An acknowledgement of an earlier term says nothing about the log of this one.
         let stored = stored.filter(|_| term == raft.term());
-        // A snapshot covers an entry without a term.
+        // An entry that a snapshot covers has no known term, so it gets term 0.
         let position =
             |index| Position::new(raft.log().term_at(index).unwrap_or(Term::ZERO), index);
         Some(Promise {
@@ -198,7 +203,7 @@ impl Promise {
         }
     }
 
-    /// What a server lacks that starts with this.
+    /// Describes the part of this promise that the recovered state lacks.
     fn missing_in(self, found: &Recovered) -> Option<String> {
         let (known, Promise { term, vote, stored }) = (found.hard_state, self);
         let matches = |entry: Position| {
@@ -216,7 +221,7 @@ impl Promise {
     }
 }
 
-/// Whether the leader lacks what the server has stored because of it.
+/// Reports an acknowledged entry that the leader of that term does not have.
 fn unknown_to_leader(world: &World, leader: NodeId, promise: Promise) -> Option<String> {
     let raft = world.node(leader).replica()?.raft();
     let leads = matches!(raft.role(), Role::Leader(_)) && raft.term() == promise.term;

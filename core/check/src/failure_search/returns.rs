@@ -1,5 +1,5 @@
-//! Checks what may count when a server returns: its vote only once it has caught up, and no answer
-//! to a read of its earlier run.
+//! Checks servers that come back. After a loss of data, a server's vote counts only once it has
+//! caught up. After a restart, it uses no answer to a read that it began before.
 
 use flotilla_raft::{Message, ReadTag, Role};
 use flotilla_replica::internal::Event;
@@ -7,10 +7,10 @@ use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{MessageId, Payload, Place, World};
 use flotilla_types::{Address, Duration, Incarnation, Index, Instant, NodeId, SmallMap};
 
-/// The leader remembers whether a server kept up for two round trips, and learns that a round trip
-/// later.
+/// By how many round trips a server may lag when its vote is restored. The leader remembers whether
+/// a server kept up for two round trips, and learns that a round trip later.
 const ROUND_TRIPS: u64 = 4;
-/// More entries than any run appends in that time.
+/// How many append times are kept: more entries than any run appends in `ROUND_TRIPS`.
 const REMEMBERED: usize = 1_000;
 
 #[derive(Clone, Debug, Default)]
@@ -18,7 +18,7 @@ pub(super) struct Returns {
     /// Answers to the reads of followers that are in flight, with the run of the follower that
     /// asked.
     answers: SmallMap<MessageId, u64>,
-    /// The runs of followers, by the names that their reads have for them.
+    /// Maps the run in a read's tag to the simulator's count of that follower's starts.
     runs: SmallMap<u64, u64>,
     /// How many reads of each follower waited for their answer after its latest step.
     waiting: SmallMap<NodeId, usize>,
@@ -32,7 +32,7 @@ pub(super) struct Returns {
 }
 
 impl Returns {
-    /// Returns what counts wrongly.
+    /// Reports a vote or an answer that counts although it should not.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         self.follow_log(world);
         let (mut wrong, mut arrived) = (None, Vec::new());
@@ -65,6 +65,7 @@ impl Returns {
                 _ => {}
             }
         }
+
         // Among other inputs, another one may have ended the read.
         if let [(node, Some(run))] = arrived[..]
             && run < world.node(node).runs()
@@ -99,8 +100,8 @@ impl Returns {
         }
     }
 
-    /// `last` is the end of the leader's log. A server may lack a few entries, or those that are
-    /// still on their way.
+    /// Reports a server whose vote is restored while it is far behind. `last` is the end of the
+    /// leader's log. A server may lack a few entries, or those that are still on their way.
     fn lacks_entries(&self, world: &World, address: Address, last: Index) -> Option<String> {
         let (node, config) = (address.node, &world.current_scenario().server.raft);
         let raft = world.member(node)?.raft();
@@ -137,7 +138,8 @@ impl Returns {
     }
 }
 
-/// `None` unless it follows a leader. Otherwise its reads have failed for another reason.
+/// Counts the reads that a follower has waiting. Returns `None` if it follows no leader, because
+/// its reads then fail for that reason.
 fn waiting_reads(world: &World, node: NodeId) -> Option<usize> {
     match world.node(node).replica()?.raft().role() {
         Role::Follower(follower) => follower.leader.map(|_| follower.reads.count()),

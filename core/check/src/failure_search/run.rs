@@ -26,7 +26,7 @@ use flotilla_types::open;
 use flotilla_types::{Duration, Instant, Level, Mutants, Rng};
 use std::sync::Arc;
 
-/// Runs that become idle take far fewer steps than this.
+/// The most steps of a run. Runs that become idle take far fewer steps than this.
 const MAX_STEPS: u64 = 400_000;
 /// The mean interval between tests for an idle cluster.
 pub(super) const IDLE_TEST_INTERVAL: Duration = Duration::millis(500);
@@ -45,7 +45,8 @@ pub struct CheckedRun {
     disks: Disks,
     snapshots: Snapshots,
     expiry: Expiry,
-    /// `None` if no operator will make a majority forget: it needs memory for each entry.
+    /// The check for runs in which a majority loses its data. `None` in other runs, because it
+    /// needs memory for each entry.
     histories: Option<Histories>,
     returns: Returns,
     lasting: Option<Box<Lasting>>,
@@ -114,7 +115,7 @@ impl CheckedRun {
         CheckedRun::of(Run::FaultyRun(Box::new(run)), Some(mode), ends)
     }
 
-    /// From `ends` on, nothing disturbs the cluster.
+    /// Sets up all checks for `run`. From `ends` on, nothing disturbs the cluster.
     fn of(run: Run, mode: Option<RunMode>, ends: Instant) -> CheckedRun {
         CheckedRun {
             applications: Applications::of(mode),
@@ -164,6 +165,7 @@ impl CheckedRun {
         }
     }
 
+    /// Takes one step, or tests whether the cluster is idle. Returns the verdict once there is one.
     fn step(&mut self) -> Option<Verdict> {
         if self.are_faults_over() && self.is_idle_test_due() {
             let unnoticed = self
@@ -194,6 +196,7 @@ impl CheckedRun {
             self.idle_test_at = self.idle_test_at + Duration(wait);
             return None;
         }
+
         let step = self.run.step()?;
         if !self
             .histories
@@ -208,6 +211,7 @@ impl CheckedRun {
         }
         self.coverage.observe(self.run.world(), &step);
         self.check_invariants(&step);
+
         if let Some(failure) = self.failure(&step) {
             return Some(Verdict::Failed(failure));
         }
@@ -241,8 +245,8 @@ impl CheckedRun {
         }
     }
 
-    /// The name of the first check that fails of those that are too slow for the page, and what it
-    /// saw.
+    /// Runs the checks that are too slow for the page. Returns the name of the first that fails,
+    /// and what it saw.
     fn wrong(&mut self, step: &Step) -> Option<(&'static str, String)> {
         let (world, checker) = (self.run.world(), &self.checker);
         if let Some(applications) = &mut self.applications
@@ -257,6 +261,7 @@ impl CheckedRun {
         {
             return Some(("Discovery", wrong));
         }
+
         let is_survivable = self.mode.is_none_or(RunMode::is_survivable);
         let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);
         let is_calm = self.mode == Some(RunMode::Calm);
@@ -267,6 +272,7 @@ impl CheckedRun {
         let messages = self.messages.observe(world, step);
         let promises = self.promises.observe(world, step, checker);
         let reads = self.reads.observe(world, step);
+
         let all = [
             ("Contents", self.contents.observe(world, step)),
             ("Departures", self.departures.observe(world, step)),

@@ -39,7 +39,8 @@ pub struct Shrinking<F> {
 }
 
 impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
-    /// `None` if the scenario does not fail. Shrinking takes at most `max_runs` runs.
+    /// Starts shrinking, or returns `None` if the scenario does not fail. Shrinking takes at most
+    /// `max_runs` runs.
     pub fn new(scenario: Scenario, max_runs: u64, fails: F) -> Option<Shrinking<F>> {
         let mut shrinking = Shrinking {
             best: scenario.clone(),
@@ -181,7 +182,7 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
         }
     }
 
-    /// Smaller batches, shorter workloads, fewer keys.
+    /// Tries smaller batches, shorter workloads, fewer keys.
     fn smaller_actions(&mut self) {
         for place in 0..self.best.actions.len() {
             while place < self.best.actions.len()
@@ -202,7 +203,7 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
     }
 }
 
-/// About half of the action.
+/// Shrinks an action: drops a batch's last operation, or halves its keys or its duration.
 fn smaller(action: &mut Action) {
     if let Action::Ask { operation, .. } = action
         && let Operation::Batch { operations } = operation

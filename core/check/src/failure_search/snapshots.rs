@@ -1,6 +1,6 @@
 //! Restores each snapshot that a server has written, and compares it with the cache that it was
-//! taken of. Few runs start a server from the snapshot that is wrong, and fewer then ask for the
-//! part that is.
+//! taken of. Otherwise a wrong snapshot would rarely show: a server must start from it, and a
+//! client must read the wrong part.
 //!
 //! The bytes come from the server's disk. The two caches are compared field by field, and neither
 //! is encoded for that.
@@ -16,12 +16,13 @@ use flotilla_sim::{CallList, Node, Place, World};
 use flotilla_storage::{Disk, open_snapshot};
 use flotilla_types::{Index, Level, NodeId, Position, SmallMap};
 
-/// Small and odd, so that rows and their lengths are cut.
+/// The size of the pieces in which a snapshot is restored. It is small and odd, so that rows and
+/// their lengths are cut.
 const PIECE_BYTES: usize = 509;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Snapshots {
-    /// Of the snapshots that are being written.
+    /// The sources of the snapshots that are being written.
     sources: SmallMap<(NodeId, Position), Source>,
 }
 
@@ -34,7 +35,7 @@ struct Source {
 }
 
 impl Snapshots {
-    /// Returns what a snapshot has otherwise than its source.
+    /// Reports a snapshot that differs from the cache that it was taken of.
     pub(super) fn observe(
         &mut self,
         world: &World,
@@ -74,7 +75,7 @@ impl Snapshots {
 }
 
 impl Source {
-    /// `None` if the entries after `covers` have left the log.
+    /// Copies a server's cache. Returns `None` if the entries after `covers` have left the log.
     fn of(replica: &Replica, covers: Index) -> Option<Source> {
         let mut later = Vec::new();
         for index in (covers.0 + 1..=replica.applied().index.0).map(Index) {
@@ -90,7 +91,7 @@ impl Source {
         let name = &marks.find(|mark| mark.position == covers)?.file;
         let file = node.device().disk().read(name).ok();
         let data = file.and_then(|file| Some(open_snapshot(name, &file).ok()?.data(&file)));
-        // The cache follows the head, and the head its length.
+        // The data has the head's length in 4 bytes, then the head, and then the cache.
         let of_cache = data.as_ref().and_then(|data| {
             let (head, rest) = data.split_first_chunk()?;
             rest.get(u32::from_le_bytes(*head) as usize..)

@@ -174,7 +174,7 @@ fn a_long_run_uses_constant_memory_and_becomes_idle() {
     assert_eq!(endure().world().fingerprint(), world.fingerprint());
 }
 
-/// A scenario with this count actions, which differ in their keys.
+/// Returns a scenario with `count` actions, which differ in their keys.
 fn scenario_with(count: usize) -> Scenario {
     let mut scenario = Scenario::new("many", 1, 3);
     scenario.server.level = Level::NEWEST;

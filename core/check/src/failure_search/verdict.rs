@@ -10,7 +10,8 @@ use flotilla_sim::{ClientEvent, Node, RetryReason, RunMode, Status, World, expec
 use flotilla_types::open;
 use flotilla_types::{Duration, Instant, LogTime};
 
-/// The leader writes an entry that removes what has expired, and all members apply it.
+/// The time within which the leader writes an entry that removes what has expired, and all members
+/// apply it.
 const EXPIRY_WITHIN: Duration = Duration::secs(1);
 
 open! {
@@ -27,7 +28,7 @@ open! {
         TooManySteps {
             steps: u64,
         },
-        /// Something else went wrong.
+        /// One of the failure search's own checks failed.
         Wrong {
             name: &'static str,
             at: Instant,
@@ -49,7 +50,7 @@ impl Failure {
         }
     }
 
-    /// `None` if the failure is not at one step.
+    /// Returns the failing step, or `None` if the failure is not at one step.
     #[must_use]
     pub fn step(&self) -> Option<u64> {
         match self {
@@ -88,7 +89,8 @@ impl fmt::Display for Failure {
     }
 }
 
-/// If clocks drift beyond the bound, lease reads may be stale. No other check may fail.
+/// Tells whether `check` may fail in this mode. If clocks drift beyond the bound, lease reads may
+/// be stale. No other check may fail.
 pub(super) fn is_allowed(mode: Option<RunMode>, check: Check) -> bool {
     mode == Some(RunMode::ClocksBeyond)
         && matches!(
@@ -147,13 +149,14 @@ pub fn reasons_not_idle(world: &World) -> Vec<String> {
             ));
         }
     }
+
     if !why.is_empty() {
         why.extend(world.nodes().iter().map(describe));
     }
     why
 }
 
-/// What an idle member has finished, if the cluster has a leader.
+/// Lists the work that a member has not finished. Empty if the cluster has no leader.
 fn unfinished(world: &World, node: &Node) -> Vec<String> {
     let leader = world
         .leader()
@@ -165,6 +168,7 @@ fn unfinished(world: &World, node: &Node) -> Vec<String> {
     if !members.members().contains(&node.id()) {
         return Vec::new();
     }
+
     let now = node.clock().at(world.now());
     let metrics = replica.metrics(now);
     let mut why = Vec::new();
@@ -179,6 +183,7 @@ fn unfinished(world: &World, node: &Node) -> Vec<String> {
     if applied < commit {
         why.push(format!("it has applied {applied} of {commit}"));
     }
+
     let cache = replica.cache();
     let due = cache
         .next_expiry()
@@ -190,6 +195,7 @@ fn unfinished(world: &World, node: &Node) -> Vec<String> {
     {
         why.push("an expired key or session is still there".into());
     }
+
     let lasting = node.raised_alerts().iter().map(|raised| &raised.alert);
     let lasting = lasting.filter(|alert| !is_justified(world, alert));
     why.extend(lasting.map(|alert| format!("the alert {} lasts", alert.key().kind.name())));

@@ -1,5 +1,5 @@
-//! The answers that clients get: reads are fresh, acknowledged writes are committed, one order
-//! explains all, and Redis commands get the right replies.
+//! Checks the answers that clients get: reads are fresh, acknowledged writes are committed, one
+//! order explains all, and Redis commands get the right replies.
 
 use super::{Checker, Failures, MAX_VIOLATIONS};
 use crate::checks::Check;
@@ -57,6 +57,7 @@ impl Checker {
                 failures.push((Check::FreshReads, Vec::new(), seen));
             }
         }
+
         // The answer to a repeated batch names a later index, which is committed too.
         if let OperationResult::Applied { index, answer } = result
             && (answer.version().is_some()
@@ -101,7 +102,7 @@ impl Checker {
             let seen = self.applications.observe(world, step);
             return failures.extend(seen.map(|seen| (Check::RepliesAreRight, Vec::new(), seen)));
         };
-        // They would tell the same again.
+        // The checks of applications would report the same fault again.
         self.applications = ScenarioApplications::ended();
         failures.push((
             Check::RepliesAreRight,

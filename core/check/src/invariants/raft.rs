@@ -1,4 +1,4 @@
-//! Raft's properties: votes, leaders, logs, commits, what servers apply, members and leases.
+//! Checks Raft's properties: votes, leaders, logs, commits, what servers apply, members and leases.
 
 use super::{Checker, Committed, Failures};
 use crate::checks::Check;
@@ -87,8 +87,8 @@ impl Checker {
         }
     }
 
-    /// A vote counts when it leaves the server. One that a crash deleted before that was never
-    /// given.
+    /// Records the vote or acknowledgement in a message. A vote counts when it leaves the server.
+    /// One that a crash deleted before that was never given.
     pub(super) fn on_sent(
         &mut self,
         world: &World,
@@ -109,7 +109,8 @@ impl Checker {
         self.stored.on_sent(world, (from, to), &envelope.message);
     }
 
-    /// In a live recording, a paused server's last steps may still be in its recorder's queue.
+    /// Records an acknowledgement whose step the recording lacks. In a live recording, a paused
+    /// server's last steps may still be in its recorder's queue.
     pub(super) fn on_sent_unrecorded(&mut self, world: &World, from: NodeId, message: MessageId) {
         if let Some(Payload::Peer(sent)) = world.network().get(message).map(|it| &it.payload)
             && let Message::AppendResponse(response) = &sent.message
@@ -143,6 +144,7 @@ impl Checker {
             let seen = format!("{node} leads term {term}, but {first} was elected in it before");
             failures.push((Check::ElectionSafety, vec![first, node], seen));
         }
+
         let Some(replica) = world.node(node).replica() else {
             return;
         };
@@ -166,6 +168,7 @@ impl Checker {
             );
             failures.push((Check::LeaderCompleteness, vec![node], seen));
         }
+
         // No event reports a leader's own first entry.
         let end = replica.raft().log().last().index;
         self.on_appended(world, node, end, end, failures);
@@ -239,6 +242,7 @@ impl Checker {
             }
             self.count(Check::StateMachineSafety);
         }
+
         let run = world.node(node).runs();
         let known = self.commits.insert(node, (run, to));
         self.count(Check::CommitMonotonic);

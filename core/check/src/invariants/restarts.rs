@@ -1,4 +1,4 @@
-//! What a server must have when it starts again.
+//! Checks what a server must have when it starts again.
 
 use super::{Checker, Committed, Failures};
 use crate::checks::Check;
@@ -21,7 +21,8 @@ impl Checker {
         self.on_appended(world, node, Index(1), last, failures);
     }
 
-    /// One look is enough: after its start, a server applies entries in order.
+    /// Checks the state with which a server starts. Comparing its applied and commit indexes once
+    /// is enough, because from then on it applies entries in order.
     pub(super) fn on_started(&mut self, world: &World, node: NodeId, failures: &mut Failures) {
         self.on_given_log(world, node, failures);
         self.compare_caches(world, node, failures);

@@ -1,4 +1,5 @@
-//! Finds the fewest answers that contradict each other.
+//! Finds the fewest answers about one key that contradict each other, which means that no order of
+//! the calls explains them all.
 
 use super::search::{Event, Search, TooManyOrders};
 use super::values::Values;
@@ -6,10 +7,10 @@ use super::{Call, Operation};
 
 /// All calls on one key.
 pub(super) struct Timeline<'a> {
-    /// Their places in the whole history.
+    /// The index of each call in the whole history.
     places: Vec<usize>,
     calls: Vec<&'a Call>,
-    /// In order of time.
+    /// The calls' beginnings and answers, in order of time.
     events: Vec<Event>,
     /// The answered calls, in order of their answers. The functions below name an answer by its
     /// place here.
@@ -20,9 +21,9 @@ pub(super) struct Timeline<'a> {
     left: usize,
 }
 
-/// Some seconds, and at most a gigabyte.
+/// The most steps of a search. They take some seconds, and at most a gigabyte.
 const MAX_STEPS: usize = 1_000_000_000;
-/// Some hundredths of a second.
+/// The least budget for making a contradiction smaller: some hundredths of a second.
 const MIN_STEPS_TO_EXPLAIN: usize = 5_000_000;
 
 impl<'a> Timeline<'a> {
@@ -132,8 +133,8 @@ impl<'a> Timeline<'a> {
         known
     }
 
-    /// Answers up to the last one without which all others have an order. None of these is among
-    /// them.
+    /// Returns a minimal set of answers up to `last` without which all others have an order. It
+    /// contains none of `kept`.
     fn left_out(&mut self, kept: &[usize], last: usize) -> Vec<usize> {
         let mut all: Vec<usize> = (0..=last).collect();
         let mut left_out = Vec::new();
@@ -160,9 +161,10 @@ impl<'a> Timeline<'a> {
         self.first_to_explain(places).is_some()
     }
 
-    /// `None` also if the search takes too long.
+    /// Runs `first_wrong` on the budget for explanations. Returns `None` also if the search takes
+    /// too long.
     fn first_to_explain(&mut self, places: &[usize]) -> Option<usize> {
-        // One that takes too long leaves enough for others.
+        // Spend only an eighth, so that one long search leaves enough for the others.
         let limit = self.left / 8;
         let mut left = limit;
         let found = self.first_wrong(places, &mut left);

@@ -1,9 +1,9 @@
 //! Checks a finished history of any key-value store: is it linearizable?
 //!
-//! Other systems tell no log index, so only the times and the answers restrict the order. Each key
-//! is checked alone (locality). `linear/` follows a run of this cache while it happens, and knows
-//! operations on several keys, versions, expiry and eviction. What this search gains from
-//! operations on one value, without a clock, does not hold there.
+//! Other systems report no log index, so only the times and the answers restrict the order. Each
+//! key is checked alone (locality). `linear/` is a separate search, which follows a run of Flotilla
+//! while it happens. It knows operations on several keys, versions, expiry and eviction, so it
+//! can't use the shortcuts of this one.
 //!
 //! Start with [`Call`], then `values.rs` (what a correct store answers), `search.rs` (the search
 //! for an order) and `contradiction.rs` (the fewest answers that no order explains).
@@ -19,7 +19,7 @@ pub use search::TooManyOrders;
 use contradiction::Timeline;
 use std::collections::BTreeMap;
 
-/// `None` if the key is absent.
+/// The value of a key, or `None` if the key is absent.
 pub type Value = Option<String>;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -32,6 +32,7 @@ enum Effect {
 struct Effects(SmallVec<[u64; 2]>);
 
 const PER_WORD: usize = 32;
+/// The low bit of each effect in a word. Only `Possible` has it set.
 const LOW_BITS: u64 = 0x5555_5555_5555_5555;
 
 impl Effects {
@@ -60,6 +61,7 @@ impl Effects {
     }
 }
 
+/// A partial order of the calls, reduced to the value that it leaves and the open calls' effects.
 #[derive(Clone, Debug)]
 struct Order {
     state: State,
@@ -79,7 +81,7 @@ pub(super) struct Search<'a, 'v> {
     events: &'a [Event],
     /// The places of all answers in `events`.
     answers: Vec<usize>,
-    /// Calls share slots if they are never open together.
+    /// Each call's slot in `Effects`. Calls share slots if they are never open together.
     slot_of: Vec<u32>,
     has_answer: Vec<bool>,
     /// An equal call without an answer that began earlier. It takes effect first, because nothing
@@ -88,7 +90,7 @@ pub(super) struct Search<'a, 'v> {
     /// The open calls after `events[..at]`, by slot.
     open: Vec<Option<u32>>,
     at: usize,
-    /// By place of the answer and state.
+    /// The orders that were already reached, by place of the answer and state.
     seen: BTreeMap<(u32, State), Vec<Effects>>,
     /// Orders to extend by the call that is answered next.
     next: Vec<(usize, Order)>,
@@ -114,6 +116,7 @@ impl<'a, 'v> Search<'a, 'v> {
                 answers.push(place);
             }
         }
+
         let (mut slot_of, mut free, mut slots) = (vec![0; steps.len()], Vec::new(), 0);
         let mut twin = vec![None; steps.len()];
         let mut latest = BTreeMap::new();
@@ -132,6 +135,7 @@ impl<'a, 'v> Search<'a, 'v> {
             }
         }
         let later = vec![Vec::new(); answers.len()];
+
         Search {
             values,
             steps,
@@ -197,7 +201,7 @@ impl<'a, 'v> Search<'a, 'v> {
         Ok(())
     }
 
-    /// An order that explains all answers before this one.
+    /// Adds an order that explains all answers before the one at `place`.
     fn reach(&mut self, place: usize, mut order: Order) -> Result<(), TooManyOrders> {
         if place == self.answers.len() {
             self.next.push((place, order));

@@ -260,6 +260,7 @@ fn named<'a>(
             _ => {}
         }
     }
+
     loop {
         let before = named.len();
         causes.retain(|(from, to)| {

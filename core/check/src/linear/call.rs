@@ -90,15 +90,15 @@ pub(super) enum Response<'a> {
     Nothing,
 }
 
-/// `version` is `None` if the answer does not contain it.
+/// A value that a read returned. `version` is `None` if the answer does not contain it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Value<'a> {
     pub(super) value: &'a Bytes,
     pub(super) version: Option<u64>,
 }
 
-/// `None` for version 0, which no write has. It stands for a version that the client did not get:
-/// the replies of Redis have none.
+/// Returns `None` for version 0, which no write has. It stands for a version that the client did
+/// not get: the replies of Redis have none.
 pub(super) fn known_version(version: u64) -> Option<u64> {
     (version > 0).then_some(version)
 }
@@ -133,7 +133,7 @@ impl Call {
         self.began.number
     }
 
-    /// `None` if it has no answer.
+    /// Returns when the call was answered, or `None` if it has no answer.
     #[must_use]
     pub fn ended(&self) -> Option<EventTime> {
         match self.outcome {

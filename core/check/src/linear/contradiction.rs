@@ -10,7 +10,7 @@ use std::sync::Arc;
 /// Operations whose answers contradict each other, whatever the other answers were.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contradiction {
-    /// In order of invocation, including those that wrote the values concerned.
+    /// The calls in order of invocation, including those that wrote the values concerned.
     pub calls: Vec<Arc<Call>>,
     /// An explanation in one sentence.
     pub why: String,
@@ -40,6 +40,7 @@ pub(super) fn smallest(
         };
         part.find_witness(orders, &mut Budget(MAX_STEPS)) == SearchResult::NoOrder
     };
+
     let small = [Vec::new()]
         .into_iter()
         .chain(others.iter().map(|one| vec![*one]))
@@ -56,6 +57,7 @@ pub(super) fn smallest(
         }
         kept
     });
+
     let why = why((search, orders), call, &kept);
     let mut calls: Vec<Arc<Call>> = kept
         .iter()
@@ -68,6 +70,7 @@ pub(super) fn smallest(
     for operation in &operations {
         keys.join(&Footprint::of(operation));
     }
+
     let numbers: SmallSet<u64> = orders
         .iter()
         .flat_map(|order| order.state.writers(Some(&keys)))
@@ -144,6 +147,7 @@ fn possible(
         ..*search
     };
     let mut budget = Budget(MAX_STEPS);
+
     let mut now: SmallSet<Linearization> = orders.iter().cloned().collect();
     for other in part.answered() {
         if other.number() == call.number() {
@@ -159,6 +163,7 @@ fn possible(
     for order in now.iter() {
         before.extend(part.orders_before(order, call, &mut budget).ok()?);
     }
+
     let keys = Footprint::observed(&call.operation).keys;
     let all = keys.into_iter().map(|key| {
         let contents: Option<SmallSet<String>> = before

@@ -1,4 +1,6 @@
-//! Follows requests and answers, and finds the first answer without a linearization.
+//! Follows requests and answers, and finds the first answer without a linearization. Once no open
+//! call began before an answer, its call is folded: dropped, and only the states that it may have
+//! left are kept.
 
 mod command_keys;
 mod given_up;
@@ -36,7 +38,7 @@ pub struct History {
     undecided_answers: u64,
     checked: u64,
     record: Record,
-    /// `None` unless it is told what servers apply.
+    /// What became of each write at the servers. `None` unless `follow_servers` was called.
     writes: Option<Writes>,
     command_keys: CommandKeys,
 }
@@ -79,7 +81,7 @@ impl History {
         &self.record
     }
 
-    /// For an answer that another check has judged.
+    /// Marks a call whose answer another check has found wrong.
     pub(crate) fn set_contradicted(&mut self, call: &Call) {
         self.record
             .set_status(call.number(), OperationStatus::Contradicted);
@@ -157,12 +159,14 @@ impl History {
         if footprint.keys.is_empty() && footprint.prefixes.is_empty() {
             return None;
         }
+
         let id = ids.first().copied().unwrap_or(number);
         for other in ids.into_iter().filter(|other| *other != id) {
             self.merge(id, other);
         }
         let new = || Arc::new(Group::new());
         self.groups.get_or_insert_with(id, new);
+
         for key in footprint.keys.iter() {
             if self.of_key.get(*key) != Some(&id) {
                 self.of_key.insert((*key).into(), id);
@@ -217,6 +221,7 @@ impl History {
         })?;
         let (key, mut call) = (*key, Call::clone(call));
         self.open.remove(&key);
+
         let (number, answer) = (call.number(), (ended, Arc::clone(answered)));
         self.record.set_sent_step(number, sent.step);
         let kind = call::classify(&answered.operation, &answered.result);
@@ -225,6 +230,7 @@ impl History {
             .writes
             .as_mut()
             .map_or(Known::Nothing, |it| it.end(&call, is_given_up));
+
         let Some(id) = self.checking_group(&answered.operation) else {
             self.record.end(number, answer, OperationStatus::MaybeStale);
             return None;
@@ -259,6 +265,7 @@ impl History {
                 return self.finish_answer((id, number), Ok(None), environment);
             }
         };
+
         let status = match (&outcome, group.awaits_answer(number)) {
             (Outcome::Unknown, _) => OperationStatus::OutcomeUnknown,
             (_, true) => OperationStatus::Explained,
@@ -329,7 +336,7 @@ impl History {
     }
 }
 
-/// Stale reads are not checked.
+/// Tells whether the operation is a stale read. Those are not checked.
 fn may_be_stale(operation: &Operation) -> bool {
     operation
         .read()
@@ -410,6 +417,7 @@ impl Group {
             return Ok(None);
         }
         self.drop_witness_with(call.number());
+
         let mut budget = Budget(MAX_STEPS);
         let search = Search {
             calls: &self.calls,
@@ -420,7 +428,7 @@ impl Group {
         if let ([order], 1) = (&self.orders[..], self.calls.len()) {
             let orders = search.apply_alone(order, &call, &mut budget)?;
             let mut orders: Vec<Linearization> = SmallSet::from_iter(orders).into_iter().collect();
-            // There is one for each key, and the vector has room for four.
+            // Save memory: each key keeps such a vector, which has room for four orders.
             orders.shrink_to_fit();
             if let Some(witness) = orders.first().cloned() {
                 (self.orders, self.witness) = (orders, Some(witness));
@@ -431,6 +439,7 @@ impl Group {
                 return Ok(None);
             }
         }
+
         if let Some(order) = &self.witness {
             self.witness = search.extend_witness(order, &call, &mut budget)?;
         }
@@ -463,6 +472,7 @@ impl Group {
             environment,
         };
         let answered: Vec<Arc<Call>> = search.answered().into_iter().cloned().collect();
+
         let mut folded = false;
         for call in answered {
             if call.ended().is_none_or(|ended| ended.number > until) {
@@ -491,6 +501,7 @@ impl Group {
                 self.writers.insert(call.number(), call);
             }
         }
+
         // The witness order may continue a linearization that was dropped. The page must show one
         // that continues a remaining one.
         if folded
@@ -552,6 +563,7 @@ impl Group {
                 }
             }
         }
+
         let orders = self.orders.iter();
         let needed: SmallSet<u64> = orders.flat_map(|order| order.state.writers(None)).collect();
         let overwritten = self

@@ -43,7 +43,7 @@ struct Content {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Expiry {
     Never,
-    /// `ttl` after a time between `began` and `ended`, if that is known.
+    /// The key expires `ttl` after a time between `began` and `ended`, if that is known.
     After {
         began: Instant,
         ended: Option<Instant>,
@@ -59,7 +59,7 @@ pub struct Environment {
     pub may_evict: bool,
     /// The highest rate of any clock so far, in parts per million above true time.
     pub fastest_ppm: u64,
-    /// The same for the slowest clock, below true time.
+    /// The lowest rate of any clock so far, in parts per million below true time.
     pub slowest_ppm: u64,
     /// Keys expire at most this much late on the leader's clock.
     pub resolution: Duration,
@@ -105,7 +105,7 @@ impl State {
         }
     }
 
-    /// `Some(None)` if the key is absent; `None` if its value is unknown.
+    /// Returns the key's value: `Some(None)` if the key is absent; `None` if its value is unknown.
     pub(super) fn value_of(&self, key: &str) -> Option<Option<&Bytes>> {
         match self.keys.get(key).map(|known| known.content.as_ref()) {
             Some(Some(content)) => content.value.as_ref().map(Some),
@@ -171,7 +171,7 @@ impl State {
         }
     }
 
-    /// An answer revealed the content of a key.
+    /// Returns the state after an answer revealed the content of a key.
     fn learn(&self, key: &str, content: Option<Content>) -> State {
         let known = self.keys.get(key);
         let writer = known.and_then(|known| known.writer);
@@ -186,8 +186,8 @@ impl State {
         )
     }
 
-    /// An answer revealed the version of a key. A call is one log entry, so everything that it
-    /// wrote has this version. `None` if that contradicts what is known.
+    /// Returns the state after an answer revealed the version of a key. A call is one log entry, so
+    /// everything that it wrote has this version. `None` if that contradicts what is known.
     fn with_version(&self, key: &str, version: u64) -> Option<State> {
         let known = self.keys.get(key);
         let writer = known.and_then(|known| known.writer);
@@ -554,7 +554,8 @@ impl State {
         state.into_iter().collect()
     }
 
-    /// A page reveals every key from its start to its last key, or to the end.
+    /// Returns the states that agree with a page of a listing. A page reveals every key from its
+    /// start to its last key, or to the end.
     fn list(
         &self,
         context: &Context<'_>,
@@ -568,6 +569,7 @@ impl State {
         if !response.iter().all(|key| is_meant(key)) {
             return Vec::new();
         }
+
         let last = response.last().copied();
         let mut state = self.clone();
         let is_told = |key: &str| response.contains(&key.as_bytes());
@@ -583,6 +585,7 @@ impl State {
                 None => return Vec::new(),
             }
         }
+
         let known =
             |key: &&&[u8]| core::str::from_utf8(key).is_ok_and(|key| self.keys.contains_key(key));
         let unknown = response.iter().filter(|key| !known(key)).count();
@@ -719,7 +722,8 @@ impl Context<'_> {
     }
 }
 
-/// `None` unless an increment would write the number like this.
+/// Parses a value as an integer. Returns `None` unless an increment would write the number like
+/// this.
 fn number(value: &Bytes) -> Option<i64> {
     let number: i64 = core::str::from_utf8(value).ok()?.parse().ok()?;
     (number.to_string().as_bytes() == &value[..]).then_some(number)

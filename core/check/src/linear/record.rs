@@ -1,12 +1,13 @@
-//! The latest operations of clients with their linearization points, for the page.
+//! The latest operations of clients with their linearization points, for the page. The points come
+//! from the witness order, the linearization that the checker has found so far.
 
 use super::call::{Call, EventTime};
 use flotilla_sim::Answered;
 use flotilla_types::NumberMap;
 use std::sync::Arc;
 
-/// Older operations are dropped. To see them, go back in time: the record is part of the checker's
-/// state at each step.
+/// The most operations that are kept. To see older ones, go back in time: the record is part of the
+/// checker's state at each step.
 const MAX_KEPT: usize = 1_024;
 
 /// The latest operations. Cloning is cheap.
@@ -50,14 +51,14 @@ pub enum OperationStatus {
 /// The point at which an operation takes effect in the witness order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LinearizationPoint {
-    /// Immediately before the answer at this time,
+    /// The time of the answer immediately before which the operation takes effect.
     pub before: EventTime,
-    /// in this place among the operations there, from 0.
+    /// Its position among the operations that take effect there, from 0.
     pub place: u32,
 }
 
 impl Record {
-    /// In order of their invocations.
+    /// Returns the operations in order of their invocations.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Recorded> {
         self.calls.values().map(|call| &**call)
     }
@@ -111,7 +112,7 @@ impl Record {
         self.change(number, |one| (one.status, one.point) = (status, None));
     }
 
-    /// The new witness order does not contain the call.
+    /// Removes the point of a call that the new witness order does not contain.
     pub(super) fn remove_point(&mut self, number: u64) {
         if self
             .calls

@@ -1,4 +1,6 @@
-//! The search for a linearization.
+//! The search for a linearization: an order of the calls in which a single cache gives every
+//! answer. One that explains all answers so far is a witness. Folded calls are those whose effects
+//! are already part of the starting states.
 
 use super::call::{Call, EffectIndex, Footprint};
 use super::model::{Context, Environment, State};
@@ -106,7 +108,7 @@ impl<'a> Concurrent<'a> {
 type SearchNode = (usize, Linearization);
 
 impl Search<'_> {
-    /// In order of their answers.
+    /// Returns the answered calls, in order of their answers.
     pub(super) fn answered(&self) -> Vec<&Arc<Call>> {
         let mut answered: Vec<&Arc<Call>> = self.calls.values().collect();
         answered.retain(|call| call.ended().is_some());
@@ -189,6 +191,7 @@ impl Search<'_> {
         let mut seen = SmallSet::from_iter([order.clone()]);
         let mut waiting = vec![order.clone()];
         let mut found = SmallSet::new();
+
         while let Some(order) = waiting.pop() {
             if order.done.contains(&call.number()) {
                 found.insert(order.without_answered(call));
@@ -303,6 +306,7 @@ impl Search<'_> {
         };
         // Calls with a lower index could not take effect any more.
         let newest = newest.filter(|newest| !concurrent.skips_earlier_index(order, call, *newest));
+
         let states = newest.map(|newest| {
             let mut done = order.done.clone();
             done.insert(call.number());
@@ -321,14 +325,15 @@ impl Search<'_> {
 }
 
 impl Linearization {
-    /// The call is answered, so it no longer counts as early.
+    /// Removes an answered call from `done`, which lists only calls that took effect ahead of their
+    /// answer.
     fn without_answered(mut self, call: &Call) -> Linearization {
         self.done.remove(&call.number());
         self
     }
 }
 
-/// 0 if the answer does not contain it.
+/// Returns the log index of the call's effect, or 0 if the answer does not contain it.
 fn index(call: &Call) -> u64 {
     call.effect_index().map_or(0, EffectIndex::index)
 }

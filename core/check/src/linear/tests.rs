@@ -77,7 +77,7 @@ fn batch(operations: Vec<Operation>) -> Operation {
     Operation::Batch { operations }
 }
 
-/// The index is that of the answer, or 0.
+/// Wraps an answer in a result whose index is the answer's version, or 0.
 fn applied(answer: Answer) -> OperationResult {
     let index = answer.version().unwrap_or_default();
     OperationResult::Applied { index, answer }

@@ -1,4 +1,5 @@
-//! Observes when keys may disappear: clocks, leaders and the capacity of caches.
+//! Tells the linearizability check when keys may expire or be evicted, by observing clocks, leaders
+//! and the capacity of caches.
 
 use super::model::Environment;
 use flotilla_cache::internal::{LogCommand, RemovalReason};
@@ -9,7 +10,7 @@ use flotilla_sim::{ClientEvent, Operation, Place, World};
 use flotilla_types::{Instant, Map, NodeId};
 use std::sync::Arc;
 
-/// Cloning is cheap.
+/// Derives the model's `Environment` from a run's events. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
     environment: Environment,
@@ -40,8 +41,9 @@ impl Watch {
         since.filter(|_| node == Some(leader))
     }
 
-    /// A leader knows all earlier stamps once it has committed an entry. After a jump of its clock,
-    /// its log time stood still for a while.
+    /// Tracks since when the leader knows log time, the cluster's clock for expiry. A leader knows
+    /// all earlier stamps once it has committed an entry. After a jump of its clock, its log time
+    /// stood still for a while.
     fn on_raft(&mut self, now: Instant, node: NodeId, event: &flotilla_raft::internal::Event) {
         match (event, &mut self.leader) {
             (flotilla_raft::internal::Event::BecameLeader { .. }, leader) => {
@@ -156,6 +158,7 @@ impl Watch {
             | Operation::RaiseLevel {}
             | Operation::List { .. } => return,
         };
+
         let known = self.sizes.get(key.as_str()).copied().unwrap_or(0);
         let size = key.len() as u64 + value;
         if size > known {

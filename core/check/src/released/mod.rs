@@ -1,4 +1,5 @@
-//! The checks of release 0.3.0, and the functions that take its steps and scenarios.
+//! The stable interface of this crate, with the types of release 0.3.0. It converts to and from the
+//! `open` types, which working code uses and later releases may extend.
 
 pub(crate) mod search;
 
@@ -47,7 +48,7 @@ impl Check {
         open::Check::from(self).name()
     }
 
-    /// For narrow places.
+    /// Returns a short name, for narrow places.
     #[must_use]
     pub fn short(self) -> &'static str {
         open::Check::from(self).short()
@@ -65,7 +66,7 @@ impl Check {
         open::Check::from(self).source()
     }
 
-    /// What is compared. The check says nothing until this has happened.
+    /// Names what the check counts as its comparisons. Until there is one, passing means nothing.
     #[must_use]
     pub fn counted(self) -> &'static str {
         open::Check::from(self).counted()
@@ -140,7 +141,7 @@ impl RuleTest {
         self.open.runs_that_differ()
     }
 
-    /// Of those runs, the one in which that happened after the fewest steps.
+    /// Returns the run in which a rule decided differently from Raft after the fewest steps.
     #[must_use]
     pub fn difference(&self) -> Option<&(Scenario, Decided)> {
         let converted = self.open.converted(|open| {
@@ -150,7 +151,7 @@ impl RuleTest {
         converted.as_ref()
     }
 
-    /// Returns false, and does nothing, once no further run is needed.
+    /// Makes the next run. Returns false, and does nothing, once no further run is needed.
     pub fn run_next(&mut self) -> bool {
         self.open.run_next()
     }

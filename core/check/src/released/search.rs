@@ -1,4 +1,5 @@
-//! The failure search of release 0.3.0. Its verdicts include the later checks.
+//! The stable interface of the failure search, with the types of release 0.3.0. It wraps the `open`
+//! types that working code uses, so its verdicts include the later checks.
 
 use super::Violation;
 use crate::failure_search::{CheckedRun, Counts, Coverage};
@@ -29,7 +30,7 @@ impl Failure {
         open::Failure::from(self.clone()).name()
     }
 
-    /// `None` if the failure is not at one step.
+    /// Returns the failing step, or `None` if the failure is not at one step.
     #[must_use]
     pub fn step(&self) -> Option<u64> {
         open::Failure::from(self.clone()).step()
@@ -110,7 +111,8 @@ fn scenario_of(open: &flotilla_sim::internal::Scenario) -> Scenario {
 }
 
 impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
-    /// `None` if the scenario does not fail. Shrinking takes at most `max_runs` runs.
+    /// Starts shrinking, or returns `None` if the scenario does not fail. Shrinking takes at most
+    /// `max_runs` runs.
     pub fn new(scenario: Scenario, max_runs: u64, mut fails: F) -> Option<Shrinking<F>> {
         let first = open::Shrinking::new(scenario.into(), max_runs, |it| fails(&scenario_of(it)))?;
         let (best, runs) = (scenario_of(first.best()), first.runs());

@@ -10,16 +10,16 @@ use flotilla_sim::Answered;
 use flotilla_types::Index;
 use std::sync::Arc;
 
-/// Of the writes that a wrong reply contradicts, the latest ones are named.
+/// The most writes that an explanation names. It takes the latest ones.
 const MAX_WRITES: usize = 2;
 const REPLY_CHARACTERS: usize = 80;
 
-/// `index` is the entry that the reply comes from.
+/// How a reply is wrong. `index` is the entry that the reply comes from.
 #[derive(Debug)]
 pub(super) enum Wrong {
     Differs {
         index: Index,
-        /// As the cluster has got it.
+        /// The operation as the cluster received it.
         operation: Operation,
         right: Answer,
     },
@@ -34,7 +34,7 @@ pub(super) enum Wrong {
 }
 
 impl Wrong {
-    /// The record may have dropped some of the commands.
+    /// Explains the wrong reply, and lists the commands involved that `record` still has.
     pub(super) fn explain(
         self,
         (client, answered): (ClientId, &Arc<Answered>),
@@ -73,6 +73,7 @@ impl Wrong {
                 (Vec::new(), format!("But entry {index} lacks that command"))
             }
         };
+
         let command = &answered.operation;
         let calls = others.into_iter().chain(own);
         Contradiction {
@@ -120,7 +121,7 @@ fn writes_before<'a>(
     writes.drain(earlier..).map(|(_, one)| one).collect()
 }
 
-/// With their databases.
+/// Returns the keys of an operation, with their databases.
 fn keys(operation: &Operation) -> Vec<(u8, Bytes)> {
     match operation {
         Operation::Batch(all) => all.iter().flat_map(keys).collect(),

@@ -1,4 +1,5 @@
-//! One cache without known bugs, which applies each entry when the first server has.
+//! The reference for the replies to Redis commands: one cache without known bugs, which applies
+//! each entry as soon as any server has.
 
 use super::contradiction::Wrong;
 use flotilla_cache::internal::{Applier, LogCommand, StampedCommand};
@@ -10,13 +11,13 @@ use flotilla_sim::{Node, Operation as Request, ReadPath, World};
 use flotilla_types::{Index, SmallMap};
 use std::sync::Arc;
 
-/// A client gets its reply soon after the entry was applied. One that comes later than this is not
-/// compared.
+/// The most past states that are kept. A reply that comes more entries late is not compared.
 const MAX_STATES: usize = 300;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct SingleCache {
-    /// After the newest entry, and after those that an open command may be answered from.
+    /// The states after the newest entry, and after those that an open command may be answered
+    /// from.
     states: SmallMap<Index, Arc<State>>,
 }
 
@@ -28,8 +29,8 @@ struct State {
     answers: Option<Vec<(Operation, Answer)>>,
 }
 
-/// When a client leaves, its server repeats the request with PING in the place of that client's
-/// pop.
+/// Tells whether a logged operation may stand for a withdrawn pop. When a client leaves, its server
+/// repeats the request with PING in the place of that client's pop.
 fn may_be_withdrawn(logged: &Operation) -> bool {
     matches!(logged, Operation::Redis(command) if *command.words == ["PING"])
 }
@@ -50,8 +51,9 @@ impl SingleCache {
         self.states.len()
     }
 
-    /// It begins with a copy of a server's cache, and again if that server's log lacks an entry.
-    /// `oldest_needed` says from which entry on it keeps states.
+    /// Catches up with the server that has applied most. Copies that server's cache at first, and
+    /// whenever its log lacks the next entry. `oldest_needed` says from which entry on it keeps
+    /// states.
     pub(super) fn follow(&mut self, world: &World, oldest_needed: impl Fn() -> Option<Index>) {
         let replicas = world.nodes().iter().filter_map(Node::replica);
         let Some(furthest) = replicas.max_by_key(|replica| replica.applied().index) else {
@@ -63,7 +65,7 @@ impl SingleCache {
                 let entry = furthest.raft().log().get(last.next())?;
                 Some((last.next(), before.cache.clone(), entry))
             });
-            // First, so that a cache that no state shares changes in place.
+            // Drop old states first, so that a cache that no state shares changes in place.
             let oldest = oldest_needed();
             while self.states.first().is_some_and(|(first, _)| {
                 oldest.is_none_or(|oldest| *first < oldest) || self.states.len() >= MAX_STATES
@@ -83,7 +85,8 @@ impl SingleCache {
         }
     }
 
-    /// `sent_after` was applied when the request was sent. `None` if the right reply is not known.
+    /// Checks a reply from the entry at `index`. `sent_after` is the index that was applied when
+    /// the request was sent. Returns `None` if the right reply is not known.
     pub(super) fn judge(
         &self,
         request: &Request,
@@ -101,6 +104,7 @@ impl SingleCache {
         if with_this_answer.any(|(it, _)| is_same(it) || may_be_withdrawn(it)) {
             return Some(Ok(()));
         }
+
         let logged = in_entry.iter().rfind(|(it, _)| is_same(it)).cloned();
         // A connection's read is in the log if it was sent with writes. The request doesn't tell
         // that.
@@ -120,6 +124,7 @@ impl SingleCache {
         if found.as_ref() == Some(answer) {
             return Some(Ok(()));
         }
+
         let needs_entry = matches!(operation, Operation::Batch(_))
             || row.is_some_and(|row| matches!(row.run, Run::Write(_)));
         match logged.or(found.map(|right| (operation, right))) {

@@ -10,7 +10,7 @@ use flotilla_sim::{ClientEvent, OperationResult, Traffic, World};
 use flotilla_types::internal::{HEADER, Release};
 use std::sync::Arc;
 
-/// `change` may falsify each step before the checker sees it.
+/// Runs a scenario with a checker. `change` may falsify each step before the checker sees it.
 fn checked(text: &str, mut change: impl FnMut(&mut Step)) -> Checker {
     let scenario = Scenario::parse(text).expect("well-formed");
     let end = scenario.end;

@@ -1,4 +1,4 @@
-//! Judges one run with a reader's rules.
+//! Judges one run in which a reader's own rules replace Raft's.
 
 use super::Counterexample;
 use crate::Checker;
@@ -15,8 +15,8 @@ use std::sync::Arc;
 /// After the last action, the cluster has this long to commit everything: about 20 election
 /// timeouts.
 const PATIENCE: Duration = Duration::secs(5);
-/// A leader repeats a rejected append at once, so a rule that always rejects makes ever more
-/// messages.
+/// The most steps of a run. A leader repeats a rejected append at once, so a rule that always
+/// rejects makes ever more messages.
 const MAX_STEPS: u64 = 15_000;
 
 open! {
@@ -64,9 +64,11 @@ pub(super) enum Outcome {
 #[derive(Default)]
 pub(super) struct Trial {
     checker: Checker,
-    /// The last yes that Raft would not give. A pre-vote changes nothing, so it does not count.
+    /// The last decision in which the rule said yes and Raft would not. A pre-vote changes nothing,
+    /// so it does not count.
     granted: Option<Decided>,
-    /// The first no after the last action, or else the last one before.
+    /// A decision in which the rule said no and Raft would not: the first after the last action, or
+    /// else the last one before.
     refused: Option<Decided>,
 }
 
@@ -85,8 +87,8 @@ impl Trial {
         self.granted.as_ref().or(self.refused.as_ref())
     }
 
-    /// `None` while the run must go on. `has_all_actions` says that no further action will be
-    /// added.
+    /// Checks a step, and returns the run's outcome, or `None` while the run must go on.
+    /// `has_all_actions` says that no further action will be added.
     pub(super) fn observe(
         &mut self,
         world: &World,
@@ -105,6 +107,7 @@ impl Trial {
                 return Some(self.failed(world, RuleFailure::CheckFailed(violation.clone())));
             }
         }
+
         let is_late = is_over && world.now() >= last_action + PATIENCE;
         let gives_up = is_late || step.is_none() || world.steps() >= MAX_STEPS;
         if !is_over && !gives_up {
@@ -116,12 +119,13 @@ impl Trial {
                 let seen = missing.sentence();
                 Some(self.failed(world, RuleFailure::NoProgress { seen }))
             }
-            // With faults still to come, nothing is owed yet.
+            // While faults are still to come, no progress is demanded.
             Some(_) => gives_up.then_some(Outcome::Passed),
         }
     }
 
-    /// Returns whether one was impossible.
+    /// Records where the rules differed from Raft in this step. Returns whether a decision was
+    /// impossible to carry out.
     fn note_decisions(&mut self, step: &Step, calm_since: Option<Instant>) -> bool {
         for event in &step.events {
             let (

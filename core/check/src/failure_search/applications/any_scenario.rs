@@ -1,7 +1,8 @@
 //! The checks of applications in a scenario that anyone may have written or changed.
 //!
-//! Only those run that hold whatever the delays and clocks are. And they end when the applications
-//! can no longer rely on their keys, which a random run rules out when it draws its cluster.
+//! Only the checks that hold under any delays and clocks run here. They stop once something else
+//! may have changed the applications' keys, such as eviction or another client. Random runs rule
+//! that out by their settings.
 
 use super::super::discovery::is_sentinel_message;
 use super::history::{News, Topic};
@@ -16,7 +17,7 @@ use std::sync::Arc;
 /// The checks keep all traffic, so they end after so many commands, replies and messages.
 const MAX_EVENTS: usize = 10_000;
 
-/// Cloning is cheap, but the next traffic then copies what the checks know.
+/// The state of these checks. Cloning is cheap: the state is copied on the next write.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ScenarioApplications {
     checks: Option<Arc<Applications>>,
@@ -51,7 +52,7 @@ impl ScenarioApplications {
         self.checks.is_some()
     }
 
-    /// Returns what is wrong. That also ends the checks.
+    /// Checks a step, and describes the violation, if any. A violation ends the checks.
     pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         if self.has_ended {
             return None;

@@ -1,4 +1,5 @@
-//! A connection that has announced its next replies, with `ECHO expect:…`, gets exactly those.
+//! Checks scripted dialogues: a connection that has announced its next replies, with
+//! `ECHO expect:…`, gets exactly those.
 
 use super::Judged;
 use super::history::Reply;
@@ -20,7 +21,7 @@ struct Dialogue {
     expected: VecDeque<String>,
 }
 
-/// As `dialogues.txt` writes it.
+/// Formats a reply as `dialogues.txt` writes it.
 fn short(reply: &Reply) -> String {
     match reply {
         Reply::Nil => "nil".into(),
@@ -32,7 +33,7 @@ fn short(reply: &Reply) -> String {
 }
 
 impl Dialogues {
-    /// `None` if the event is not part of a dialogue.
+    /// Checks an event, or returns `None` if it is not part of a dialogue.
     pub(super) fn judge(&mut self, event: &ConnectionEvent, is_calm: bool) -> Option<Judged> {
         let key = (event.client, event.connection);
         match &event.traffic {

@@ -1,5 +1,6 @@
-//! A consumer group delivers each job once as a new one, and keeps it pending until it is
-//! acknowledged. While nothing fails, no job is claimed early, and no consumer sleeps beside one.
+//! Checks that a stream's consumer group delivers each job once as a new one, and keeps it pending
+//! until it is acknowledged. Without faults, no job is claimed early, and no consumer stays blocked
+//! while a job is available.
 
 use super::history::{Call, History, Op, Outcome, Reply, Topic};
 use super::{Judged, SOON};
@@ -9,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// This consumer reads only in transactions that fail.
 const UNDONE: &str = "undone";
 
-/// Milliseconds and sequence.
+/// The ID of a stream entry: milliseconds and sequence.
 type Id = (u64, u64);
 
 #[derive(Clone, Debug, Default)]
@@ -18,12 +19,12 @@ pub(super) struct Groups {
     ids: BTreeMap<String, Id>,
 }
 
-/// Its numbers are those of operations.
+/// One entry of the stream. Its numbers are the ids of operations in the history.
 #[derive(Clone, Debug, Default)]
 struct Job {
     name: String,
     added: Option<usize>,
-    /// As a new one.
+    /// The read that got the job as a new entry.
     delivered: Option<usize>,
     /// Each XACK that was sent, and the one that has counted it.
     acknowledgements: Vec<usize>,
@@ -44,7 +45,7 @@ fn reads_new(call: &Call) -> bool {
 }
 
 impl Job {
-    /// By another operation than `except`.
+    /// Tells whether an operation other than `except` has acknowledged the job, or may have.
     fn may_be_acknowledged(&self, history: &History, except: &Op) -> bool {
         let is_unanswered = |ack: &usize| {
             *ack != except.id && matches!(history[*ack].outcome, Outcome::Open | Outcome::Unknown)
@@ -99,7 +100,7 @@ impl Groups {
         }
     }
 
-    /// Each job has one id, and each id one job.
+    /// Returns the job with the ID `text`. Fails unless IDs and names correspond one to one.
     fn job(&mut self, op: &Op, text: &str, name: &str) -> Result<&mut Job, String> {
         let wrong = || format!("{op} sees the job {name} under the wrong id {text}");
         let id = id(text).ok_or_else(wrong)?;
@@ -139,7 +140,8 @@ impl Groups {
         self.judge_listing(history, op)
     }
 
-    /// If `op` has listed the group's position, its pending entries and the stream at one moment.
+    /// Checks that every job is where it belongs, if `op` has listed the group's position, its
+    /// pending entries and the stream at one moment.
     fn judge_listing(&self, history: &History, op: &Op) -> Judged {
         let listed = |name: &str| Some(ids(&op.calls_of(name).next()?.reply));
         let [Some(position), Some(pending), Some(stored)] =
@@ -166,6 +168,7 @@ impl Groups {
         Ok(())
     }
 
+    /// Fails if a consumer stays blocked although a job is available.
     pub(super) fn look(&self, history: &History, now: Instant) -> Judged {
         let is_old = |at: Instant| at + SOON < now;
         let reads = history

@@ -8,7 +8,7 @@ use flotilla_types::Instant;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-/// The number orders also what happens in one step.
+/// The time of an event. `number` also orders the events within one step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Moment {
     number: u64,
@@ -52,6 +52,7 @@ pub(super) enum Topic {
     Other,
 }
 
+/// The databases in which clients send random commands.
 const RANDOM_DATABASES: [&str; 2] = ["1", "2"];
 
 pub(super) const PREFIXES: [(&str, Topic); 10] = [
@@ -70,17 +71,17 @@ pub(super) const PREFIXES: [(&str, Topic); 10] = [
 #[derive(Clone, Debug)]
 pub(super) struct Call {
     pub words: Vec<String>,
-    /// Nil unless its operation is done.
+    /// The call's reply, which is nil unless its operation is done.
     pub reply: Reply,
 }
 
-/// Its calls take effect together.
+/// An operation: a command, a script or a transaction. Its calls take effect together.
 #[derive(Clone, Debug)]
 pub(super) struct Op {
-    /// In the order in which they were sent.
+    /// The operation's number, in the order of sending.
     pub id: usize,
     pub client: ClientId,
-    /// No two connections of a run have the same.
+    /// The number of its connection, unique within the run.
     pub connection: usize,
     pub topic: Topic,
     pub database: String,
@@ -88,15 +89,15 @@ pub(super) struct Op {
     /// For each command, how many calls it makes if it is a script.
     commands: Vec<Option<usize>>,
     pub is_transaction: bool,
-    /// If it only reads, it may see an old state.
+    /// Whether a read in this operation may see an old state.
     pub may_be_stale: bool,
-    /// Of a transaction: the WATCH commands before it.
+    /// For a transaction, the ids of the WATCH commands before it.
     pub watches: Vec<usize>,
     pub sent: Moment,
     /// When it got its reply, or its connection ended.
     pub ended: Option<Moment>,
     pub outcome: Outcome,
-    /// Empty unless that was its reply.
+    /// The error that it got as its reply, or an empty string.
     pub error: String,
 }
 
@@ -110,10 +111,11 @@ pub(super) struct Connection {
     watches: Vec<usize>,
     /// For each command without a reply, its operation. MULTI and what it queues have none.
     pub pending: VecDeque<Option<usize>>,
-    /// When the oldest of them became the oldest.
+    /// Since when the connection has waited for its next reply.
     pub since: Instant,
 }
 
+/// A change of the history that the checks must see. Operations are named by their ids.
 #[derive(Clone, Debug)]
 pub(super) enum News {
     Sent(usize),
@@ -122,20 +124,20 @@ pub(super) enum News {
         connection: usize,
         text: String,
     },
-    /// With the oldest operation that gets no reply.
+    /// A connection has closed. `unanswered` is its oldest operation without a reply.
     Closed {
         connection: usize,
         at: Instant,
         by: ClosedBy,
         unanswered: Option<usize>,
     },
-    /// No command is without a reply.
+    /// A reply arrived although no command was waiting for one.
     Unasked(Reply),
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
-    /// Clones share them.
+    /// All operations, by id. Clones share them.
     ops: Vec<Arc<Op>>,
     by_topic: BTreeMap<Topic, Vec<usize>>,
     pub open: BTreeMap<(ClientId, u32), Connection>,
@@ -144,7 +146,7 @@ pub(super) struct History {
 }
 
 impl Reply {
-    /// Of RESP2.
+    /// Parses one RESP2 reply, and advances `input` past it.
     fn read(input: &mut &[u8]) -> Option<Reply> {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let end = input.windows(2).position(|pair| pair == b"\r\n")?;
@@ -191,7 +193,7 @@ impl Reply {
 }
 
 impl Call {
-    /// Empty if there is none.
+    /// Returns the word at `place`, or an empty string if there is none.
     pub fn word(&self, place: usize) -> &str {
         self.words.get(place).map_or("", |word| word)
     }
@@ -209,7 +211,7 @@ impl Call {
         ["BL", "BR", "BZ"].iter().any(begins) || self.option("BLOCK").is_some()
     }
 
-    /// The word after this one.
+    /// Returns the word after the option `name`.
     pub fn option(&self, name: &str) -> Option<&str> {
         Some(self.word(1 + self.words.iter().position(|word| word == name)?))
     }
@@ -239,7 +241,7 @@ impl Op {
         self.precedes(read) && (!read.may_be_stale || self.connection == read.connection)
     }
 
-    /// `None` while it is open.
+    /// Returns when the operation ended, or `None` while it is open.
     pub fn ended_at(&self) -> Option<Instant> {
         self.ended.map(|ended| ended.time)
     }
@@ -269,6 +271,7 @@ impl Op {
             all if self.is_transaction => all.into_list(),
             one => vec![one],
         };
+
         let of_calls = self
             .commands
             .iter()
@@ -325,13 +328,13 @@ fn calls(words: Vec<String>) -> (Vec<Call>, Option<usize>) {
 }
 
 impl History {
-    /// Oldest first.
+    /// Returns the operations of a topic, oldest first.
     pub fn of(&self, topic: Topic) -> impl DoubleEndedIterator<Item = &Op> + Clone {
         let ids = self.by_topic.get(&topic).into_iter().flatten();
         ids.map(|id| &self[*id])
     }
 
-    /// Those that its connection has sent before it, newest first.
+    /// Returns the operations that the connection of `op` sent before it, newest first.
     pub fn before<'a>(&'a self, op: &'a Op) -> impl Iterator<Item = &'a Op> {
         let earlier = self.ops[..op.id].iter().rev().map(Arc::as_ref);
         earlier.filter(|other| other.connection == op.connection)
@@ -354,6 +357,7 @@ impl History {
             };
             self.open.insert(key, opened);
         }
+
         let Some(open) = self.open.get_mut(&key) else {
             return Vec::new();
         };
@@ -416,6 +420,7 @@ impl Connection {
             self.since = now.time;
         }
         self.pending.push_back(None);
+
         let (commands, is_transaction) = match (&words[0][..], &mut self.queued) {
             ("MULTI", _) => return self.queued.replace(Vec::new()).and(None),
             ("EXEC" | "DISCARD", queued @ Some(_)) => (queued.take().unwrap_or_default(), true),
@@ -434,6 +439,7 @@ impl Connection {
             }
         };
         *self.pending.back_mut()? = Some(id);
+
         let (calls, commands): (Vec<_>, Vec<_>) = commands.into_iter().map(calls).unzip();
         let calls = calls.concat();
         // Random commands have keys of all names.

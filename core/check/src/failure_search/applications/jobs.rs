@@ -1,5 +1,6 @@
-//! Each job has one taker. One that was acknowledged is lost only by a pop without a reply, and
-//! never by BLMOVE. While nothing fails, no worker sleeps beside a job.
+//! Checks job queues: at most one worker takes each job. A job whose push was acknowledged is lost
+//! only by a pop without a reply, and never by BLMOVE. Without faults, no worker stays blocked
+//! while a job is available.
 
 use super::history::{Call, History, Op, Outcome, Topic};
 use super::{Judged, SOON};
@@ -36,7 +37,8 @@ fn unanswered<'a>(history: &'a History, queue: &'a str) -> impl Iterator<Item = 
     })
 }
 
-/// While nothing fails, a worker that has left takes nothing that comes much later.
+/// Tells whether an unanswered `pop` may have taken the job of `push`. Without faults, a worker
+/// that has left takes no job that is pushed much later.
 fn may_take(pop: &Op, push: &Op, is_calm: bool) -> bool {
     !is_calm
         || pop
@@ -77,6 +79,7 @@ impl Jobs {
                 }
             }
         }
+
         let is_refused = |job: &Job| job.was_seen && history[job.push].outcome == Outcome::Refused;
         if let Some((name, job)) = self.all.iter().find(|(_, job)| is_refused(job)) {
             return Err(format!(
@@ -90,7 +93,7 @@ impl Jobs {
         }
     }
 
-    /// `op` has listed all queues at one moment.
+    /// Checks that no job is lost, given that `op` has listed all queues at one moment.
     fn judge_listing(
         &self,
         history: &History,
@@ -121,6 +124,7 @@ impl Jobs {
         Ok(())
     }
 
+    /// Fails if a worker stays blocked although its queue has a job.
     pub(super) fn look(&self, history: &History, now: Instant) -> Judged {
         let is_old = |at: Instant| at + SOON < now;
         let waiting = self.all.iter().filter(|(_, job)| job.taker.is_none());

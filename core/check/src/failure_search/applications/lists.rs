@@ -1,5 +1,6 @@
-//! Appends of unique values: each list has one order, which agrees with real time. Nothing is there
-//! twice, nothing of what was refused, and all or nothing of a transaction or a script.
+//! Checks lists to which clients append unique values. Each list has one order, which agrees with
+//! real time. No value appears twice, no refused value appears, and a transaction or a script
+//! appears whole or not at all.
 
 use super::Judged;
 use super::history::{Call, History, Moment, Op, Outcome, Reply};
@@ -9,7 +10,7 @@ use std::collections::BTreeMap;
 pub(super) struct Lists {
     /// By value, the operation that appends it and its list.
     sent: BTreeMap<String, (usize, String)>,
-    /// By list and place, from 1.
+    /// The values that clients have seen, by list and place, from 1.
     values: BTreeMap<(String, usize), String>,
     places: BTreeMap<String, usize>,
     /// By list: the operations that have seen it, with its length after them.
@@ -38,6 +39,7 @@ impl Lists {
                 call.last_word()
             ));
         }
+
         for call in op
             .calls
             .iter()
@@ -69,7 +71,8 @@ impl Lists {
         self.judge_wholeness(history, op)
     }
 
-    /// The value is at this place of the call's list.
+    /// Records that `value` is at `place` in the call's list, and checks that against what is
+    /// known.
     fn note(
         &mut self,
         history: &History,
@@ -90,6 +93,7 @@ impl Lists {
         if writer.connection == op.connection && writer.id > op.id {
             return Err(format!("{}, which its connection has sent later", seen()));
         }
+
         match self.places.get(value) {
             Some(known) if *known == place => return Ok(()),
             Some(known) => return Err(format!("{}, which is also at place {known}", seen())),
@@ -106,8 +110,8 @@ impl Lists {
         }
     }
 
-    /// A connection's writes take effect in their order, also those whose outcome it has not
-    /// learned.
+    /// Checks that a connection's writes take effect in their order, also those whose outcome it
+    /// has not learned.
     fn judge_order(&self, history: &History, op: &Op, read: &Call) -> Judged {
         let mut latest = BTreeMap::new();
         for value in read.reply.texts() {
@@ -147,7 +151,8 @@ impl Lists {
         }
     }
 
-    /// Once a value of a transaction or script was seen, the other ones are there too.
+    /// Checks atomicity: once a value of a transaction or script was seen, the other ones are there
+    /// too.
     fn judge_wholeness(&self, history: &History, op: &Op) -> Judged {
         let reads = op
             .calls_of("LRANGE")

@@ -1,17 +1,17 @@
-//! A lock has one holder, and is gone when it has expired. Both hold within the tolerance of log
-//! time.
+//! Checks that a lock has one holder, and is gone when it has expired. Both hold within the
+//! tolerance of log time, the cluster's clock for expiry.
 
 use super::Judged;
 use super::history::{History, Op, Outcome, Reply, Topic};
 use flotilla_types::{Duration, Instant};
 
-/// With the server's settings, as docs/operate/memory.md states it under "Expiry": a round trip of
-/// at most 200 ms and 60 ms of drift at the leader, and the delay of a message and 10 ms of drift
-/// at a follower.
+/// How far expiry may be off with the server's settings, as docs/operate/memory.md states it under
+/// "Expiry": a round trip of at most 200 ms and 60 ms of drift at the leader, and the delay of a
+/// message and 10 ms of drift at a follower.
 const TOLERANCE: Duration = Duration::millis(300);
-/// If all clocks are right, and the network takes at most 5 ms.
+/// The tolerance if all clocks are right, and the network takes at most 5 ms.
 const CALM_TOLERANCE: Duration = Duration::millis(25);
-/// No delayed request is older.
+/// The longest time for which a request can be delayed.
 const LONGEST_DELAY: Duration = Duration::secs(10);
 
 struct Lock<'a> {
@@ -71,6 +71,7 @@ pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> Judged {
         ttl: Duration::millis(ttl.unwrap_or(0)),
         tolerance: if is_calm { CALM_TOLERANCE } else { TOLERANCE },
     };
+
     let (left, value) = match (call.name(), &call.reply) {
         ("SET", Reply::Text(_)) => {
             let overlaps = |other: &&Op| {
@@ -98,6 +99,7 @@ pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> Judged {
         }
         _ => return Ok(()),
     };
+
     let mut takers = lock
         .takers()
         .filter(|taker| value.is_none_or(|it| taker.calls[0].word(2) == it));

@@ -1,5 +1,5 @@
-//! As long as its connection is open, a subscriber gets each message once, in order and without a
-//! gap. PUBLISH counts it for that long.
+//! Checks Pub/Sub: as long as its connection is open, a subscriber gets each message once, in order
+//! and without a gap. PUBLISH counts it for that long.
 
 use super::history::{Call, History, News, Op, Outcome, Reply};
 use super::{Judged, SOON};
@@ -12,7 +12,7 @@ pub(super) struct Messages {
     published: BTreeMap<String, (usize, usize)>,
     /// The operations whose messages a subscriber has got.
     delivered: BTreeSet<usize>,
-    /// By connection, from the reply to SUBSCRIBE until that to RESET.
+    /// The subscribers by connection, from the reply to SUBSCRIBE until that to RESET.
     subscribers: BTreeMap<usize, Subscriber>,
     /// The connections that have sent SUBSCRIBE, and when earlier subscriptions ended.
     subscribing: BTreeSet<usize>,
@@ -66,7 +66,8 @@ impl Messages {
             .extend(self.subscribing.remove(&connection).then_some(now));
     }
 
-    /// The subscribers of a server that has failed may count for long.
+    /// Checks the number of subscribers that PUBLISH returns. The upper limit holds only without
+    /// faults, because the subscribers of a failed server may still count for a long time.
     fn judge_count(&self, op: &Op, call: &Call, is_calm: bool) -> Judged {
         let Reply::Number(count) = call.reply else {
             return Ok(());
@@ -122,6 +123,7 @@ impl Messages {
                 "a connection gets the message {text}, which it has not subscribed to"
             ));
         };
+
         let op = &history[op];
         self.delivered.insert(op.id);
         if op.outcome == Outcome::Refused {
@@ -133,6 +135,7 @@ impl Messages {
         if subscriber.awaited.remove(text) == Some(true) && op.is_done() {
             return Err(format!("a subscriber gets {text} after a later message"));
         }
+
         for (missing, is_overtaken) in &mut subscriber.awaited {
             let (earlier, at) = self.published[missing];
             let earlier = &history[earlier];

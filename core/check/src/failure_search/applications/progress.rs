@@ -1,5 +1,5 @@
-//! Each command gets one reply. While nothing fails, it gets it soon, however many others are sent
-//! meanwhile, and each idle worker gets a share of the jobs.
+//! Checks that each command gets one reply. Without faults, the reply comes soon, however many
+//! other commands are sent meanwhile, and each idle worker gets a share of the jobs.
 
 use super::history::{Call, History, News, Op, Reply, Topic};
 use super::{Judged, SOON};
@@ -7,18 +7,18 @@ use flotilla_sim::ClosedBy;
 use flotilla_types::{Duration, Instant};
 use std::collections::BTreeMap;
 
-/// Of so many jobs, each idle worker gets at least a tenth.
+/// Once this many jobs were taken, each idle worker must have got at least a tenth of them.
 const SHARED_JOBS: usize = 150;
 
-/// Whether it may wait. The keys `own:…` get their element from the command before, so only a fault
-/// lets their pop wait.
+/// Tells whether `op` may block. The keys `own:…` get their element from the command before, so
+/// only a fault lets their pop wait.
 fn may_block(history: &History, op: &Op, is_calm: bool) -> bool {
     let is_pushed = || history.before(op).next().is_some_and(Op::is_done);
     let blocks = op.calls.first().filter(|call| call.blocks());
     blocks.is_some_and(|call| !(is_calm && call.key().starts_with("own:") && is_pushed()))
 }
 
-/// Whether an application's command may fail so.
+/// Tells whether the error of `op` is one that an application must expect.
 fn is_expected(op: &Op, is_calm: bool) -> bool {
     let has = |words: &[&str]| words.iter().any(|word| op.error.contains(word));
     if has(&["CLUSTERDOWN", "UNCERTAIN"]) {

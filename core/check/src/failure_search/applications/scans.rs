@@ -1,4 +1,4 @@
-//! A scan lists each key or member that is there from its start to its end.
+//! Checks that a scan lists each key or member that exists from the scan's start to its end.
 
 use super::Judged;
 use super::history::{Call, History, Op, Topic};
@@ -38,6 +38,7 @@ impl Scans {
         if texts.first() != Some(&"0") {
             return Ok(());
         }
+
         let first = &history[*first];
         let earlier = history.of(Topic::Scans).filter(|add| add.shows_in(first));
         let added = earlier

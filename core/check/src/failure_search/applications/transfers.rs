@@ -1,4 +1,5 @@
-//! Transfers keep the total of all accounts, and EXEC fails if a watched key has changed.
+//! Checks transactions: transfers keep the total of all accounts, and EXEC fails if a watched key
+//! has changed.
 
 use super::Judged;
 use super::history::{Call, History, Op, Reply};
@@ -12,7 +13,7 @@ fn reads(call: &Call) -> bool {
     READS.contains(&call.name())
 }
 
-/// Of an operation that is done.
+/// Tells whether a call of a completed operation has changed `key`.
 fn changes(call: &Call, key: &str) -> bool {
     let finds_nothing = call.name() == "DEL" && call.reply == Reply::Number(0);
     call.key() == key && !reads(call) && call.reply != Reply::Nil && !finds_nothing

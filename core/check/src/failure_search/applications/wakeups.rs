@@ -1,5 +1,5 @@
-//! The one element of a key ends the wait for it, whatever has happened to the waiter's server
-//! meanwhile.
+//! Checks that a blocked client wakes up when its key gets an element, whatever has happened to its
+//! server meanwhile. Each key `once:…` gets only one element.
 
 use super::Judged;
 use super::history::{History, Op, Outcome, Topic};
@@ -11,8 +11,8 @@ fn key(op: &Op) -> Option<&String> {
     words.find(|word| word.starts_with("once:"))
 }
 
-/// `is_late` says whether a client should have got an element that it could have had since this
-/// time.
+/// Fails if a client stays blocked for too long. `is_late` says whether a client should have got an
+/// element that it could have had since this time.
 pub(super) fn look(history: &History, is_late: impl Fn(ClientId, Instant) -> bool) -> Judged {
     let (waits, writes): (Vec<_>, Vec<_>) = history
         .of(Topic::Wakeups)

@@ -1,4 +1,5 @@
-//! Each alert's claim agrees with what the simulator knows, and a fault that lasts has its alert.
+//! Checks that each raised alert agrees with what the simulator knows, and that each lasting fault
+//! raises its alert.
 
 use super::health::{Health, Link, are_majority, has_vote, memberships, runs_freely, times};
 use flotilla_raft::{Message, Role};
@@ -8,9 +9,10 @@ use flotilla_sim::internal::{DiskPart, SimEventKind, Step};
 use flotilla_sim::{MessageId, MessageKind, Node, Payload, Place, World};
 use flotilla_types::{Duration, Incarnation, Instant, NodeId, SmallMap, SmallSet, Term};
 
-/// A server may not have handled the input that ends an alert.
+/// How long a false alert may stay, because its server may not yet have handled the input that ends
+/// it.
 const CLEARED_WITHIN: Duration = Duration::millis(20);
-/// Servers look at some of their alerts only twice a second.
+/// How late an alert may be raised. Servers look at some of their alerts only twice a second.
 const RAISED_WITHIN: Duration = Duration::secs(1);
 /// A write that takes so long needs an alert, and a disk that syncs in a fiftieth of it must have
 /// none.
@@ -32,21 +34,22 @@ pub(super) struct Alerts {
     /// When a follower last got such a request of its own term from another server, or a leader
     /// such an answer.
     replicated: SmallMap<(NodeId, NodeId), Instant>,
-    /// When it last got any message from it.
+    /// When each server last got any message from each other one.
     heard: SmallMap<(NodeId, NodeId), Instant>,
-    /// Since when each has led or has not, without a pause.
+    /// The term that each server leads, if any, and since when it has run in that role without a
+    /// pause.
     roles: SmallMap<NodeId, (Option<Term>, Instant)>,
-    /// Since when the hanging disk of each has had a write.
+    /// Since when a write has been stuck on each server's hanging disk.
     stuck: SmallMap<NodeId, Instant>,
     /// Since when a follower that answers has lacked too many of the leader's entries.
     behind: SmallMap<NodeId, Instant>,
-    /// Since when each has been throttled so hard that it misses every timer.
+    /// Since when each server has been throttled so hard that it misses every timer.
     throttled: SmallMap<NodeId, Instant>,
-    /// Since when nothing but load has been able to hold up the work of each, under this leader.
+    /// For each server that only load can hold up: under which leader, and since when.
     unhindered: SmallMap<NodeId, ((NodeId, Term), Instant)>,
     /// When a server that answers its leader may last have been of no use to a majority.
     impaired_at: Option<Instant>,
-    /// What has ever happened.
+    /// The servers that were ever paused or slowed down.
     stood_still: SmallSet<NodeId>,
     wiped: SmallSet<NodeId>,
     was_clock_set: bool,
@@ -60,6 +63,7 @@ impl Alerts {
         self.follow_roles(world);
         self.follow_lags(world);
         self.follow_hindrances(world, health);
+
         let now = world.now();
         let mut false_since = SmallMap::new();
         for node in world
@@ -94,6 +98,7 @@ impl Alerts {
             }
         }
         self.false_since = false_since;
+
         world
             .nodes()
             .iter()
@@ -253,7 +258,7 @@ impl Alerts {
         };
         self.unhindered = ids().filter_map(since).collect();
 
-        // The alerts that it relies on are judged themselves.
+        // This relies on alerts, but those are checked too.
         let is_impaired = |node: &Node| {
             let mut kinds = node.raised_alerts().iter().map(|it| it.alert.kind());
             kinds.any(|it| {
@@ -268,8 +273,8 @@ impl Alerts {
         }
     }
 
-    /// What is true instead, if the alert is false. The faults of these runs found no second
-    /// cluster, touch no calendar, and fill no disk and no cache.
+    /// Returns what is true instead, if the alert is false. The faults of these runs never create a
+    /// second cluster, set a calendar, or fill a disk or a cache.
     fn contradiction(
         &self,
         world: &World,
@@ -306,6 +311,7 @@ impl Alerts {
             .unhindered
             .get(&id)
             .is_some_and(|(_, since)| has_recovered(*since));
+
         let (is_false, truth) = match alert {
             Alert::NoLeader { .. } => {
                 let had_leader = world
@@ -408,8 +414,8 @@ impl Alerts {
         })
     }
 
-    /// Of a distant voter, and of voters that answer their leader and can't stand in for each
-    /// other.
+    /// Reports a missing alert about a distant voter, or about followers that answer their leader
+    /// but can't store or can't reach each other.
     fn missing_warning(&self, world: &World, health: &Health, node: &Node) -> Option<String> {
         let (id, members) = (node.id(), node.replica()?.raft().membership());
         let (leads, since) = *self.roles.get(&id)?;
@@ -462,7 +468,8 @@ impl Alerts {
         ))
     }
 
-    /// Only a server that runs freely must raise it.
+    /// Reports an alert that `node` should have raised by now. Only a server that is not paused,
+    /// slowed or throttled must raise any.
     fn missing(&self, world: &World, node: &Node) -> Option<String> {
         let (id, raft, config) = (
             node.id(),
@@ -486,6 +493,7 @@ impl Alerts {
                 "a write of {id} has hung since {stuck}, and it has no alert for that"
             ));
         }
+
         // A jump of its clock restarts what a server measures.
         let (members, others) = (
             raft.membership(),
@@ -509,6 +517,7 @@ impl Alerts {
                 format!("{id} has heard from no server since {last}, and has no alert for that")
             });
         }
+
         let voters = others.filter(|other| members.is_voter(*other));
         let is_silent = |other: &NodeId| has_lasted(heard(*other), config.alerts.follower_silence);
         let silent = Vec::from_iter(voters.clone().filter(is_silent));
@@ -521,6 +530,7 @@ impl Alerts {
                 heard(*other)
             ));
         }
+
         let is_at_risk = !silent.is_empty()
             && !members.is_joint()
             && silent.len() == (members.voters.len() - 1) / 2;
@@ -530,6 +540,7 @@ impl Alerts {
                 "{id} can't lose another voter, and has no alert for that"
             ));
         }
+
         voters.filter(|_| world.leader() == Some(id)).find_map(|other| {
             let since = *self.behind.get(&other)?;
             (has_lasted(since, config.alerts.follower_lag_for) && lacks(AlertKind::FollowerBehind, Some(other)))

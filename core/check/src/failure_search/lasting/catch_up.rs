@@ -1,7 +1,8 @@
-//! A follower catches up if its link is more than twice as fast as the writes.
+//! Checks that a follower catches up if its link is more than twice as fast as the writes.
 //!
-//! It must reach what the leader had committed at some moment at half the speed of its link, and
-//! then again. So it gains on the writes, unless it needs one snapshot after the other.
+//! The check works in rounds. In each, the follower must reach the commit index that the leader had
+//! at the round's start, at half the speed of its link or more. So it gains on the writes, unless
+//! it needs one snapshot after the other.
 
 use super::health::{Health, Link, times};
 use flotilla_raft::Raft;
@@ -13,9 +14,11 @@ use flotilla_types::{Duration, Index, Instant, NodeId, SmallMap, Term};
 
 /// What an entry needs in a message besides its payload, at most.
 const HEADER_BYTES: u64 = 20;
-/// The leader may have begun a newer one before it learned of the follower.
+/// The most snapshots that a follower may need in a row. The leader may have begun a newer one
+/// before it learned of the follower.
 const MAX_SNAPSHOTS: u64 = 2;
-/// The leader finds out what the follower lacks, and how fast the link is.
+/// The time, plus a number of round trips, in which the leader finds out what the follower lacks,
+/// and how fast the link is.
 const START: (Duration, u64) = (Duration::secs(1), 12);
 
 #[derive(Clone, Debug, Default)]
@@ -29,13 +32,13 @@ pub(super) struct CatchUp {
 struct Round {
     leader: (NodeId, Term),
     began: Instant,
-    /// The follower's last entry then.
+    /// The follower's last entry when the round began.
     from: Index,
     target: Index,
     /// The size of the largest snapshot that it has needed since.
     snapshot_bytes: u64,
-    /// How many the leader has begun to send, in this round and in those before it that needed one
-    /// too.
+    /// How many snapshots the leader has begun to send, in this round and in those before it that
+    /// needed one too.
     snapshots: u64,
 }
 
@@ -152,7 +155,8 @@ impl CatchUp {
     }
 }
 
-/// Besides its bytes, each window takes a round trip and a sync.
+/// Estimates how long it takes to replicate `bytes` to a follower. Besides its bytes, each window
+/// takes a round trip and a sync.
 fn transfer_time(
     world: &World,
     health: &Health,

@@ -1,5 +1,5 @@
-//! From level 3 on, a server has stored its commit index after a second of silence. After a power
-//! cut, it defends only the entries that its disk calls committed.
+//! Checks that, from feature level 3 on, a server stores its commit index once that has not changed
+//! for a second. After a power cut, it protects only the entries that its disk marks as committed.
 
 use super::health::{Health, times};
 use crate::failure_search::disks::recovered;
@@ -14,14 +14,14 @@ pub(super) struct Commits(SmallMap<NodeId, Known>);
 #[derive(Clone, Debug, Default)]
 struct Known {
     commit: Index,
-    /// `None` once a copy of the disk was recovered.
+    /// Since when the server has had this commit index. `None` once its disk has been checked.
     since: Option<Instant>,
-    /// The longest since then.
+    /// The disk's longest sync since then.
     sync: Duration,
 }
 
 impl Commits {
-    /// Returns whose disk lacks it.
+    /// Reports a server whose disk lacks its commit index for too long.
     pub(super) fn look(&mut self, world: &World, health: &Health) -> Option<String> {
         health.well.iter().find_map(|(id, well_since)| {
             let node = world.node(*id);

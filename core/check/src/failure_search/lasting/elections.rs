@@ -1,5 +1,5 @@
-//! A healthy leader stays, one whose disk hangs does not, and a majority that runs at all elects
-//! one.
+//! Checks that a healthy leader stays, that a leader whose disk hangs hands over, and that a
+//! running majority elects a leader. `health.rs` defines what is healthy.
 
 use super::health::{Health, Link, are_majority, runs_freely, times};
 use super::service::HANDS_OVER;
@@ -8,12 +8,13 @@ use flotilla_sim::internal::DiskPart;
 use flotilla_sim::{Latency, Node, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet, Term};
 
-/// In running time. Throttled servers answer late, so more elections fail than otherwise.
+/// How many election timeouts of running time a majority gets to elect a leader. Throttled servers
+/// answer late, so more elections fail than otherwise.
 const ELECTION_TIMEOUTS: u64 = 12;
-/// The election that a transfer starts.
+/// The time allowed for the election that a leadership transfer starts.
 const TAKES_OVER: Duration = Duration::millis(500);
-/// After a fault ends, a follower needs up to 1.5 s to connect and report again, and its leader
-/// believes its last report of a stall for 2 s.
+/// How long a follower's stall may justify a hand-over. After a fault ends, a follower needs up to
+/// 1.5 s to connect and report again, and its leader believes its last report of a stall for 2 s.
 const STALL_COUNTS_FOR: Duration = Duration::millis(3_500);
 
 #[derive(Clone, Debug, Default)]
@@ -31,7 +32,7 @@ pub(super) struct Elections {
 }
 
 impl Elections {
-    /// Returns what should have happened, or should not.
+    /// Reports a change of leader that is needless or overdue.
     pub(super) fn look(&mut self, world: &World, health: &Health) -> Option<String> {
         let needless = self.needless(world, health);
         needless
@@ -47,6 +48,7 @@ impl Elections {
         if let Some(((leader, _), _)) = self.healthy {
             self.note_stalls(world, leader);
         }
+
         // Messages of the election before, or of a transfer, may still arrive.
         let settling = times(2, raft.election_timeout_max + raft.transfer_timeout);
         let has_settled = |since: Instant| {
@@ -83,6 +85,7 @@ impl Elections {
                 return None;
             }
         }
+
         self.healthy = health.leader.map(|leader| (leader, now));
         None
     }
@@ -101,14 +104,15 @@ impl Elections {
         }
     }
 
-    /// Such a follower may get nothing done by its own fault or by the leader's. One hand-over
-    /// shows which.
+    /// Tells whether a recently stalled follower excuses a change of leader, which each does once.
+    /// The stall may be the follower's fault or the leader's, and one hand-over shows which.
     fn tries_another(&mut self, world: &World, leader: NodeId) -> bool {
         self.stalled_at.iter().any(|(node, at)| {
             *node != leader && world.now() <= *at + STALL_COUNTS_FOR && self.tried_for.insert(*node)
         })
     }
 
+    /// Reports a leader that stays although its disk hangs.
     fn hanging(&mut self, world: &World, health: &Health) -> Option<String> {
         let stored = |node| {
             world
@@ -134,7 +138,8 @@ impl Elections {
             .then(|| format!("{leader} still leads, and since {since} a majority has stored what its disk has not"))
     }
 
-    /// It also counts on throttled servers, if they run for two heartbeats at a time.
+    /// Reports a majority that elects no leader in time. Throttled servers count too, if they run
+    /// for two heartbeats at a time.
     fn missing(&mut self, world: &World, health: &Health) -> Option<String> {
         let raft = &world.current_scenario().server.raft;
         let is_able = |node: &&Node| match node.throttle() {
@@ -158,6 +163,7 @@ impl Elections {
                 one.id() == other.id() || health.are_close(world, one.id(), other.id())
             })
         };
+
         let could_elect = !able.iter().copied().any(leads)
             && able.iter().all(is_close)
             && are_majority(world, |node| able.iter().any(|it| it.id() == node))
@@ -167,6 +173,7 @@ impl Elections {
                 .all(|node| !leads(node) || node.input_queue().is_paused());
         self.leaderless = could_elect.then(|| self.leaderless.unwrap_or(world.now()));
         let since = self.leaderless?.max(health.acted_at);
+
         let allowed = |node: &&Node| {
             let running = times(
                 ELECTION_TIMEOUTS,

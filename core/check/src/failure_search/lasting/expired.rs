@@ -1,5 +1,6 @@
-//! A client finds no expired key: not before an entry has advanced log time, and not while the key
-//! waits to be removed. The keys `gone…` are written only by batches, and database 3 has no others.
+//! Checks that a client finds no expired key: not before an entry has advanced log time, and not
+//! while the key waits to be removed. The keys `gone…` are written only by batches, and database 3
+//! has no others.
 
 use super::health::{Link, times};
 use bytes::Bytes;
@@ -42,7 +43,8 @@ impl Expired {
     }
 }
 
-/// A follower answers a stale read by the time that it has from its leader.
+/// Returns how late a key may expire. A follower answers a stale read by the time that it has from
+/// its leader.
 fn tolerance(world: &World) -> Duration {
     let delay = Link::of(world, NodeId(1), NodeId(2)).delay;
     world.current_scenario().server.log_time.resolution + times(2, delay)
@@ -97,7 +99,7 @@ fn finds_key(world: &World, answered: &Answered) -> bool {
     }
 }
 
-/// Those of database 0 that never expire. No client removes one.
+/// Counts the keys of database 0 that never expire. No client removes one.
 fn lasting_keys(world: &World) -> u64 {
     let caches = world
         .nodes()

@@ -10,12 +10,12 @@ use flotilla_sim::{Address, Application, Latency, Node, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet, Term};
 use std::sync::Arc;
 
-/// More than an entry needs besides its values.
+/// An upper bound for the size of an entry without its values.
 const HEADER_BYTES: u64 = 400;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Health {
-    /// In bytes, by the workloads of the scenario.
+    /// The size of the largest entry that the scenario's workloads can make, in bytes.
     pub largest_entry: u64,
     /// The most that all clients together wait for, in bytes.
     pub load: u64,
@@ -24,18 +24,18 @@ pub(super) struct Health {
     /// Voters that are well and have [fast links](Health::are_close) to each other, and since when.
     /// Empty unless they are a majority. It has the leader if it can.
     pub majority: SmallMap<NodeId, Instant>,
-    /// Since when those that are in it now have been a majority.
+    /// Since when the present members of `majority` have been a majority.
     pub majority_since: Instant,
     pub leader: Option<(NodeId, Term)>,
-    /// The latest action that was no request. One that sets a clock back counts until that shows
-    /// the same time again.
+    /// The time of the latest action other than a request. An action that sets a clock back lasts
+    /// until the clock has caught up.
     pub acted_at: Instant,
-    /// The latest one that may rightly depose a healthy leader.
+    /// The time of the latest action that may rightly depose a healthy leader.
     pub ordered_at: Instant,
     /// Whether a transfer that an action has ordered still lasts. It waits for earlier writes.
     is_transferring: bool,
-    /// Those whose log has worked while their snapshot hung. Only a leader can hold writes back
-    /// then.
+    /// The servers whose log has worked while their snapshot hung. Only a leader can hold writes
+    /// back then.
     pub hung_snapshots: SmallSet<NodeId>,
     /// The longest sync of each disk, and when the last such sync ends.
     syncs: SmallMap<NodeId, (Duration, Instant)>,
@@ -44,11 +44,11 @@ pub(super) struct Health {
 /// One direction between two servers.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Link {
-    /// The longest.
+    /// The longest delay of a message.
     pub delay: Duration,
-    /// Its share, if the servers of a site share it.
+    /// The link's bandwidth, or its share if the servers of a site share it.
     bandwidth: Option<Bandwidth>,
-    /// It loses messages at random, or the large ones.
+    /// Whether it loses messages at random, or the large ones.
     pub is_lossy: bool,
     pub is_cut: bool,
 }
@@ -73,7 +73,7 @@ impl Link {
         }
     }
 
-    /// There and back, with the bandwidth of the slower direction.
+    /// Combines both directions, with the bandwidth of the slower one.
     pub(super) fn round_trip(world: &World, one: NodeId, other: NodeId) -> Link {
         let (there, back) = (Link::of(world, one, other), Link::of(world, other, one));
         Link {
@@ -84,7 +84,7 @@ impl Link {
         }
     }
 
-    /// Without its delay.
+    /// Returns how long the link takes to transmit `bytes`, without its delay.
     pub(super) fn time_for(self, bytes: u64) -> Duration {
         Duration::micros(self.bandwidth.map_or(0, |rate| bytes * 8_000_000 / rate.0))
     }
@@ -110,7 +110,7 @@ pub(super) fn runs_freely(node: &Node) -> bool {
         && node.throttle().is_none()
 }
 
-/// Its disk may be slow.
+/// Tells whether a server runs freely and no part of its disk hangs. The disk may be slow.
 fn is_well(node: &Node) -> bool {
     runs_freely(node) && !node.device().hangs_anywhere()
 }
@@ -148,7 +148,7 @@ pub(super) fn has_vote(world: &World, members: &Membership, node: NodeId) -> boo
     })
 }
 
-/// Keeps the times of those that stay.
+/// Makes `all` the servers in `since`. New ones get the time `now`, and the others keep theirs.
 fn update(since: &mut SmallMap<NodeId, Instant>, all: &[NodeId], now: Instant) {
     since.retain(|node, _| all.contains(node));
     for node in all {
@@ -190,7 +190,8 @@ impl Health {
                     self.is_transferring = true;
                     self.disturb_until(now);
                 }
-                // Its timers are late by as much, unless an input comes first.
+                // A clock that goes back delays the server's timers by as much, unless an input
+                // comes first.
                 Action::JumpClock { back, .. } => {
                     self.disturb_until(now + back.unwrap_or_default())
                 }
@@ -285,7 +286,8 @@ impl Health {
         !link.is_cut && !link.is_lossy && answered < raft.election_timeout_min
     }
 
-    /// Also of one that began before its disk became faster.
+    /// Returns how long a sync of this server may take, including one that began before its disk
+    /// became faster.
     pub(super) fn longest_sync(&self, node: NodeId) -> Duration {
         self.syncs
             .get(&node)

@@ -1,5 +1,5 @@
-//! A server that has stood still for a second begins no write of a client that has given up
-//! meanwhile.
+//! Checks that a server that was paused for a second or more starts no write whose client has given
+//! up meanwhile.
 
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::{SimEventKind, Step};
@@ -20,7 +20,7 @@ struct Connection {
     /// For each command without a reply, whether it is a `SET` that was sent during a pause.
     unanswered: VecDeque<bool>,
     has_input_ended: bool,
-    /// Its input had ended when a long pause did.
+    /// Whether the client had closed its side of the connection by the end of a long pause.
     has_given_up: bool,
 }
 

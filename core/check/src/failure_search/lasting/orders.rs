@@ -1,5 +1,5 @@
-//! The members become those that the operator has asked for, and no order merges with an unfinished
-//! one.
+//! Checks orders, an operator's requests to add or remove servers: the members become those that
+//! the operator has asked for, and no order merges with an unfinished one.
 
 use flotilla_raft::Membership;
 use flotilla_replica::internal::Event;
@@ -9,7 +9,7 @@ use flotilla_types::words::list;
 use flotilla_types::{Duration, Instant, NodeId, Term};
 use std::sync::Arc;
 
-/// A leader may gather its inputs.
+/// How soon a leader must begin an accepted order. It may batch its inputs first.
 const BEGINS_WITHIN: Duration = Duration::millis(50);
 
 #[derive(Clone, Debug, Default)]
@@ -60,11 +60,12 @@ impl Orders {
                 (SimEventKind::OrderAccepted { add, remove, .. }, Some((_, members))) => {
                     self.accepted = Some(Order::new(step.time, members, (add, remove)));
                 }
-                // The operator is told so.
+                // The operator learns of the refusal, so the order no longer counts.
                 (SimEventKind::Replica(Event::OperatorRefused { .. }), _) => self.accepted = None,
                 _ => {}
             }
         }
+
         let replica = world.node(world.leader()?).replica()?;
         let (leader, members) = ((replica.id(), replica.term()), replica.raft().membership());
         let (id, voters) = (replica.id(), goal(members));
@@ -87,6 +88,7 @@ impl Orders {
                 list(&members.learners)
             ));
         }
+
         let has_changed = voters != goal(&before);
         let order = self
             .accepted
@@ -95,6 +97,7 @@ impl Orders {
             return has_changed
                 .then(|| format!("{id} makes {} the voters without an order", list(voters)));
         };
+
         self.asked.push(order.voters.clone());
         if order.overlaps {
             return Some(format!(

@@ -1,5 +1,5 @@
-//! More clients never mean much less work done, or an uncertain write. It judges the applications
-//! that overload a cluster, until anything else happens.
+//! Checks that more clients never cause much lower throughput, or a write with an uncertain
+//! outcome. It follows the applications that overload a cluster, until a fault interferes.
 
 use super::health::are_majority;
 use flotilla_replica::ClientId;
@@ -7,6 +7,7 @@ use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
 use flotilla_sim::{Application, ClientEvent, ConnectionEvent, Node, RetryReason, Traffic, World};
 use flotilla_types::{Duration, Index, Instant, SmallSet};
 
+/// The share of a smaller load's throughput that a larger load must reach.
 const LEAST_PERCENT: u64 = 80;
 const NORMAL_WITHIN: Duration = Duration::secs(2);
 
@@ -15,13 +16,13 @@ pub(super) struct Overload {
     /// The loads so far, oldest first.
     loads: Vec<Load>,
     has_fault: bool,
-    /// When the first load began.
+    /// The number of elections when the first load began.
     elections: u64,
     /// The connections whose writes are large or costly.
     slow: SmallSet<(ClientId, u32)>,
     /// The time of the latest reply, and the end of the longest log then.
     last_reply: Option<(Instant, Index)>,
-    /// It is told at the end of a load, unless that has done too little work.
+    /// The first violation. It is reported at the end of the load, unless there is a worse one.
     wrong: Option<String>,
 }
 
@@ -31,13 +32,14 @@ struct Load {
     began: Instant,
     duration: Duration,
     connections: u32,
-    /// Only slow writes count.
+    /// The number of large or costly writes that succeeded.
     successes: u64,
     uncertain: u64,
 }
 
 impl Load {
-    /// The client of an uncertain pop never gets its job.
+    /// Reports writes with an uncertain outcome. They matter because the client of an uncertain pop
+    /// never gets its job.
     fn any_uncertain(&self) -> Option<String> {
         let Load {
             uncertain,
@@ -56,7 +58,7 @@ impl Load {
 }
 
 impl Overload {
-    /// Returns what an overloaded cluster must not do.
+    /// Observes a step, and reports a violation once the current load has ended.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         if let Cause::Action(action) = &step.cause {
             self.on_action(world, action);

@@ -1,6 +1,6 @@
-//! A server whose cache was altered notices that soon after a result has depended on it. The run's
-//! end shows that it was repaired. Its answers may be wrong meanwhile, so the other checks are off
-//! from then on.
+//! Checks that a server whose cache was altered notices that soon after a result has depended on
+//! it. The run's end shows that it was repaired. Its answers may be wrong meanwhile, so the other
+//! checks are off from then on.
 
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Apply, Operation, Query};
@@ -9,7 +9,8 @@ use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Place, World};
 use flotilla_types::{Duration, Instant, NodeId};
 
-/// The leader compares digests once a second, and takes a snapshot before it tells the server.
+/// How soon the server must notice. The leader compares digests once a second, and takes a snapshot
+/// before it tells the server.
 const NOTICED_WITHIN: Duration = Duration::secs(5);
 
 #[derive(Clone, Debug, Default)]
@@ -54,6 +55,7 @@ impl Repair {
                 _ => {}
             }
         }
+
         let (node, key) = self.altered.as_ref().filter(|_| !self.has_noticed)?;
         let read_at = self.read_at.filter(|at| *at + NOTICED_WITHIN < step.time)?;
         // Only a majority can tell which server is wrong.

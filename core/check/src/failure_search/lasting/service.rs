@@ -1,4 +1,5 @@
-//! The clients of a healthy majority get their answers in time.
+//! Checks that the clients of a healthy majority, as `health.rs` defines it, get their answers in
+//! time.
 //!
 //! An *exchange* is the slowest round trip among the majority and the leader, with one value of
 //! each client, a sync, and the pauses of a throttled leader. An answer may take 6 exchanges, plus
@@ -16,7 +17,7 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};
 
 /// A leader whose disk hangs hands over within this time.
 pub(super) const HANDS_OVER: Duration = Duration::secs(5);
-/// Votes may split several times.
+/// How many election timeouts a cluster gets to elect a leader. Votes may split several times.
 const ELECTION_TIMEOUTS: u64 = 10;
 
 #[derive(Clone, Debug, Default)]
@@ -89,8 +90,8 @@ impl Service {
     }
 }
 
-/// A leader outside the majority may stay. It owes nothing if it loses messages, or reaches only
-/// some of the majority.
+/// Tells whether answers can be demanded under the current leader. One outside the healthy majority
+/// may stay, and is excused if it loses messages or reaches only part of that majority.
 fn is_reliable(world: &World, health: &Health) -> bool {
     let Some((leader, _)) = health.leader.filter(|_| !health.has_healthy_leader()) else {
         return true;
@@ -113,8 +114,8 @@ fn serving(health: &Health) -> impl Iterator<Item = NodeId> {
         .chain(health.leader.map(|(leader, _)| leader))
 }
 
-/// The slowest exchange of two servers: a round trip with all that clients wait for, a sync, and a
-/// stand of each.
+/// Returns the slowest exchange of two servers: a round trip with the data of all open requests, a
+/// sync, and one throttling pause of each.
 fn exchange(world: &World, health: &Health) -> Duration {
     let stands = |node| {
         world
@@ -138,8 +139,9 @@ fn exchange(world: &World, health: &Health) -> Duration {
         .unwrap_or_default()
 }
 
-/// A request opens a session and then writes. Each of the two goes to the leader, waits for the
-/// append before it, and has its own. Once it may be told to wait, and wait for a heartbeat.
+/// Returns how long an answer may take. A request opens a session and then writes. Each of the two
+/// takes three exchanges: to the leader, for the previous append, and for its own. The client may
+/// also back off once, and wait for a heartbeat.
 fn answer_time(world: &World, health: &Health) -> Duration {
     let scenario = world.current_scenario();
     times(6, exchange(world, health))
@@ -147,7 +149,8 @@ fn answer_time(world: &World, health: &Health) -> Duration {
         + scenario.server.raft.election_timeout_max
 }
 
-/// The majority elects a leader, and a client asks each faulty server in vain, and one more.
+/// Returns the time allowed after a fault of the leader: the majority elects a leader, and a client
+/// asks each faulty server in vain, and one more.
 fn recovery_time(world: &World, health: &Health) -> Duration {
     let scenario = world.current_scenario();
     let hangs = health

@@ -19,7 +19,8 @@ fn failure(scenario: Scenario, (name, until): (&str, Instant)) -> Option<String>
     None
 }
 
-/// Some seed of the mode shows this, if its servers behave as in release 0.3.0.
+/// Asserts that some seed of the mode fails the check `name`, if servers behave as in release
+/// 0.3.0.
 fn assert_found(mode: RunMode, name: &str, words: &str) {
     assert_found_in(Release::V0_3, mode, name, words);
 }
@@ -149,7 +150,7 @@ fn a_cluster_without_a_healthy_majority_owes_nothing() {
     }
 }
 
-/// Otherwise the checks of these two safeguards would pass without them.
+/// If runs never reached these two safeguards, their checks would pass even without them.
 #[test]
 fn runs_repair_an_altered_cache_and_give_up_a_half_stored_snapshot() {
     let mut run = FaultyRun::in_mode(RunMode::Safeguards, 0, Mutants::default());

@@ -1,4 +1,5 @@
-//! A leader sends each byte of an entry or a snapshot less than 1.5 times on average, losses apart.
+//! Checks that a leader sends each byte of an entry or a snapshot less than 1.5 times on average,
+//! losses apart.
 
 use flotilla_raft::Message;
 use flotilla_sim::internal::{SimEventKind, Step};
@@ -15,11 +16,12 @@ pub(super) struct Work(SmallMap<(NodeId, NodeId), Account>);
 struct Account {
     term: Term,
     sent: u64,
-    /// Each byte once.
+    /// The bytes sent, not counting repetitions.
     needed: u64,
-    /// A window for each message that was lost.
+    /// The bytes that may be sent again: a window for each message that was lost.
     excused: u64,
-    /// Of one message. A leader that begins doesn't know where to, nor how long an answer takes.
+    /// The size of the largest message. Two such are excused, because a new leader knows neither
+    /// where the follower's log ends nor how long an answer takes.
     largest: u64,
     entries: BTreeSet<Index>,
     /// What it has sent of each snapshot.
@@ -54,7 +56,8 @@ impl Work {
         })
     }
 
-    /// What was sent to the follower's earlier run is as good as lost, because it rejects that.
+    /// Resets the accounts of a restarted follower. Appends to its earlier run count as lost,
+    /// because it rejects them.
     fn on_start(&mut self, world: &World, follower: NodeId) {
         self.0.retain(|(_, to), _| *to != follower);
         for message in world.network().in_flight() {
@@ -79,7 +82,7 @@ impl Work {
                     .inflight_bytes
                     .max(raft.snapshot_inflight * raft.snapshot_chunk_bytes);
             }
-            // Any number may be lost, so it counts anew.
+            // Any number of messages may be lost this way, so start counting again.
             _ => *account = Account::default(),
         }
     }

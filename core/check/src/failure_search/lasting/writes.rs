@@ -1,5 +1,5 @@
-//! The Redis clients of a healthy majority get small and large writes done, and a server at which
-//! none succeeds says so.
+//! Checks that the Redis clients of a healthy majority (see `health.rs`) get small and large writes
+//! done, and that a server at which none succeeds reports that it is not ready.
 //!
 //! It judges the application `bulk`, by its commands and their replies. An error is no answer here.
 
@@ -11,8 +11,8 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
 
 const SERVES_WITHIN: Duration = Duration::secs(10);
 const SAYS_SO_WITHIN: Duration = Duration::secs(10);
-/// In all. A server looks twice a second, and is rightly ready just before its first write
-/// succeeds.
+/// How long in all a failing server may seem healthy. A server looks twice a second, and is rightly
+/// ready just before its first write succeeds.
 const MAY_SEEM_WELL: Duration = Duration::millis(1_500);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -28,7 +28,7 @@ pub(super) struct Writes {
     /// When the first write was sent after the last success.
     failing: SmallMap<(NodeId, Size), Instant>,
     silences: SmallMap<NodeId, Silence>,
-    /// Those that have led from outside the healthy majority since the latest action.
+    /// The servers that have led from outside the healthy majority since the latest action.
     faulty_leaders: SmallSet<NodeId>,
     looked_at: Instant,
 }
@@ -37,11 +37,11 @@ pub(super) struct Writes {
 struct Open {
     server: NodeId,
     replies: u32,
-    /// `None` unless it writes.
+    /// The size of the connection's write, or `None` if it does not write.
     size: Option<Size>,
 }
 
-/// No write has succeeded at a server that runs freely.
+/// A period in which no write has succeeded at a server that runs freely.
 #[derive(Clone, Copy, Debug)]
 struct Silence {
     since: Instant,

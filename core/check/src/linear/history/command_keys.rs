@@ -8,10 +8,10 @@ use flotilla_redis::{Run, find, split_line};
 use flotilla_sim::Operation;
 use std::sync::Arc;
 
-/// With more, every key counts as changed.
+/// The most keys that are tracked. With more, every key counts as changed.
 const MAX_KEYS: usize = 256;
 
-/// Cloning is cheap.
+/// The set of those keys, or all keys if `is_all`. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CommandKeys {
     keys: Arc<Vec<String>>,
@@ -62,6 +62,7 @@ impl CommandKeys {
         }
     }
 
+    /// Tells whether `operation` uses one of these keys.
     pub(super) fn meet(&self, operation: &Operation) -> bool {
         if self.keys.is_empty() {
             return self.is_all;

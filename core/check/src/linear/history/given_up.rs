@@ -14,7 +14,7 @@ use flotilla_sim::{Answered, OperationResult};
 use flotilla_types::{Fingerprint, Index, Instant, Level, Map, SmallMap};
 use std::sync::Arc;
 
-/// Of more writes that were given up and not applied, the oldest are forgotten.
+/// The most unapplied writes that are tracked. Beyond that, the oldest are forgotten.
 const MAX_WRITES: usize = 10_000;
 
 /// A request, and the place of an operation in it.
@@ -22,14 +22,14 @@ type Part = (SessionId, Sequence, usize);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Writes {
-    /// By the numbers of their calls.
+    /// The writes that no server has applied, by the numbers of their calls.
     unapplied: Map<u64, Write>,
     of_part: Map<Part, u64>,
     /// The numbers of the open calls, with their clients and the digests of their operations.
     open: SmallMap<u64, (ClientId, u64)>,
     /// The newest request of each session that was sent.
     newest: Map<SessionId, Sequence>,
-    /// Those that were applied in this step, by their entry and their place in it.
+    /// The writes that were applied in this step, by their entry and their place in it.
     applied: SmallMap<(Index, usize), Arc<Call>>,
     /// The answers that were sent to open calls.
     sent: SmallMap<u64, OperationResult>,
@@ -51,7 +51,8 @@ pub(super) enum Known {
     Nothing,
 }
 
-/// `None` for a read, and if the log may have the operation in another form.
+/// Returns the digest by which a write is recognized in a request. `None` for a read, and if the
+/// log may have the operation in another form.
 fn digest(call: &Call) -> Option<u64> {
     let operation = call.writes().then(|| Operation::from(&*call.operation))?;
     (operation.level() == Level::ONE).then(|| Fingerprint::of(&operation))
@@ -121,7 +122,8 @@ impl Writes {
         Known::NotApplied
     }
 
-    /// What is left of a call without an answer once nothing is known of the state.
+    /// Returns what the search must keep of an unanswered call when it restarts from an unknown
+    /// state.
     pub(super) fn after_restart(&self, call: &Arc<Call>) -> Option<Arc<Call>> {
         if self.unapplied.contains_key(&call.number()) {
             return Some(Arc::clone(call));
@@ -133,12 +135,12 @@ impl Writes {
 }
 
 impl History {
-    /// From now on, it is told what servers apply and answer.
+    /// Starts tracking what servers apply and answer.
     pub(crate) fn follow_servers(&mut self) {
         self.writes.get_or_insert_default();
     }
 
-    /// A client sends a request, maybe again.
+    /// Records that a client sends a request, maybe again.
     pub(crate) fn on_sent(&mut self, client: ClientId, apply: &Apply) {
         let Some(writes) = &mut self.writes else {
             return;
@@ -152,7 +154,7 @@ impl History {
         }
     }
 
-    /// The first server has applied this entry.
+    /// Records that the first server has applied this entry.
     pub(crate) fn on_applied(&mut self, index: Index, apply: &Apply) {
         for (part, _) in parts(apply) {
             let Some(writes) = &mut self.writes else {
@@ -230,7 +232,7 @@ impl History {
         self.add_unheard_answer((now, environment), (id, call), result)
     }
 
-    /// The call is open in its group, and its client never gets this answer.
+    /// Checks an answer that the client never got. The call must be open in its group.
     pub(super) fn add_unheard_answer(
         &mut self,
         (now, environment): (Instant, Environment),

@@ -1,12 +1,13 @@
-//! Operations that depend on whether a key exists, or on its version.
+//! The part of the linearizability model for operations that depend on whether a key exists, or on
+//! its version. Each function returns the states after the operation that agree with its answer.
 
 use super::{Content, Context, Expiry, Possible, State};
 use crate::linear::call::Response;
 use flotilla_cache::Description;
 
 impl State {
-    /// An answer revealed that the key has this version, or is absent. `None` if that is
-    /// impossible.
+    /// Returns the state after an answer revealed that the key has this version, or is absent.
+    /// `None` if that is impossible.
     fn seen(&self, context: &Context<'_>, key: &str, version: Option<u64>) -> Option<State> {
         let mut possible = self.possible(key, context).into_iter();
         possible.find_map(|content| match (content, version) {
@@ -19,7 +20,8 @@ impl State {
         })
     }
 
-    /// If `written` never expires, the key keeps its expiry.
+    /// Applies a write that depends on whether the key exists. If `written` never expires, the key
+    /// keeps its expiry.
     pub(super) fn put_when(
         &self,
         context: &Context<'_>,
@@ -48,6 +50,7 @@ impl State {
                 (false, Possible::Present(content)) => Some(self.learn(key, Some(content))),
             }
         };
+
         match response {
             None | Some(Response::Written(_)) => self
                 .possible(key, context)

@@ -106,7 +106,7 @@ fn a_contradiction_names_only_needed_answers() {
     assert_eq!(asked, [&delete("k"); 4]);
 }
 
-/// It belongs to the explanation even after it was folded.
+/// The write belongs to the explanation even after it was folded.
 #[test]
 fn a_contradiction_names_the_unanswered_write_of_a_value() {
     let mut script = Script::default();
