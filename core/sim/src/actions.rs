@@ -1,4 +1,5 @@
-//! Carries out the actions of scenarios and of people.
+//! Carries out actions: the faults, requests and operator commands that a scenario lists or a user
+//! triggers on the page. An action that is impossible at its time is refused with an event.
 
 use super::client::Client;
 use super::network::MessageId;
@@ -189,7 +190,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
     }
 }
 
-/// Every direction from a server in `from` to a server in `to`.
+/// Returns every direction from a server in `from` to a server in `to`.
 fn pairs(from: &[NodeId], to: &[NodeId]) -> impl Iterator<Item = (NodeId, NodeId)> {
     from.iter()
         .flat_map(move |from| to.iter().map(move |to| (*from, *to)))
@@ -245,7 +246,7 @@ impl World {
         }
     }
 
-    /// Returns false if the message is not in flight.
+    /// Drops a message and records its loss. Returns false if the message is not in flight.
     pub(super) fn drop_message(&mut self, id: MessageId, why: LossReason) -> bool {
         let Some(message) = self.network.remove(id) else {
             return false;
@@ -287,7 +288,7 @@ impl World {
     }
 
     fn start_workload(&mut self, workload: &Workload) {
-        // Another workload of the same clients draws from another stream.
+        // The start time is part of the seed, so a later workload draws other numbers.
         let began = self.now();
         let seed = self.current_scenario().seed;
         for client in self.clients_named(workload.client) {
@@ -330,7 +331,7 @@ impl World {
         self.with_client(id, Client::wake);
     }
 
-    /// Whether the client has a session that no server has closed yet.
+    /// Tells whether the client has a session that no server has closed yet.
     pub(super) fn has_open_session(&self, client: &Client) -> bool {
         let replicas = || self.nodes().iter().filter_map(Node::replica);
         client.session().is_some_and(|session| {
@@ -363,7 +364,7 @@ impl World {
         }
     }
 
-    /// One client, or all if `client` is `None`.
+    /// Returns one client, or all if `client` is `None`.
     fn clients_named(&self, client: Option<ClientId>) -> Vec<ClientId> {
         let all = self.clients.iter().map(Client::id);
         all.filter(|id| client.is_none_or(|client| client == *id))

@@ -15,26 +15,27 @@ use flotilla_replica::{DiskUsage, HostFacts, NotReady, PeerReport, Readiness, Re
 use flotilla_types::internal::{Convertible, FormerBehavior};
 use flotilla_types::{Instant, Level, NodeId, open};
 
+/// The alerts of one server, and the state from which they are computed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Alerts {
     raised: Convertible<Vec<RaisedAlert>>,
     monitor: Monitor,
     has_begun: bool,
     readiness: Readiness,
-    /// What the last check of the replica found, and the last exchange of reports.
+    /// The alerts from the last check of the replica. `of_cluster` has those from the last reports.
     of_replica: Vec<Alert>,
     of_cluster: Vec<Alert>,
     next_reports: Instant,
     /// The server has changed since the last check.
     stale: bool,
-    /// When waiting alone changes the alerts.
+    /// When the passing of time alone will change the alerts.
     due: Option<Instant>,
 }
 
 open! {
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub struct RaisedAlert {
-        /// With its numbers from when it was raised.
+        /// The alert, with the numbers that it had when it was raised.
         pub alert: Alert,
         pub at: Instant,
     }
@@ -64,7 +65,8 @@ impl Alerts {
         &self.monitor.health
     }
 
-    /// `now` is by the server's own clock.
+    /// Processes the peers' reports and recomputes the cluster alerts. `now` is on the server's
+    /// clock.
     fn hear(&mut self, replica: &Replica, now: Instant, reports: Vec<Report>, mut host: HostFacts) {
         for Report { from, peer, health } in reports {
             if !peer.has_other_founding(replica) {
@@ -130,6 +132,7 @@ impl World {
                 node.alerts.next_reports = now + PeerReport::PAUSE;
                 continue;
             };
+
             // The server's own clock decides.
             let (alerts, clock_now) = (&mut node.alerts, node.clock.at(now));
             if !std::mem::replace(&mut alerts.has_begun, true) && !is_uncorrected {
@@ -153,7 +156,8 @@ impl World {
             if let Some((reports, host)) = news {
                 alerts.next_reports = now + PeerReport::PAUSE;
                 alerts.hear(replica, clock_now, reports, host);
-                // They join the server's next step. A recording has them already.
+                // The health monitor's inputs join the server's next step. A recording has them
+                // already.
                 let inputs = alerts.monitor.health.take_inputs().into_iter();
                 (inputs.filter(|_| !is_replay)).for_each(|input| node.inputs.push(input));
             }
@@ -166,7 +170,7 @@ impl World {
         }
     }
 
-    /// `None` if the server is ready, or does not run.
+    /// Returns why a server is not ready, or `None` if it is ready or down.
     #[must_use]
     #[doc(hidden)]
     pub fn not_ready(&self, id: NodeId) -> Option<NotReady> {
@@ -176,12 +180,14 @@ impl World {
         (alerts.readiness.not_ready(replica, now)).or_else(|| alerts.health().not_ready(replica))
     }
 
+    /// Collects what a real host would know about its configuration and its connections.
     fn host_facts(&self, id: NodeId) -> HostFacts {
         let mut host = HostFacts::default();
         host.bootstraps_with = self.bootstraps_with(id);
         if self.has(FormerBehavior::StallsByCause) || self.is_replay() {
             return host;
         }
+
         let seen = &mut host.connectivity;
         seen.writes = self.client_writes(id);
         let is_cut = |from, to| (self.network).is_cut(Address::Node(from), Address::Node(to));
@@ -191,6 +197,7 @@ impl World {
                 .unwrap_or(&self.current_scenario().network.latency)
                 .shortest()
         };
+
         for other in self
             .nodes
             .iter()
@@ -212,14 +219,15 @@ impl World {
         host
     }
 
-    /// See [`PeerReport::bootstraps_with`].
+    /// Returns the number of founding servers, if this is one and the cluster bootstraps. See
+    /// [`PeerReport::bootstraps_with`].
     fn bootstraps_with(&self, id: NodeId) -> Option<u32> {
         let scenario = self.current_scenario();
         let listed = scenario.voters.unwrap_or(scenario.nodes);
         (scenario.bootstrap && id.0 <= listed).then_some(listed)
     }
 
-    /// Of the servers that can reach it. Reports are no messages of the simulated network.
+    /// Collects the reports of the servers that can reach `to`. They bypass the simulated network.
     pub(super) fn reports_to(&self, to: NodeId) -> Vec<Report> {
         let reaches = |from: &&Node| {
             from.id != to

@@ -1,4 +1,5 @@
-//! A branch of a run: its scenario with every action, from the file and by hand.
+//! A branch is one version of a run: its scenario with all actions, from the file and from the
+//! user. Changing an action in the past makes another branch.
 
 use super::scenario::{Scenario, TimedAction};
 use flotilla_types::{ConfigError, Instant, Mutants};
@@ -10,7 +11,7 @@ pub struct Branch {
     pub(super) scenario: Arc<Scenario>,
     /// The ids of its actions, in the same order.
     pub(super) ids: Vec<u32>,
-    /// Higher ids were done by hand.
+    /// The highest id among the actions of the opened scenario. The user added those above it.
     pub(super) last_opened: u32,
 }
 
@@ -20,8 +21,8 @@ impl Branch {
         &self.scenario
     }
 
-    /// The actions in the order of time, with their ids. An action that is moved keeps its id, and
-    /// no other action gets it.
+    /// Returns the actions in the order of time, with their ids. An action that is moved keeps its
+    /// id, and no other action gets it.
     pub fn actions(&self) -> impl Iterator<Item = (u32, &TimedAction)> {
         self.ids.iter().copied().zip(&self.scenario.actions)
     }
@@ -53,19 +54,19 @@ impl Branch {
         Ok(())
     }
 
-    /// The run then differs from its start.
+    /// Replaces the known bugs and rules, which changes the run from its start.
     pub fn set_mutants(&mut self, mutants: Mutants) {
         Arc::make_mut(&mut self.scenario).mutants = mutants;
     }
 
-    /// The actions that the other branch does not have.
+    /// Returns the actions that the other branch does not have.
     #[must_use]
     pub fn own_actions(&self, other: &Branch) -> Vec<&TimedAction> {
         lacking(&self.scenario.actions, &other.scenario.actions)
     }
 }
 
-/// Those of `own` that `theirs` does not have as often.
+/// Returns the items of `own` that `theirs` lacks, counting duplicates.
 pub(crate) fn lacking<'a, T: PartialEq>(own: &'a [T], theirs: &[T]) -> Vec<&'a T> {
     let mut theirs = Vec::from_iter(theirs);
     let lacks = |action: &&T| {
@@ -75,8 +76,8 @@ pub(crate) fn lacking<'a, T: PartialEq>(own: &'a [T], theirs: &[T]) -> Vec<&'a T
     own.iter().filter(lacks).collect()
 }
 
-/// The earliest time at which two runs can differ. `None` if their settings differ, so they have
-/// nothing in common.
+/// Returns the earliest time at which two runs can differ. `None` if their settings differ, so they
+/// have nothing in common.
 #[must_use]
 pub fn branch_point(one: &Scenario, other: &Scenario) -> Option<Instant> {
     let bare = |scenario: &Scenario| {

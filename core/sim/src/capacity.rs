@@ -5,7 +5,7 @@ use core::ops::RangeInclusive;
 use flotilla_types::{ConfigError, SettingKind, SettingValue};
 use serde::{Deserialize, Serialize};
 
-/// In files a number of bytes, or "unlimited".
+/// The size of a disk. Scenario files give a number of bytes, or "unlimited".
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Capacity {
     #[default]
@@ -14,7 +14,7 @@ pub enum Capacity {
 }
 
 impl Capacity {
-    /// `None` if unlimited.
+    /// Returns `None` if unlimited.
     #[must_use]
     pub fn bytes(self) -> Option<u64> {
         match self {

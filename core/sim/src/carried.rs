@@ -1,11 +1,11 @@
-//! What it takes to carry an action over to another run, in which other servers have the roles.
+//! Helps to copy an action into another run, in which other servers have the same roles.
 
 use crate::scenario::{Action, Operation, TimedAction};
 use crate::world::World;
 use flotilla_types::NodeId;
 
 impl Action {
-    /// The servers that it names.
+    /// Returns the servers that the action names, so that the caller can replace them.
     pub fn servers_mut(&mut self) -> Vec<&mut NodeId> {
         match self {
             Action::Crash { node, .. }

@@ -80,7 +80,7 @@ impl ClientConfig {
     }
 }
 
-/// Cloning is cheap.
+/// A simulated client. Cloning is cheap.
 #[derive(Clone, Debug)]
 pub struct Client {
     protocol: Protocol,
@@ -110,7 +110,7 @@ struct Paused {
 #[derive(Clone, Debug)]
 struct Queued {
     operation: Arc<Operation>,
-    /// Sent next if this read finds nothing.
+    /// The write to send next if this read finds nothing.
     on_miss: Option<Arc<Operation>>,
 }
 
@@ -147,10 +147,10 @@ impl Answers {
     }
 }
 
-/// The calls that a client makes itself have lower numbers.
+/// The call ids of `show_invoked` begin above this. The client's own calls have lower ones.
 const OWN_CALLS: u64 = 1 << 62;
 
-/// A workload skips its operations while so many wait.
+/// The queue length at which a workload begins to skip operations.
 const MAX_QUEUED: usize = 10_000;
 
 /// An operation that was answered or given up.
@@ -189,7 +189,7 @@ pub struct ClientOutput {
 }
 
 impl Client {
-    /// Client 1 asks server 1 first, client 2 asks server 2, and so on.
+    /// Creates a client. Client 1 asks server 1 first, client 2 asks server 2, and so on.
     #[must_use]
     pub fn new(id: ClientId, config: &ClientConfig, servers: u32, rng: Rng) -> Client {
         Client::with_behavior(id, config, servers, rng, Behavior::default())
@@ -232,7 +232,7 @@ impl Client {
         self.invoke(now, out);
     }
 
-    /// Replaces the workload before it.
+    /// Starts a workload, which replaces any running one.
     pub fn start_workload(
         &mut self,
         now: Instant,
@@ -244,7 +244,7 @@ impl Client {
             .push(ClientEvent::WorkloadStarted(workload.clone()));
     }
 
-    /// Operations that wait are still sent. Returns false if there was no workload.
+    /// Ends the workload, and returns false if there was none. Queued operations are still sent.
     pub fn end_workload(&mut self, out: &mut ClientOutput) -> bool {
         let ended = self.workload.take().is_some();
         if ended {
@@ -262,7 +262,7 @@ impl Client {
         }
     }
 
-    /// The cluster has closed the session. The client handles its unread answers and then its
+    /// Resumes after the cluster has closed the session: handles the unread answers, and then the
     /// overdue timers.
     pub(super) fn resume(&mut self, now: Instant, out: &mut ClientOutput) {
         let Some(paused) = self.paused.take() else {
@@ -365,6 +365,7 @@ impl Client {
         self.protocol.client_writes(server)
     }
 
+    /// Updates a client that goes through a server with the servers' current state.
     pub(super) fn follow(&mut self, now: Instant, nodes: &[Node], out: &mut ClientOutput) {
         if self.paused.is_none() {
             self.call_protocol(
@@ -427,7 +428,8 @@ impl Client {
         }
     }
 
-    /// An operation that a server asks for its connections. [`Client::show_answered`] ends it.
+    /// Shows an operation that a server sends for its Redis connections as this client's own.
+    /// [`Client::show_answered`] ends it.
     pub(super) fn show_invoked(
         &mut self,
         now: Instant,
@@ -450,7 +452,7 @@ impl Client {
         call
     }
 
-    /// Operations without a result are given up.
+    /// Ends operations that `show_invoked` began. Those without a result count as given up.
     pub(super) fn show_answered(
         &mut self,
         now: Instant,
@@ -513,13 +515,13 @@ impl Client {
         self.protocol.client().session()
     }
 
-    /// The server that it goes through, if any.
+    /// Returns the server through which the client sends, if any.
     #[must_use]
     pub fn server(&self) -> Option<NodeId> {
         self.protocol.server()
     }
 
-    /// The oldest operation in flight, and how many times it was sent.
+    /// Returns the oldest operation in flight, and how many times it was sent.
     #[must_use]
     pub fn current(&self) -> Option<(&Operation, u64)> {
         let (call, oldest) = self.in_flight.first()?;
@@ -551,31 +553,31 @@ impl Client {
         self.answers
     }
 
-    /// Keys that reads found.
+    /// Counts the keys that reads found.
     #[must_use]
     pub fn hits(&self) -> u64 {
         self.hits
     }
 
-    /// Keys that reads did not find.
+    /// Counts the keys that reads did not find.
     #[must_use]
     pub fn misses(&self) -> u64 {
         self.misses
     }
 
-    /// Operations of the workload that were skipped because too many waited.
+    /// Counts the operations of the workload that were skipped because too many waited.
     #[must_use]
     pub fn skipped(&self) -> u64 {
         self.skipped
     }
 
-    /// The session that must expire before this paused client resumes.
+    /// Returns the session that must expire before this paused client resumes.
     #[must_use]
     pub fn paused_until(&self) -> Option<SessionId> {
         self.paused.as_ref().map(|paused| paused.until)
     }
 
-    /// Whether the action `rest_client` holds back its requests.
+    /// Tells whether the action `rest_client` holds back its requests.
     #[doc(hidden)]
     #[must_use]
     pub fn is_resting(&self) -> bool {

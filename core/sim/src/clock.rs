@@ -16,14 +16,15 @@ pub struct Clock {
     drift_ppm: i64,
     /// The simulated time of the last change.
     changed_at: Instant,
-    /// The reading at `since`, in millionths of a microsecond. Never negative.
+    /// The reading at `changed_at`, in millionths of a microsecond. Never negative.
     shown: i128,
-    /// The clock of a real server counts from its start.
+    /// The offset of a recorded server's clock, in microseconds. It does not count as a fault.
     origin: i64,
 }
 
 impl Clock {
-    /// Far below a million, so a clock never stops and reaches every deadline.
+    /// The largest drift. It is far below a million, so a clock never stops and reaches every
+    /// deadline.
     pub const MAX_DRIFT_PPM: i64 = 500_000;
 
     /// How much faster than simulated time it runs, in parts per million; negative if slower.
@@ -38,7 +39,7 @@ impl Clock {
         self.changed_at
     }
 
-    /// The reading at a moment of simulated time.
+    /// Returns the reading at a moment of simulated time.
     #[must_use]
     pub fn at(&self, time: Instant) -> Instant {
         if self.is_untouched() {
@@ -47,9 +48,9 @@ impl Clock {
         clamp(self.exactly_at(time) / MILLION)
     }
 
-    /// The first moment of simulated time at which the clock shows `reading` or more, so a timer
-    /// never fires early. For a reading from before the last change, the result is as if the clock
-    /// had always had its present rate, but not before the start of the run.
+    /// Returns the first moment of simulated time at which the clock shows `reading` or more, so a
+    /// timer never fires early. For a reading from before the last change, the result is as if the
+    /// clock had always had its present rate, but not before the start of the run.
     #[must_use]
     pub fn when(&self, reading: Instant) -> Instant {
         if self.is_untouched() {
@@ -61,6 +62,8 @@ impl Clock {
         clamp(i128::from(self.changed_at.0) + rounded_up)
     }
 
+    /// Changes the clock's rate from `now` on.
+    ///
     /// # Panics
     /// If the drift is beyond [`Clock::MAX_DRIFT_PPM`].
     pub fn set_drift(&mut self, now: Instant, ppm: i64) {
@@ -77,26 +80,27 @@ impl Clock {
         self.shown += i128::from(by.0) * MILLION;
     }
 
-    /// Not beyond the clock's start.
+    /// Sets the clock back, but not below zero.
     pub fn jump_back(&mut self, now: Instant, by: Duration) {
         self.start_line(now);
         self.shown = (self.shown - i128::from(by.0) * MILLION).max(0);
     }
 
-    /// Lets it show what the clock of a recorded server showed.
+    /// Sets the clock to the reading of a recorded server.
     pub(super) fn align(&mut self, now: Instant, reading: Instant) {
         self.origin = (reading.0 as i64).wrapping_sub(now.0 as i64);
         self.shown = i128::from(self.origin) * MILLION;
     }
 
-    /// How many microseconds its faults had put it ahead at the last change; negative if behind.
+    /// Returns how many microseconds its faults had put it ahead at the last change; negative if
+    /// behind.
     #[must_use]
     pub fn ahead(&self) -> i64 {
         let ahead = self.shown / MILLION - i128::from(self.changed_at.0) - i128::from(self.origin);
         i64::try_from(ahead).unwrap_or(i64::MAX)
     }
 
-    /// Whether it never changed. This is the fast path: nearly all clocks of nearly all runs.
+    /// Tells whether the clock never drifted or jumped. Nearly all clocks take this fast path.
     fn is_untouched(&self) -> bool {
         *self == Clock::default()
     }
@@ -112,7 +116,7 @@ impl Clock {
         (self.shown + passed * self.rate()).max(0)
     }
 
-    /// Millionths of a microsecond per microsecond of simulated time.
+    /// Returns the clock's speed, in millionths of a microsecond per microsecond of simulated time.
     fn rate(&self) -> i128 {
         MILLION + i128::from(self.drift_ppm)
     }

@@ -39,8 +39,8 @@ use std::sync::Arc;
 #[non_exhaustive]
 pub struct ConnectionEvent {
     pub client: ClientId,
-    /// As in actions. Those of applications are above 100. After [`Traffic::Closed`], a new
-    /// connection may have it.
+    /// The connection's number, as actions give it. Applications use numbers above 100. After
+    /// [`Traffic::Closed`], a number may be reused.
     pub connection: u32,
     pub traffic: Traffic,
 }
@@ -66,9 +66,9 @@ open! {
         },
         /// The words of one command.
         Sent(Vec<Bytes>),
-        /// To the oldest command that has none, in RESP2.
+        /// The reply to the oldest unanswered command, in RESP2.
         Reply(Bytes),
-        /// For a subscriber, in RESP2.
+        /// A message for a subscriber, in RESP2.
         Message(Bytes),
         /// The client has closed its sending side.
         InputEnded,
@@ -94,7 +94,7 @@ open! {
 #[non_exhaustive]
 pub enum ClosedBy {
     Client,
-    /// After its last command.
+    /// The server closed the connection after its last command.
     Server,
     /// The server has cut off a subscriber that would miss messages, or a client of Sentinel, for
     /// this reason.
@@ -104,20 +104,20 @@ pub enum ClosedBy {
 }
 
 impl World {
-    /// The server at which this client's connections end. `None` if it has never had one, or that
-    /// server is down.
+    /// Returns the server at which this client's connections end. `None` if it has never had one,
+    /// or that server is down.
     #[must_use]
     pub fn server_of(&self, client: ClientId) -> Option<NodeId> {
         self.served.get(&client)?.server()
     }
 
-    /// Whether the client has ever had a connection.
+    /// Tells whether the client has ever had a connection.
     #[must_use]
     pub fn has_connected(&self, client: ClientId) -> bool {
         self.served.contains_key(&client)
     }
 
-    /// `None` if it is not open.
+    /// Returns the state of a connection, or `None` if it is not open.
     #[must_use]
     pub fn connection(&self, client: ClientId, connection: u32) -> Option<ConnectionState> {
         self.served.get(&client)?.state(connection)
@@ -146,7 +146,7 @@ impl World {
         }
     }
 
-    /// The server whose links a request of this client, or the answer to it, takes.
+    /// Returns the server whose links a request of this client, or the answer to it, takes.
     #[must_use]
     pub fn server_of_request(&self, client: ClientId, request: u64) -> Option<NodeId> {
         let served = self.served.get(&client)?;
@@ -155,7 +155,7 @@ impl World {
         served.server_of_request(request).filter(|_| !is_own)
     }
 
-    /// Of all clients whose connections end at this server.
+    /// Sums up the writes of all clients that are connected to this server.
     pub(crate) fn client_writes(&self, server: NodeId) -> ClientWrites {
         let all = self
             .served
@@ -176,8 +176,8 @@ impl World {
         Behavior::of(self.current_scenario()).has_reliable_links
     }
 
-    /// The client for which a server passes on this request or gets this answer, if it relies on a
-    /// connection for that.
+    /// Returns the client for which a server forwards this request or gets this answer, if the
+    /// message travels over a reliable connection.
     fn passed_on_for(&self, payload: &Payload) -> Option<ClientId> {
         let (client, request) = match payload {
             Payload::Request(request) => (request.client, request.id),
@@ -191,20 +191,22 @@ impl World {
         (is_passed_on && self.has_reliable_links()).then_some(client)
     }
 
-    /// Such a message has no duplicates.
+    /// Tells whether a message travels over a reliable connection, which never duplicates it.
     pub(crate) fn is_in_connection(&self, message: MessageId) -> bool {
         let sent = self.network.get(message);
         sent.is_some_and(|it| self.passed_on_for(&it.payload).is_some())
     }
 
-    /// The message is lost, and a connection loses nothing without ending.
+    /// Breaks the connection that carried a lost message: as with TCP, no data is lost unless the
+    /// connection ends.
     pub(crate) fn break_connection(&mut self, from: Address, to: Address, lost: &Payload) {
         if let Some((client, server)) = self.relies_on(from, to, lost) {
             self.end_connection(client, server);
         }
     }
 
-    /// The client that relies on a connection for this message, and the server at the other end.
+    /// Returns the client that relies on a connection for this message, and the server at the other
+    /// end.
     pub(crate) fn relies_on(
         &self,
         from: Address,
@@ -225,7 +227,7 @@ impl World {
         self.clients[client.0 as usize - 1].on_loss(now, server);
     }
 
-    /// Returns the response if it is not for the client's connections.
+    /// Passes a response to the client's connections. Returns it if it is not for them.
     pub(crate) fn pass_to_connections(
         &mut self,
         from: NodeId,
@@ -246,14 +248,18 @@ impl World {
         all.map(|(client, served)| (*client, served.deadline(&self.nodes)))
     }
 
-    /// At the end of each step.
+    /// Advances the connections of all clients that have work to do. It runs at the end of each
+    /// step.
     pub(crate) fn serve_connections(&mut self) {
         if self.served.is_empty() {
             return;
         }
+
         let now = self.now();
         let is_due = |served: &Served| served.is_due(now, &self.nodes);
         let due = self.served.iter().filter(|(_, served)| is_due(served));
+
+        // A replica hands out its notices once, but each client of that server needs them.
         let mut notices = SmallMap::new();
         for client in Vec::from_iter(due.map(|(client, _)| *client)) {
             let server = self.server_of(client);

@@ -1,4 +1,5 @@
-//! The device in front of a disk: it has two lanes of writes, and each sync takes time.
+//! The timing of a simulated disk. Writes queue in two independent lanes, one for the log and one
+//! for snapshots, and each sync takes time. `disk.rs` holds the contents.
 
 mod driving;
 
@@ -13,9 +14,9 @@ use std::sync::{Arc, OnceLock};
 
 #[derive(Clone, Debug)]
 pub struct Device {
-    /// Changed only through `disk_mut`.
+    /// The contents. Change them only through `disk_mut`.
     disk: SimDisk,
-    /// Read when it is first asked for, and forgotten when the disk changes.
+    /// The cached result of `stored`, which is dropped when the disk changes.
     stored: OnceLock<Option<Arc<StoredState>>>,
     changes: u64,
     config: DiskConfig,
@@ -23,7 +24,7 @@ pub struct Device {
     slowness: u32,
     hangs: bool,
     hanging_parts: SmallSet<DiskPart>,
-    /// Of each lane.
+    /// The write bandwidth of each lane.
     bandwidth: Option<Bandwidth>,
     /// The random stream of sync latencies.
     latencies: Rng,
@@ -39,9 +40,9 @@ struct LaneQueue {
     writes: Vec<Write>,
     /// How many operations of the first write are done.
     done: usize,
-    /// Its sync would be done if the disk did not hang.
+    /// Whether the current sync would be done if the disk did not hang.
     is_overdue: bool,
-    /// What it has appended since its last sync began.
+    /// The bytes appended since the last sync began.
     unsynced_bytes: u64,
 }
 
@@ -57,7 +58,7 @@ pub enum Progress {
 }
 
 impl Device {
-    /// With one random stream for latencies and one for crashes.
+    /// Creates an empty device, with one random stream for latencies and one for crashes.
     #[must_use]
     pub fn new(config: DiskConfig, latencies: Rng, crashes: Rng) -> Device {
         let (log, snapshot) = (LaneQueue::default(), LaneQueue::default());
@@ -88,14 +89,15 @@ impl Device {
         &mut self.disk
     }
 
-    /// If this is as before on the same branch of a run, the disk is as before.
+    /// Returns a counter of changes. Within one branch of a run, an equal count means an equal
+    /// disk.
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.changes
     }
 
-    /// What a server would find here after a crash. Reads the whole disk once after each change, so
-    /// ask only while no server writes.
+    /// Returns what a server would find here after a crash. Reads the whole disk once after each
+    /// change, so ask only while no server writes.
     #[must_use]
     pub fn stored(&self) -> Option<&StoredState> {
         let read = || StoredState::on(&self.disk).map(Arc::new);
@@ -108,7 +110,7 @@ impl Device {
         self.slowness
     }
 
-    /// A sync takes `factor` times as long as configured.
+    /// Makes each sync take `factor` times as long as configured.
     pub fn slow_down(&mut self, factor: u32) {
         self.slowness = factor;
     }
@@ -119,20 +121,20 @@ impl Device {
         self.bandwidth
     }
 
-    /// Whether no sync returns.
+    /// Tells whether no sync returns.
     #[must_use]
     pub fn hangs(&self) -> bool {
         self.hangs
     }
 
-    /// Also if that is because no sync returns.
+    /// Tells whether this part hangs, by itself or because all syncs do.
     #[doc(hidden)]
     #[must_use]
     pub fn hangs_in(&self, part: DiskPart) -> bool {
         self.hanging_parts.contains(&part) || (self.hangs && part != DiskPart::Reads)
     }
 
-    /// Those that were made to hang one by one.
+    /// Returns the parts that were made to hang individually.
     #[doc(hidden)]
     #[must_use]
     pub fn hanging_parts(&self) -> &SmallSet<DiskPart> {
@@ -145,7 +147,7 @@ impl Device {
         self.hangs || !self.hanging_parts.is_empty()
     }
 
-    /// Returns true if the lane was idle, so that the caller must drive it.
+    /// Queues a write. Returns true if the lane was idle, so that the caller must drive it.
     pub fn submit(&mut self, write: Write) -> bool {
         let lane = self.lane(write.id.queue);
         lane.writes.push(write);
@@ -191,7 +193,7 @@ impl Device {
         }
     }
 
-    /// The sync that the lane waited for is done. Returns the write and its error if it failed.
+    /// Completes the sync that the lane waited for. Returns the write and its error if it failed.
     pub fn synced(&mut self, lane: DiskQueue) -> Option<(WriteId, DiskError)> {
         let queue = self.lane(lane);
         let write = queue.writes.first()?;
@@ -215,7 +217,8 @@ impl Device {
         }
     }
 
-    /// The power fails. Queued writes are lost, and `keep` decides what survives of the page cache.
+    /// Simulates a power failure. Queued writes are lost, and `keep` decides what survives of the
+    /// page cache.
     pub fn crash(&mut self, keep: &Keep) -> CrashReport {
         self.drop_writes();
         let unsynced = self.disk.unsynced();
@@ -229,7 +232,7 @@ impl Device {
         self.disk_mut().crash(&survivors)
     }
 
-    /// The server's process ends, but its machine runs on: the page cache stays, unsynced.
+    /// Drops the queued writes when the process ends. The machine runs on, so the page cache stays.
     pub fn drop_writes(&mut self) {
         self.log = LaneQueue::default();
         self.snapshot = LaneQueue::default();

@@ -67,8 +67,8 @@ impl SimDisk {
         }
     }
 
-    /// Whether a part of a log was ever durable, even if it is gone now. Before that, the server
-    /// can't have acknowledged anything.
+    /// Tells whether a part of a log was ever durable, even if it is gone now. Before that, the
+    /// server can't have acknowledged anything.
     #[must_use]
     pub fn had_log(&self) -> bool {
         self.log_was_durable
@@ -79,7 +79,7 @@ impl SimDisk {
         self.capacity
     }
 
-    /// Files stay, even if they no longer fit.
+    /// Resizes the disk. Files stay, even if they no longer fit.
     pub fn set_capacity(&mut self, capacity: Capacity) {
         self.capacity = capacity;
     }
@@ -94,8 +94,8 @@ impl SimDisk {
         self.failing_syncs
     }
 
-    /// The bytes of all files. A removed file counts until the directory is synced, because a crash
-    /// would bring it back.
+    /// Returns the bytes of all files. A removed file counts until the directory is synced, because
+    /// a crash would bring it back.
     #[must_use]
     pub fn used(&self) -> u64 {
         self.files.values().map(File::len).sum()
@@ -165,7 +165,7 @@ impl SimDisk {
         self.files.get_mut(id).ok_or_else(missing)
     }
 
-    /// Whether a segment has a durable, valid header. Without one there is no log: a server
+    /// Tells whether a segment has a durable, valid header. Without one there is no log: a server
     /// acknowledges nothing before its header is durable.
     fn has_log(&self) -> bool {
         let logs = self.names.iter();

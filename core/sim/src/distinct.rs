@@ -11,6 +11,7 @@ pub(super) struct DistinctCounter {
     newest: Set<(u64, u64)>,
 }
 
+/// How many numbers are remembered.
 const NEWEST: usize = 4_096;
 
 impl DistinctCounter {

@@ -59,12 +59,14 @@ impl Results {
             let what = "one leader in the highest term";
             self.add(what, leaders.len() == 1, found);
         }
+
         if expect.answered {
             let (answered, open, refused) = answers(world);
             let met = open == 0 && refused == 0 && answered > 0;
             let found = format!("{answered} answered, {refused} of them refused, {open} open");
             self.add("every request answered, none refused", met, found);
         }
+
         if expect.equal {
             let digests = members(world).map(|node| Some(node.replica()?.cache().digest()));
             let digests: Vec<Option<u64>> = digests.collect();
@@ -77,6 +79,7 @@ impl Results {
             };
             self.add("the same cache on every member", met, found);
         }
+
         if let Some(keys) = expect.keys {
             let counts: Vec<(NodeId, u64)> = running_members(world)
                 .map(|(node, replica)| (node.id(), replica.cache().len() as u64))
@@ -188,7 +191,7 @@ impl Results {
     }
 }
 
-/// Whether the leader counts exactly these voters and no change is in progress.
+/// Tells whether the leader counts exactly these voters and no change is in progress.
 fn voters(world: &World, expected: &[NodeId]) -> (bool, String) {
     let Some(leader) = leader(world) else {
         return (false, "no leader".into());
@@ -221,7 +224,7 @@ pub(super) fn leader(world: &World) -> Option<&Replica> {
     world.leader().and_then(|id| world.node(id).replica())
 }
 
-/// The members in the leader's configuration; without a leader, all servers.
+/// Returns the members in the leader's configuration; without a leader, all servers.
 fn members(world: &World) -> impl Iterator<Item = &Node> {
     let members = leader(world).map(|replica| replica.raft().membership().members());
     let is_member = move |node: &&Node| members.as_ref().is_none_or(|all| all.contains(&node.id()));
@@ -232,7 +235,7 @@ fn running_members(world: &World) -> impl Iterator<Item = (&Node, &Replica)> {
     members(world).filter_map(|node| Some((node, node.replica()?)))
 }
 
-/// The leaders of the highest term among running servers.
+/// Returns the leaders of the highest term among running servers.
 fn leaders(world: &World) -> Vec<String> {
     let newest = running(world)
         .map(|(_, replica)| replica.raft().term())
@@ -244,7 +247,7 @@ fn leaders(world: &World) -> Vec<String> {
         .collect()
 }
 
-/// How many operations were answered, are still open, and were refused.
+/// Returns how many operations were answered, are still open, and were refused.
 fn answers(world: &World) -> (u64, usize, u64) {
     let open = |client: &Client| client.queued() + client.in_flight();
     let open = world.clients().iter().map(open).sum();
@@ -253,7 +256,7 @@ fn answers(world: &World) -> (u64, usize, u64) {
     (answered, open, refused)
 }
 
-/// Of all clients.
+/// Sums one counter over all clients.
 pub(super) fn count_answers(world: &World, which: impl Fn(Answers) -> u64) -> u64 {
     let clients = world.clients().iter();
     clients.map(|client| which(client.answers())).sum()

@@ -45,8 +45,8 @@ impl World {
         self.drop_queued_inputs(id);
     }
 
-    /// Inputs wait until the server resumes or ends. Its clock runs on, so its timers become
-    /// overdue.
+    /// Pauses a server's process. Inputs wait until the server resumes or ends. Its clock runs on,
+    /// so its timers become overdue.
     pub(super) fn pause(&mut self, id: NodeId) {
         let now = self.now();
         let node = self.node_mut(id);
@@ -72,13 +72,14 @@ impl World {
         self.record(Place::Node(id), SimEventKind::Resumed { waiting });
     }
 
-    /// The machine stays slow when its server restarts.
+    /// Slows a server down. The machine stays slow when its server restarts.
     pub(super) fn slow_server(&mut self, id: NodeId, factor: u32) {
         let now = self.now();
         self.node_mut(id).input_queue.slow_down(now, factor);
         self.record(Place::Node(id), SimEventKind::ServerSlowed { factor });
     }
 
+    /// Ends a server's process. Unlike a crash, this keeps the page cache.
     pub(super) fn kill(&mut self, id: NodeId) {
         let node = self.node_mut(id);
         if matches!(node.status, Status::Down) {
@@ -93,8 +94,9 @@ impl World {
         self.drop_queued_inputs(id);
     }
 
-    /// Every server gets an empty disk, but those in `except` keep theirs and stay down. Client
-    /// connections break. Messages of the old cluster stay in flight, and servers reject them.
+    /// Starts a new cluster on the same machines. Every server gets an empty disk, but those in
+    /// `except` keep theirs and stay down. Client connections break. Messages of the old cluster
+    /// stay in flight, and servers reject them.
     pub(super) fn recreate_cluster(&mut self, except: &[NodeId]) {
         self.recreations += 1;
         let (cluster, except) = (self.cluster(), except.to_vec());

@@ -22,14 +22,15 @@ actions = [
 "#;
 
 impl World {
-    /// The cache in the snapshot is that of a short run. Only its index is raised: to simulate all
-    /// those entries would slow down every replay.
+    /// Simulates a short run of another cluster, and copies its snapshot to `node`. The snapshot's
+    /// index is simply raised, because simulating that many entries would slow down every replay.
     pub(super) fn add_foreign_snapshot(&mut self, node: NodeId) {
         if self.refuse_if_running(node) {
             return;
         }
+
         let mut scenario = Scenario::parse(OTHER_CLUSTER).expect("it is a valid scenario");
-        // The seed names the cluster.
+        // The cluster's id derives from the seed.
         scenario.seed = self.current_scenario().seed ^ 1;
         let end = scenario.end;
         let mut other = World::of(Arc::new(scenario));
@@ -42,6 +43,8 @@ impl World {
             Some((file.data(&bytes), file))
         });
         let (data, file) = snapshot.expect("its server has taken a snapshot");
+
+        // Relabel the snapshot, so that it looks newer than every log here.
         let last = self.nodes.iter().filter_map(|node| match node.replica() {
             Some(replica) => Some(replica.raft().log().last().index),
             None => Some(node.device.stored()?.last().index),
@@ -52,6 +55,7 @@ impl World {
             node,
             ..file.identity
         };
+
         let mut disk = SimDisk::default();
         for op in save_snapshot(owner, covers, &data).1 {
             op.execute(&mut disk).expect("this disk has no limit");

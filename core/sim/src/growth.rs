@@ -10,7 +10,7 @@ use flotilla_replica::OperatorCommand;
 use flotilla_types::NodeId;
 
 impl World {
-    /// The last server that the action names, if that is not there yet.
+    /// Returns the highest server that the action names, if that has not been added yet.
     pub(super) fn awaited_server(&self, action: &Action) -> Option<NodeId> {
         let (servers, clients) = (self.nodes.len() as u32, self.clients.len() as u32);
         let needed = (servers..=bounds::NODES).find(|it| action.validate(*it, clients).is_ok())?;
@@ -43,7 +43,8 @@ impl World {
         self.ask_leader(OperatorCommand::ChangeMembership(change));
     }
 
-    /// A change that the leader has begun goes on.
+    /// Returns the membership with `id` as a new voter, and without `replaces`. If the leader has
+    /// begun another change, this builds on that change's target.
     fn members_with(
         &self,
         id: NodeId,

@@ -16,8 +16,8 @@ use flotilla_types::{Duration, Incarnation, NodeId};
 use std::sync::Arc;
 
 impl World {
-    /// A server handles its oldest queued input, or all of them if it gathers them, or else its
-    /// timer.
+    /// Lets a server handle its oldest queued input, or all of them with `network.gather`. If none
+    /// is queued, its timer fires.
     pub(super) fn wake(&mut self, id: NodeId) -> Cause {
         let now = self.now();
         let Some(QueuedInput { input, since }) = self.node_mut(id).input_queue.pop(now) else {
@@ -76,7 +76,7 @@ impl World {
         self.handle_inputs(id);
     }
 
-    /// Steps the replica until nothing is left that it takes now.
+    /// Steps the replica until it has taken all inputs that it can take now.
     pub(super) fn handle_inputs(&mut self, id: NodeId) {
         while let Some(replica) = self.node(id).replica()
             && !self.node(id).inputs.is_empty(replica)
@@ -85,6 +85,7 @@ impl World {
         }
     }
 
+    /// Runs one step of the replica, carries out its effects, and stops the server if it has ended.
     fn step_once(&mut self, id: NodeId) {
         let time = self.now();
         let are_timers_held = self.are_timers_held();
@@ -96,6 +97,7 @@ impl World {
         let Status::Up(replica) = &mut node.status else {
             return;
         };
+
         node.alerts.mark_stale();
         let mut effects = Effects::default();
         let replica = Arc::make_mut(replica);
@@ -107,11 +109,13 @@ impl World {
         if node.input_queue.gathers() {
             effects.merge_acknowledgements();
         }
+
         let failure = replica.failure().cloned();
         let (ended, superseded) = (replica.has_shut_down(), replica.superseded());
         node.note_change();
         node.follow_ordered_timeout(now, &effects.events);
         self.carry_out_effects(id, effects);
+
         if ended {
             // An orderly shutdown has stored everything, so the crash loses nothing.
             let node = self.node_mut(id);
@@ -152,7 +156,7 @@ impl World {
         }
     }
 
-    /// Adds the bytes that a piece of a snapshot lacks.
+    /// Reads the data of a snapshot message from the disk, if the replica left that to the host.
     pub(super) fn with_piece(&self, id: NodeId, mut envelope: Envelope) -> Option<Envelope> {
         if let Message::SnapshotRequest(piece) = &mut envelope.message
             && piece.to_read > 0
@@ -172,9 +176,11 @@ impl World {
             }
         }
         self.resume_clients();
+
         for write in effects.writes {
             self.submit(id, write);
         }
+
         for envelope in effects.messages {
             if matches!(&envelope.message, Message::SnapshotRequest(it) if it.to_read > 0)
                 && self.read_hangs(id, envelope.to)
@@ -190,6 +196,7 @@ impl World {
             let to = Address::Node(envelope.to);
             self.send(Address::Node(id), to, Payload::Peer(envelope));
         }
+
         for read in effects.reads {
             match read.complete(self.node(id).device.disk()) {
                 Ok(envelope) if self.read_hangs(id, envelope.to) => {}
@@ -200,6 +207,7 @@ impl World {
                 Err(failed) => self.input(id, Input::ReadFailed(failed)),
             }
         }
+
         for response in effects.answers {
             let to = Address::Client(response.client);
             self.send(Address::Node(id), to, Payload::Response(response));
@@ -214,7 +222,8 @@ impl World {
     }
 }
 
-/// How long the commands of the latest step keep a server busy. Less than a millisecond is ignored.
+/// Returns how long the commands of the latest step keep a server busy. Less than a millisecond is
+/// ignored.
 ///
 /// Only a real server sends heartbeats meanwhile, so the time is cut off before it would look like
 /// a pause.
@@ -233,7 +242,8 @@ fn time_for_work(replica: &Replica) -> Option<Duration> {
     (span > Duration::ZERO && !is_free).then_some(span)
 }
 
-/// `None` if the file is gone or damaged: as if the network had lost the message.
+/// Reads a piece of a snapshot. Returns `None` if the file is gone or damaged, which acts like a
+/// lost message.
 fn read_piece(disk: &dyn Disk, piece: &SnapshotRequest) -> Option<Bytes> {
     read_snapshot_piece(
         disk,

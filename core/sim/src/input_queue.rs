@@ -19,10 +19,10 @@ use flotilla_types::{Duration, Instant, List};
 /// How long an input takes a slow server, times its factor. With factor 1 it takes no time.
 const WORK: Duration = Duration::millis(1);
 
-/// As in the buffer of a socket. The network drops what arrives beyond that.
+/// The most queued inputs. As with a socket's buffer, further messages are dropped.
 const MAX_WAITING: usize = 4_096;
 
-/// Cloning is cheap.
+/// A server's queued inputs, and whether it is paused, slow or busy. Cloning is cheap.
 #[derive(Clone, Debug)]
 pub struct InputQueue {
     pause: Option<Pause>,
@@ -82,7 +82,7 @@ impl InputQueue {
         }
     }
 
-    /// Whether the server handles all waiting inputs in one step.
+    /// Tells whether the server handles all waiting inputs in one step.
     pub(super) fn gathers(&self) -> bool {
         self.gather > Duration::ZERO && self.slowness == 1
     }
@@ -92,7 +92,7 @@ impl InputQueue {
         self.pause.is_some()
     }
 
-    /// Whether it is paused, and resumes by itself.
+    /// Tells whether CPU throttling has paused the server, which then resumes by itself.
     #[must_use]
     pub fn is_paused_by_throttle(&self) -> bool {
         self.pause == Some(Pause::ByThrottle)
@@ -109,7 +109,7 @@ impl InputQueue {
         self.waiting.len()
     }
 
-    /// Whether a new input is handled at once.
+    /// Tells whether a new input is handled at once.
     pub(super) fn is_idle(&self, now: Instant) -> bool {
         !self.is_paused()
             && self.slowness == 1
@@ -122,12 +122,13 @@ impl InputQueue {
         self.waiting.len() >= MAX_WAITING
     }
 
-    /// When the server has handled the first waiting input. `None` if it is paused or none waits.
+    /// Returns when the server has handled the first waiting input. `None` if it is paused or none
+    /// waits.
     pub(super) fn ready_at(&self) -> Option<Instant> {
         (!self.is_paused() && !self.waiting.is_empty()).then_some(self.ready_at)
     }
 
-    /// Whether the server handles a waiting input in the next steps.
+    /// Tells whether the server handles a waiting input in the next steps.
     pub(super) fn is_due(&self, now: Instant) -> bool {
         self.ready_at().is_some_and(|at| at <= now)
     }
@@ -160,7 +161,7 @@ impl InputQueue {
         self.busy_until
     }
 
-    /// Lets all inputs and timers wait for so long.
+    /// Delays all inputs and timers by `span`.
     pub(super) fn keep_busy(&mut self, now: Instant, span: Duration) {
         self.busy_until = now + span;
         self.start_work(now);
@@ -180,12 +181,13 @@ impl InputQueue {
         first
     }
 
-    /// The server stopped: ends the pause and returns what waited. The machine stays slow.
+    /// Ends any pause and returns the queued inputs, when the server stops. The machine stays slow.
     pub(super) fn stop(&mut self) -> List<QueuedInput> {
         self.pause = None;
         std::mem::take(&mut self.waiting)
     }
 
+    /// Computes when the next input will have been handled.
     fn start_work(&mut self, now: Instant) {
         let work = match self.slowness {
             1 => self.gather,

@@ -4,10 +4,11 @@ use core::ops::RangeInclusive;
 use flotilla_types::{ConfigError, Duration, DurationError, Rng, SettingKind, SettingValue};
 use serde::{Deserialize, Serialize};
 
+/// A distribution of delays.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Latency {
     Constant(Duration),
-    /// Evenly between the two.
+    /// Uniformly distributed between the two bounds.
     Uniform(Duration, Duration),
     /// Mostly near the median, rarely much longer. It is linear between the minimum, the median,
     /// the 99th percentile and twice that.
@@ -72,7 +73,7 @@ impl SettingValue for Latency {
         parts().map_err(|_| FORMAT.into())
     }
 
-    /// Every delay in it must be in the range, and they must be in order.
+    /// Checks that the distribution's parameters are in ascending order, and in the accepted range.
     fn check(&self, field: &str, accepted: RangeInclusive<Duration>) -> Result<(), ConfigError> {
         let (ordered, min_delay, max_delay) = match self {
             Latency::Constant(delay) => (true, delay, delay),

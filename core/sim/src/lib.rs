@@ -3,13 +3,20 @@
 //! One scenario gives one run, on every target. The simulation knows nothing of the page and checks
 //! no invariants.
 //!
-//! Start with `scenario/` (what a run is made of) and `world.rs` (the order of events). The parts
-//! are `host.rs`, `network.rs`, `disk.rs` and `device.rs`, `clock.rs`, `input_queue.rs`,
-//! `client.rs`, `connections.rs` and `service.rs`. `actions.rs`, `faults.rs`, `growth.rs`,
-//! `operators.rs` and `timers.rs` carry out actions, and `step.rs` declares the events.
-//! `timeline.rs` goes back in time, `expect.rs` compares a run with its expectations, and
-//! `nemesis/` draws faults from a seed. In `recorded/`, a world repeats what a real cluster did.
-//! `log_table/` reads logs that a person typed, and says what Raft can do with them.
+//! A *scenario* has a seed, settings and timed *actions*, such as a crash or a write. A *world*
+//! runs it in *steps*, each of which handles one action, message or timer, and reports *events*.
+//! Start with `scenario/mod.rs` and `world.rs`.
+//!
+//! - A server's machine: `node.rs`, with `host.rs` around the replica, `disk.rs` and `device.rs`
+//!   for the disk's contents and timing, `clock.rs` and `input_queue.rs`.
+//! - Around the servers: `network.rs`, `client.rs`, `connections.rs` for Redis clients, and
+//!   `service.rs` for the eviction model.
+//! - Actions: `actions.rs` dispatches them, to `faults.rs`, `growth.rs`, `operators.rs`,
+//!   `timers.rs` and others. `nemesis/` draws random ones from a seed.
+//! - Results: `step.rs` declares the events, `expect.rs` compares a run with its expectations, and
+//!   `timeline.rs` goes back in time.
+//! - Other sources: `recorded.rs` replays what a real cluster did. `log_table/` reads logs that a
+//!   person typed, and says what Raft can do with them.
 
 mod actions;
 mod alerts;

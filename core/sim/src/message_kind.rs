@@ -1,4 +1,4 @@
-//! What a message is.
+//! Classifies the messages of the simulated network.
 
 use super::network::Payload;
 use flotilla_raft::Message;
@@ -35,7 +35,7 @@ pub enum MessageKind {
 }
 
 impl MessageKind {
-    /// Those of level 1.
+    /// The kinds that a cluster of level 1 uses.
     pub const ALL: [MessageKind; 17] = [
         MessageKind::PreVoteRequest,
         MessageKind::PreVoteResponse,
@@ -56,7 +56,7 @@ impl MessageKind {
         MessageKind::Advice,
     ];
 
-    /// Those of all levels, in the order of their declaration.
+    /// Lists the kinds of all levels, in the order of their declaration.
     pub fn of_all_levels() -> impl Iterator<Item = MessageKind> {
         let later = [MessageKind::Status, MessageKind::StatusResponse];
         MessageKind::ALL.into_iter().chain(later)
@@ -64,7 +64,8 @@ impl MessageKind {
 }
 
 impl Payload {
-    /// What it is, by what it carries. Only who saw the request knows a `HeartbeatResponse`.
+    /// Classifies the payload. It never returns `HeartbeatResponse`, because telling that from an
+    /// `AppendResponse` needs the request.
     #[must_use]
     pub fn kind(&self) -> MessageKind {
         match self {

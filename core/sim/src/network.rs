@@ -61,7 +61,7 @@ impl NetworkConfig {
         self.check_ranges()
     }
 
-    /// The delay of a message, and whether it is lost.
+    /// Draws the delay of a message, and whether it is lost.
     fn draw(
         &self,
         (from, to): (Address, Address),
@@ -81,7 +81,7 @@ impl NetworkConfig {
     }
 }
 
-/// Counted over the whole run.
+/// The number of a message, counted over the whole run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 pub struct MessageId(pub u64);
@@ -123,18 +123,18 @@ impl core::fmt::Display for Address {
 /// The content of a message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Payload {
-    /// Between two servers.
+    /// A message between two servers.
     Peer(Envelope),
     Request(Request),
     Response(Response),
-    /// From a leader to the model service.
+    /// A request from a leader to the model service.
     Question(ModelRequest),
-    /// From the model service.
+    /// An answer from the model service.
     Advice(ModelResponse),
 }
 
 impl Payload {
-    /// The bytes that it takes on a link.
+    /// Returns the encoded size, in bytes.
     #[must_use]
     pub fn size(&self) -> u64 {
         match self {
@@ -193,15 +193,15 @@ type Servers = Option<(NodeId, NodeId)>;
 #[derive(Clone, Debug)]
 struct Link {
     rng: Rng,
-    /// For duplicates, so that they don't shift what the originals draw.
+    /// The stream for duplicates, so that they don't shift what the originals draw.
     copies: Rng,
-    /// For messages that keep no order, for the same reason.
+    /// The stream for messages that keep no order, for the same reason.
     reordering: Rng,
     newest_arrival: Instant,
 }
 
 impl Link {
-    /// When a message arrives that overtakes no earlier one.
+    /// Delays an arrival as needed, so that the message overtakes no earlier one.
     fn keep_order(&mut self, arrival: Instant) -> Instant {
         self.newest_arrival = self.newest_arrival.max(arrival);
         self.newest_arrival
@@ -237,14 +237,14 @@ impl Network {
         Network { limits, ..self }
     }
 
-    /// Those of the link itself, and else those of the connection between its sites.
+    /// Returns a link's limits. Those that it lacks come from the connection between its sites.
     #[doc(hidden)]
     #[must_use]
     pub fn limits(&self, from: NodeId, to: NodeId) -> LinkLimits {
         self.limits.of(from, to).0
     }
 
-    /// As they are now.
+    /// Returns the current sites, which actions may have changed.
     #[doc(hidden)]
     #[must_use]
     pub fn sites(&self) -> &Sites {
@@ -255,22 +255,22 @@ impl Network {
         self.limits.site_of(node)
     }
 
-    /// The directions that have limits of their own.
+    /// Returns the directions that have limits of their own.
     #[doc(hidden)]
     #[must_use]
     pub fn limited_routes(&self) -> &SmallMap<Route, LinkLimits> {
         &self.limits.routes
     }
 
-    /// Of its busiest queue. `None` unless its bandwidth is limited, and was used since the limits
-    /// last changed.
+    /// Returns the usage of a route's busiest queue. It is `None` unless the bandwidth is limited,
+    /// and was used since the limits last changed.
     #[doc(hidden)]
     #[must_use]
     pub fn usage(&self, route: &Route, now: Instant) -> Option<LinkUsage> {
         self.queues.usage(route, now)
     }
 
-    /// Whether bytes move that take long to arrive.
+    /// Tells whether the link's queued messages will take longer than `SLOW_MESSAGE` to leave.
     pub(super) fn carries_large(&self, from: NodeId, to: NodeId, now: Instant) -> bool {
         self.queues.is_busy_until((from, to), now + SLOW_MESSAGE)
     }
@@ -284,6 +284,8 @@ impl Network {
                 .into_iter()
                 .filter_map(|it| Some((it, self.in_flight.remove(it.id.0)?))),
         );
+
+        // Recompute each link's latest arrival without the unsent messages.
         for (_, message) in &unsent {
             if let Some(link) = self.links.get_mut(&(message.from, message.to)) {
                 link.newest_arrival = now;
@@ -294,6 +296,7 @@ impl Network {
                 link.newest_arrival = link.newest_arrival.max(message.arrives_at);
             }
         }
+
         let mut moved = Vec::new();
         for (unsent, mut message) in unsent {
             let (limits, route) = self.limits.of(unsent.link.0, unsent.link.1);
@@ -311,7 +314,7 @@ impl Network {
         moved
     }
 
-    /// The bytes that wait at the sender, if no further message may wait behind them.
+    /// Returns the bytes in the sender's queue if that is full, or `None` if it has room.
     fn full_queue(&mut self, servers: Servers, payload: &Payload, now: Instant) -> Option<u64> {
         Some(self.unsent(servers, payload.traffic(), now))
             .filter(|unsent| !has_room_behind(*unsent))
@@ -325,7 +328,7 @@ impl Network {
         self.queues.unsent(&(route, traffic), (from, to), now)
     }
 
-    /// The caller removes it with [`Network::remove`] when it arrives.
+    /// Puts a message in flight. The caller removes it with [`Network::remove`] when it arrives.
     pub fn send(
         &mut self,
         (from, to): (Address, Address),
@@ -336,7 +339,7 @@ impl Network {
             .0
     }
 
-    /// Also returns how long it waits for those before it.
+    /// Sends over the link between `servers`. Returns the message, and how long it is queued.
     fn send_between(
         &mut self,
         (from, to): (Address, Address),
@@ -354,6 +357,7 @@ impl Network {
             newest_arrival: Instant::ZERO,
         };
         let link = self.links.get_or_insert_with((from, to), new_link);
+
         let limited = servers.filter(|_| !self.limits.is_empty());
         let limited = limited.map(|(from, to)| (self.limits.of(from, to), (from, to)));
         let limits = limited.as_ref().map(|((limits, _), _)| limits);
@@ -372,6 +376,7 @@ impl Network {
             };
             (begins, left) = self.queues.push((route, bandwidth), unsent, now);
         }
+
         let mut arrives_at = left + delay;
         if !link.reordering.chance(self.config.reordering_ppm) {
             arrives_at = link.keep_order(arrives_at);
@@ -463,7 +468,7 @@ impl Network {
         self.in_flight.remove(id.0)
     }
 
-    /// Returns the old and the new time of arrival.
+    /// Delays a message. Returns the old and the new time of arrival.
     pub fn delay(&mut self, id: MessageId, by: Duration) -> Option<(Instant, Instant)> {
         let message = self.in_flight.get_mut(id.0)?;
         let before = message.arrives_at;
@@ -471,7 +476,7 @@ impl Network {
         Some((before, message.arrives_at))
     }
 
-    /// The message arrives now, even if the network would have lost it. Returns the old time of
+    /// Makes a message arrive now, even if the network would have lost it. Returns the old time of
     /// arrival.
     pub fn deliver_now(&mut self, id: MessageId, now: Instant) -> Option<Instant> {
         let message = self.in_flight.get_mut(id.0)?;
@@ -484,7 +489,7 @@ impl Network {
         self.in_flight.get(id.0).map(Box::as_ref)
     }
 
-    /// Oldest first.
+    /// Lists the messages in flight, oldest first.
     pub fn in_flight(&self) -> impl Iterator<Item = &InFlight> {
         self.in_flight.values().map(Box::as_ref)
     }

@@ -17,12 +17,12 @@ use flotilla_types::internal::StableHash;
 use flotilla_types::{Incarnation, Index, Instant, NodeId, Rng};
 use std::sync::Arc;
 
-/// Cloning is cheap: the replica is shared until it changes.
+/// A simulated machine and its server. Cloning is cheap: the replica is shared until it changes.
 #[derive(Clone, Debug)]
 pub struct Node {
     pub(super) id: NodeId,
     pub(super) status: Status,
-    /// That of the replica, by its own clock. It is kept here because the world asks for it at
+    /// The replica's next timer, on its own clock. It is cached because the world asks for it at
     /// every step.
     deadline: Option<Instant>,
     changes: u64,
@@ -95,7 +95,7 @@ impl From<StopError> for Failure {
 }
 
 impl Node {
-    /// It is down, and its disk is empty.
+    /// Creates a machine that is down, with an empty disk.
     pub(super) fn of(scenario: &Scenario, id: NodeId) -> Node {
         let stream = |purpose: &str| {
             Rng::new(
@@ -134,7 +134,7 @@ impl Node {
         }
     }
 
-    /// Only the disk and the clock are left.
+    /// Crashes the machine. Only the disk and the clock are left.
     pub(super) fn lose_power(&mut self, now: Instant, keep: &Keep) -> CrashReport {
         self.status = Status::Down;
         self.powered = false;
@@ -148,7 +148,7 @@ impl Node {
         report
     }
 
-    /// When its server handles a queued input or a timer, in simulated time.
+    /// Returns when its server handles a queued input or a timer, in simulated time.
     pub(super) fn wakes_at(&self) -> Option<Instant> {
         if self.input_queue.is_paused() {
             return None;
@@ -166,7 +166,8 @@ impl Node {
         self.note_change();
     }
 
-    /// Must follow each start and each step of the replica, and each change of its timer.
+    /// Refreshes the cached deadline. Call it after each start or step of the replica, and each
+    /// change of its timer.
     pub(super) fn note_change(&mut self) {
         self.deadline = self.replica().and_then(Replica::deadline);
         self.changes += 1;
@@ -180,15 +181,15 @@ impl Node {
         self.deadline
     }
 
-    /// If this is as before, a replica that runs is as before.
+    /// Returns a counter that grows whenever the running replica may have changed.
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.changes
     }
 
-    /// The incarnation that the server takes if it finds that its disk has lost data. The machine
-    /// counts its starts. Before anything was durable, the server has acknowledged nothing and can
-    /// stay the first.
+    /// Returns the incarnation that the server takes if it finds that its disk has lost data. The
+    /// machine counts its starts. Before anything was durable, the server has acknowledged nothing
+    /// and can stay the first.
     pub(super) fn next_incarnation(&self) -> Incarnation {
         if self.device.disk().had_log() {
             Incarnation(self.runs + 1)
@@ -207,7 +208,7 @@ impl Node {
         &self.status
     }
 
-    /// `None` while it does not run.
+    /// Returns the replica, or `None` while the server does not run.
     #[must_use]
     pub fn replica(&self) -> Option<&Replica> {
         match &self.status {
@@ -216,19 +217,19 @@ impl Node {
         }
     }
 
-    /// It can be read while the machine is down.
+    /// Returns the disk device, which can be inspected even while the machine is down.
     #[must_use]
     pub fn device(&self) -> &Device {
         &self.device
     }
 
-    /// A recording does not say what the server does now. It then counts as down.
+    /// Tells whether the replayed recording has a gap for this server, which then counts as down.
     #[must_use]
     pub fn is_unrecorded(&self) -> bool {
         self.is_unrecorded
     }
 
-    /// Also true if only the server's process was killed.
+    /// Tells whether the machine has power. It still has if only the process was killed.
     #[must_use]
     pub fn is_powered(&self) -> bool {
         self.powered
@@ -254,27 +255,29 @@ impl Node {
         &self.input_queue
     }
 
-    /// Set while it is paused regularly. [`InputQueue::is_paused`] says whether it is paused now.
+    /// Returns the CPU throttle, if any. [`InputQueue::is_paused`] says whether the server is
+    /// paused now.
     #[must_use]
     #[doc(hidden)]
     pub fn throttle(&self) -> Option<Throttle> {
         self.throttle
     }
 
-    /// Whether it will time out as soon as it may.
+    /// Tells whether the action `time_out` is waiting to take effect.
     #[must_use]
     #[doc(hidden)]
     pub fn is_timeout_ordered(&self) -> bool {
         self.is_timeout_ordered && self.replica().is_some()
     }
 
-    /// How far its calendar clock is ahead of simulated time, in microseconds; negative if behind.
+    /// Returns how far its calendar clock is ahead of simulated time, in microseconds; negative if
+    /// behind.
     #[must_use]
     pub fn calendar_offset(&self) -> i64 {
         self.setup.calendar_offset
     }
 
-    /// How many times the server was started.
+    /// Returns how many times the server was started.
     #[must_use]
     pub fn runs(&self) -> u64 {
         self.runs
@@ -290,20 +293,20 @@ impl Node {
         self.recovery.extend(findings);
     }
 
-    /// The findings of its latest recovery, and of the one before if that led to it.
+    /// Returns the findings of its latest recovery, and of the one before if that led to it.
     #[must_use]
     pub fn recovery(&self) -> &[Finding] {
         &self.recovery
     }
 
-    /// The alerts that are raised now, oldest first. Empty while the server does not run.
+    /// Returns the alerts that are raised now, oldest first. Empty while the server does not run.
     #[must_use]
     #[doc(hidden)]
     pub fn raised_alerts(&self) -> &[RaisedAlert] {
         self.alerts.raised()
     }
 
-    /// Counted over all its runs.
+    /// Counts the snapshots installed from a leader, across restarts.
     #[must_use]
     pub fn snapshots_installed(&self) -> u64 {
         self.snapshots_installed

@@ -5,16 +5,18 @@ use super::scenario::{Action, Expect};
 use super::world::World;
 use flotilla_types::{SmallMap, SmallSet};
 
-/// For a cache with more keys, the test expects only their number.
+/// The most keys whose values a test lists. With more, it expects only their number.
 const VALUES: usize = 12;
-/// In bytes. A cache with longer values is not listed.
+/// The longest key or value that a test lists, in bytes.
 const VALUE: usize = 64;
 
-/// The strictest expectations that the world meets now. Failed checks are not among them; the
-/// checker adds those.
+/// Returns the strictest expectations that the world meets now. Failed checks are not among them;
+/// the checker adds those.
 #[must_use]
 pub fn observed_expectations(world: &World) -> Expect {
     let mut observed = Expect::default();
+
+    // Adds an expectation only if the world meets it.
     let mut try_out = |fill: &dyn Fn(&mut Expect)| {
         let mut tried = observed.clone();
         fill(&mut tried);
@@ -22,6 +24,7 @@ pub fn observed_expectations(world: &World) -> Expect {
             observed = tried;
         }
     };
+
     try_out(&|expect| expect.leader = true);
     try_out(&|expect| expect.answered = true);
     try_out(&|expect| expect.equal = true);
@@ -29,6 +32,7 @@ pub fn observed_expectations(world: &World) -> Expect {
     let keys = keys.map(|(_, replica)| replica.cache().len() as u64);
     try_out(&|expect| expect.keys = keys.filter(|keys| *keys > 0));
     try_out(&|expect| expect.values = values(world));
+
     let (found, absent) = (
         count_answers(world, |answers| answers.found),
         count_answers(world, |answers| answers.not_found),
@@ -41,6 +45,7 @@ pub fn observed_expectations(world: &World) -> Expect {
     });
     try_out(&|expect| expect.lease_reads = some(world.lease_reads()));
     try_out(&|expect| expect.repeated_at_least = some(world.repeated_requests()));
+
     try_out(&|expect| {
         let nodes = world.nodes().iter();
         let installed = nodes.filter(|node| node.snapshots_installed() > 0);
@@ -62,12 +67,12 @@ pub fn observed_expectations(world: &World) -> Expect {
     observed
 }
 
-/// A count of zero is nothing to expect.
+/// Returns `None` for zero, which is not worth expecting.
 fn some(count: u64) -> Option<u64> {
     (count > 0).then_some(count)
 }
 
-/// The strings of a small cache, if all are text. Empty otherwise.
+/// Returns the strings of a small cache, if all are text. Empty otherwise.
 fn values(world: &World) -> SmallMap<String, String> {
     let Some((_, replica)) = running(world).next() else {
         return SmallMap::new();

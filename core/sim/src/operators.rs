@@ -13,7 +13,7 @@ use std::sync::Arc;
 /// How a machine differs from the others.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Setup {
-    /// `None` for the settings of the scenario.
+    /// The machine's edited settings, or `None` if it has those of the scenario.
     pub(super) config: Option<Arc<Config>>,
     pub(super) overrides: Option<Arc<CacheOverrides>>,
     pub(super) is_mistyped: bool,
@@ -22,11 +22,13 @@ pub(super) struct Setup {
 }
 
 impl Setup {
-    /// A right calendar shows the time since the start of the run. None shows less than 0.
+    /// Returns what the calendar clock shows, at least 0. A correct one counts from the run's
+    /// start.
     pub(super) fn calendar(&self, now: Instant) -> CalendarTime {
         CalendarTime(now.0.saturating_add_signed(self.calendar_offset))
     }
 
+    /// Returns the cluster id in the machine's settings, which is one bit off if it is mistyped.
     pub(super) fn cluster(&self, right: ClusterId) -> ClusterId {
         ClusterId(right.0 ^ u64::from(self.is_mistyped))
     }

@@ -13,6 +13,7 @@ impl World {
         let Some((node, replica)) = leader.and_then(|node| Some((node, node.replica()?))) else {
             return self.refuse(ActionRefusal::NoLeader);
         };
+
         let (id, reports) = (node.id, self.reports_to(node.id));
         let highest_level = |node| {
             reports
@@ -21,6 +22,7 @@ impl World {
                 .then_some(Level::NEWEST.number())
         };
         let order = replica.member_order(add, remove, highest_level, node.alerts.health());
+
         match replica.plan_change(node.clock.at(self.now()), &order) {
             Ok(change) => {
                 let (add, remove, voters) = (order.add, order.remove, change.voters.clone());
@@ -32,7 +34,7 @@ impl World {
                         voters,
                     },
                 );
-                // The plan holds for this moment, so it waits behind no other input.
+                // The plan is valid only now, so it bypasses the input queue.
                 let command = OperatorCommand::ChangeMembership(change);
                 self.node_mut(id).inputs.push(Input::Operator(command));
                 self.handle_inputs(id);

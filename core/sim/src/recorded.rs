@@ -33,10 +33,10 @@ use std::sync::Arc;
 /// How long a message that never arrived is shown.
 const LOST_AFTER: Duration = Duration::millis(1);
 
-/// As in the log of a real server.
+/// A longer sync is reported as slow, as in the log of a real server.
 const SLOW_SYNC: Duration = Duration::millis(100);
 
-/// It bounds the work of one step.
+/// The most records of notes that one search reads. It bounds the work of a step.
 const MAX_NOTES_SEARCHED: usize = 2_000;
 
 /// Where a world is in its recording.
@@ -46,7 +46,7 @@ pub(crate) struct Playback {
     /// The number of the next record, and that record if it is known.
     place: usize,
     next: Option<Arc<Timed>>,
-    /// The records that were repeated, and the next one once its inputs are sent.
+    /// Counts the replayed records, including the next one once its inputs are sent.
     begun: usize,
     state: State,
     /// Why the replay has stopped before time 0.
@@ -62,13 +62,14 @@ enum State {
     /// The next step shows the servers as they are at time 0.
     Beginning,
     Replaying,
-    /// At the end, or at a difference.
+    /// The replay has stopped at the end, or at a difference.
     Stopped,
     SimulatedSince(Instant),
 }
 
 impl Playback {
-    /// Of one server, from the next record backwards.
+    /// Lists a server's notes (its record of commands and long steps), from the next record back to
+    /// `since`.
     fn notes_since(&self, server: NodeId, since: Instant) -> impl Iterator<Item = Note<'static>> {
         let all = &self.recording.notes;
         let (mut passed, mut end) = (0, all.len());
@@ -90,8 +91,8 @@ impl Playback {
 }
 
 impl World {
-    /// The cluster at time 0 of a recording. `scenario` is [`Recording::scenario`], maybe with
-    /// actions, and with other settings for the time after the first one.
+    /// Creates the cluster at time 0 of a recording. `scenario` is [`Recording::scenario`], maybe
+    /// with actions, and with other settings for the time after the first one.
     #[must_use]
     #[doc(hidden)]
     pub fn of_recording(scenario: Arc<Scenario>, recording: Arc<Recording>) -> World {
@@ -112,6 +113,8 @@ impl World {
             requests: OpenRequests::default(),
             log_writes: vec![Instant::ZERO; world.nodes.len()],
         }));
+
+        // Replay the records of time 0 silently. Only a difference from the recording is kept.
         let network = world.network.clone();
         while world.next_record() == Some(Instant::ZERO) {
             world.repeat_record();
@@ -130,6 +133,7 @@ impl World {
             world.queue.clear();
             world.network = network.clone();
         }
+
         for node in &mut world.nodes {
             (node.last_start, node.recovery) = (None, Vec::new());
         }
@@ -142,8 +146,8 @@ impl World {
         self.playback.as_ref().map(|playback| &playback.recording)
     }
 
-    /// The encoded notes with this number, from 0, if the replay has passed them. It passes those
-    /// of a command no later than it shows its request.
+    /// Returns the encoded notes with this number, from 0, if the replay has passed them. It passes
+    /// those of a command no later than it shows its request.
     #[must_use]
     pub fn recorded_notes(&self, number: usize) -> Option<(Instant, NodeId, &[u8])> {
         let playback = self.playback.as_ref()?;
@@ -151,13 +155,13 @@ impl World {
         (notes.place < playback.begun).then_some((notes.time, notes.node, &notes.encoded))
     }
 
-    /// One that the replay has passed, by [`ScriptRun::key`].
+    /// Returns a script run that the replay has passed, by its [`ScriptRun::key`].
     #[must_use]
     pub fn recorded_script(&self, key: u64) -> Option<Arc<ScriptRun>> {
         self.playback.as_ref()?.scripts.get(key).cloned()
     }
 
-    /// When the simulation has taken over from a recording.
+    /// Returns when the simulation has taken over from a recording.
     #[must_use]
     pub fn simulated_since(&self) -> Option<Instant> {
         match self.playback.as_ref()?.state {
@@ -166,13 +170,13 @@ impl World {
         }
     }
 
-    /// Whether a recording decides what happens.
+    /// Tells whether a recording decides what happens.
     #[must_use]
     pub fn is_replay(&self) -> bool {
         self.playback.is_some() && self.simulated_since().is_none()
     }
 
-    /// The new recording begins with the former one.
+    /// Switches to a longer version of the same recording.
     pub(crate) fn set_recording(&mut self, recording: Option<&Arc<Recording>>) {
         if let (Some(playback), Some(recording)) = (&mut self.playback, recording) {
             playback.recording = Arc::clone(recording);
@@ -189,8 +193,8 @@ impl World {
             .expect("only a recorded world repeats records")
     }
 
-    /// `None` also while a live recording waits for its next record. Then nothing else may happen
-    /// either.
+    /// Returns the time of the next record. It is `None` after the replay, and while a live
+    /// recording waits for more. Then nothing else may happen either.
     pub(crate) fn next_record(&self) -> Option<Instant> {
         let playback = self.playback.as_ref()?;
         match playback.state {
@@ -213,6 +217,7 @@ impl World {
         {
             return Some(Cause::Recorded(from.into()));
         }
+
         let playback = self.playback();
         playback.place += 1;
         playback.next = playback.recording.get(playback.place);
@@ -254,6 +259,7 @@ impl World {
         Cause::Recorded(Place::World)
     }
 
+    /// Starts a recorded server from its files or its checkpoint.
     fn begin_run(&mut self, timed: &Timed, begin: &Begin) {
         let (id, now) = (timed.node, self.now());
         self.playback().scripts.add(&begin.step.scripts);
@@ -265,10 +271,11 @@ impl World {
         node.input_queue.stop();
         (node.status, node.is_unrecorded, node.powered) = (Status::Down, false, true);
         node.runs += 1;
+
         let mut effects = Effects::default();
         let started = match begin.replica(node.device.disk(), &scripts, &mut effects) {
             Ok(replica) if begin.checkpoint.is_some() => {
-                // The files have it already.
+                // The files already contain the pending write, so an empty one stands in for it.
                 if let Some(write) = replica.log_write() {
                     node.device.submit(Write {
                         id: write,
@@ -287,6 +294,7 @@ impl World {
             }
             Err(_) => return self.stop_at_difference(id, "its checkpoint and settings".into()),
         };
+
         let identity = Identity {
             cluster: begin.cluster,
             node: id,
@@ -306,7 +314,7 @@ impl World {
         );
     }
 
-    /// The message in flight that an input is.
+    /// Finds the message in flight that carries a recorded input.
     fn carrier(&self, to: NodeId, input: &Input) -> Option<MessageId> {
         let mut arriving = self
             .network
@@ -378,7 +386,7 @@ impl World {
         cause.unwrap_or(Cause::Recorded(Place::Node(id)))
     }
 
-    /// Returns it as the cause of a step.
+    /// Records the events for one recorded input, and returns it as the cause of a step.
     fn show_input(&mut self, id: NodeId, input: &Input) -> Option<Cause> {
         match input {
             Input::Deadline => Some(Cause::Deadline(id)),
@@ -423,10 +431,12 @@ impl World {
             }
             self.issue(id, write);
         }
+
         // Nothing of the time before 0 is shown.
         if self.steps() == 0 {
             return;
         }
+
         let (from, servers) = (Address::Node(id), 1..=self.nodes.len() as u32);
         let mut envelopes = Vec::from_iter(
             effects
@@ -446,6 +456,7 @@ impl World {
                 self.send_recorded((from, Address::Node(*to)), Payload::Peer(envelope), *delay);
             }
         }
+
         for response in effects
             .answers
             .into_iter()
@@ -462,7 +473,7 @@ impl World {
         }
     }
 
-    /// A server that has stopped itself.
+    /// Updates the status of a server that has stopped itself.
     fn show_stop(&mut self, id: NodeId) {
         let node = self.node_mut(id);
         let Some(replica) = node.replica() else {
@@ -476,8 +487,8 @@ impl World {
         }
     }
 
-    /// `delay` is in microseconds, and `None` if the message never arrived. It is scheduled unless
-    /// a recorded step takes it.
+    /// Puts a recorded message in flight. `delay` is in microseconds, and `None` if it never
+    /// arrived. Its arrival is scheduled unless a recorded step receives it.
     fn send_recorded(
         &mut self,
         (from, to): (Address, Address),
@@ -495,7 +506,8 @@ impl World {
         self.record(from.into(), SimEventKind::Sent { message, kind, to });
     }
 
-    /// A message that no recorded step takes.
+    /// Ends the flight of a message that no recorded step receives: one to a server is lost, and
+    /// any other is delivered.
     pub(crate) fn end_recorded(&mut self, id: MessageId) {
         let Some(message) = self.network.remove(id) else {
             return;

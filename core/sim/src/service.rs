@@ -1,4 +1,5 @@
-//! The simulated model service, which people can slow down or break.
+//! The simulated model service, which scores keys for the learned eviction policy. A leader sends
+//! it questions over the network. Actions can slow it down or break it.
 
 use super::latency::Latency;
 use flotilla_cache::EntryId;
@@ -64,7 +65,7 @@ pub enum ServiceMode {
 impl ServiceMode {
     pub const ALL: &[ServiceMode] = <ServiceMode as VariantArray>::VARIANTS;
 
-    /// Its name in files.
+    /// Returns the name that scenario files use.
     #[must_use]
     pub fn name(self) -> &'static str {
         self.into()
@@ -91,7 +92,7 @@ impl ServiceMode {
 /// How many times as long a slow service needs.
 const SLOW_FACTOR: u64 = 20;
 
-/// Cloning is cheap.
+/// The service with its model and its pending answers. Cloning is cheap.
 #[derive(Clone, Debug)]
 pub struct ModelService {
     config: ServiceConfig,
@@ -127,7 +128,7 @@ impl ModelService {
         self.mode = mode;
     }
 
-    /// `None` if the service never answers.
+    /// Starts to answer a question. Returns `None` if the service never answers.
     pub(super) fn receive(
         &mut self,
         from: NodeId,
@@ -193,6 +194,7 @@ impl ModelService {
         self.answered
     }
 
+    /// Counts the answers in progress.
     #[must_use]
     pub fn thinking(&self) -> u64 {
         self.pending.len() as u64

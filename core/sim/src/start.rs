@@ -14,7 +14,8 @@ use flotilla_types::internal::StableHash;
 use flotilla_types::{ClusterId, Index, Instant, NodeId, Position};
 use std::sync::Arc;
 
-/// Recovery is a pure function: given `disk` and `identity`, it returns the same report again.
+/// The inputs and outcome of a server's latest start. Recovery is a pure function: given `disk` and
+/// `identity`, it returns the same report again.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct LastStart {
@@ -22,7 +23,7 @@ pub struct LastStart {
     pub at: Instant,
     /// What the host told the server about itself.
     pub identity: Identity,
-    /// As the server found it.
+    /// The disk as the server found it.
     pub disk: SimDisk,
     /// The highest commit index of the running servers: the server has to catch up to it.
     pub cluster_commit: Index,
@@ -127,7 +128,7 @@ impl World {
         }
     }
 
-    /// Returns whether the server runs.
+    /// Records the outcome of a start. Returns whether the server runs.
     pub(super) fn finish_start(
         &mut self,
         identity: Identity,
@@ -160,7 +161,7 @@ impl World {
         }
     }
 
-    /// The replica of a server that runs with the right cluster id.
+    /// Returns the replica of a server that runs with the right cluster id.
     #[must_use]
     pub fn member(&self, id: NodeId) -> Option<&Replica> {
         let node = self.node(id);
@@ -170,7 +171,7 @@ impl World {
         node.replica().filter(|_| is_member)
     }
 
-    /// Must be called before the repairs of the start are written.
+    /// Captures a start for later display. Call it before recovery's repairs are written.
     fn note_start(
         &self,
         identity: Identity,

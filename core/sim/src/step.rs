@@ -1,4 +1,4 @@
-//! The events of one step, and its cause.
+//! The types that report one step of the simulation: its cause and its events.
 
 use super::client::ClientEvent;
 use super::connections::ConnectionEvent;
@@ -16,10 +16,10 @@ use serde::Serialize;
 use std::hash::Hash;
 
 open! {
-    /// Simulated time grows with every step, so a time names a step.
+    /// One step of a run. Simulated time grows with every step, so a time names a step.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub struct Step {
-        /// Counted from 1.
+        /// The step's number, counted from 1.
         pub number: u64,
         pub time: Instant,
         pub cause: Cause,
@@ -31,7 +31,7 @@ open! {
     /// What triggered a step.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub enum Cause {
-        /// By the scenario or by hand.
+        /// An action of the scenario or of the user.
         Action(Box<Action>),
         /// The first start of a server.
         Boot(NodeId),
@@ -48,7 +48,7 @@ open! {
             /// The step in which the input arrived.
             since: u64,
         },
-        /// A recording has it, and not what led to it.
+        /// A recording has this step, but not its cause.
         Recorded(Place),
         [later]
         /// It is time for a throttled server to pause or to resume.
@@ -73,7 +73,7 @@ impl Step {
         events.for_each(|event| event.hash(fingerprint));
     }
 
-    /// What happened on the connections of Redis clients.
+    /// Returns what happened on the connections of Redis clients.
     pub fn traffic(&self) -> impl Iterator<Item = &ConnectionEvent> {
         self.events.iter().filter_map(|event| match &event.kind {
             SimEventKind::Connection(event) => Some(event),
@@ -81,7 +81,7 @@ impl Step {
         })
     }
 
-    /// Whether the event only belongs to one of a throttled server's many pauses.
+    /// Tells whether the event only belongs to one of a throttled server's many pauses.
     #[must_use]
     pub fn is_of_throttle(&self, event: &SimEvent) -> bool {
         use flotilla_raft::internal::Event::{ClockJumped, TimersContinued};
@@ -114,6 +114,7 @@ impl SimEvent {
     }
 }
 
+/// Where an event happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub enum Place {
     Node(NodeId),
@@ -319,7 +320,7 @@ open! {
             /// When it would have arrived.
             instead_of: Instant,
         },
-        /// People set the election timers.
+        /// An action set the election timers.
         TimersSet {
             /// Each server, and when its timer fires in simulated time.
             timers: Vec<(NodeId, Instant)>,
@@ -332,12 +333,12 @@ open! {
             /// How far it is ahead of simulated time, in microseconds; negative if behind.
             offset: i64,
         },
-        /// In the server's file, for its next start.
+        /// A setting was changed in the server's file, for its next start.
         SettingEdited {
             name: String,
             value: String,
         },
-        /// In the server's file, for its next start.
+        /// The cluster id was changed in the server's file, for its next start.
         ClusterEdited {
             cluster: ClusterId,
             is_mistyped: bool,
@@ -351,16 +352,16 @@ open! {
         RecordingEnds,
         /// The server has done something else than the real one, so the replay stops.
         ReplayDiffers {
-            /// In words.
+            /// The input that led to the difference, in words.
             input: String,
-            /// Of the real server.
+            /// The release of the real server.
             release: String,
         },
-        /// A real server's write to its log.
+        /// A real server's write to its log took long.
         SyncWasSlow {
             took: Duration,
         },
-        /// It takes over from a recording.
+        /// The simulation takes over from a recording.
         SimulationBegins,
         [later]
         LinkChanged {
@@ -372,7 +373,7 @@ open! {
         MessageQueued {
             message: MessageId,
             bytes: u64,
-            /// Until its first byte leaves.
+            /// The time until its first byte leaves.
             wait: Duration,
         },
         /// The message was just sent, over a second connection.
@@ -389,7 +390,7 @@ open! {
         OrderAccepted {
             add: Vec<NodeId>,
             remove: Vec<NodeId>,
-            /// Those that it leads to.
+            /// The voters after the change.
             voters: Vec<NodeId>,
         },
         OrderRefused {
@@ -399,14 +400,15 @@ open! {
         StateAltered {
             key: String,
         },
-        /// On a connection of a Redis client.
+        /// Something happened on a connection of a Redis client.
         Connection(ConnectionEvent),
         DiskHangs,
         DiskResumed {
             /// How many syncs waited.
             syncs: u64,
         },
-        /// Each of its pauses has the events `Paused` and `Resumed`.
+        /// The server is throttled from now on. Each of its pauses has the events `Paused` and
+        /// `Resumed`.
         Throttled {
             runs: Duration,
             stands: Duration,
@@ -444,7 +446,7 @@ open! {
             bytes: u64,
             limit: u64,
         },
-        /// The same for a later message of that connection, whatever its size.
+        /// A message of any size is stuck behind the one that stalled its connection.
         MessageStuck {
             kind: MessageKind,
             to: NodeId,
@@ -543,7 +545,7 @@ pub enum LossReason {
 }
 
 open! {
-    /// Each text says why the action was not done, and what to do instead.
+    /// Why an action was not carried out. Each text also says what to do instead.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
     pub enum ActionRefusal {
         #[error("{node} is already down.")]

@@ -18,12 +18,13 @@ pub struct StoredState {
 }
 
 impl StoredState {
-    /// `None` if no server has written to the disk, or if none could start with it.
+    /// Runs recovery on a copy of the disk. Returns `None` if no server has written to the disk, or
+    /// if none could start with it.
     pub(super) fn on(disk: &SimDisk) -> Option<StoredState> {
         let mut disk = disk.clone();
         disk.crash(&Survivors::default());
         let owner = survey(&disk).ok()?.owner()?;
-        // Only counts if data is missing.
+        // Recovery uses the new incarnation only if data is missing.
         let incarnation = Incarnation(owner.incarnation.0.saturating_add(1));
         let identity = Identity {
             incarnation,
@@ -39,7 +40,7 @@ impl StoredState {
         })
     }
 
-    /// The end of the log.
+    /// Returns the position of the log's last entry.
     #[must_use]
     pub fn last(&self) -> Position {
         let last = self.entries.last().copied();

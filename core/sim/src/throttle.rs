@@ -10,19 +10,20 @@ use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::internal::Event;
 use flotilla_types::{Duration, Instant, NodeId};
 
+/// A cycle in which the process runs for `runs`, and is then paused for `stands`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Throttle {
     pub runs: Duration,
     pub stands: Duration,
-    /// Whether the time for which it stands has begun.
+    /// Whether the cycle is in its pause.
     is_standing: bool,
-    /// Its next change in the world's queue.
+    /// The key of the next pause or resumption in the world's queue.
     due: (Instant, u64),
 }
 
 impl World {
-    /// The server runs first. A throttle that it had is replaced.
+    /// Starts throttling a server, which runs first. Any earlier throttle is replaced.
     pub(super) fn throttle(&mut self, id: NodeId, runs: Duration, stands: Duration) {
         self.record(Place::Node(id), SimEventKind::Throttled { runs, stands });
         self.remove_throttle(id);
@@ -65,6 +66,7 @@ impl World {
         }
     }
 
+    /// Tells whether an event reports a clock jump that was really a pause of the throttle.
     pub(super) fn is_late_by_throttle(&self, id: NodeId, event: &Event) -> bool {
         let Event::Raft(RaftEvent::ClockJumped {
             jump: ClockJump::Forward { late },

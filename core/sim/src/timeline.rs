@@ -4,8 +4,8 @@
 //! keeps the explored future, because it will happen again. A new action discards it.
 //!
 //! Once memory must be saved, checkpoints stay close together only near the moment shown and near
-//! the latest one (`checkpoints.rs`). So the way to a distant moment may be long:
-//! [`Timeline::go_towards`] goes it in parts.
+//! the latest one (`checkpoints.rs`). Reaching a distant moment may then need a long replay, which
+//! [`Timeline::go_towards`] splits into parts.
 
 mod checkpoints;
 mod times;
@@ -22,7 +22,7 @@ pub use times::StepTimes;
 
 /// Follows a run step by step, and goes back in time with it.
 pub trait Observer: Clone {
-    /// `world` is the state after the step.
+    /// Observes one step. `world` is the state after the step.
     fn observe(&mut self, world: &World, step: &Step);
 }
 
@@ -68,14 +68,14 @@ pub struct Replay<O> {
 }
 
 impl<O: Observer> Replay<O> {
-    /// The next step, if it is explored and not after step `upto`. The timeline must still be on
-    /// the same branch.
+    /// Takes the next step, if it is explored and not after step `upto`. The timeline must still be
+    /// on the same branch.
     pub fn next(&mut self, timeline: &Timeline<O>, upto: u64) -> Option<Step> {
         let upto = upto.min(timeline.head_step());
         (self.moment.world.steps() < upto).then(|| self.moment.step().expect(REPEATS))
     }
 
-    /// The next step, explored or not. `None` if it happens after `until`.
+    /// Takes the next step, explored or not. `None` if it happens after `until`.
     pub fn next_until(&mut self, until: Instant) -> Option<Step> {
         let next = self.moment.world.next_time()?;
         if next > until {
@@ -105,8 +105,8 @@ impl<O: Observer> Moment<O> {
     }
 }
 
-/// The cost of replaying a step, in ordinary steps. Writing a snapshot of a large cache costs by
-/// far the most, and gets a checkpoint of its own.
+/// Returns the cost of replaying a step, in ordinary steps. Writing a snapshot of a large cache
+/// costs by far the most, and gets a checkpoint of its own.
 fn replay_cost(step: &Step) -> u64 {
     let written = step.events.iter().map(|event| match event.kind {
         SimEventKind::WriteIssued { bytes, .. } => bytes,
@@ -127,7 +127,7 @@ impl<O: Observer> Timeline<O> {
         Timeline::of(World::of(Arc::new(scenario)), observer)
     }
 
-    /// `world` has had no step.
+    /// Creates a timeline from a world that has taken no step yet.
     #[must_use]
     pub fn of(world: World, observer: O) -> Timeline<O> {
         let opened = world.current_scenario().actions.len() as u32;
@@ -176,7 +176,7 @@ impl<O: Observer> Timeline<O> {
         self.times.count()
     }
 
-    /// `None` if nothing is left to happen.
+    /// Takes one step and moves the cursor to it. Returns `None` if nothing is left to happen.
     pub fn step_forward(&mut self) -> Option<Step> {
         let step = self.present.step()?;
         if step.number > self.times.count() {
@@ -219,7 +219,8 @@ impl<O: Observer> Timeline<O> {
         false
     }
 
-    /// Time does not pass the end of a recording, unless an action will end the replay.
+    /// Returns the latest reachable time. Time does not pass the end of a recording, unless an
+    /// action will end the replay.
     fn last_possible(&self) -> Instant {
         let world = self.world();
         let recording = world
@@ -228,7 +229,7 @@ impl<O: Observer> Timeline<O> {
         recording.map_or(Instant::ZERO + bounds::END, |recording| recording.end())
     }
 
-    /// The recording of this run has grown.
+    /// Replaces the run's recording with a longer version of it.
     pub fn set_recording(&mut self, recording: &Arc<Recording>) {
         self.present.world.set_recording(Some(recording));
     }
@@ -250,8 +251,8 @@ impl<O: Observer> Timeline<O> {
         self.replay_to(number.min(self.head_step()), u64::MAX);
     }
 
-    /// Goes on to just after an explored step, but replays at most `max_steps`. Returns how many of
-    /// them are left, or `None` if the way is longer.
+    /// Moves to just after an explored step, but replays at most `max_steps`. Returns the unused
+    /// part of that budget, or `None` if it ran out.
     fn replay_to(&mut self, number: u64, max_steps: u64) -> Option<u64> {
         self.cursor = self.time_of(number);
         if self.world().steps() == number {
@@ -312,7 +313,7 @@ impl<O: Observer> Timeline<O> {
         }
     }
 
-    /// The moment just after a step, and how many steps were replayed for it.
+    /// Returns the moment just after a step, and how many steps were replayed for it.
     fn moment_at(&self, number: u64) -> (Moment<O>, u64) {
         let mut moment = self.copy_of_nearest(number);
         let replayed = number - moment.world.steps();
@@ -331,7 +332,7 @@ impl<O: Observer> Timeline<O> {
         moment
     }
 
-    /// The latest kept moment that is not after step `number`.
+    /// Returns the latest kept moment that is not after step `number`.
     fn nearest(&self, number: u64) -> &Moment<O> {
         let others = [Some(&self.present), self.nearby.as_ref()];
         let others = others.into_iter().flatten();
@@ -353,8 +354,7 @@ impl<O: Observer> Timeline<O> {
         self.checkpoints.spread(self.present.replay_cost)
     }
 
-    /// Going back to a moment before this time takes longer, because checkpoints are far apart
-    /// there. `None` if no moment is so far away.
+    /// Returns the time before which checkpoints are so far apart that seeking is slow, if any.
     #[must_use]
     pub fn thinned_before(&self) -> Option<Instant> {
         let step = self.checkpoints.thinned_before()?;
@@ -379,14 +379,14 @@ impl<O: Observer> Timeline<O> {
         }
     }
 
-    /// A replay that starts just after an explored step.
+    /// Returns a replay that starts just after an explored step.
     #[must_use]
     pub fn replay_from(&self, after: u64) -> Replay<O> {
         let (moment, _) = self.moment_at(after.min(self.head_step()));
         Replay { moment }
     }
 
-    /// A replay of another branch, from the last step that both branches share.
+    /// Returns a replay of another branch, from the last step that both branches share.
     #[must_use]
     pub fn replay_branch(&self, branch: &Branch) -> Replay<O> {
         let mut replay = self.replay_from(self.shared_with(branch).0);
@@ -395,20 +395,21 @@ impl<O: Observer> Timeline<O> {
         replay
     }
 
-    /// The step of the last checkpoint before step `number`. A replay from there starts at once.
+    /// Returns the step of the last checkpoint before step `number`. A replay from there starts at
+    /// once.
     #[must_use]
     pub fn checkpoint_before(&self, number: u64) -> u64 {
         let before = number.checked_sub(1);
         before.map_or(0, |before| self.checkpoints.before(before).0)
     }
 
-    /// The last explored step at or before `time`; 0 if there is none.
+    /// Returns the last explored step at or before `time`; 0 if there is none.
     #[must_use]
     pub fn step_at(&self, time: Instant) -> u64 {
         self.times.count_until(time)
     }
 
-    /// 0 for steps that are not explored.
+    /// Returns the time of a step, or 0 for steps that are not explored.
     #[must_use]
     pub fn time_of(&self, number: u64) -> Instant {
         self.times.get(number).unwrap_or(Instant::ZERO)
@@ -444,15 +445,15 @@ impl<O: Observer> Timeline<O> {
         Ok(self.step_forward().expect("the action is due"))
     }
 
-    /// Whether a new action would discard anything.
+    /// Tells whether a new action would discard anything.
     #[must_use]
     pub fn has_future(&self) -> bool {
         let mut later = self.ids[self.world().actions_done()..].iter();
         self.head_step() > self.world().steps() || later.any(|id| *id > self.last_opened)
     }
 
-    /// Whether an action was done by hand since the run was opened. `number` counts the actions of
-    /// this branch from 1.
+    /// Tells whether an action was done by hand since the run was opened. `number` counts the
+    /// actions of this branch from 1.
     #[must_use]
     pub fn is_by_hand(&self, number: usize) -> bool {
         let id = number.checked_sub(1).and_then(|place| self.ids.get(place));
@@ -468,8 +469,8 @@ impl<O: Observer> Timeline<O> {
         }
     }
 
-    /// A branch with other actions, known bugs or settings of Raft. The actions that this one lacks
-    /// count as done by hand.
+    /// Returns a branch with other actions, known bugs or settings of Raft. The actions that this
+    /// one lacks count as done by hand.
     pub fn branch_with(&mut self, scenario: Scenario) -> Branch {
         let shown = self.branch();
         let mut known = Vec::from_iter(shown.actions());
@@ -511,8 +512,8 @@ impl<O: Observer> Timeline<O> {
         self.discard_after(common);
     }
 
-    /// The last explored step that both branches share, and the last time at which they surely
-    /// agree.
+    /// Returns the last explored step that both branches share, and the last time at which they
+    /// surely agree.
     fn shared_with(&self, branch: &Branch) -> (u64, Instant) {
         let branch_point = branch_point(self.world().current_scenario(), &branch.scenario);
         let last = Instant(branch_point.map_or(0, |time| time.0.saturating_sub(1)));

@@ -23,7 +23,7 @@ pub(super) enum Timers {
     ReleasedAt(Instant),
 }
 
-/// In simulated time.
+/// A server's election timer, in simulated time.
 struct RunningTimer {
     node: NodeId,
     set_at: Instant,

@@ -40,6 +40,7 @@ pub struct World {
     pub(super) config: Arc<flotilla_replica::Config>,
     now: Instant,
     steps: u64,
+    /// The scheduled events, by time and then by the order of their scheduling.
     pub(super) queue: SmallMap<(Instant, u64), Due>,
     scheduled: u64,
     next_action: usize,
@@ -47,15 +48,15 @@ pub struct World {
     pub(super) timers: Timers,
     pub(super) network: Network,
     pub(super) clients: Vec<Client>,
-    /// The clients that have had a connection.
+    /// The Redis connections of each client that has had one.
     pub(super) served: SmallMap<ClientId, Arc<Served>>,
-    /// What they did in the latest step.
+    /// What happened on those connections in the latest step.
     pub(super) connection_events: Vec<ConnectionEvent>,
     pub(super) service: ModelService,
     hit_history: HitHistory,
     /// How many times an operator started a new cluster.
     pub(super) recreations: u64,
-    /// By name.
+    /// The copies of disks, by name.
     pub(super) saved_disks: SmallMap<String, Arc<SavedDisk>>,
     /// The terms that had a leader, with the number of the cluster.
     leader_terms: DistinctCounter,
@@ -64,10 +65,13 @@ pub struct World {
     repeated_requests: DistinctCounter,
     pub(super) fingerprint: Fingerprint,
     hides_bugs: bool,
+    /// The events of the step in progress.
     pub(super) events: Vec<SimEvent>,
+    /// The position in a real cluster's recording, if the world began with one.
     pub(super) playback: Option<Box<Playback>>,
 }
 
+/// An event that is scheduled for a fixed time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Due {
     Boot(NodeId),
@@ -83,7 +87,7 @@ pub(super) enum Due {
     Throttle(NodeId),
 }
 
-/// Few steps have more events.
+/// The capacity to reserve for a step's events. Few steps have more.
 const USUAL_EVENTS: usize = 8;
 
 /// The source of the next step.
@@ -97,7 +101,8 @@ enum Next {
 }
 
 impl World {
-    /// All servers are about to start, with empty disks or the scenario's logs.
+    /// Creates a world in which all servers are about to start, with empty disks or the scenario's
+    /// logs.
     #[must_use]
     #[doc(hidden)]
     pub fn of(scenario: Arc<Scenario>) -> World {
@@ -116,6 +121,7 @@ impl World {
                 behavior,
             )
         });
+
         let mut world = World {
             config: Arc::new(scenario.server.clone()),
             now: Instant::ZERO,
@@ -164,15 +170,19 @@ impl World {
         if limit.is_some_and(|limit| limit <= time) {
             return None;
         }
+
         self.now = time;
         self.steps += 1;
         self.events.reserve(USUAL_EVENTS);
         self.connection_events.clear();
         let cause = self.handle(next)?;
+
+        // These parts react to whatever the step has changed.
         self.replace_stalled_connections();
         self.follow_servers();
         self.serve_connections();
         self.update_alerts(time);
+
         let traffic = self.connection_events.iter().map(|event| SimEvent {
             place: Place::Client(event.client),
             kind: SimEventKind::Connection(event.clone()),
@@ -185,6 +195,8 @@ impl World {
             cause,
             events,
         };
+
+        // The fingerprint covers hidden events too, so that hiding them does not change it.
         if self.has(FormerBehavior::FingerprintOfReleasedEvents) {
             #[allow(deprecated)]
             crate::released::add_to_fingerprint(&step, &mut self.fingerprint);
@@ -203,17 +215,20 @@ impl World {
         self.hides_bugs = true;
     }
 
-    /// The time of the next step. `None` if nothing is left to happen.
+    /// Returns the time of the next step. `None` if nothing is left to happen.
     #[must_use]
     pub fn next_time(&self) -> Option<Instant> {
         self.next().map(|(time, _)| time)
     }
 
+    /// Finds the time and the source of the next step, in the order that the module's comment
+    /// gives.
     fn next(&self) -> Option<(Instant, Next)> {
         let soonest = Instant(self.now.0 + 1);
         let first = self.queue.first();
         let mut rest = first.map(|(key, _)| (key.0.max(soonest), Next::Queue(*key)));
-        // The first of equals stays: the queue, then servers, then clients.
+
+        // On a tie the first candidate wins: the queue, then servers, then clients.
         let mut earliest = rest.as_ref().map_or(Instant(u64::MAX), |(at, _)| *at);
         let mut consider = |at: Option<Instant>, next| {
             if let Some(at) = at
@@ -224,6 +239,8 @@ impl World {
                 rest = Some((earliest, next));
             }
         };
+
+        // In a replay, records take the place of all timers.
         if !self.is_replay() {
             for node in &self.nodes {
                 consider(node.wakes_at(), Next::Node(node.id));
@@ -239,6 +256,7 @@ impl World {
         } else {
             rest = None;
         }
+
         let action = self.scenario.actions.get(self.next_action);
         match (action, rest) {
             (Some(action), Some((at, _))) if action.at < at => {
@@ -289,7 +307,7 @@ impl World {
             }),
             Next::Node(node) => Some(self.wake(node)),
             Next::Record => self.repeat_record(),
-            // They are served at the end of each step.
+            // Connections are served at the end of every step, so nothing is to do here.
             Next::Connections(client) => Some(Cause::ClientDeadline(client)),
             Next::Client(client) => {
                 self.with_client(client, |client, now, out| client.on_deadline(now, out));
@@ -298,6 +316,7 @@ impl World {
         }
     }
 
+    /// Tells whether this run keeps a behavior of an earlier release.
     pub(super) fn has(&self, behavior: FormerBehavior) -> bool {
         self.scenario.release.has(behavior)
     }
@@ -307,12 +326,13 @@ impl World {
         self.queue.insert((at, self.scheduled), due);
     }
 
-    /// Returns its key in the queue.
+    /// Schedules an event, and returns the key with which it can be removed from the queue.
     pub(super) fn schedule_with_key(&mut self, at: Instant, due: Due) -> (Instant, u64) {
         self.schedule(at, due);
         (at, self.scheduled)
     }
 
+    /// Adds an event to the current step.
     pub(super) fn record(&mut self, place: Place, kind: SimEventKind) {
         self.events.push(SimEvent { place, kind });
     }
@@ -336,6 +356,7 @@ impl World {
         self.record(Place::Model, SimEventKind::ModelServiceChanged { mode });
     }
 
+    /// Updates the counters that a scenario's expectations refer to.
     pub(super) fn count_event(&mut self, id: NodeId, event: &flotilla_replica::internal::Event) {
         match event {
             flotilla_replica::internal::Event::Raft(
@@ -362,11 +383,12 @@ impl World {
         }
     }
 
-    /// Tells the clients that go through a server what has become of it.
+    /// Updates the clients that go through a server with that server's state.
     fn follow_servers(&mut self) {
         if self.scenario.clients.connections == 0 || self.is_replay() {
             return;
         }
+
         for place in 0..self.clients.len() {
             // Servers boot one after the other, and client 2 begins at server 2.
             let own = &self.nodes[place % self.nodes.len()];
@@ -379,6 +401,7 @@ impl World {
         }
     }
 
+    /// Calls a client, counts its hits and misses, and carries out its output.
     pub(super) fn with_client(
         &mut self,
         id: ClientId,
@@ -388,6 +411,7 @@ impl World {
         let client = &mut self.clients[id.0 as usize - 1];
         let (hits, misses) = (client.hits(), client.misses());
         call(client, self.now, &mut out);
+
         let read = HitCount {
             hits: client.hits() - hits,
             misses: client.misses() - misses,
@@ -396,6 +420,7 @@ impl World {
         self.carry_out_client(id, out);
     }
 
+    /// Records a client's events and sends its requests.
     pub(super) fn carry_out_client(&mut self, id: ClientId, out: ClientOutput) {
         for event in out.events {
             self.record(Place::Client(id), SimEventKind::Client(event));
@@ -418,7 +443,7 @@ impl World {
         &self.scenario
     }
 
-    /// The new scenario may differ only in future actions.
+    /// Replaces the scenario. After the first step, the new one may differ only in future actions.
     pub(super) fn set_scenario(&mut self, scenario: Arc<Scenario>) {
         // Servers get their settings when the world is made. Branches that differ in them share no
         // step.
@@ -457,19 +482,19 @@ impl World {
         self.next_action
     }
 
-    /// The time of the latest step.
+    /// Returns the time of the latest step.
     #[must_use]
     pub fn now(&self) -> Instant {
         self.now
     }
 
-    /// How many steps there were.
+    /// Returns how many steps there were.
     #[must_use]
     pub fn steps(&self) -> u64 {
         self.steps
     }
 
-    /// By id.
+    /// Returns the machines, ordered by id.
     #[must_use]
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
@@ -480,7 +505,7 @@ impl World {
         &self.nodes[id.0 as usize - 1]
     }
 
-    /// If several servers believe that they lead, the one with the highest term.
+    /// Returns the leader. If several servers believe that they lead, the highest term wins.
     #[must_use]
     pub fn leader(&self) -> Option<NodeId> {
         let running = self.nodes.iter().filter_map(Node::replica);
@@ -490,7 +515,7 @@ impl World {
         latest.map(Replica::id)
     }
 
-    /// The cluster to which servers that start now belong.
+    /// Returns the cluster to which servers that start now belong.
     #[must_use]
     pub fn cluster(&self) -> ClusterId {
         if let Some(recording) = self.recording().filter(|_| self.recreations == 0) {
@@ -523,13 +548,13 @@ impl World {
         &self.service
     }
 
-    /// By id.
+    /// Returns the clients, ordered by id.
     #[must_use]
     pub fn clients(&self) -> &[Client] {
         &self.clients
     }
 
-    /// How many terms had a leader.
+    /// Returns how many terms had a leader.
     #[must_use]
     pub fn elections(&self) -> u64 {
         self.leader_terms.count()
@@ -540,13 +565,13 @@ impl World {
         self.lease_reads
     }
 
-    /// How many entries were requests that had been applied before.
+    /// Returns how many entries were requests that had been applied before.
     #[must_use]
     pub fn repeated_requests(&self) -> u64 {
         self.repeated_requests.count()
     }
 
-    /// Saves memory: what several servers have alike is then there only once. Changes nothing else.
+    /// Lets the servers share the parts of their state that are equal, only to save memory.
     pub(super) fn share_equal_parts(&mut self) {
         let mut running = self
             .nodes
@@ -560,7 +585,7 @@ impl World {
         }
     }
 
-    /// A digest of the whole run: equal runs have equal digests on every target.
+    /// Returns a digest of the whole run: equal runs have equal digests on every target.
     #[must_use]
     pub fn fingerprint(&self) -> u64 {
         self.fingerprint.finish()

@@ -327,7 +327,7 @@ fn of_release(release: Release, nodes: u32) -> World {
     world
 }
 
-/// Whether an alert or an event says so.
+/// Tells whether an alert, and whether an event, claims that no leader can be elected.
 fn claims_no_leader_is_possible(steps: &[Step]) -> [bool; 2] {
     use flotilla_raft::internal::Event::TooManyVotesOnHold;
     use flotilla_replica::internal::Event::Raft;

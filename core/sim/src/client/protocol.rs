@@ -19,17 +19,17 @@ pub(super) enum Protocol {
     Through(Box<Through>),
 }
 
-/// Runs on the machine of a server, and ends with that server's process. Then it continues on
-/// another.
+/// A client that sends through a server, as Redis clients do. When that server's process ends, it
+/// moves to another.
 #[derive(Clone, Debug)]
 pub(super) struct Through {
     calls: Calls<CallId>,
     config: ClientConfig,
     behavior: Behavior,
     rng: Rng,
-    /// The server and its run. `None` until one runs.
+    /// The server in use and its count of starts. `None` until a server runs.
     server: Option<(NodeId, u64)>,
-    /// Of each server that runs, its run.
+    /// Each server's count of starts, or `None` while it is down. A change means a lost connection.
     runs: Vec<Option<u64>>,
     broken: BrokenConnections,
     last_call: u64,
@@ -54,6 +54,8 @@ impl Behavior {
         }
     }
 
+    /// Tells whether the run has the connections of release 0.5.0 or earlier, without a write
+    /// window.
     fn is_simpler(self) -> bool {
         self.release.has(FormerBehavior::SimplerConnections)
     }
@@ -106,7 +108,7 @@ impl Protocol {
         }
     }
 
-    /// The writes that count for the health of this server.
+    /// Returns the writes that count for the health of this server.
     pub(super) fn client_writes(&self, server: NodeId) -> Option<ClientWrites> {
         match self {
             Protocol::Through(through)
@@ -129,7 +131,7 @@ impl Protocol {
     pub(super) fn add_server(&mut self, server: NodeId) {
         match self {
             Protocol::Direct(client) => client.add_server(server),
-            // Its calls learn of members from its server.
+            // `Calls` learns of new members from its own server.
             Protocol::Through(through) => through.runs.push(None),
         }
     }
@@ -196,7 +198,8 @@ impl Protocol {
         }
     }
 
-    /// After each step of the world.
+    /// Notices servers that have stopped, and follows the state of the client's own server. The
+    /// world calls it after each step.
     pub(super) fn follow(&mut self, now: Instant, nodes: &[Node], out: &mut Output) {
         let Protocol::Through(through) = self else {
             return;
@@ -229,7 +232,7 @@ impl Through {
         }
     }
 
-    /// The server has ended, and with it all that it was asked. Another one begins anew.
+    /// Moves to the next running server, and fails all calls that were open at the former one.
     fn move_on(&mut self, nodes: &[Node], out: &mut Output) {
         let id = self.calls.client().id();
         let first = self.server.map_or(id.0 - 1, |(server, _)| server.0) as usize;
@@ -254,12 +257,14 @@ impl Through {
         self.server = Some((node.id(), node.runs()));
     }
 
+    /// Sends the queued calls, and moves answers, events and requests to `out`.
     fn flush(&mut self, now: Instant, out: &mut Output) {
         // A slow answer shortens the time for which the other writes may wait.
         if !self.behavior.is_simpler() && self.calls.deadline().is_some_and(|due| due <= now) {
             self.calls.on_deadline(now);
         }
         self.calls.send(now);
+
         for Answered {
             waiter: call,
             answers,
@@ -284,6 +289,7 @@ impl Through {
             self.open.remove(&call);
             out.events.push(Event::Answered { call, result });
         }
+
         out.events.extend(self.calls.take_events());
         out.requests.extend(self.calls.take_requests());
     }

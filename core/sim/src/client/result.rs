@@ -9,12 +9,13 @@ use flotilla_redis::Value;
 use flotilla_replica::{Consistency, Staleness};
 use serde::Serialize;
 
+/// How an operation of a simulated client ended.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum OperationResult {
     Applied {
-        /// Its place in the log. A request that was sent twice has the later place.
+        /// The index of its log entry. For a request that was sent twice, it is the later one.
         index: u64,
-        /// Neither a read's result nor a refusal, which have variants of their own.
+        /// The answer. Results of reads and refusals have variants of their own.
         answer: Answer,
     },
     Refused(Refusal),
@@ -23,15 +24,15 @@ pub enum OperationResult {
         value: Option<Bytes>,
         /// The log index of the state that was read.
         index: u64,
-        /// For stale reads only.
+        /// How outdated the state may be. Only stale reads have it.
         staleness: Option<Staleness>,
     },
     FoundMany {
-        /// In the order of the request.
+        /// The values, in the order of the request.
         values: Vec<Option<Bytes>>,
         /// The log index of the state that was read.
         index: u64,
-        /// For stale reads only.
+        /// How outdated the state may be. Only stale reads have it.
         staleness: Option<Staleness>,
     },
     Listed {
@@ -40,7 +41,7 @@ pub enum OperationResult {
         more: bool,
         /// The log index of the state that was read.
         index: u64,
-        /// For stale reads only.
+        /// How outdated the state may be. Only stale reads have it.
         staleness: Option<Staleness>,
     },
     /// No answer came before the client's deadline.
@@ -74,7 +75,7 @@ impl OperationResult {
         }
     }
 
-    /// How many keys a read found, and how many it did not find.
+    /// Returns how many keys a read found, and how many it did not find.
     pub fn hits_and_misses(&self) -> (u64, u64) {
         let (keys, found) = match self {
             OperationResult::Found { value, .. } => (1, usize::from(value.is_some())),
@@ -88,8 +89,8 @@ impl OperationResult {
 }
 
 impl Answered {
-    /// How many keys a read found, and how many it did not find. Of Redis commands, `GET` and
-    /// `MGET` count.
+    /// Returns how many keys a read found, and how many it did not find. Of Redis commands, `GET`
+    /// and `MGET` count.
     #[must_use]
     pub fn hits_and_misses(&self) -> (u64, u64) {
         let OperationResult::Applied {

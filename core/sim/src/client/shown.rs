@@ -1,5 +1,5 @@
-//! The requests of a server's connections, as operations of a client. Recordings and simulated
-//! connections show them.
+//! Converts the requests that a server sends for its Redis connections into client operations, so
+//! that the page can show them. Recordings and simulated connections use this.
 
 use super::ClientEvent;
 use crate::scenario::{Operation, ReadPath};
@@ -8,10 +8,10 @@ use flotilla_cache::{Answer, Command, Found, Query, RedisCommand};
 use flotilla_client::{CallError, CallResult, Event, Reply};
 use flotilla_replica::{Consistency, Outcome, RequestBody};
 
-/// The rest of a longer word is not shown.
+/// The most bytes that are shown of a command's argument.
 pub const WORD_BYTES: usize = 256;
 
-/// `None` for an answer.
+/// Converts an event of the protocol. Returns `None` for an answer, which the caller handles.
 pub(crate) fn event(event: Event) -> Option<ClientEvent> {
     match event {
         Event::Retried {
@@ -49,7 +49,8 @@ pub(crate) fn operations(body: &RequestBody) -> Vec<Operation> {
     }
 }
 
-/// What is no Redis command, as at level 1, is shown in words.
+/// Converts an operation for display. One that is not a Redis command, as at level 1, is described
+/// in words.
 #[must_use]
 pub fn operation(of: &flotilla_cache::Operation) -> Operation {
     match of {
@@ -79,7 +80,8 @@ fn redis(command: &RedisCommand, path: ReadPath) -> Operation {
     }
 }
 
-/// One for each operation, or for the first ones. `None` if the client must ask again.
+/// Splits an outcome into a result for each operation, or for the first ones. Returns `None` if the
+/// client must retry.
 pub(crate) fn results(outcome: Outcome) -> Option<Vec<CallResult>> {
     let (index, answers) = match outcome {
         Outcome::Applied {

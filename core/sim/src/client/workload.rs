@@ -5,7 +5,7 @@ use flotilla_types::internal::StableHash;
 use flotilla_types::{Duration, Instant, Rng};
 use std::sync::Arc;
 
-/// Cloning is cheap.
+/// The generator of one client's requests. Cloning is cheap.
 #[derive(Clone, Debug)]
 pub(super) struct RunningWorkload {
     workload: Arc<Workload>,
@@ -36,7 +36,7 @@ impl RunningWorkload {
         running
     }
 
-    /// When it sends the next request, or ends.
+    /// Returns when it sends the next request, or ends.
     pub(super) fn wakes_at(&self) -> Instant {
         self.ends_at.map_or(self.next, |end| self.next.min(end))
     }
@@ -50,7 +50,7 @@ impl RunningWorkload {
         self.ends_at.is_some_and(|end| self.next >= end)
     }
 
-    /// The next operation, and the write that follows if it is a read that finds nothing.
+    /// Returns the next operation, and the write that follows if it is a read that finds nothing.
     pub(super) fn draw(&mut self) -> (Operation, Option<Operation>) {
         let at = self.next;
         self.next = at + self.gap();
@@ -70,6 +70,7 @@ impl RunningWorkload {
         (get, on_miss)
     }
 
+    /// Draws the time until the next request.
     fn gap(&mut self) -> Duration {
         let rate = self.workload.rate;
         Duration::micros(match self.workload.gaps {
@@ -78,7 +79,7 @@ impl RunningWorkload {
         })
     }
 
-    /// The index of the next key, from 0.
+    /// Draws the index of the next key, from 0.
     fn place(&mut self, at: Instant) -> u64 {
         let keys = self.workload.keys;
         match self.workload.distribution {
@@ -94,13 +95,15 @@ impl RunningWorkload {
         }
     }
 
+    /// Draws the index of a key, weighted by popularity.
     fn popular(&mut self) -> u64 {
         let all = self.popularity.last().copied().unwrap_or(1);
         let drawn = self.rng.below(all);
         self.popularity.partition_point(|upto| *upto <= drawn) as u64
     }
 
-    /// The value names its write, and has the size that belongs to the key.
+    /// Creates a write. The value begins with the request's number, and its size is fixed for each
+    /// key.
     fn put(&self, key: &str) -> Operation {
         let Workload {
             value_least: min,
@@ -131,7 +134,7 @@ impl RunningWorkload {
     }
 }
 
-/// The running sum of the weights of all keys. Empty if the distribution has no weights.
+/// Returns the running sum of the weights of all keys. Empty if the distribution has no weights.
 fn popularity(workload: &Workload) -> Vec<u64> {
     if !matches!(
         workload.distribution,
@@ -149,7 +152,7 @@ fn popularity(workload: &Workload) -> Vec<u64> {
     weights.collect()
 }
 
-/// Microseconds until the next event of a process that has `rate` events per second.
+/// Draws the microseconds until the next event of a process that has `rate` events per second.
 fn exponential(rng: &mut Rng, rate: u64) -> u64 {
     /// The natural logarithm of 2, in units of 2^-32.
     const LN_2: u128 = 2_977_044_471;
@@ -159,11 +162,11 @@ fn exponential(rng: &mut Rng, rate: u64) -> u64 {
     micros as u64 / rate
 }
 
-/// The binary logarithm in units of 2^-32. It uses integers only, because targets differ in the
-/// last digit of floats and one digit changes the run.
+/// Returns the binary logarithm in units of 2^-32. It uses integers only, because targets differ in
+/// the last digit of floats and one digit changes the run.
 fn log2(number: u64) -> u64 {
     let whole = u64::from(number.ilog2());
-    // Between 1 and 2, in units of 2^-63.
+    // The mantissa, between 1 and 2, in units of 2^-63. Each squaring yields one bit of the result.
     let mut rest = u128::from(number << (63 - whole));
     let mut log = whole;
     for _ in 0..32 {
@@ -177,7 +180,7 @@ fn log2(number: u64) -> u64 {
     log
 }
 
-/// 2 to the power of -1/2, -1/4, -1/8 and so on, in units of 2^-63.
+/// Returns 2 to the power of -1/2, -1/4, -1/8 and so on, in units of 2^-63.
 fn roots() -> [u128; 32] {
     let mut root: u128 = 1 << 62;
     std::array::from_fn(|_| {
@@ -186,8 +189,8 @@ fn roots() -> [u128; 32] {
     })
 }
 
-/// 2 to the power of minus `exponent` (in units of 2^-32), in units of 2^-40. At least one unit, so
-/// that every key has a chance.
+/// Returns 2 to the power of minus `exponent` (in units of 2^-32), in units of 2^-40. At least one
+/// unit, so that every key has a chance.
 fn power(exponent: u128, roots: &[u128; 32]) -> u64 {
     let mut power: u128 = 1 << 63;
     for (place, root) in roots.iter().enumerate() {

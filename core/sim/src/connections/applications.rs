@@ -1,8 +1,9 @@
-//! What the connections of an application send. Each runs a [`Program`]: it sends a pipeline, waits
-//! for all replies, rests, and decides on the next one.
+//! Simulated applications, which generate Redis traffic. Each of their connections runs a
+//! [`Program`]: it sends a pipeline (a *turn*), waits for all replies, rests, and decides on the
+//! next one.
 //!
-//! Programs don't judge their replies. They only name keys and values so that the checks can, by
-//! the traffic alone.
+//! Programs don't check their replies. They choose keys and values so that `flotilla-check` can do
+//! that from the traffic alone.
 
 mod bulk;
 mod dialogues;
@@ -27,8 +28,8 @@ use flotilla_types::{Duration, Instant, Rng};
 const LAST_ATTEMPTS: u32 = 3;
 /// After its connection has ended, a program waits at least this long.
 const RECONNECT: Duration = Duration::millis(20);
-/// At a server that gets no entries, a change of subscriptions has no reply for as long as a
-/// session lasts.
+/// How long a program waits for the reply to a change of subscriptions. At a server that gets no
+/// entries, none comes for as long as a session lasts.
 const SUBSCRIBER_WAITS: Duration = Duration::secs(10);
 
 #[derive(Clone, Debug)]
@@ -40,10 +41,10 @@ pub(super) struct Program {
     burst: Option<Duration>,
     /// What it remembers from its latest pipeline.
     memory: Memory,
-    /// To that pipeline, so far.
+    /// The replies to the latest pipeline so far.
     replies: Vec<Value>,
     awaited: usize,
-    /// While it awaits replies, when it closes the connection.
+    /// When the program acts next. If it still awaits replies then, it closes the connection.
     wakes_at: Option<Instant>,
     rest: Option<Duration>,
     last_attempts: u32,
@@ -55,17 +56,18 @@ pub(super) struct Program {
 #[derive(Clone, Debug)]
 struct Draw {
     rng: Rng,
-    /// It draws only the commands that this release has.
+    /// The release whose commands may be drawn.
     release: Release,
     client: ClientId,
-    /// No other program has it.
+    /// The program's unique name.
     name: String,
-    /// Among the programs of its application and client, from 0.
+    /// The program's position among the programs of its application and client, from 0.
     place: u32,
     values: u64,
     now: Instant,
 }
 
+/// What a program did in its last turn, if the next one depends on that.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 enum Memory {
     #[default]
@@ -87,7 +89,7 @@ enum Memory {
     Unsent(Vec<String>),
 }
 
-/// A pipeline.
+/// One pipeline of commands, and what the program does after sending it.
 #[derive(Clone, Debug, Default)]
 struct Turn {
     lines: Vec<String>,
@@ -131,7 +133,7 @@ fn transaction(lines: impl IntoIterator<Item = String>) -> Vec<String> {
     all.chain(["EXEC".into()]).collect()
 }
 
-/// For [`CallList`](super::CallList).
+/// Builds an EVAL that makes these calls, in the syntax of [`CallList`](super::CallList).
 fn script(calls: &[String]) -> String {
     format!("EVAL 'calls: {}' 0", calls.join("; "))
 }
@@ -141,7 +143,7 @@ fn is_error(reply: &Value) -> bool {
 }
 
 impl Draw {
-    /// One that no program has drawn before. The numbers of one program count up.
+    /// Returns a value that is unique in the run: the program's name and a counter.
     fn value(&mut self) -> String {
         self.values += 1;
         format!("{}:{}", self.name, self.values)
@@ -161,7 +163,8 @@ impl Draw {
 }
 
 impl Program {
-    /// `None` if the action runs no application. `number` is that of its connection.
+    /// Creates the program for connection `number`. Returns `None` if the action runs no
+    /// application.
     pub(super) fn new(
         now: Instant,
         action: &Action,
@@ -192,7 +195,7 @@ impl Program {
             wakes_at: Some(now + Duration(rng.below(pause.0))),
             rest: None,
             last_attempts: 0,
-            // Every other run has them. On more connections, they would fill a small cache.
+            // Every other run has long strings, on one connection. More would fill a small cache.
             has_long_strings: seed % 2 == 1
                 && place == 0
                 && !release.has(FormerBehavior::NoLongStrings),
@@ -229,19 +232,21 @@ impl Program {
         }
     }
 
-    /// Also if it could not connect.
+    /// Schedules a reconnect after the connection has closed, or could not be opened.
     pub(super) fn on_closed(&mut self, now: Instant) {
         (self.memory, self.awaited) = (Memory::Nothing, 0);
         self.replies.clear();
         self.wakes_at = Some(now + RECONNECT + Duration(self.draw.rng.below(self.pause.0)));
     }
 
+    /// Decides what the program does now that its timer has fired.
     pub(super) fn wake(&mut self, now: Instant) -> Move {
         self.draw.now = now;
         let (memory, replies) = (
             std::mem::take(&mut self.memory),
             std::mem::take(&mut self.replies),
         );
+
         let turn = if self.awaited > 0 {
             return Move::Close;
         } else if now >= self.until {
@@ -264,6 +269,7 @@ impl Program {
         if turn.lines.is_empty() {
             return Move::Close;
         }
+
         let subscribes = turn.lines.iter().any(|line| line.contains("SUBSCRIBE"));
         let gives_up = turn
             .patience
@@ -275,12 +281,14 @@ impl Program {
         Move::Send { lines, ends_input }
     }
 
+    /// Returns the end of the current silence, if the program sends in bursts and is between two.
     fn silent_until(&self, now: Instant) -> Option<Instant> {
         let burst = self.burst?.0;
         (now.0 / burst % 2 == 1).then_some(Instant((now.0 / burst + 1) * burst))
     }
 
-    /// Workers go on waiting for jobs while all others are silent.
+    /// Tells whether the program keeps sending between bursts. Workers go on waiting for jobs while
+    /// all others are silent.
     fn is_busy(&self, memory: &Memory) -> bool {
         *memory != Memory::Nothing
             || matches!(self.application, Application::Jobs | Application::Groups)
@@ -291,8 +299,7 @@ impl Program {
             )
     }
 
-    /// Without lines, it closes its connection and opens another one. `None` if it has nothing left
-    /// to do.
+    /// Draws the next pipeline, or `None` if the program is done. An empty one makes it reconnect.
     fn turn(&mut self, memory: Memory, replies: &[Value]) -> Option<Turn> {
         let draw = &mut self.draw;
         Some(match self.application {
@@ -319,7 +326,7 @@ impl Program {
         })
     }
 
-    /// They show what the cluster has kept.
+    /// Returns the final reads, which show the checks what the cluster has kept.
     fn last_reads(&self) -> Vec<String> {
         match self.application {
             _ if self.draw.place > 0 => Vec::new(),

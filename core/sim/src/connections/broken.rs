@@ -1,11 +1,12 @@
-//! The connections of one server to others that have lost a request or an answer, and so will end.
+//! Tracks a server's connections to its peers that have lost a request or an answer. Like a TCP
+//! connection that falls silent, each of them ends after a timeout.
 
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 
 /// After this time, a real server replaces a connection to another one that is silent.
 const SILENCE: Duration = Duration::secs(1);
 
-/// It holds the time at which each of them ends.
+/// For each peer with a broken connection, the time at which that ends.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BrokenConnections(SmallMap<NodeId, Instant>);
 

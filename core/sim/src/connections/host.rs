@@ -8,7 +8,8 @@ use flotilla_redis::{Error, ServerCommand, Value, matches, quoted};
 use flotilla_types::Level;
 use flotilla_types::internal::Release;
 
-/// It knows CONFIG GET and CONFIG SET for the level and for the settings of the cache.
+/// The host of a simulated connection. It supports CONFIG GET and CONFIG SET for the level and the
+/// cache's settings.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Host {
     pub only_sentinel: bool,
@@ -22,6 +23,7 @@ fn needs_server() -> Error {
     Error::new("this command needs the real server. Start one with \"flotilla dev\"")
 }
 
+/// Translates a CONFIG SET into the operation that replicates it.
 fn change(name: &str, value: &str, release: Release) -> Result<Operation, Error> {
     if let Some(name) = name.strip_prefix(TABLE) {
         let changes = vec![(name.into(), sent_value(release, name, value))];

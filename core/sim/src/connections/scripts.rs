@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped, Value, Version};
 
-/// It runs scripts like `calls: RPUSH a 1; LOOP 5000; LLEN a`, and returns the replies. `LOOP` only
-/// counts as work.
+/// An engine that runs scripts like `calls: RPUSH a 1; LOOP 5000; LLEN a`, and returns the replies.
+/// `LOOP n` only uses up `n` units of the script's work limit.
 #[derive(Clone, Copy, Debug)]
 pub struct CallList;
 
@@ -30,7 +30,8 @@ impl ScriptEngine for CallList {
         calls(source).map(drop)
     }
 
-    /// As with `redis.call`, an error ends the script, and its earlier writes stay.
+    /// Runs the calls in order. As with `redis.call`, an error ends the script, and its earlier
+    /// writes stay.
     fn run(
         &self,
         script: &Script<'_>,

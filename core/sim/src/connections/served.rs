@@ -25,6 +25,7 @@ const FIRST_REQUEST: u64 = 1 << 32;
 const PORT: u16 = 6379;
 const SENTINEL_PORT: u16 = 26379;
 
+/// A simulated Redis client with its connections, and the programs that send on them.
 #[derive(Clone, Debug)]
 pub(crate) struct Served {
     client: ClientId,
@@ -33,25 +34,26 @@ pub(crate) struct Served {
     has_reliable_links: bool,
     /// The seed of the run.
     seed: u64,
-    /// The server that it waits for if that is down. Otherwise it takes the next one.
+    /// The server that the client insists on, even while it is down. With `None`, it takes the next
+    /// running one.
     wanted: Option<NodeId>,
-    /// The server that it has had last.
+    /// The server that the client connected to last.
     latest: Option<NodeId>,
     reads: Consistency,
     request_timeout: Duration,
     serving: Option<Serving>,
-    /// Of each server that runs, its run.
+    /// Each server's count of starts, or `None` while it is down.
     runs: Vec<Option<u64>>,
-    /// By their numbers, which are those of their connections too.
+    /// The running programs, by the number of their connection.
     programs: SmallMap<u32, Program>,
     last_program: u32,
     /// By request, the operations that the client shows for it.
     shown: SmallMap<u64, Vec<CallId>>,
-    /// Those that the client has not shown yet.
+    /// The responses that the client has not shown yet.
     responses: Vec<Response>,
 }
 
-/// It ends with the server's process.
+/// The server's side of a client's connections. It ends with the server's process.
 #[derive(Clone, Debug)]
 struct Serving {
     server: NodeId,
@@ -59,20 +61,20 @@ struct Serving {
     connections: Connections<Host>,
     sockets: SmallMap<u32, Socket>,
     last_socket: i64,
-    /// What has come for the server, which may be paused.
+    /// The inputs that are queued for the server, which may be paused.
     inputs: Vec<Input>,
-    /// See [`Node::changes`].
+    /// The value of [`Node::changes`] when the connections last looked at the replica.
     followed: Option<u64>,
-    /// By the server's clock.
+    /// The next timer of `connections`, on the server's clock.
     deadline: Option<Instant>,
-    /// The latest one that `connections` know of.
+    /// The end and length of the latest pause that `connections` was told of.
     past_pause: Option<(Instant, Duration)>,
     next_reports: Instant,
     broken: BrokenConnections,
 }
 
 impl Serving {
-    /// How long the server has stood still, if that is news.
+    /// Returns how long the server was paused, if `connections` has not been told yet.
     fn standstill(&self, node: &Node, release: Release) -> Option<Duration> {
         let queue = node.input_queue();
         let is_news = queue.past_pause() != self.past_pause
@@ -168,7 +170,7 @@ impl Served {
         !self.programs.is_empty()
     }
 
-    /// The error names a server that is down, and is needed.
+    /// Carries out an action on connections. Fails with the server that it needs, if that is down.
     pub(super) fn act(
         &mut self,
         now: Instant,
@@ -228,7 +230,7 @@ impl Served {
         Ok(())
     }
 
-    /// The field of an action that was just done, if it came too late to count.
+    /// Returns the field of an action that had no effect, because the client was already connected.
     pub(crate) fn ignored_field(&self, action: &Action) -> Option<&'static str> {
         match *action {
             Action::Send {
@@ -258,14 +260,14 @@ impl Served {
         }
     }
 
-    /// A request to this server was lost, or its answer.
+    /// Notes that a request to this server was lost, or its answer.
     pub(super) fn on_loss(&mut self, now: Instant, server: NodeId) {
         if let Some(serving) = &mut self.serving {
             serving.broken.on_loss(now, server);
         }
     }
 
-    /// In simulated time.
+    /// Returns the next timer of the server's side or of a program, in simulated time.
     pub(super) fn deadline(&self, nodes: &[Node]) -> Option<Instant> {
         let of_server = self.serving.as_ref().and_then(|serving| {
             let node = node_of(nodes, serving.server);
@@ -303,9 +305,12 @@ impl Served {
                 serving.connections.announce(added, announcement(added));
             }
         }
+
         if let Some(Serving { broken, inputs, .. }) = &mut self.serving {
             inputs.extend(broken.take_ended(now).into_iter().map(Input::Disconnected));
         }
+
+        // A server that has stopped or restarted has lost its connections.
         self.runs.resize(nodes.len(), None);
         for (node, known) in nodes.iter().zip(&mut self.runs) {
             let before = std::mem::replace(known, run_of(node));
@@ -323,6 +328,7 @@ impl Served {
             }
             self.serving = None;
         }
+
         let is_awake = |program: &Program| program.wakes_at().is_some_and(|at| at <= now);
         let awake = self.programs.iter().filter(|(_, it)| is_awake(it));
         for number in Vec::from_iter(awake.map(|(number, _)| *number)) {
@@ -330,8 +336,8 @@ impl Served {
         }
     }
 
-    /// Reports are no simulated messages. One arrives from each running server whose link is not
-    /// cut.
+    /// Announces the peers that run and can reach the server, as their periodic reports would.
+    /// Reports bypass the simulated network.
     pub(super) fn hear_reports(&mut self, now: Instant, nodes: &[Node], network: &Network) {
         let Some(serving) = self.serving.as_mut().filter(|it| it.next_reports <= now) else {
             return;
@@ -376,16 +382,19 @@ impl Served {
         }
     }
 
+    /// Connects to a server unless already connected. The error names a server that is down.
     fn connect(&mut self, nodes: &[Node]) -> Result<(), NodeId> {
         if self.serving.is_some() {
             return Ok(());
         }
+
         let first = self.latest.map_or(self.client.0 - 1, |latest| latest.0) as usize;
         let next = nodes.iter().cycle().skip(first).take(nodes.len());
         let mut allowed = next.filter(|node| self.wanted.is_none_or(|it| it == node.id()));
         let Some((node, replica)) = allowed.find_map(|node| Some((node, node.replica()?))) else {
             return Err(self.wanted.unwrap_or(nodes[first % nodes.len()].id()));
         };
+
         let limits = replica.config().cache.clone();
         let mut config = ConnectionsConfig::new(node.id(), nodes.len() as u32, limits);
         (config.client, config.reads) = (self.client, self.reads);
@@ -397,6 +406,7 @@ impl Served {
         for server in nodes.iter().map(Node::id) {
             connections.announce(server, announcement(server));
         }
+
         self.serving = Some(Serving {
             server: node.id(),
             run: node.runs(),
@@ -417,11 +427,12 @@ impl Served {
         ConnectionEvent::new(self.client, connection, traffic)
     }
 
-    /// After its input has ended, a connection sends nothing.
+    /// Sends commands on a connection, and opens it if needed. Does nothing after a half-close.
     fn send(&mut self, number: u32, lines: &[String], events: &mut Vec<ConnectionEvent>) {
         let Some(serving) = &mut self.serving else {
             return;
         };
+
         let mut traffic = Vec::new();
         let socket = serving.sockets.get_or_insert_with(number, || {
             serving.last_socket += 1;
@@ -454,6 +465,7 @@ impl Served {
         if socket.has_ended {
             return;
         }
+
         let commands = lines.iter().filter_map(|line| split_line(line.as_bytes()));
         let commands = Vec::from_iter(commands.filter(|words| !words.is_empty()));
         traffic.extend(commands.iter().cloned().map(Traffic::Sent));
@@ -509,6 +521,7 @@ impl Served {
         let Some(replica) = node.replica() else {
             return;
         };
+
         let own_time = node.clock().at(now);
         if serving.followed.replace(node.changes()) != Some(node.changes()) {
             connections.follow(own_time, replica, notices);
@@ -516,6 +529,7 @@ impl Served {
         if node.input_queue().is_paused() {
             return;
         }
+
         serving.past_pause = node.input_queue().past_pause();
         if stood.is_some_and(|stood| connections.on_standstill(stood)) {
             connections.on_backlog_accepted();
@@ -532,6 +546,7 @@ impl Served {
                 }
             }
         }
+
         for id in connections.take_sockets_to_read() {
             connections.on_socket_read(id);
         }
@@ -542,9 +557,12 @@ impl Served {
         connections.follow_health(node.alerts.health());
         connections.advance(own_time, node.setup.calendar(now), replica);
         serving.deadline = connections.deadline();
+
         for output in connections.take_output() {
             self.receive(now, output, events);
         }
+
+        // Close the half-closed connections that have all their replies.
         let sockets = self.serving.iter().flat_map(|it| it.sockets.iter());
         let done = sockets.filter(|(_, socket)| socket.has_ended && socket.unanswered == 0);
         for number in Vec::from_iter(done.map(|(number, _)| *number)) {
@@ -552,6 +570,7 @@ impl Served {
         }
     }
 
+    /// Delivers the server's output to the client's end of a connection.
     fn receive(
         &mut self,
         now: Instant,
@@ -567,12 +586,14 @@ impl Served {
             return;
         };
         socket.state = output.state;
+
         let refused = output
             .late_write
             .map(|stood| Traffic::LateWriteRefused { stood });
         let named = (output.substitute).map(|member| Traffic::SubstituteNamed { member });
         let decisions = refused.into_iter().chain(named);
         events.extend(decisions.map(|it| ConnectionEvent::new(self.client, number, it)));
+
         for sent in output.sent {
             let whole = match &sent {
                 Sent::Reply(_) => Traffic::Reply,
@@ -592,6 +613,7 @@ impl Served {
             }
             events.push(ConnectionEvent::new(self.client, number, traffic));
         }
+
         match output.closing {
             Some(Closing::CutOff(why)) => self.close(now, number, ClosedBy::CutOff(why), events),
             Some(_) => self.close(now, number, ClosedBy::Server, events),

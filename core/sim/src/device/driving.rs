@@ -19,7 +19,8 @@ impl World {
         }
     }
 
-    /// Returns true if the lane was idle.
+    /// Records a write and queues it in its lane (log or snapshot). Returns true if the lane was
+    /// idle.
     pub(crate) fn issue(&mut self, id: NodeId, write: Write) -> bool {
         let appended = write.ops.iter().map(|op| match op {
             DiskOp::Append { bytes, .. } => bytes.len() as u64,
@@ -69,6 +70,7 @@ impl World {
         }
     }
 
+    /// Handles the end of a sync, unless the server has stopped since start number `run`.
     pub(crate) fn disk_synced(&mut self, id: NodeId, run: u64, lane: DiskQueue) {
         let node = self.node_mut(id);
         if node.runs != run || node.replica().is_none() {

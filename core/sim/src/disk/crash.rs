@@ -4,7 +4,8 @@ use super::SimDisk;
 use flotilla_types::SmallMap;
 use serde::Serialize;
 
-/// A running program sees the change at once. It is durable once the directory is synced.
+/// A change of the directory. A running program sees the change at once. It is durable once the
+/// directory is synced.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum NameChange {
     Created { file: String },
@@ -86,7 +87,7 @@ impl Survivors {
         }
     }
 
-    /// The oldest bytes and changes of names survive: the disk had not written the rest yet.
+    /// Keeps the oldest bytes and changes of names, as if the disk had not written the rest yet.
     #[must_use]
     pub fn first(unsynced: &Unsynced, bytes: u64, names: u64) -> Survivors {
         let mut room = bytes;
@@ -101,7 +102,7 @@ impl Survivors {
         }
     }
 
-    /// Only these appends and changes of names survive, counted from 1, the oldest.
+    /// Keeps only these appends and changes of names, counted from 1, the oldest.
     #[must_use]
     pub fn only(unsynced: &Unsynced, appends: &[u64], names: &[u64]) -> Survivors {
         let named = |list: &[u64], place: usize| list.contains(&(place as u64 + 1));
@@ -118,7 +119,7 @@ impl Survivors {
 }
 
 impl SimDisk {
-    /// What a crash now could remove.
+    /// Returns what a crash now could remove.
     #[must_use]
     pub fn unsynced(&self) -> Unsynced {
         let appends = self.unsynced_appends().into_iter();
@@ -134,7 +135,7 @@ impl SimDisk {
         }
     }
 
-    /// Number, file and size of each unsynced append, in the order of writing.
+    /// Lists the number, file and size of each unsynced append, in the order of writing.
     fn unsynced_appends(&self) -> Vec<(u64, String, u64)> {
         let mut appends = Vec::new();
         for (id, file) in &self.files {
@@ -148,17 +149,19 @@ impl SimDisk {
         appends
     }
 
-    /// The present name, or the last durable one.
+    /// Returns a file's present name, or else its last durable one.
     fn name_of(&self, id: u64) -> String {
         let all = self.names.iter().chain(&self.durable_names);
         let known = all.into_iter().find(|(_, file)| **file == id);
         known.map_or_else(String::new, |(name, _)| name.clone())
     }
 
-    /// The power fails. Durable data stays, and `survivors` decides about the rest.
+    /// Simulates a power failure. Durable data stays, and `survivors` decides about the rest.
     pub fn crash(&mut self, survivors: &Survivors) -> CrashReport {
         let before = std::mem::take(&mut self.names);
         let mut report = CrashReport::default();
+
+        // Rebuild the directory from the durable names and the surviving changes.
         self.names = self.durable_names.clone();
         for (place, (change, id)) in std::mem::take(&mut self.changes).into_iter().enumerate() {
             let kept = survivors.names.get(place) == Some(&true);
@@ -169,6 +172,8 @@ impl SimDisk {
         }
         let lost = |(name, id): &(&String, &u64)| self.names.get(*name) != Some(*id);
         report.lost.files = before.iter().filter(lost).count() as u64;
+
+        // Cut each file that still has a name down to its surviving bytes.
         let appends = self.unsynced_appends();
         let kept_of = |number: u64| {
             let place = appends.binary_search_by_key(&number, |(number, ..)| *number);
@@ -195,6 +200,7 @@ impl SimDisk {
                 });
             }
         }
+
         self.files = files;
         self.durable_names = self.names.clone();
         report

@@ -30,7 +30,7 @@ impl DiskImage {
 }
 
 impl SimDisk {
-    /// Also changes the page cache.
+    /// Flips one bit of a file, both on the disk and in the page cache.
     ///
     /// # Errors
     /// If there is no such byte.

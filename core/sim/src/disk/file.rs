@@ -3,7 +3,7 @@
 use bytes::{Bytes, BytesMut};
 use flotilla_types::List;
 
-/// Cloning is cheap.
+/// The contents of a file. Cloning is cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct File {
     pieces: List<Piece>,
@@ -98,20 +98,20 @@ impl File {
         self.finished = self.pieces.len();
     }
 
-    /// Number and size of each unsynced piece.
+    /// Lists the number and size of each unsynced piece.
     pub(super) fn unsynced(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
         let waiting = self.pieces.iter().skip(self.finished);
         let waiting = waiting.filter(|piece| piece.state == PieceState::Unsynced);
         waiting.map(|piece| (piece.number, piece.bytes.len() as u64))
     }
 
-    /// Where the last append begins.
+    /// Returns where the last append begins.
     pub(super) fn last_append(&self) -> u64 {
         let last = self.pieces.back().map_or(0, |piece| piece.bytes.len());
         self.len - last as u64
     }
 
-    /// All bytes in order, grouped by state.
+    /// Returns all bytes in order, grouped by state.
     pub(super) fn stretches(&self) -> Vec<(PieceState, u64)> {
         let mut stretches: Vec<(PieceState, u64)> = Vec::new();
         for piece in &self.pieces {
@@ -124,8 +124,8 @@ impl File {
         stretches
     }
 
-    /// What a crash leaves: the durable pieces, and `survive(number)` bytes of each unsynced piece.
-    /// A gap before something that survives reads as zeros.
+    /// Returns what a crash leaves: the durable pieces, and `survive(number)` bytes of each
+    /// unsynced piece. A gap before something that survives reads as zeros.
     pub(super) fn crash(&self, mut survive: impl FnMut(u64) -> u64) -> (File, FileCrash) {
         let (mut left, mut crash, mut missing) = (File::default(), FileCrash::default(), 0u64);
         for piece in &self.pieces {
@@ -157,7 +157,7 @@ impl File {
         (left, crash)
     }
 
-    /// The same bytes, all of them durable, as on another disk.
+    /// Returns the same bytes, all of them durable, as on another disk.
     pub(super) fn durable_copy(&self) -> File {
         let durable = |piece: &Piece| Piece {
             state: PieceState::Durable,
@@ -173,7 +173,7 @@ impl File {
         }
     }
 
-    /// Returns false if there is no such byte.
+    /// Flips one bit. Returns false if there is no such byte.
     pub(super) fn flip_bit(&mut self, offset: u64, bit: u8) -> bool {
         let mut start = 0;
         for place in 0..self.pieces.len() {

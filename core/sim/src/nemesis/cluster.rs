@@ -8,6 +8,7 @@ use flotilla_cache::PolicyKind;
 use flotilla_cache::internal::EvictionPolicy;
 use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 
+/// The setup of a random run. `victims` are the servers whose disks may lose durable data.
 pub(super) struct Drawn {
     pub(super) scenario: Scenario,
     pub(super) kinds: Vec<FaultKind>,
@@ -33,11 +34,13 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         false => 0,
     };
     let voters = nodes.saturating_sub(spare).max(1);
+
     let mut scenario = Scenario::new(format!("{} {seed}", mode.name()), seed, nodes);
     scenario.about = format!("{}. Drawn from the seed.", mode.description());
     scenario.voters = (voters < nodes).then_some(voters);
     scenario.bootstrap = seed.is_multiple_of(2);
     scenario.end = super::FAULTS_BEGIN + super::FAULTS_LAST + super::IDLE_WITHIN;
+
     if mode.is_shipped() {
         (scenario.expect.leader, scenario.expect.equal) = (true, true);
         shipped::settings(mode, level, &kinds, &mut scenario, rng);
@@ -50,6 +53,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
             lacks_one: false,
         };
     }
+
     // A failed sync may cost a server its vote for a while, and members change.
     let may_lack_one = voters > 2 && !changes_members && !has(FaultKind::FailSyncs);
     let lacks_one =
@@ -59,6 +63,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         equal: mode.is_survivable() && !lacks_one,
         ..Expect::default()
     };
+
     settings(mode, &kinds, &mut scenario, rng);
     if changes_members || lacks_one || (mode != RunMode::Calm && rng.chance(300_000)) {
         // A client that asks a removed server, or one that stays down, waits until its deadline.
@@ -69,6 +74,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         // These small runs would never reach the usual threshold.
         scenario.server.alerts.disk_percent = 5;
     }
+
     // Leases are not safe if a clock jumps unnoticed. A server that is paused may miss any jump.
     let misses_jumps = has(FaultKind::Pause) || has(FaultKind::SlowServer);
     let jumps = has(FaultKind::Jump) || has(FaultKind::JumpDuringRead);
@@ -76,6 +82,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
     if mode != RunMode::Calm && rng.chance(500_000) {
         scenario.actions = set_clocks(nodes, rng).collect();
     }
+
     hosts(mode, level, &mut scenario, rng);
     let workloads = workloads(&scenario, lease_reads, rng);
     scenario.actions.extend(workloads);
@@ -96,7 +103,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
     }
 }
 
-/// The level, and the ways in which real servers differ from those that the page starts with.
+/// Draws the level, and the ways in which real servers differ from those that the page starts with.
 fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     if mode == RunMode::Upgrade {
         let levels = match level > Level::TWO {
@@ -107,6 +114,7 @@ fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     } else if rng.chance(700_000) || level > Level::TWO || commands::are_sent(mode, scenario.seed) {
         scenario.server.level = level;
     }
+
     scenario.disk.snapshots_in_files = rng.chance(500_000);
     if rng.chance(400_000) {
         scenario.network.gather = Duration::micros(rng.between(100, 3_000));
@@ -121,8 +129,9 @@ fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     if scenario.server.level == Level::ONE {
         return;
     }
+
     let server = &mut scenario.server;
-    // It draws nothing, so only runs with a tie depend on it.
+    // This uses the seed and not `rng`, so that it changes only runs with a tied election.
     server.raft.break_ties = scenario.seed % 8 == 6;
     if rng.chance(400_000) {
         server.snapshot.log_bytes = 1_024 << rng.below(4);
@@ -138,6 +147,7 @@ fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     } else if mode != RunMode::Calm && rng.chance(150_000) {
         server.cache.maxmemory = rng.between(3_000, 12_000);
     }
+
     let cache = &mut scenario.server.cache;
     if cache.policy != PolicyKind::Learned && rng.chance(200_000) {
         cache.policy = if rng.chance(500_000) {
@@ -154,8 +164,8 @@ fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     }
 }
 
-/// Includes each kind with a probability of one half, and excludes combinations that the protocol
-/// can't survive.
+/// Draws the kinds of faults for a run. Includes each kind with a probability of one half, and
+/// excludes combinations that the protocol can't survive.
 fn kinds(mode: RunMode, rng: &mut Rng) -> Vec<FaultKind> {
     let known = mode.fault_kinds();
     let mut kinds: Vec<FaultKind> = known
@@ -187,7 +197,8 @@ fn kinds(mode: RunMode, rng: &mut Rng) -> Vec<FaultKind> {
     kinds
 }
 
-/// The servers whose disks may lose durable data: a minority, or all if the mode asks for that.
+/// Draws the servers whose disks may lose durable data: a minority, or all if the mode asks for
+/// that.
 fn victims(mode: RunMode, kinds: &[FaultKind], voters: u32, rng: &mut Rng) -> Vec<NodeId> {
     let damaged = kinds.contains(&FaultKind::DamageDisk) || kinds.contains(&FaultKind::Wipe);
     if !damaged {
@@ -201,6 +212,7 @@ fn victims(mode: RunMode, kinds: &[FaultKind], voters: u32, rng: &mut Rng) -> Ve
     (0..max).map(|n| NodeId(1 + (first + n) % voters)).collect()
 }
 
+/// Draws the settings, with limits so small that a short run reaches them.
 fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     let has = |kind| kinds.contains(&kind);
     scenario.clients.count = rng.between(1, 4) as u32;
@@ -215,6 +227,7 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
         scenario.clients.keep_alive = Duration::millis(timeout / 4);
         return;
     }
+
     let (raft, network) = (&mut scenario.server.raft, &mut scenario.network);
     raft.trailing_entries = rng.below(12);
     raft.memory_bytes = 100 * raft.trailing_entries;
@@ -236,6 +249,7 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
         raft.snapshot_chunk_bytes = 64 << 10;
         scenario.server.cache.found_bytes = requests::SMALL_RESULT;
     }
+
     if rng.chance(300_000) {
         // Some writes wait until earlier ones are committed.
         raft.uncommitted_bytes = rng.between(100, 2_000);
@@ -244,6 +258,7 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
     // One message with one entry at a time would be too slow for any workload.
     let min = if raft.append_entries == 1 { 4 } else { 1 };
     raft.inflight_appends = pick(rng, &[min, 4, 64]).unwrap_or(64);
+
     // Without pre-vote, a removed server that does not know it disrupts the others again and again
     // (dissertation, section 4.2.3).
     let changes_members = kinds.iter().any(|kind| kind.changes_members());
@@ -253,6 +268,7 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
     if jumps || has(FaultKind::Drift) || has(FaultKind::IsolateSlowLeader) {
         raft.clock_drift_ppm = pick(rng, &[10_000, 10_000, 100_000, 300_000]).unwrap_or(10_000);
     }
+
     let asks_model = has(FaultKind::Model) && rng.chance(500_000);
     if asks_model || rng.chance(500_000) {
         scenario.server.cache.capacity_bytes =
@@ -266,6 +282,7 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
         scenario.server.model.warm_up = rng.between(10, 100);
         scenario.server.model.reserve_ppm = if asks_model { 400_000 } else { 100_000 };
     }
+
     // In a fast network, more happens before an election or a lease ends.
     let fast = rng.chance(400_000);
     let latencies: &[u64] = if fast { &[1, 2] } else { &[6, 12, 12, 45] };
@@ -285,6 +302,7 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
         network.duplication_ppm = pick(rng, &[0, 0, 5_000, 60_000]).unwrap_or(0);
         network.reordering_ppm = pick(rng, &[0, 0, 50_000, 1_000_000]).unwrap_or(0);
     }
+
     // The slower the disk, the more data a crash finds unsynced.
     let slowest = Duration::millis(if fast { 3 } else { rng.between(3, 60) });
     scenario.disk.sync_latency = Latency::Uniform(Duration::millis(1), slowest);
@@ -302,7 +320,7 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
     sessions(kinds, scenario, rng);
 }
 
-/// Sessions, and how patient clients are.
+/// Draws the settings of sessions and keep-alives, and some limits of the cache.
 fn sessions(kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     let slowest = slowest_ms(scenario);
     let (cache, clients) = (&mut scenario.server.cache, &mut scenario.clients);
@@ -336,7 +354,7 @@ fn sessions(kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     }
 }
 
-/// The clocks of real servers don't start together.
+/// Sets each clock forward by a random time, because real clocks don't start together.
 fn set_clocks(nodes: u32, rng: &mut Rng) -> impl Iterator<Item = TimedAction> {
     (1..=nodes).map(|node| TimedAction {
         at: Instant::ZERO,
@@ -348,8 +366,8 @@ fn set_clocks(nodes: u32, rng: &mut Rng) -> impl Iterator<Item = TimedAction> {
     })
 }
 
-/// Each client's workload. Together they use about half of the cluster's capacity, so the queues
-/// are empty soon after the last fault.
+/// Draws each client's workload. Together they use about half of the cluster's capacity, so the
+/// queues are empty soon after the last fault.
 fn workloads(scenario: &Scenario, lease_reads: bool, rng: &mut Rng) -> Vec<TimedAction> {
     let duration = super::FAULTS_LAST + Duration::millis(500);
     let distributions = [Distribution::Uniform, Distribution::Zipf];
@@ -360,10 +378,12 @@ fn workloads(scenario: &Scenario, lease_reads: bool, rng: &mut Rng) -> Vec<Timed
         ReadPath::Log,
     ];
     let paths = if lease_reads { &paths[..] } else { &paths[..1] };
+
     let clients = scenario.clients.count;
     let window = u64::from(scenario.clients.window);
     let each = slowest_ms(scenario) * u64::from(clients);
     let max = (1_000 * window.min(4) / each).clamp(1, 40);
+
     let workloads = (1..=clients).map(|id| {
         let value_least = rng.between(8, 60);
         let workload = Workload {
@@ -390,12 +410,12 @@ fn workloads(scenario: &Scenario, lease_reads: bool, rng: &mut Rng) -> Vec<Timed
     workloads.collect()
 }
 
-/// How long a write takes, in milliseconds.
+/// Estimates how long a slow write takes, in milliseconds.
 fn slowest_ms(scenario: &Scenario) -> u64 {
     30 + 4 * max_ms(&scenario.network.latency) + 3 * max_ms(&scenario.disk.sync_latency)
 }
 
-/// In milliseconds.
+/// Returns the longest possible delay, in milliseconds.
 fn max_ms(latency: &Latency) -> u64 {
     match latency {
         Latency::Constant(always) => always.as_micros() / 1_000,

@@ -1,5 +1,5 @@
-//! Random Redis commands, from the table. They use databases 1 and 2, and leave database 0 to the
-//! operations.
+//! Draws random Redis commands from the rows of the command table. They use databases 1 and 2, and
+//! leave database 0 to the simulator's other requests.
 
 use super::{RunMode, pick, requests};
 use crate::scenario::{Action, Operation, ReadPath};
@@ -10,7 +10,8 @@ use flotilla_types::{Level, Rng};
 /// The time between two requests of a run with commands, in microseconds.
 pub(super) const GAP: u64 = 25_000;
 
-/// It draws nothing, so the runs of other seeds don't change with the table.
+/// Tells whether a run sends such commands. It uses no random number, so that other runs don't
+/// change with the table.
 pub(super) fn are_sent(mode: RunMode, seed: u64) -> bool {
     mode == RunMode::Upgrade || seed % 16 == 15
 }
@@ -24,7 +25,7 @@ const TYPES: [(Family, &str); 5] = [
     (Family::Stream, "xadd"),
 ];
 
-/// All runs with commands have these.
+/// The families that all runs with commands use.
 const FAMILIES: [Family; 5] = [
     Family::String,
     Family::Bitmap,
@@ -36,7 +37,7 @@ const FAMILIES: [Family; 5] = [
 /// Which rows a run draws.
 #[derive(Clone, Copy)]
 struct Rows {
-    /// The cluster may not have reached it.
+    /// The level whose commands are drawn. The cluster may not have reached it.
     level: Level,
     has_types: bool,
 }
@@ -63,7 +64,8 @@ fn is_type(family: Family) -> bool {
     TYPES.iter().any(|(one, _)| *one == family)
 }
 
-/// Most commands of a type read or remove. So a third of all add, or there would be little to find.
+/// Draws a command. Most commands on collections read or remove, so a third of the draws are made
+/// to add, or there would be little to find.
 fn row(Rows { level, has_types }: Rows, rng: &mut Rng) -> &'static Command {
     // A level's few additions would seldom come up among all rows.
     let is_new = |row: &&Command| commands_at(Level::TWO).all(|old| !core::ptr::eq(old, *row));
@@ -79,8 +81,8 @@ fn row(Rows { level, has_types }: Rows, rng: &mut Rng) -> &'static Command {
     pick(rng, &Vec::from_iter(rows.filter(is_drawn))).expect("the table has such commands")
 }
 
-/// Each type has two keys of its own. Commands of other families, and a tenth of its own, take any
-/// type's.
+/// Draws a key. Each collection type has two, which its commands use nine times in ten. Otherwise
+/// the key is of a random type.
 fn key(family: Family, rng: &mut Rng) -> String {
     let family = match is_type(family) && rng.chance(900_000) {
         true => family,
@@ -89,7 +91,7 @@ fn key(family: Family, rng: &mut Rng) -> String {
     format!("{}:{}", family.name(), rng.below(2))
 }
 
-/// For a connection in database 1 or 2. It does not block.
+/// Draws a non-blocking command line, for a connection in database 1 or 2.
 pub(crate) fn random_line(level: Level, rng: &mut Rng) -> String {
     let has_types = true;
     loop {

@@ -10,7 +10,7 @@ pub struct Endurance {
     /// The source of all randomness.
     pub seed: u64,
     pub nodes: u32,
-    /// Including the quiet time at the end.
+    /// The length of the run, including the quiet time at the end.
     pub duration: Duration,
     /// Operations per second of each of the four clients.
     pub rate: u64,
@@ -31,7 +31,8 @@ const PATHS: [ReadPath; 4] = [
     ReadPath::Lease,
 ];
 
-/// Without paused clients: they would wait for a minute each time.
+/// Returns the faults of a flaky network, except paused clients, which wait too long for their
+/// sessions to expire.
 pub(super) fn fault_kinds() -> Vec<FaultKind> {
     let kinds = RunMode::FlakyNetwork.fault_kinds().iter().copied();
     kinds
@@ -40,7 +41,7 @@ pub(super) fn fault_kinds() -> Vec<FaultKind> {
 }
 
 impl Endurance {
-    /// When the faults end and the cluster must become idle.
+    /// Returns when the faults end and the cluster must become idle.
     pub(super) fn ends(&self) -> Instant {
         Instant(
             self.duration
@@ -58,12 +59,14 @@ impl Endurance {
             equal: true,
             ..Expect::default()
         };
+
         scenario.network.loss_ppm = LOSS_PPM;
         scenario.network.duplication_ppm = LOSS_PPM;
         scenario.clients.count = PATHS.len() as u32;
         scenario.clients.window = 2;
         // In a run of days, a minute without requests is not rare.
         scenario.server.cache.session_timeout = Duration::secs(600);
+
         let workloads = PATHS.iter().zip(1..).map(|(path, id)| Workload {
             client: Some(flotilla_replica::ClientId(id)),
             path: *path,

@@ -20,9 +20,9 @@ use crate::scenario::{Action, Scenario, TimedAction};
 use crate::world::World;
 use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 
-/// By then the cluster has a leader, and its cache is filled.
+/// The start of the first episode. By then the cluster has a leader, and its cache is filled.
 const FIRST: Instant = Instant(2_000_000);
-/// The time for the first episode is longer than any bound that a check demands of it.
+/// The end of all faults. It leaves the first episode more time than any check allows for progress.
 pub(super) const FAULTS_END: Instant = Instant(16_000_000);
 /// An episode that needs a leader looks for one again after this time.
 const RETRY: Duration = Duration::millis(200);
@@ -35,7 +35,7 @@ enum Theme {
     SlowDisks,
     /// A follower behind a slow link needs a snapshot, or many entries.
     CatchUp,
-    /// The same, and something ends the transfer.
+    /// Like `CatchUp`, but a fault interrupts the transfer.
     Interruption,
     /// A wiped server catches up and leads, and then the next one is wiped.
     Wipes,
@@ -85,7 +85,7 @@ pub(super) struct Episodes {
     /// The link of a server that must catch up. The amount of data and the rate of writes follow
     /// from it.
     slow: links::Link,
-    /// `None` after the last one.
+    /// When the next episode begins. `None` after the last one.
     next: Option<Instant>,
     /// The server that the latest episode has wiped.
     wiped: Option<NodeId>,
@@ -102,7 +102,7 @@ struct Episode<'a> {
 }
 
 impl Episodes {
-    /// `None` for a mode with short faults.
+    /// Draws the scenario and its theme. Returns `None` for a mode with short faults.
     pub(super) fn draw(
         mode: RunMode,
         seed: u64,
@@ -110,7 +110,7 @@ impl Episodes {
         rng: &mut Rng,
     ) -> Option<(Episodes, Scenario)> {
         let themes = Theme::all_of(mode);
-        // It draws nothing in the other modes.
+        // Other modes return here, before any random number is used.
         let theme = *themes.get(seed.checked_rem(themes.len() as u64)? as usize)?;
         let slow = links::Link::slow(rng);
         let mut scenario = cluster::draw(theme, (seed, level), slow, rng);
@@ -129,7 +129,7 @@ impl Episodes {
         self.next
     }
 
-    /// The actions of the episode that begins now, if one does.
+    /// Draws the actions of the episode that begins now, if one does.
     pub(super) fn begin(&mut self, now: Instant, world: &World, rng: &mut Rng) -> Vec<TimedAction> {
         if self.next != Some(now) {
             return Vec::new();
@@ -138,6 +138,7 @@ impl Episodes {
             self.next = Some(now + RETRY).filter(|next| *next < FAULTS_END);
             return Vec::new();
         };
+
         let mut episode = Episode {
             world,
             rng,
@@ -159,6 +160,7 @@ impl Episodes {
             Theme::Overload => overload::overload(&mut episode),
             Theme::HalfBroken => half_broken::break_some(&mut episode),
         }
+
         let repeats = matches!(self.theme, Theme::Wipes | Theme::Leases | Theme::Orders);
         self.next = Some(episode.at + RETRY).filter(|next| repeats && *next < FAULTS_END);
         episode.actions.retain(|timed| timed.at < FAULTS_END);
@@ -174,7 +176,7 @@ impl Episode<'_> {
         });
     }
 
-    /// Between so many milliseconds.
+    /// Delays the next action by a random time between `least` and `most` milliseconds.
     fn wait(&mut self, least: u64, most: u64) {
         self.at = self.at + Duration::micros(self.rng.between(1_000 * least, 1_000 * most));
     }

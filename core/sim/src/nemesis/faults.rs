@@ -15,7 +15,7 @@ use flotilla_types::{Duration, NodeId, Rng};
 /// The actions of a fault, and the actions that undo it later.
 pub(super) type Fault = (Vec<Action>, Vec<Action>);
 
-/// `None` if nothing in this world fits the fault now.
+/// Draws a fault of this kind, or returns `None` if the world's state doesn't allow one now.
 pub(super) fn draw(
     kind: FaultKind,
     (world, victims): (&World, &[NodeId]),
@@ -289,8 +289,8 @@ pub(super) fn draw(
     }
 }
 
-/// A server that stays down: one whose disk is damaged, if there is any, or else one that has all
-/// entries. Before it crashes, it may be about to lead.
+/// Chooses a server to stay down, and returns the actions that crash it. It is one whose disk may
+/// be damaged, or else one that has all entries. It may be asked to lead just before.
 pub(super) fn last_crash(
     world: &World,
     victims: &[NodeId],
@@ -317,7 +317,7 @@ fn with_undo(action: Action, undo: Action) -> Option<Fault> {
     Some((vec![action], vec![undo]))
 }
 
-/// No timer runs for so long, so the server notices the jump.
+/// Draws a clock jump that is longer than any timer, so that the server notices it.
 fn noticed_jump(world: &World, node: NodeId, rng: &mut Rng) -> Action {
     let least = 2 * world
         .current_scenario()
@@ -329,7 +329,7 @@ fn noticed_jump(world: &World, node: NodeId, rng: &mut Rng) -> Action {
     jump(world, node, by, rng)
 }
 
-/// Back only if the clock has run for so long: it can't go back beyond its start.
+/// Draws the direction of a clock jump. It goes back only if the clock stays above zero.
 fn jump(world: &World, node: NodeId, by: Duration, rng: &mut Rng) -> Action {
     let shown = world.node(node).clock().at(world.now());
     let (forward, back) = match rng.chance(500_000) || shown.0 < by.0 {
@@ -358,7 +358,7 @@ fn change_members(all: Vec<NodeId>, rng: &mut Rng) -> Action {
     Action::ChangeMembership { voters, learners }
 }
 
-/// No server hears the leader, and the leader hears only `ear`.
+/// Cuts every link of the leader except the inbound one from `ear`.
 fn mute(leader: NodeId, ear: NodeId, all: Vec<NodeId>) -> impl Iterator<Item = Action> {
     let others = all.into_iter().filter(move |other| *other != leader);
     others.flat_map(move |other| {
@@ -375,7 +375,7 @@ fn isolate_instead(leader: Option<NodeId>, all: &[NodeId]) -> Option<Fault> {
     Some((cut_off, vec![Action::Heal {}]))
 }
 
-/// Two groups, with each server in one of them.
+/// Splits the servers into two random groups. Returns `None` if one is empty.
 fn partition(all: Vec<NodeId>, rng: &mut Rng) -> Option<Fault> {
     let (mut one, mut other) = (Vec::new(), Vec::new());
     for node in all {
@@ -394,7 +394,7 @@ fn ids(world: &World, wanted: impl Fn(&Node) -> bool) -> Vec<NodeId> {
     nodes.map(Node::id).collect()
 }
 
-/// What survives a crash of the unsynced data.
+/// Draws how much of the unsynced data survives a crash.
 fn keep(rng: &mut Rng) -> Keep {
     let mut few = || {
         (0..rng.below(3))
@@ -415,7 +415,7 @@ fn keep(rng: &mut Rng) -> Keep {
     }
 }
 
-/// A drift of up to `times` the bound that leases rely on.
+/// Draws a drift of up to `times` the bound that leases rely on.
 fn drift(world: &World, rng: &mut Rng, times: u64) -> Option<Fault> {
     let bound = world.current_scenario().server.raft.clock_drift_ppm * times;
     let node = pick(rng, &ids(world, |_| true))?;
@@ -458,7 +458,7 @@ fn damage_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
     })
 }
 
-/// What is left to do of an action that undoes a fault.
+/// Returns what is left to do of an action that undoes a fault.
 pub(super) fn undoing(undo: Action, world: &World) -> Vec<Action> {
     match undo {
         // A server with a wrong cluster id has to start again.
@@ -484,12 +484,13 @@ fn is_needed(undo: &Action, world: &World) -> bool {
     !is_done
 }
 
-/// The actions that undo every fault and start every server.
+/// Returns the actions that undo every fault and start every server.
 pub(super) fn undo_everything(world: &World) -> Vec<Action> {
     let mut actions = Vec::new();
     if world.network().cuts().next().is_some() {
         actions.push(Action::Heal {});
     }
+
     for node in world.nodes() {
         let (id, disk) = (node.id(), node.device().disk());
         if node.device().slowness() != 1 {
@@ -545,6 +546,7 @@ pub(super) fn undo_everything(world: &World) -> Vec<Action> {
             actions.push(Action::DriftClock { node: id, ppm: 0 });
         }
     }
+
     if world.service().mode() != ServiceMode::Works {
         actions.push(Action::ModelService {
             mode: ServiceMode::Works,

@@ -42,7 +42,7 @@ use flotilla_types::internal::StableHash;
 use flotilla_types::{Duration, Instant, Level, Mutants, NodeId, Rng, SmallMap, SmallSet};
 use std::sync::Arc;
 
-/// By then most clusters have a leader.
+/// When the first fault comes. By then most clusters have a leader.
 const FAULTS_BEGIN: Instant = Instant(400_000);
 const FAULTS_LAST: Duration = Duration::secs(10);
 /// After the last fault is undone, the cluster must become idle within this time.
@@ -50,7 +50,7 @@ pub const IDLE_WITHIN: Duration = Duration::secs(60);
 /// A server needs time to shut down, so stopped servers are started once more after this.
 const RESTART_AGAIN_AFTER: Duration = Duration::secs(5);
 
-/// How many reads such a server gets.
+/// How many requests a `Probe` makes.
 const PROBE_READS: u64 = 40;
 
 /// How often an endurance run discards its past.
@@ -66,7 +66,7 @@ pub struct Nemesis {
     gap: u64,
     request_gap: u64,
     sends_commands: bool,
-    /// The highest that the cluster reaches.
+    /// The highest level that the cluster reaches.
     level: Level,
     next_fault: Instant,
     next_request: Instant,
@@ -84,6 +84,8 @@ pub struct Nemesis {
     /// Whether one server is down at the end, and the others must do without it.
     lacks_one: bool,
     lacking: Option<NodeId>,
+    /// How many of the two final rounds are done: undoing all faults, then restarts and last
+    /// writes.
     cleanups: u32,
     episodes: Option<Episodes>,
 }
@@ -110,14 +112,15 @@ pub struct FaultyRun {
 }
 
 impl FaultyRun {
-    /// All servers have the known bugs `mutants`. Most seeds give a cluster of the newest level.
+    /// Draws a run from the seed. All servers have the known bugs `mutants`. Most seeds give a
+    /// cluster of the newest level.
     #[must_use]
     pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> FaultyRun {
         FaultyRun::at_level(mode, seed, RunMode::level_of(seed), mutants)
     }
 
-    /// `level` is the highest that the cluster reaches, and at least 2. At 2, some clusters begin
-    /// at level 1.
+    /// Like `in_mode`, with a given level. `level` is the highest that the cluster reaches, and at
+    /// least 2. At 2, some clusters begin at level 1.
     #[doc(hidden)]
     #[must_use]
     pub fn at_level(mode: RunMode, seed: u64, level: Level, mutants: Mutants) -> FaultyRun {
@@ -135,6 +138,7 @@ impl FaultyRun {
                 discards_at: None,
             };
         }
+
         let mut drawn = cluster::draw(mode, seed, level, &mut rng);
         drawn.scenario.mutants = mutants;
         let sends_commands = commands::are_sent(mode, seed);
@@ -171,7 +175,8 @@ impl FaultyRun {
         }
     }
 
-    /// It discards its past, so it leaves no scenario. The same [`Endurance`] gives the same run.
+    /// Creates an endurance run, which discards its past and so leaves no scenario. The same
+    /// [`Endurance`] gives the same run.
     #[must_use]
     pub fn endurance(endurance: &Endurance) -> FaultyRun {
         let stream = StableHash::default().text("endurance");
@@ -260,13 +265,13 @@ impl FaultyRun {
         &self.world
     }
 
-    /// When all faults are undone.
+    /// Returns when all faults are undone.
     #[must_use]
     pub fn ends(&self) -> Instant {
         self.nemesis.ends
     }
 
-    /// Whether the nemesis has added its last action, and the world has carried it out.
+    /// Tells whether the nemesis has added its last action, and the world has carried it out.
     #[must_use]
     pub fn is_over(&self) -> bool {
         let world = &self.world;
@@ -276,7 +281,7 @@ impl FaultyRun {
 }
 
 impl Nemesis {
-    /// It draws no fault and no request.
+    /// Creates a nemesis that draws no faults or requests, and only cleans up at `ends`.
     fn idle_until(ends: Instant, rng: Rng) -> Nemesis {
         Nemesis {
             rng,
@@ -302,7 +307,7 @@ impl Nemesis {
         }
     }
 
-    /// The time of the next action. `None` if it is done.
+    /// Returns the time of the next action. `None` if it is done.
     fn next_action_at(&self) -> Option<Instant> {
         match self.cleanups {
             0 => {
@@ -321,6 +326,7 @@ impl Nemesis {
         }
     }
 
+    /// Returns the actions that are due: repairs of earlier faults, requests, and a new fault.
     fn act(&mut self, now: Instant, world: &World) -> Vec<Action> {
         if now >= self.ends {
             self.cleanups += 1;
@@ -335,6 +341,7 @@ impl Nemesis {
                 }
             };
         }
+
         let mut actions = Vec::new();
         while let Some(((at, _), _)) = self.undo.first()
             && *at <= now
@@ -342,6 +349,7 @@ impl Nemesis {
         {
             actions.extend(faults::undoing(action, world));
         }
+
         actions.extend(self.next_probe_read(now, world));
         if self.next_request <= now {
             let gap = self.rng.between(1, 2 * self.request_gap);
@@ -355,6 +363,7 @@ impl Nemesis {
                 Some(requests::draw(world, self.lease_reads, &mut self.rng))
             });
         }
+
         if self.next_fault <= now {
             let gap = self.rng.between(1, 2 * self.gap);
             self.next_fault = now + Duration::micros(gap);
@@ -378,7 +387,7 @@ impl Nemesis {
             self.lacking = Some(last);
             actions.retain(|action| !self.restarts_lacking(action));
             actions.extend(changes);
-            // One that returns may need a snapshot, and a message may still be lost.
+            // A returning server may need a snapshot, and a message may still be lost.
             self.waiting.insert(FaultKind::DropSnapshotResponse);
         }
         actions
@@ -418,7 +427,7 @@ impl Nemesis {
         });
     }
 
-    /// The next request of the series, if it is due and some client is idle.
+    /// Returns the next request of the series, if it is due and some client is idle.
     fn next_probe_read(&mut self, now: Instant, world: &World) -> Option<Action> {
         let probe = self.probe.as_mut().filter(|probe| probe.next <= now)?;
         let (node, path, key) = (probe.node, probe.path, probe.key.clone());
@@ -442,9 +451,11 @@ impl Nemesis {
             }
             return Vec::new();
         };
+
         let next = pick(&mut self.rng, kind.follow_ups());
         self.waiting
             .extend(next.filter(|_| self.rng.chance(750_000)));
+
         // A new leader may exist soon, and a server that has just started knows little.
         let outdated = match kind {
             FaultKind::RestartReader => restarted(&actions),
@@ -453,8 +464,9 @@ impl Nemesis {
         if let Some(node) = outdated.filter(|_| self.probes && self.probe.is_none()) {
             self.probe(now, node);
         }
+
         for undo in undo {
-            // Sometimes at once, mostly soon, sometimes much later.
+            // A fault is sometimes undone at once, mostly soon, and sometimes much later.
             let octave = self.rng.below(7);
             let later = match self.rng.chance(200_000) {
                 true => self.rng.between(1_000, 20_000),
@@ -468,9 +480,9 @@ impl Nemesis {
     }
 }
 
-/// Whether every fault is undone. Lost disk data can't be undone, and servers may stay down, but
-/// that concerns at most a minority, and none if all members must be equal at the end. Only then
-/// must the cluster become idle.
+/// Tells whether every fault is undone. Lost disk data can't be undone, and servers may stay down,
+/// but that concerns at most a minority, and none if all members must be equal at the end. Only
+/// then must the cluster become idle.
 #[must_use]
 pub fn all_faults_undone(world: &World) -> bool {
     let actions = world.current_scenario().actions.iter();
@@ -526,7 +538,7 @@ fn in_flight<'w>(rng: &mut Rng, world: &'w World) -> Option<&'w InFlight> {
     Some(if is_frequent(one) { other } else { one })
 }
 
-/// Whether messages of this kind are in flight all the time.
+/// Tells whether messages of this kind are in flight all the time.
 fn is_frequent(message: &InFlight) -> bool {
     match &message.payload {
         Payload::Peer(envelope) => {

@@ -1,4 +1,4 @@
-//! The modes of the nemesis, and the faults of each.
+//! The modes of the nemesis (the injector of random faults), and the faults of each.
 
 use flotilla_types::{Level, open};
 
@@ -24,15 +24,15 @@ open! {
         FullDisk,
         DamageDisk,
         Wipe,
-        /// Within the bound that leases rely on.
+        /// A clock drifts within the bound that leases rely on.
         Drift,
-        /// Beyond the bound that leases rely on.
+        /// A clock drifts beyond the bound that leases rely on.
         DriftBeyond,
-        /// By so much that the server notices it, so leases stay safe.
+        /// A clock jumps by so much that the server notices it, so leases stay safe.
         Jump,
-        /// The same for a leader while a client waits for a lease read.
+        /// Like `Jump`, at the leader while a client waits for a lease read.
         JumpDuringRead,
-        /// By so little that the server may not notice it.
+        /// A clock jumps by so little that the server may not notice it.
         SmallJump,
         Snapshot,
         /// The leader takes a snapshot while it sends an older one.
@@ -63,7 +63,7 @@ open! {
         IsolateSlowLeader,
         /// Delays a follower's answer, and mutes the leader meanwhile.
         LateAnswer,
-        /// The same for a leader that is about to be replaced.
+        /// Like `LateAnswer`, for a leader that is about to be replaced.
         LateAnswerToOldLeader,
         /// Isolates one leader after the other, each before another server has its newest entry.
         /// The leader before it returns meanwhile.
@@ -71,10 +71,10 @@ open! {
         /// Isolates a leader once a majority has stored entries of an earlier leader, but no other
         /// server has one of its own term (Raft paper, figure 8).
         IsolateFigure8Leader,
-        /// Half of the time the leader pauses.
+        /// Pauses a server: half of the time the leader, otherwise any.
         Pause,
         SlowServer,
-        /// The client resumes when its session has expired.
+        /// Pauses a client until its session has expired.
         PauseClient,
         /// A client writes to a key that has expired and is still there.
         WriteToExpired,
@@ -108,7 +108,7 @@ impl FaultKind {
         matches!(self, FaultKind::Membership | FaultKind::IsolateDuringChange)
     }
 
-    /// The least time until it is undone, in microseconds.
+    /// Returns the least time until the fault is undone, in microseconds.
     pub(super) fn lasts_for(self) -> u64 {
         match self {
             // The other servers need a leader of their own.
@@ -120,7 +120,7 @@ impl FaultKind {
         }
     }
 
-    /// Whether a new leader may be elected while the old one does not know it.
+    /// Tells whether a new leader may be elected while the old one does not know it.
     pub(super) fn leaves_old_leader(self) -> bool {
         use FaultKind as F;
         matches!(
@@ -139,7 +139,7 @@ impl FaultKind {
         )
     }
 
-    /// Whether it waits for its moment, which is rare and short.
+    /// Tells whether the fault needs a rare, short-lived state, and so waits for that once drawn.
     pub(super) fn waits_for_moment(self) -> bool {
         use FaultKind as F;
         matches!(
@@ -166,8 +166,8 @@ impl FaultKind {
         )
     }
 
-    /// The faults that usually follow. Isolated leaders leave entries that only they have, and one
-    /// of them may then become the leader of figure 8 of the Raft paper.
+    /// Returns the faults that usually follow. Isolated leaders leave entries that only they have,
+    /// and one of them may then become the leader of figure 8 of the Raft paper.
     pub(super) fn follow_ups(self) -> &'static [FaultKind] {
         match self {
             FaultKind::AlternateLeaders => {
@@ -204,7 +204,7 @@ pub enum RunMode {
     StorageTrouble,
     /// Clocks drift within the bound or jump, and servers pause, which hides time from them too.
     ClockTrouble,
-    /// All of these, and operators make changes.
+    /// Network, disks and clocks all fail, and operators make changes.
     Storm,
     /// Any number of disks lose everything, get `init` again or an old copy. Acknowledged writes
     /// may be lost, but not by a server that still has them.
@@ -217,7 +217,7 @@ pub enum RunMode {
     /// Servers have the settings of real ones, and serve applications over connections. Network,
     /// disks and servers fail.
     Shipped,
-    /// The same without faults, so every command must get its reply soon.
+    /// Like `Shipped` without faults, so every command must get its reply soon.
     ShippedCalm,
     /// A minority is slow, hangs, pauses or is cut off for good, and the majority must serve.
     Minority,
@@ -331,20 +331,20 @@ impl RunMode {
         }
     }
 
-    /// Whether Raft must survive it: no check may fail, and the cluster must become idle
-    /// afterwards.
+    /// Tells whether Raft must survive the mode: no check may fail, and the cluster must become
+    /// idle afterwards.
     #[must_use]
     pub fn is_survivable(self) -> bool {
         !matches!(self, RunMode::DisksBeyond | RunMode::ClocksBeyond)
     }
 
-    /// Whether servers are as they are shipped, and all clients use connections.
+    /// Tells whether servers are as they are shipped, and all clients use connections.
     #[must_use]
     pub fn is_shipped(self) -> bool {
         matches!(self, RunMode::Shipped | RunMode::ShippedCalm)
     }
 
-    /// Whether its faults last, and the cluster must make progress meanwhile.
+    /// Tells whether its faults last, and the cluster must make progress meanwhile.
     #[doc(hidden)]
     #[must_use]
     pub fn has_lasting_faults(self) -> bool {
@@ -360,8 +360,8 @@ impl RunMode {
         )
     }
 
-    /// The highest level of the runs with this seed. Two of three seeds have the newest, and the
-    /// others have the levels from 2 on in turn.
+    /// Returns the highest level of the runs with this seed. Two of three seeds have the newest,
+    /// and the others have the levels from 2 on in turn.
     #[doc(hidden)]
     #[must_use]
     pub fn level_of(seed: u64) -> Level {

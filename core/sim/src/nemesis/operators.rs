@@ -1,4 +1,5 @@
-//! What operators do, rightly or not.
+//! Draws operators' actions for random runs: changes of level and settings, and mistakes such as a
+//! wrong calendar, a mistyped cluster id or a restored old disk.
 
 use super::faults::Fault;
 use super::{FaultKind, pick, requests};
@@ -52,14 +53,14 @@ fn volatile_lru(world: &World) -> Option<(String, String)> {
     (began == wanted.nearest() && used != wanted).then(|| ("policy".into(), wanted.name().into()))
 }
 
-/// `None` if nothing in this world fits the fault now.
+/// Draws a fault of this kind, or returns `None` if the world's state doesn't allow one now.
 pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Fault> {
     let all: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
-    // At level 1, nothing protects a cluster from the mistakes that need this.
+    // At level 1, nothing protects a cluster from some of these mistakes.
     let is_level_two = world.current_scenario().server.level >= Level::TWO;
     match kind {
         FaultKind::WrongCalendar => {
-            // Always the same one, so that it stays a minority where there can be one.
+            // It is always the same server, so that wrong calendars stay a minority.
             let node = all[world.current_scenario().seed as usize % all.len()];
             let by = Some(Duration::millis(50 << rng.below(12)));
             let (ahead, behind) = if rng.chance(600_000) {
@@ -159,7 +160,8 @@ fn setting(rng: &mut Rng) -> (String, String) {
     (name.into(), value.to_string())
 }
 
-/// Only servers that have stored something: others can't notice the mistake.
+/// Restarts some servers with a wrong cluster id. They must have stored something, or they could
+/// not notice the mistake.
 fn mistype(world: &World, rng: &mut Rng) -> Option<Fault> {
     let has_data = |node: &NodeId| {
         world
@@ -183,8 +185,8 @@ fn mistype(world: &World, rng: &mut Rng) -> Option<Fault> {
     (!actions.is_empty()).then_some((actions, undo))
 }
 
-/// First copies the disk of one follower and cuts off the other. Once the leader has gone on with
-/// the first, it goes down, and that one gets its copy.
+/// Restores an outdated disk, in two calls. The first copies one follower's disk and isolates the
+/// other follower. A later one crashes the leader and restores the copy.
 fn old_copy(world: &World, all: &[NodeId]) -> Option<Fault> {
     let leader = world.leader()?;
     let image = String::from(OLD_COPY);

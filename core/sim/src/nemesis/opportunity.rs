@@ -18,7 +18,7 @@ fn campaigns(raft: &Raft) -> bool {
     matches!(raft.role(), Role::Candidate(_) | Role::PreCandidate(_))
 }
 
-/// During an election, a server that the candidate asks for its vote.
+/// Picks a server that a candidate asks for its vote, if an election is in progress.
 pub(super) fn voter(world: &World, rng: &mut Rng) -> Option<NodeId> {
     let candidate = running(world).find(|(_, raft)| campaigns(raft))?.0;
     let voters = running(world).filter(|(node, raft)| *node != candidate && !campaigns(raft));
@@ -26,7 +26,7 @@ pub(super) fn voter(world: &World, rng: &mut Rng) -> Option<NodeId> {
     pick(rng, &voters)
 }
 
-/// Every server that believes it leads.
+/// Lists every server that believes it leads.
 pub(super) fn leaders(world: &World) -> impl Iterator<Item = (NodeId, &Raft, &Leader)> {
     running(world).filter_map(|(node, raft)| match raft.role() {
         Role::Leader(leader) => Some((node, raft, leader)),
@@ -39,18 +39,18 @@ fn find_leader(world: &World, matches: impl Fn(&Raft, &Leader) -> bool) -> Optio
     found.map(|(node, ..)| node)
 }
 
-/// A leader that has committed nothing of its term.
+/// Finds a leader that has committed nothing of its term.
 pub(super) fn new_leader(world: &World) -> Option<NodeId> {
     find_leader(world, |raft, leader| raft.commit() < leader.first_of_term)
 }
 
-/// A leader whose newest entry no other server has acknowledged.
+/// Finds a leader whose newest entry no other server has acknowledged.
 pub(super) fn unreplicated_leader(world: &World) -> Option<NodeId> {
     find_leader(world, last_is_own)
 }
 
-/// The leader of figure 8 of the Raft paper: a majority has stored entries of an earlier term,
-/// which it must not commit yet, and no other server has an entry of its own term.
+/// Finds the leader of figure 8 of the Raft paper: a majority has stored entries of an earlier
+/// term, which it must not commit yet, and no other server has an entry of its own term.
 pub(super) fn figure_8_leader(world: &World) -> Option<NodeId> {
     let inherits = |leader: &Leader| leader.withheld > Index::ZERO;
     find_leader(world, |raft, leader| {
@@ -58,12 +58,13 @@ pub(super) fn figure_8_leader(world: &World) -> Option<NodeId> {
     })
 }
 
+/// Tells whether the leader's last entry is uncommitted, and no follower has acknowledged it.
 fn last_is_own(raft: &Raft, leader: &Leader) -> bool {
     let last = raft.log().last().index;
     last > raft.commit() && leader.progress.iter().all(|one| one.matched < last)
 }
 
-/// A leader that is about to be replaced: another server asks for votes, or takes over.
+/// Finds a leader that is about to be replaced: another server asks for votes, or takes over.
 pub(super) fn outgoing_leader(world: &World) -> Option<NodeId> {
     let leader = world.leader()?;
     let raft = world.node(leader).replica()?.raft();
@@ -76,27 +77,27 @@ pub(super) fn outgoing_leader(world: &World) -> Option<NodeId> {
     deposed.then_some(leader)
 }
 
-/// A leader and a voter that sticks to it while a candidate asks for its vote.
+/// Finds a leader and a voter that sticks to it while a candidate asks for its vote.
 pub(super) fn sticky_voter(world: &World, rng: &mut Rng) -> Option<(NodeId, NodeId)> {
     let leader = world.leader()?;
     let voter = voter(world, rng).filter(|voter| *voter != leader)?;
     Some((leader, voter))
 }
 
-/// A follower's answer in flight: the follower, the leader and the message.
+/// Finds a follower's answer in flight: the follower, the leader and the message.
 pub(super) fn append_response(world: &World) -> Option<(NodeId, NodeId, MessageId)> {
     answer_to(world, world.leader()?)
 }
 
-/// The same for a leader that is about to be replaced, by another server than this follower, while
-/// a client waits for a read.
+/// Like `append_response`, but only while another server is about to replace the leader, and a
+/// client waits for a read.
 pub(super) fn answer_to_old_leader(world: &World) -> Option<(NodeId, NodeId, MessageId)> {
     let leader = outgoing_leader(world)?;
     let candidates = running(world).any(|(_, raft)| matches!(raft.role(), Role::Candidate(_)));
     answer_to(world, leader).filter(|_| candidates && is_reading(world, ReadPath::Quorum))
 }
 
-/// The answer to the latest round of messages.
+/// Finds a follower's response in flight to `leader`, from the latest round of messages.
 fn answer_to(world: &World, leader: NodeId) -> Option<(NodeId, NodeId, MessageId)> {
     let follows = |node| {
         let raft = world.node(node).replica().map(|replica| replica.raft());
@@ -116,7 +117,7 @@ fn answer_to(world: &World, leader: NodeId) -> Option<(NodeId, NodeId, MessageId
     latest.map(|(_, answer)| answer)
 }
 
-/// The answer to one of the first reads that a follower has forwarded since it started: the
+/// Finds the answer to one of the first reads that a follower has forwarded since it started: the
 /// follower, the leader and the message.
 pub(super) fn answer_to_reader(world: &World) -> Option<(NodeId, NodeId, MessageId)> {
     world.network().in_flight().find_map(|message| {
@@ -129,12 +130,12 @@ pub(super) fn answer_to_reader(world: &World) -> Option<(NodeId, NodeId, Message
     })
 }
 
-/// Whether a leader has proposed new members that are not committed yet.
+/// Tells whether a leader has proposed new members that are not committed yet.
 pub(super) fn is_changing(world: &World) -> bool {
     find_leader(world, |raft, _| raft.membership_index() > raft.commit()).is_some()
 }
 
-/// A leader that has begun a change of members, which no other server knows yet.
+/// Finds a leader that has begun a change of members, which no other server knows yet.
 pub(super) fn changing_leader(world: &World) -> Option<NodeId> {
     find_leader(world, |raft, leader| {
         let change = raft.membership_index();
@@ -142,7 +143,7 @@ pub(super) fn changing_leader(world: &World) -> Option<NodeId> {
     })
 }
 
-/// The answer of a follower that has installed a snapshot.
+/// Finds the answer of a follower that has installed a snapshot.
 pub(super) fn snapshot_response(world: &World) -> Option<MessageId> {
     let mut in_flight = world.network().in_flight();
     let response = in_flight.find(|message| match &message.payload {
@@ -156,7 +157,7 @@ pub(super) fn snapshot_response(world: &World) -> Option<MessageId> {
     response.map(|message| message.id)
 }
 
-/// A leader while a client waits for a lease read.
+/// Returns the leader if a client waits for a lease read.
 pub(super) fn lease_reader(world: &World) -> Option<NodeId> {
     world
         .leader()
@@ -170,7 +171,7 @@ fn is_reading(world: &World, by: ReadPath) -> bool {
     })
 }
 
-/// A leader that could take a newer snapshot than the one of which a follower has a part.
+/// Finds a leader that is partway through sending a snapshot, and could take a newer one.
 pub(super) fn snapshot_sender(world: &World) -> Option<NodeId> {
     let partial = |raft: &Raft| raft.incoming().map(|incoming| incoming.covers.index);
     let partial: Vec<Index> = running(world)
@@ -187,7 +188,7 @@ pub(super) fn snapshot_sender(world: &World) -> Option<NodeId> {
     })
 }
 
-/// A server that knows of a change of members that is not complete.
+/// Picks a server that knows of a change of members that is not complete.
 pub(super) fn changing_member(world: &World, rng: &mut Rng) -> Option<NodeId> {
     let changing = running(world).filter(|(_, raft)| {
         let members = raft.membership();
@@ -196,7 +197,7 @@ pub(super) fn changing_member(world: &World, rng: &mut Rng) -> Option<NodeId> {
     pick(rng, &changing.map(|(node, _)| node).collect::<Vec<_>>())
 }
 
-/// The last piece of a snapshot in flight, and the follower that gets it.
+/// Finds the last piece of a snapshot in flight, and the follower that gets it.
 pub(super) fn last_piece(world: &World) -> Option<(NodeId, MessageId)> {
     world.network().in_flight().find_map(|message| {
         let Payload::Peer(envelope) = &message.payload else {

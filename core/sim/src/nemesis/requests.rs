@@ -1,4 +1,5 @@
-//! Extra requests beside the workloads: every operation, on a few keys.
+//! Draws the extra requests of a random run. Unlike the workloads, they cover every operation, on a
+//! few keys.
 
 use super::{opportunity, pick};
 use crate::client::Client;
@@ -8,13 +9,13 @@ use crate::world::World;
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, NodeId, Rng};
 
-/// Counters have keys of their own, because the cache refuses to add to a text.
+/// The number of counter keys. They are separate, because the cache refuses to add to a text.
 const NUMBERS: u64 = 3;
 const KEYS: u64 = 6;
-/// These are written together and expire together.
+/// The number of keys that are written together and expire together.
 const EXPIRING: u64 = 10;
 
-/// In some runs, clients ask for more than this limit allows.
+/// A low value of `cache.found_bytes`. In runs that have it, clients try to read more than that.
 pub(super) const SMALL_RESULT: u64 = 64 << 10;
 
 pub(super) fn draw(world: &World, lease_reads: bool, rng: &mut Rng) -> Action {
@@ -23,7 +24,7 @@ pub(super) fn draw(world: &World, lease_reads: bool, rng: &mut Rng) -> Action {
     operation(world, lease_reads, rng).asked_by(client)
 }
 
-/// Each client writes once more. It must succeed, because nothing fails any more.
+/// Returns a final write for each client. It must succeed, because all faults are over.
 pub(super) fn last_writes(world: &World) -> impl Iterator<Item = Action> + '_ {
     let clients = world.clients().iter();
     clients.map(|client| {
@@ -41,7 +42,7 @@ pub(super) fn client_without_queue(world: &World, rng: &mut Rng) -> Option<Clien
     pick(rng, &idle.map(Client::id).collect::<Vec<_>>())
 }
 
-/// A client that only reads for longer than its session lasts without a keep-alive.
+/// Makes a client only read, for longer than its session lasts without a keep-alive.
 pub(super) fn long_read(world: &World, rng: &mut Rng) -> Option<Action> {
     Some(Action::Read {
         client: client_without_queue(world, rng)?,
@@ -53,8 +54,8 @@ pub(super) fn long_read(world: &World, rng: &mut Rng) -> Option<Action> {
     })
 }
 
-/// A read from a server that may not know the latest writes, or such a write, by a client that has
-/// nothing queued.
+/// Draws a read from a server that may not know the latest writes, or such a write, by a client
+/// that has nothing queued.
 pub(super) fn probe(
     world: &World,
     (node, path, key): (NodeId, ReadPath, String),
@@ -87,6 +88,7 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
         ReadPath::Lease if !lease_reads => ReadPath::Quorum,
         path => path,
     };
+
     // A chosen server may be a leader that was deposed and does not know it, or a follower.
     let node = match rng.below(10) {
         0..=4 => {
@@ -99,6 +101,7 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
         }
         _ => None,
     };
+
     match rng.below(19) {
         18 => transaction(world, rng),
         17 => Operation::Describe {
@@ -138,7 +141,7 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
     }
 }
 
-/// As after WATCH: it expects the version that a key has on the first running server.
+/// Draws a batch that expects a key's current version, as a transaction after WATCH does.
 fn transaction(world: &World, rng: &mut Rng) -> Operation {
     let key = any_key(rng);
     let version = version_of(world, &key);
@@ -151,13 +154,13 @@ fn transaction(world: &World, rng: &mut Rng) -> Operation {
     }
 }
 
-/// Mostly right, and sometimes outdated.
+/// Returns a key's version on the first running server, which is sometimes outdated.
 fn version_of(world: &World, key: &str) -> Option<u64> {
     let mut running = world.nodes().iter().filter_map(Node::replica);
     Some(running.next()?.cache().get(key.as_bytes())?.version)
 }
 
-/// Several keys that expire together, more than one entry of the log may remove.
+/// Writes several keys that expire together, more than one entry of the log may remove.
 fn expiring(rng: &mut Rng) -> Operation {
     let ttl = Duration::millis(rng.between(20, 500));
     let put = |key| Operation::Put {
@@ -170,7 +173,7 @@ fn expiring(rng: &mut Rng) -> Operation {
     }
 }
 
-/// The expired key that the leader will remove last.
+/// Draws a write to the expired key that the leader will remove last.
 pub(super) fn write_to_expired(world: &World, rng: &mut Rng) -> Option<Action> {
     let cache = world.node(world.leader()?).replica()?.cache();
     if cache.next_expiry()? > cache.time() {
@@ -201,7 +204,7 @@ fn is_result_small(world: &World) -> bool {
     world.current_scenario().server.cache.found_bytes == SMALL_RESULT
 }
 
-/// Its reads may find too much together.
+/// Draws a batch whose reads together may exceed the limit for results.
 fn large_batch(world: &World, rng: &mut Rng) -> Operation {
     let key = text_key(rng);
     let read = Operation::GetMany {
@@ -214,7 +217,7 @@ fn large_batch(world: &World, rng: &mut Rng) -> Operation {
     }
 }
 
-/// One operation of a batch.
+/// Draws one operation of a batch.
 fn part(world: &World, rng: &mut Rng) -> Operation {
     match rng.chance(200_000) {
         true => Operation::Get {
@@ -241,7 +244,8 @@ fn any_key(rng: &mut Rng) -> String {
     }
 }
 
-/// Some fail: an outdated version, a text instead of a number, or a number that becomes too large.
+/// Draws a write. Some fail: an outdated version, a text instead of a number, or a number that
+/// becomes too large.
 fn write(world: &World, rng: &mut Rng) -> Operation {
     let key = text_key(rng);
     let ttl = rng
@@ -252,6 +256,7 @@ fn write(world: &World, rng: &mut Rng) -> Operation {
         false => 0,
     };
     let value = format!("x{:0padding$}", world.steps());
+
     match rng.below(15) {
         0..=2 => Operation::Increment {
             key: number_key(rng),
@@ -294,7 +299,7 @@ fn write(world: &World, rng: &mut Rng) -> Operation {
     }
 }
 
-/// Mostly soon, and sometimes in the past.
+/// Draws an expiry time, which is mostly soon and sometimes in the past.
 fn calendar_time(world: &World, rng: &mut Rng) -> Duration {
     Duration((world.now().0 + rng.below(3_000_000)).saturating_sub(300_000))
 }

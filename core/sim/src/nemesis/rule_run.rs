@@ -1,9 +1,9 @@
-//! Short random runs that test a reader's rules.
+//! Short random runs that test the expressions with which a user has replaced rules of Raft.
 //!
-//! The modes find figure 8 of the Raft paper once in thousands of long runs. These runs have only
-//! the faults that decide elections, appends and commits, and they react to the rule: right after
-//! it decided otherwise than Raft, they often isolate that server, or leave only a bare majority
-//! running.
+//! Ordinary random runs find figure 8 of the Raft paper once in thousands of long runs. These runs
+//! have only the faults that decide elections, appends and commits, and they react to the rule:
+//! right after it decided otherwise than Raft, they often isolate that server, or leave only a bare
+//! majority running.
 
 use super::{in_flight, pick, restarts};
 use crate::MessageKind;
@@ -25,7 +25,7 @@ use std::sync::Arc;
 pub struct RuleRun {
     world: World,
     rng: Rng,
-    /// `None` once the last action is added.
+    /// When the faults end. `None` once the last action is added.
     ends: Option<Instant>,
     next_fault: Instant,
     next_write: Instant,
@@ -49,6 +49,7 @@ impl RuleRun {
         } else {
             &[3, 3, 3, 3, 4, 5, 5]
         };
+
         let nodes = pick(&mut rng, sizes).unwrap_or(3);
         let mut scenario = Scenario::new(format!("rules {seed}"), seed, nodes);
         scenario.mutants = mutants;
@@ -56,8 +57,8 @@ impl RuleRun {
         scenario.clients.window = 4;
         scenario.clients.timeout = Duration::millis(200);
         if rng.chance(600_000) {
-            // What an isolated leader got is not sent to the next one, so the older log is the
-            // longer one.
+            // Writes to an isolated leader are then not retried at the next one, so the older log
+            // is the longer one.
             scenario.clients.deadline = Duration::millis(150);
         }
         let raft = &mut scenario.server.raft;
@@ -67,6 +68,7 @@ impl RuleRun {
             // A new leader's first entry then travels apart from older ones.
             (raft.append_entries, raft.inflight_appends) = (1, 1);
         }
+
         RuleRun {
             world: World::of(Arc::new(scenario)),
             ends: Some(Instant::ZERO + Duration::millis(rng.between(1_000, 3_500))),
@@ -162,8 +164,8 @@ impl RuleRun {
         Vec::new()
     }
 
-    /// The followers have acknowledged entries of older terms, so their logs don't show that
-    /// `leader` is newer.
+    /// Delivers the delayed appends of earlier leaders now. The followers have acknowledged entries
+    /// of older terms, so their logs don't show that `leader` is newer.
     fn stale_appends(&self, leader: NodeId) -> Vec<Action> {
         let flying = self.world.network().in_flight();
         let stale = flying.filter(|it| {
@@ -216,7 +218,7 @@ impl RuleRun {
             1 => vec![Action::Heal {}],
             2 | 3 => isolate_only(any),
             4 | 5 => {
-                // These stay in the log of the isolated leader.
+                // These writes stay in the log of the isolated leader.
                 let writes = Action::Write {
                     client: ClientId(1),
                     keys: self.rng.between(1, 4),
@@ -238,7 +240,8 @@ impl RuleRun {
         }
     }
 
-    /// Undoes all faults. Mostly the largest minority is down from then on, but none of `spared`.
+    /// Undoes all faults and writes once more. In most runs, the largest possible minority stays
+    /// down, but none of `spared`.
     fn last_actions(&mut self, spared: &[NodeId]) -> Vec<Action> {
         self.ends = None;
         let nodes = self.world.nodes().len();

@@ -1,5 +1,5 @@
-//! Draws a cluster as the server is shipped, and the applications of its clients. Client 2 connects
-//! to server 2.
+//! Draws a random run whose servers have the real server's settings, and whose clients run Redis
+//! applications. Client n connects to server n.
 
 use super::mode::{FaultKind, RunMode};
 use super::pick;
@@ -12,9 +12,9 @@ use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{CacheOverrides, ClientId, Config};
 use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 
-/// The last reads come after all faults are undone.
+/// How long applications run. The last reads come after all faults are undone.
 const APPLICATIONS_LAST: Duration = Duration(super::FAULTS_LAST.0 + 1_200_000);
-/// Long enough for a check to tell a missed wakeup from a late one.
+/// How long `wakeups` runs: long enough for a check to tell a missed wakeup from a late one.
 const WAKEUPS_LAST: Duration = Duration::secs(25);
 const APPLICATIONS_BEGIN: Instant = Instant(300_000);
 
@@ -29,7 +29,7 @@ pub(super) fn as_real_servers(level: Level, scenario: &mut Scenario) {
     scenario.disk.snapshots_in_files = true;
 }
 
-/// Each run changes few of the server's settings, if any.
+/// Draws the settings. A run changes few of the real server's, if any.
 pub(super) fn settings(
     mode: RunMode,
     level: Level,
@@ -50,20 +50,23 @@ pub(super) fn settings(
         network.duplication_ppm = pick(rng, &[0, 50_000]).unwrap_or(0);
         network.reordering_ppm = pick(rng, &[0, 100_000]).unwrap_or(0);
     }
+
     let server = &mut scenario.server;
     let has_snapshots = kinds.contains(&FaultKind::NewerSnapshot) || rng.chance(600_000);
     if has_snapshots {
         server.snapshot.entries = 40 << rng.below(5);
-        // With so few, even a healthy follower may need a snapshot, which closes its subscribers.
+        // With so few trailing entries, even a healthy follower may need a snapshot, which closes
+        // its subscribers.
         let few = rng.below(10);
         if mode != RunMode::ShippedCalm {
             server.raft.trailing_entries = few;
         }
         server.snapshot.piece_bytes = 4_096 << rng.below(6);
     }
+
     let cache = &mut server.cache;
     if rng.chance(500_000) {
-        // The window of a server's requests.
+        // This limits how many requests a server has in flight.
         cache.answers = rng.between(1, 3);
     }
     if rng.chance(400_000) {
@@ -98,6 +101,7 @@ pub(super) fn settings(
     }
 }
 
+/// Draws some applications that suit the run, and returns the actions that start them.
 pub(super) fn applications(
     mode: RunMode,
     kinds: &[FaultKind],
@@ -111,6 +115,7 @@ pub(super) fn applications(
         ReadPath::Stale,
     ];
     let path = pick(rng, &paths).unwrap_or_default();
+
     let suits = |application: &Application| match application {
         // Their commands, or what scripts do in a full cache, need level 3.
         Application::Dialogues | Application::Groups | Application::Load
@@ -131,16 +136,18 @@ pub(super) fn applications(
         Application::Transfers | Application::Locks if path == ReadPath::Stale => false,
         _ => scenario.server.cache.policy == PolicyKind::NoEviction,
     };
+
     let all = Vec::from_iter(Application::ALL.iter().copied().filter(suits));
     let mut drawn = Vec::from_iter((0..4).filter_map(|_| pick(rng, &all)));
     drawn.extend((scenario.server.cache.maxmemory > 0).then_some(Application::Load));
-    // It costs little, and needs a fault at the right moment.
+    // `wakeups` always runs, because it costs little and needs a fault at the right moment.
     drawn.extend((mode == RunMode::Shipped).then_some(Application::Wakeups));
     let learns = scenario.server.cache.policy == PolicyKind::Learned;
     let drawn = all
         .into_iter()
         .filter(|application| drawn.contains(application))
         .chain(learns.then_some(Application::CacheAside));
+
     let burst = rng
         .chance(500_000)
         .then(|| Duration::millis(rng.between(300, 1_600)));
@@ -149,6 +156,7 @@ pub(super) fn applications(
         true => Duration::millis(rng.between(100, 1_500)),
         false => ConnectionsConfig::REQUEST_TIMEOUT,
     };
+
     let mut actions = Vec::new();
     for application in Vec::from_iter(drawn) {
         let pause = Duration::millis(u64::from(scenario.nodes) * rng.between(20, 80));
@@ -173,7 +181,8 @@ pub(super) fn applications(
                 Application::Load if node != loaded => {}
                 Application::Load => {
                     run(1, at, duration);
-                    // More than a small window takes, and for longer than any request should wait.
+                    // A burst that overfills a small window, for longer than any request should
+                    // wait.
                     at = Instant(rng.between(1, 8) * 1_000_000);
                     duration = Duration::millis(1_200);
                     run(6, at, duration);
@@ -188,6 +197,7 @@ pub(super) fn applications(
             }
         }
     }
+
     if mode == RunMode::Shipped && rng.chance(800_000) {
         actions.extend(absence(scenario, rng));
     }
@@ -195,8 +205,8 @@ pub(super) fn applications(
     actions
 }
 
-/// A server keeps its clients, and is away for so long that it may need a snapshot or lose its
-/// session. Most random faults are shorter.
+/// Pauses or isolates a server for so long that it may need a snapshot or lose its session. It
+/// keeps its clients. Most random faults are shorter.
 fn absence(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
     let node = NodeId(rng.between(1, scenario.nodes.into()) as u32);
     let from = Instant(rng.between(1_000_000, 6_000_000));

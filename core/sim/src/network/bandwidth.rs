@@ -4,7 +4,7 @@ use core::fmt;
 use flotilla_types::Duration;
 use serde::Serialize;
 
-/// In bits per second. In files it has a unit: "8 Mbit/s".
+/// A speed in bits per second. Scenario files give it with a unit: "8 Mbit/s".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 pub struct Bandwidth(#[cfg_attr(feature = "typescript", tsify(type = "string"))] pub u64);
@@ -20,13 +20,13 @@ impl Bandwidth {
     pub const MIN: Bandwidth = Bandwidth(1_000);
     pub const MAX: Bandwidth = Bandwidth(1_000_000_000_000);
 
-    /// Rounded up.
+    /// Returns how long it takes to send `bytes`, rounded up.
     #[must_use]
     pub fn time_for(self, bytes: u64) -> Duration {
         Duration::micros((bytes * 8_000_000).div_ceil(self.0))
     }
 
-    /// Rounded down.
+    /// Returns how many bytes are sent in `time`, rounded down.
     #[must_use]
     pub fn bytes_in(self, time: Duration) -> u64 {
         let bytes = u128::from(self.0) * u128::from(time.as_micros()) / 8_000_000;

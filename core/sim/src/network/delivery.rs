@@ -17,6 +17,7 @@ impl World {
         if self.sticks(from, to, &payload) {
             return;
         }
+
         let (kind, now, step) = (payload.kind(), self.now(), self.steps());
         let servers = match self.network.limits.is_empty() {
             true => None,
@@ -29,6 +30,7 @@ impl World {
                 SimEventKind::SendQueueFull { kind, to, unsent },
             );
         }
+
         let (sent, wait) = self
             .network
             .send_between((from, to), servers, payload, (now, step));
@@ -46,13 +48,14 @@ impl World {
                 },
             );
         }
+
         if self.network.draw_duplicate(from, to) && !self.is_in_connection(message) {
             self.duplicate(message, DuplicationReason::Network);
         }
     }
 
-    /// If the next heartbeat will wait behind entries, another one overtakes them, as on a real
-    /// server's second connection.
+    /// Sends an extra heartbeat if the regular one is queued behind entries. It overtakes them, as
+    /// on a real server's second connection.
     pub(crate) fn repeat_heartbeat(&mut self, from: NodeId, to: NodeId) {
         let (now, step) = (self.now(), self.steps());
         if self
@@ -127,7 +130,8 @@ impl World {
         );
     }
 
-    /// A client that goes through a server shares that server's links.
+    /// Returns the machine whose links an address uses. A client that goes through a server shares
+    /// that server's links.
     pub(super) fn machine(&self, address: Address, payload: &Payload) -> Address {
         let Address::Client(id) = address else {
             return address;
@@ -141,7 +145,7 @@ impl World {
         server.map_or(address, Address::Node)
     }
 
-    /// Returns false if the message is not in flight.
+    /// Sends a copy of a message. Returns false if the message is not in flight.
     pub(crate) fn duplicate(&mut self, message: MessageId, why: DuplicationReason) -> bool {
         let Some(copy) = self.network.duplicate(message, (self.now(), self.steps())) else {
             return false;
@@ -155,7 +159,8 @@ impl World {
         true
     }
 
-    /// A message that was dropped or delayed meanwhile is no longer there.
+    /// Handles a message's arrival: it is lost, queued or delivered. Does nothing if it was
+    /// dropped.
     pub(crate) fn arrive(&mut self, id: MessageId) {
         let Some(message) = self.network.remove(id) else {
             return;
@@ -175,7 +180,7 @@ impl World {
         }
     }
 
-    /// Why the message does not reach its receiver, if it doesn't.
+    /// Returns why the message does not reach its receiver, if it doesn't.
     fn loss_reason(&self, message: &InFlight) -> Option<LossReason> {
         let receiver = match message.to {
             Address::Node(node) => Some(self.node(node)),
@@ -220,7 +225,7 @@ impl World {
         self.record(message.to.into(), delivered);
     }
 
-    /// A server handles it with [`World::handle_inputs`].
+    /// Gives a message to its receiver. For a server, [`World::handle_inputs`] must follow.
     pub(crate) fn deliver(&mut self, message: InFlight) {
         self.record_delivery(&message);
         match (message.from, message.to, message.payload) {

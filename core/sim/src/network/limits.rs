@@ -5,7 +5,7 @@ use crate::latency::Latency;
 use flotilla_types::{NodeId, SmallMap};
 use serde::Serialize;
 
-/// The servers of each site, by its name. A server need not stand in one.
+/// The servers of each site (a data center), by its name. A server need not be in one.
 pub type Sites = SmallMap<String, Vec<NodeId>>;
 
 /// One direction between two servers, or between two sites.
@@ -25,8 +25,8 @@ impl Route {
     }
 }
 
-/// What a link leaves open, the connection between its sites decides, and then `[network]`, which
-/// has no limit to the bandwidth.
+/// The properties of a route. A link's unset fields come from the connection between its sites, and
+/// then from `[network]`, whose bandwidth is unlimited.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
 pub struct LinkLimits {
     pub latency: Option<Latency>,
@@ -57,7 +57,7 @@ impl Limits {
         };
     }
 
-    /// The connections of a site that is gone are forgotten.
+    /// Sets the servers of a site. Sites that become empty are removed, with their connections.
     pub(crate) fn set_site(&mut self, name: &str, nodes: &[NodeId]) {
         for placed in self.sites.values_mut() {
             placed.retain(|node| !nodes.contains(node));
@@ -87,7 +87,7 @@ impl Limits {
         ))
     }
 
-    /// Also returns the route whose bandwidth the link uses.
+    /// Returns a link's effective limits, and the route whose bandwidth it uses.
     pub(super) fn of(&self, from: NodeId, to: NodeId) -> (LinkLimits, Route) {
         let (link, connection) = (Route::Link(from, to), self.connection(from, to));
         let given = |route| self.routes.get(route).cloned().unwrap_or_default();

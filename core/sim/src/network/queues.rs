@@ -14,9 +14,9 @@ use std::collections::VecDeque;
 /// What a connection between two servers carries. Each has a queue of its own, as in a real server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Traffic {
-    /// Of consensus.
+    /// Raft's messages.
     Messages,
-    /// Those that a server passes on for its clients, and their answers.
+    /// The requests that a server forwards for its clients, and their answers.
     Requests,
 }
 
@@ -27,16 +27,16 @@ pub(super) struct Unsent {
     pub(super) link: (NodeId, NodeId),
     pub(super) traffic: Traffic,
     pub(super) bytes: u64,
-    /// From when it has left until it arrives.
+    /// The time from when it has left until it arrives.
     pub(super) delay: Duration,
 }
 
 #[derive(Clone, Debug)]
 struct Queue {
     bandwidth: Bandwidth,
-    /// Each with the time at which it has left.
+    /// The queued messages, each with the time at which its last byte leaves.
     waiting: VecDeque<(Unsent, Instant)>,
-    /// Of each link that uses it.
+    /// The queued bytes of each link that shares the queue.
     bytes: SmallMap<(NodeId, NodeId), u64>,
     meter: Meter,
 }
@@ -54,7 +54,7 @@ impl Queue {
 }
 
 impl Queues {
-    /// The bytes of one link's messages that have not left completely.
+    /// Returns the bytes of one link's messages that have not left completely.
     pub(super) fn unsent(
         &mut self,
         queue: &(Route, Traffic),
@@ -68,7 +68,7 @@ impl Queues {
         queue.bytes.get(&link).copied().unwrap_or(0)
     }
 
-    /// Returns when its first byte leaves, and when its last one has.
+    /// Queues a message. Returns when its first byte leaves, and when its last one does.
     pub(super) fn push(
         &mut self,
         (route, bandwidth): (Route, Bandwidth),
@@ -92,7 +92,7 @@ impl Queues {
         (begins, left)
     }
 
-    /// Whether the link will carry its messages for at least so long.
+    /// Tells whether one of the link's messages is still unsent at `until`.
     pub(super) fn is_busy_until(&self, link: (NodeId, NodeId), until: Instant) -> bool {
         self.0.values().any(|queue| {
             let later = queue

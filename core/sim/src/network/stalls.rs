@@ -10,7 +10,7 @@ use crate::world::World;
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
 
-/// A real server closes a connection that it has accepted after so much silence.
+/// How long a stall lasts. A real server closes an accepted connection after that much silence.
 pub const STALL_LASTS: Duration = Duration::secs(10);
 
 /// One direction of a connection.
@@ -20,7 +20,7 @@ type Connection = (NodeId, NodeId, Carries);
 enum Carries {
     Messages,
     Requests,
-    /// They come back over the connection of the server that has asked.
+    /// The answers to requests, which return over the connection of the server that asked.
     Answers,
 }
 
@@ -34,7 +34,8 @@ fn carries(payload: &Payload) -> Carries {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Stalls {
-    /// In bytes. Each holds both ways: for the link between two servers, or for all links of one.
+    /// The largest message sizes, in bytes. Each holds both ways: for the link between two servers,
+    /// or with `None` for all links of one.
     limits: SmallMap<(NodeId, Option<NodeId>), u64>,
     stalled: SmallMap<Connection, Stall>,
 }
@@ -48,7 +49,7 @@ struct Stall {
 }
 
 impl Network {
-    /// The largest message that passes between these servers, in bytes.
+    /// Returns the largest message that passes between these servers, in bytes.
     #[doc(hidden)]
     #[must_use]
     pub fn message_limit(&self, one: NodeId, other: NodeId) -> Option<u64> {
@@ -57,7 +58,7 @@ impl Network {
         limits.copied().min()
     }
 
-    /// The lowest limit that was set for this server, or for one of its links.
+    /// Returns the lowest limit that was set for this server, or for one of its links.
     #[doc(hidden)]
     #[must_use]
     pub fn message_limit_at(&self, node: NodeId) -> Option<u64> {
@@ -65,7 +66,7 @@ impl Network {
         own.map(|(_, bytes)| *bytes).min()
     }
 
-    /// Whether the messages of consensus are stuck in this direction.
+    /// Tells whether the messages of consensus are stuck in this direction.
     #[doc(hidden)]
     #[must_use]
     pub fn is_stalled(&self, from: NodeId, to: NodeId, now: Instant) -> bool {
@@ -105,6 +106,7 @@ impl World {
         let Some((sender, receiver)) = servers(ends.0, ends.1) else {
             return false;
         };
+
         let (connection, kind) = ((sender, receiver, carries(payload)), payload.kind());
         let event = if self.network.stalls.stalled.contains_key(&connection) {
             SimEventKind::MessageStuck { kind, to: receiver }
@@ -123,6 +125,7 @@ impl World {
             }
         };
         self.record(Place::Node(sender), event);
+
         let (until, waiting) = (self.now() + STALL_LASTS, self.relies_on(from, to, payload));
         let stall = self
             .network
@@ -136,8 +139,8 @@ impl World {
         true
     }
 
-    /// At the end of each step. A connection also ends with its limit, and with the process of
-    /// either server.
+    /// Ends the stalls that have timed out, whose size limit is gone, or one of whose servers has
+    /// stopped. It runs at the end of each step.
     pub(crate) fn replace_stalled_connections(&mut self) {
         let is_over = |((from, to, _), stall): &(&Connection, &Stall)| {
             stall.until <= self.now()

@@ -7,28 +7,30 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 use std::collections::VecDeque;
 
 const SECOND: Duration = Duration::secs(1);
-/// Longer than the gaps that flow control leaves, and short enough to follow a transfer.
+/// The window for `busy_percent`. It is longer than the gaps that flow control leaves, and short
+/// enough to follow a transfer.
 const MOMENT: Duration = Duration::millis(250);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkUsage {
-    /// Of the last quarter of a second.
+    /// How much of the last quarter of a second the link was sending.
     pub busy_percent: u64,
-    /// Those that got at least a fifth of that.
+    /// The servers that got at least a fifth of that traffic.
     pub receivers: Vec<NodeId>,
-    /// It is what servers pass on for their clients.
+    /// Whether the traffic is forwarded client requests, and not Raft's messages.
     pub is_of_requests: bool,
-    /// In the last second.
+    /// The bytes sent in the last second.
     pub bytes: u64,
-    /// Of the messages of that second, and of those that still wait.
+    /// The longest queueing delay among the messages of the last second and those still queued.
     pub longest_wait: Duration,
 }
 
+/// The record of one message on the link.
 #[derive(Clone, Debug)]
 struct Passage {
     receiver: NodeId,
     waited: Duration,
-    /// From its first byte to its last.
+    /// When the message leaves, from its first byte to its last.
     leaves: Range<Instant>,
 }
 
@@ -37,7 +39,7 @@ struct Passage {
 pub(super) struct Meter(VecDeque<Passage>);
 
 impl Passage {
-    /// In microseconds.
+    /// Returns how many microseconds of the last `span` were spent sending this message.
     fn time_within(&self, span: Duration, now: Instant) -> u64 {
         let from = self.leaves.start.0.max(now.0.saturating_sub(span.0));
         self.leaves.end.0.min(now.0).saturating_sub(from)

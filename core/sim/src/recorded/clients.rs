@@ -14,8 +14,8 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 /// 4 s.
 const PATIENCE: Duration = Duration::secs(5);
 
-/// By client and the request's number: since when, and a call for each operation that a client has
-/// sent.
+/// The unanswered requests, by client and number. Each has its start time and a call for each
+/// operation, or `None` for one that the server made itself.
 pub(super) type OpenRequests = SmallMap<(ClientId, u64), (Instant, Vec<Option<CallId>>)>;
 
 impl World {
@@ -37,8 +37,8 @@ impl World {
         }
     }
 
-    /// A server reads EXISTS for a command that blocks. Its latest command with these keys tells
-    /// that from a client's.
+    /// Tells whether a read is the EXISTS with which a server polls for a blocking command. The
+    /// latest recorded command with these keys distinguishes that from a client's own EXISTS.
     fn is_for_blocking(&mut self, request: &Request, place: usize) -> bool {
         let RequestBody::Read {
             query: Query::Redis(commands),
@@ -68,8 +68,8 @@ impl World {
             .unwrap_or(false)
     }
 
-    /// Whether a recorded server has made this open request only to look at the keys of blocking
-    /// commands.
+    /// Tells whether a recorded server has made this open request only to look at the keys of
+    /// blocking commands.
     #[must_use]
     pub fn is_own_read(&self, request: &Request) -> bool {
         let open = self
@@ -85,7 +85,7 @@ impl World {
         }
     }
 
-    /// Those of one server's connections, or all.
+    /// Shows the open requests of one server's connections, or of all, as given up.
     pub(super) fn give_up_requests(&mut self, of: Option<NodeId>) {
         self.end_requests(&|client, _| of.is_none_or(|server| server.0 == client.0));
     }

@@ -12,26 +12,27 @@ use flotilla_types::internal::Release;
 use flotilla_types::{Duration, Instant, List, NodeId, SmallMap};
 use std::sync::Arc;
 
-/// Cloning is cheap.
+/// The recorded inputs of a real cluster's servers. Cloning is cheap.
 #[derive(Clone, Debug)]
 pub struct Recording {
     header: Header,
     records: List<Bytes>,
     pub(super) notes: List<Notes>,
-    /// Of the file so far, and with the zeros at the ends of the servers' files.
+    /// The size of the file so far. `unpacked_bytes` adds the zeros that were cut from the ends of
+    /// the servers' files.
     bytes: u64,
     unpacked_bytes: u64,
     end: Instant,
     is_complete: bool,
-    /// With the settings of the first server.
+    /// A scenario with the settings of the first server.
     scenario: Option<Arc<Scenario>>,
     releases: SmallMap<NodeId, String>,
 }
 
-/// They move no server, so they are no steps of a world.
+/// A server's notes, such as its clients' commands. They are not inputs, so they take no step.
 #[derive(Clone, Debug)]
 pub(super) struct Notes {
-    /// Of the record that follows.
+    /// The index of the record that follows.
     pub place: usize,
     pub time: Instant,
     pub node: NodeId,
@@ -73,6 +74,8 @@ impl From<RecordingError> for OpenError {
 }
 
 impl Recording {
+    /// Opens a complete recording.
+    ///
     /// # Errors
     /// The file is damaged, incomplete, or too large.
     pub fn open(file: &Bytes) -> Result<Recording, OpenError> {
@@ -86,7 +89,7 @@ impl Recording {
         }
     }
 
-    /// The first whole frames of a recording that goes on.
+    /// Opens a recording that is still growing. `file` must end with a whole frame.
     ///
     /// # Errors
     /// They are damaged, or too large.
@@ -158,6 +161,7 @@ impl Recording {
         Ok(())
     }
 
+    /// Adds to the unpacked size, and fails if that exceeds the page's limit.
     fn count(&mut self, bytes: u64) -> Result<(), OpenError> {
         self.unpacked_bytes = self.unpacked_bytes.saturating_add(bytes);
         if self.unpacked_bytes > MAX_PAGE_BYTES {
@@ -167,6 +171,7 @@ impl Recording {
         }
     }
 
+    /// Updates the end time from a record. The first server's start also supplies the settings.
     fn note(&mut self, timed: Timed) -> Result<(), OpenError> {
         if timed.time >= Instant::ZERO + bounds::END {
             return Err(OpenError::BeyondBounds);
@@ -193,7 +198,7 @@ impl Recording {
         Ok(())
     }
 
-    /// What a simulation continues with.
+    /// Returns the scenario with which a simulation continues the recording.
     #[must_use]
     #[doc(hidden)]
     pub fn to_scenario(&self) -> Scenario {
@@ -235,8 +240,8 @@ impl Recording {
     }
 }
 
-/// Machines in one data center. Each server passes on the commands of its connections, as one
-/// client.
+/// Sets the latencies of machines in one data center. Each server passes on the commands of its
+/// connections, as one client.
 fn like_real_machines(scenario: &mut Scenario) {
     let between = |low, high| Latency::Uniform(Duration::micros(low), Duration::micros(high));
     let network = &mut scenario.network;

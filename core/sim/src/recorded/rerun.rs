@@ -13,19 +13,20 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// From the first election to the first command.
+/// The time from the first election to the first command.
 const SETTLING: Duration = Duration::millis(200);
-/// Settings can keep a cluster from ever answering.
+/// The step limit of a rerun, because bad settings can keep a cluster from ever answering.
 const MAX_STEPS: u64 = 1_200_000;
 const MAX_CLIENTS: u32 = 64;
+/// The key that stands in for the unknown contents of the cache.
 const FILLER: &str = "rest-of-the-cache";
-/// More than the memory of that key without its value, in bytes.
+/// An upper bound for the memory of `FILLER` without its value, in bytes.
 const KEY_RESERVE: u64 = 256;
 
 /// A client, and the number of one of its connections.
 type Socket = (ClientId, u32);
 
-/// Its times count from its own beginning.
+/// The commands and faults to play again. Its times count from its own beginning.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Rerun {
     commands: Vec<Command>,
@@ -47,7 +48,7 @@ struct Command {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct RerunResult {
-    /// Of each timed command, until its reply or the end of its connection.
+    /// The latency of each timed command, until its reply or the end of its connection.
     pub waits: Vec<Duration>,
     pub elections: u64,
 }
@@ -55,14 +56,14 @@ pub struct RerunResult {
 #[derive(Default)]
 struct Connection<'a> {
     due: VecDeque<&'a Command>,
-    /// For each line without a reply. Only the last one of a timed command has the time at which it
-    /// was sent.
+    /// An item for each unanswered line. For the last line of a timed command, it is the sending
+    /// time.
     open: VecDeque<Option<Instant>>,
 }
 
 impl Rerun {
-    /// In the order of time. The lines are sent together. If the client had all earlier replies by
-    /// `at`, as `replied_at` tells, it waits for them here too.
+    /// Adds a command, whose lines are sent together. Calls must be in the order of time. If the
+    /// client had all earlier replies by `at`, as `replied_at` tells, it waits for them here too.
     pub fn add_command(
         &mut self,
         at: Instant,
@@ -80,8 +81,7 @@ impl Rerun {
         });
     }
 
-    /// The same for a command that may wait for data. It is not timed, and should have a connection
-    /// of its own.
+    /// Adds a blocking command. It is not timed, and should have a connection of its own.
     pub fn add_blocking(
         &mut self,
         at: Instant,
@@ -98,28 +98,29 @@ impl Rerun {
         });
     }
 
-    /// A fault, or its end.
+    /// Adds a fault, or its end.
     #[doc(hidden)]
     pub fn add_action(&mut self, at: Instant, action: Action) {
         self.faults.push((at, action));
     }
 
-    /// What the cache has before the first command: `lines` write some keys, and one more key takes
-    /// the rest of `memory`.
+    /// Sets what the cache has before the first command: `lines` write some keys, and one more key
+    /// takes the rest of `memory`.
     #[doc(hidden)]
     pub fn fill(&mut self, lines: Vec<String>, memory: u64) {
         (self.content, self.memory) = (lines, memory);
     }
 
-    /// `None` if the cluster elects no leader, or does not finish.
+    /// Plays the commands and faults. Returns `None` if the cluster elects no leader, or does not
+    /// finish.
     #[must_use]
     #[doc(hidden)]
     pub fn simulate(&self, scenario: Scenario, leader: NodeId) -> Option<RerunResult> {
         self.observe(scenario, leader, &mut |_, _| ()).1
     }
 
-    /// The same, with each step from the first leader and the filled cache on. The scenario of the
-    /// world that it returns repeats the run.
+    /// Like `simulate`, but reports each step after the first election and the filling of the
+    /// cache. The scenario of the returned world repeats the run.
     #[doc(hidden)]
     pub fn observe(
         &self,
@@ -137,8 +138,8 @@ impl Rerun {
         (world, result)
     }
 
-    /// By connection. A server has one client, and further ones for more connections than an action
-    /// can name.
+    /// Assigns a simulated socket to each recorded connection. A server gets further clients if it
+    /// has more connections than one client may have.
     fn sockets(&self, nodes: u32) -> SmallMap<u32, Socket> {
         let (mut sockets, mut counts) = (SmallMap::new(), SmallMap::<NodeId, u32>::new());
         let is_known = |it: &&Command| (1..=nodes).contains(&it.server.0);
@@ -164,16 +165,20 @@ impl Rerun {
         while world.leader().is_none() {
             next_step(world)?;
         }
+
+        // The elected leader and the recorded one swap places.
         let elected = world.leader()?;
         let placed = |node| match node {
             _ if node == leader => elected,
             _ if node == elected => leader,
             _ => node,
         };
+
         self.fill_cache(world, (ClientId(leader.0), 1), elected)?;
         let (zero, elections) = (world.now() + SETTLING, world.elections());
         let zero = zero.since(Instant::ZERO);
         self.add_faults(world, zero, &placed);
+
         let (mut connections, mut waits) = (SmallMap::<Socket, Connection<'_>>::new(), Vec::new());
         let mut rest = &self.commands[..];
         let is_awaited = |it: &Connection<'_>| it.open.iter().any(Option::is_some);
@@ -198,6 +203,7 @@ impl Rerun {
                 connection.send(world, socket, step.time, &placed);
             }
         }
+
         Some(RerunResult {
             waits,
             elections: world.elections() - elections,
@@ -250,7 +256,7 @@ fn next_step(world: &mut World) -> Option<Step> {
     world.take_step().filter(|step| step.number < MAX_STEPS)
 }
 
-/// The connections on which commands have ended, each with how many at most.
+/// Returns the connections on which commands have ended, each with how many at most.
 fn ends(step: &Step) -> impl Iterator<Item = (Socket, usize)> {
     let is_refusal = |it: &SimEvent| matches!(it.kind, SimEventKind::ActionRefused { .. });
     let refused = match &step.cause {
@@ -289,7 +295,7 @@ fn sending(
 }
 
 impl Connection<'_> {
-    /// No step comes before `at`.
+    /// Sends the due commands that wait for no reply. The world must have no step left before `at`.
     fn send(
         &mut self,
         world: &mut World,

@@ -12,13 +12,14 @@ use flotilla_types::{Level, NodeId};
 use std::sync::Arc;
 
 impl World {
-    /// Servers get the settings and known bugs of the scenario. Another election timeout counts at
-    /// once.
+    /// Ends the replay. Servers get the settings and known bugs of the scenario, and a changed
+    /// election timeout also moves running timers.
     pub(crate) fn take_over(&mut self) {
         let now = self.now();
         self.record(Place::World, SimEventKind::SimulationBegins);
         self.give_up_requests(None);
         self.playback().state = State::SimulatedSince(now);
+
         let (config, mutants) = (Arc::clone(&self.config), self.current_scenario().mutants);
         let playback = self.playback();
         let (scripts, began) = (playback.scripts.clone(), playback.recording.header().began);
@@ -46,6 +47,8 @@ impl World {
             }
             node.note_change();
         }
+
+        // Messages and disk writes were waiting for records, and now need scheduling.
         let awaited = self
             .network
             .in_flight()
@@ -62,7 +65,8 @@ impl World {
         }
     }
 
-    /// A server that starts applies the recorded scripts of its log again.
+    /// Returns the script engine for a starting server. With a recording, it replays the recorded
+    /// scripts in the server's log.
     #[must_use]
     #[doc(hidden)]
     pub fn scripts(&self) -> Option<Arc<dyn ScriptEngine>> {

@@ -1,5 +1,5 @@
-//! The actions of release 0.3.0. There, an action of a connection is a Redis command whose text is
-//! the action's row.
+//! The actions as release 0.3.0 published them, kept for its callers. That type has no actions on
+//! connections, so it carries one as a Redis command whose text is the action's TOML row.
 
 use crate::scenario::TimeSpan;
 use crate::scenario::described::table;
@@ -38,6 +38,7 @@ released! {
     pub struct TimedAction from open::TimedAction;
 }
 
+/// Extracts the action on a connection that an operation carries, if any.
 fn carried_by(operation: &Operation) -> Option<open::Action> {
     let Operation::Redis { command, .. } = operation else {
         return None;
@@ -59,26 +60,26 @@ impl Action {
         verbs_named(Action::VARIANTS)
     }
 
-    /// Everything that `do` can say, with its fields.
+    /// Lists all actions that a file can name in `do`, with their fields.
     #[must_use]
     pub fn all_verbs() -> &'static [Verb] {
         open::Action::all_verbs()
     }
 
-    /// The value of `do`.
+    /// Returns the value of `do`.
     #[must_use]
     pub fn verb(&self) -> &'static str {
         self.to_open().verb()
     }
 
-    /// A crash after which the disk's settings decide what survives.
+    /// Returns a crash after which the disk's settings decide what survives.
     #[must_use]
     pub fn crash(node: NodeId) -> Action {
         let keep = Keep::Drawn;
         Action::Crash { node, keep }
     }
 
-    /// How many operations it gives to a client.
+    /// Returns how many operations it gives to a client.
     #[must_use]
     pub fn operations(&self) -> u64 {
         self.to_open().operations()
@@ -118,7 +119,7 @@ impl TimedAction {
 }
 
 impl Operation {
-    /// The action in which this client sends it.
+    /// Returns the action in which this client sends it.
     #[must_use]
     pub fn of(self, client: ClientId) -> Action {
         let operation = self;
@@ -126,7 +127,7 @@ impl Operation {
     }
 }
 
-/// [`ConnectionAction`] and its conversions.
+/// Declares [`ConnectionAction`] and its conversions.
 macro_rules! connection_actions {
     ($($case:ident { $($field:ident: $type:ty),+; $($optional:ident: $optional_type:ty),+ })+) => {
         /// What a client does on its connections. `docs/reference/actions.md` describes the fields.
@@ -149,7 +150,7 @@ macro_rules! connection_actions {
         }
 
         impl ConnectionAction {
-            /// `None` for any other action.
+            /// Converts an action on a connection. Returns `None` for any other.
             #[must_use]
             pub fn of(action: &Action) -> Option<ConnectionAction> {
                 match action.to_open() {

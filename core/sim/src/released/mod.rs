@@ -1,4 +1,5 @@
-//! The steps and events of release 0.3.0, and the functions that take them.
+//! The interface of release 0.3.0, kept for its callers. It converts to and from the *open* types,
+//! which the simulator itself uses. This file has the steps and events.
 
 pub(crate) mod actions;
 pub(crate) mod modes;
@@ -23,7 +24,8 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 released! {
-    /// Simulated time grows with every step, so a time names a step.
+    /// One step of a run, with its events. Simulated time grows with every step, so a time names a
+    /// step.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub struct Step from open::Step;
 
@@ -41,7 +43,7 @@ released! {
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub enum SimEventKind from open::SimEventKind;
 
-    /// Each text says why the action was not done, and what to do instead.
+    /// Why an action was not carried out. Each text also says what to do instead.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
     pub enum ActionRefusal from open::ActionRefusal;
 
@@ -53,7 +55,7 @@ fn step_of(step: open::Step) -> Step {
     step.convert().expect("every cause has a released form")
 }
 
-/// As release 0.3.0 did, where the events of connections were a list of their own.
+/// Hashes a step as release 0.3.0 did, where the events of connections were a list of their own.
 pub(crate) fn add_to_fingerprint(step: &open::Step, fingerprint: &mut Fingerprint) {
     if is_common(step) {
         return step.hash(fingerprint);
@@ -63,8 +65,8 @@ pub(crate) fn add_to_fingerprint(step: &open::Step, fingerprint: &mut Fingerprin
     known.for_each(|event| event.hash(fingerprint));
 }
 
-/// Most steps have only these released cases, whose hash is the same in both types. To convert them
-/// too would slow a run down by a tenth.
+/// Tells whether a step has only common cases, which hash alike in both types. Converting such
+/// steps too would slow a run down by a tenth.
 fn is_common(step: &open::Step) -> bool {
     use flotilla_cache::internal::LogCommand::Apply;
     use flotilla_raft::internal::Event::{CommitAdvanced, EntriesAppended, ReadsConfirmed};
@@ -87,14 +89,14 @@ fn is_common(step: &open::Step) -> bool {
 }
 
 impl World {
-    /// All servers are about to start with empty disks.
+    /// Creates a world in which all servers are about to start with empty disks.
     #[must_use]
     pub fn new(scenario: Arc<Scenario>) -> World {
         World::of(Arc::new(scenario.to_open()))
     }
 
-    /// The cluster at time 0 of a recording. `scenario` is [`Recording::scenario`], maybe with
-    /// actions, and with other settings for the time after the first one.
+    /// Creates the cluster at time 0 of a recording. `scenario` is [`Recording::scenario`], maybe
+    /// with actions, and with other settings for the time after the first one.
     #[must_use]
     pub fn recorded(scenario: Arc<Scenario>, recording: Arc<Recording>) -> World {
         World::of_recording(Arc::new(scenario.to_open()), recording)
@@ -110,7 +112,7 @@ impl World {
         self.scenario.converted(|open| Arc::new(Scenario::of(open)))
     }
 
-    /// Those of the latest step.
+    /// Returns what happened on Redis connections in the latest step.
     #[must_use]
     pub fn connection_events(&self) -> &[ConnectionEvent] {
         &self.connection_events
@@ -118,7 +120,7 @@ impl World {
 }
 
 impl Node {
-    /// The alerts that are raised now, oldest first. Empty while the server does not run.
+    /// Returns the alerts that are raised now, oldest first. Empty while the server does not run.
     #[must_use]
     pub fn alerts(&self) -> &[RaisedAlert] {
         let raised = self.alerts.raised();
@@ -135,7 +137,7 @@ impl FaultyRun {
 }
 
 impl RuleRun {
-    /// `None` if nothing is left to happen.
+    /// Takes the next step. Returns `None` if nothing is left to happen.
     pub fn step(&mut self) -> Option<Step> {
         self.take_step().map(step_of)
     }

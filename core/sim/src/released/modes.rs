@@ -1,4 +1,4 @@
-//! The modes of release 0.2.0, and the faults of release 0.3.0.
+//! The modes of random runs in release 0.2.0, and the faults in 0.3.0, kept for their callers.
 
 use crate::internal as open;
 use crate::nemesis::{FaultyRun, RunMode, mode_named};

@@ -1,4 +1,5 @@
-//! The scenario of release 0.3.0, and what holds or takes one.
+//! The scenario type of release 0.3.0, and the functions that use it, kept for its callers. They
+//! convert to the current (*open*) type in `scenario/`.
 
 use super::actions::{Action, TimedAction};
 use crate::{
@@ -27,14 +28,14 @@ released! {
 }
 
 impl Scenario {
-    /// A run without actions, with default settings.
+    /// Creates a run without actions, with default settings.
     #[must_use]
     pub fn new(name: impl Into<String>, seed: u64, nodes: u32) -> Scenario {
         Scenario::of(&open::Scenario::new(name, seed, nodes))
     }
 
-    /// Its servers behave as those of release 0.3.0, whatever release the file names.
-    /// [`ScenarioFile::parse`] opens any file as it is.
+    /// Parses a scenario. Its servers behave as those of release 0.3.0, whatever release the file
+    /// names. [`ScenarioFile::parse`] opens any file as it is.
     ///
     /// # Errors
     /// What is wrong, where, and what is accepted. That includes sites, actions and settings that
@@ -44,7 +45,7 @@ impl Scenario {
             .map_err(ScenarioError::Impossible)
     }
 
-    /// Refuses to leave anything out.
+    /// Converts a scenario, and fails if it has anything that this type can't represent.
     fn of_all(open: &open::Scenario) -> Result<Scenario, ConfigError> {
         let mut actions = open.actions.iter().map(|it| &it.action);
         let later = actions.find(|it| Convert::<Action>::convert((*it).clone()).is_none());
@@ -67,7 +68,7 @@ impl Scenario {
         }
     }
 
-    /// Reading it back gives the same scenario.
+    /// Writes the scenario as TOML. Reading it back gives the same scenario.
     #[must_use]
     pub fn to_toml(&self) -> String {
         self.to_open().to_toml()
@@ -79,7 +80,7 @@ impl Scenario {
         self.to_open().validate()
     }
 
-    /// In the order of the file.
+    /// Lists the tables of settings, in the order of the file.
     #[must_use]
     pub fn tables(&self) -> [(&'static str, &dyn Settings); 12] {
         [
@@ -128,22 +129,22 @@ impl Scenario {
     }
 }
 
-/// The earliest time at which two runs can differ. `None` if their settings differ, so they have
-/// nothing in common.
+/// Returns the earliest time at which two runs can differ. `None` if their settings differ, so they
+/// have nothing in common.
 #[must_use]
 pub fn branch_point(one: &Scenario, other: &Scenario) -> Option<Instant> {
     open::branch_point(&one.to_open(), &other.to_open())
 }
 
-/// The numbers, from 1, of the actions in `all` that are not among `given`. Both are in the order
-/// of time.
+/// Returns the numbers, from 1, of the actions in `all` that are not among `given`. Both are in the
+/// order of time.
 #[must_use]
 pub fn own_actions(given: &[TimedAction], all: &[TimedAction]) -> Vec<u64> {
     open::own_actions(&convert_all(given.to_vec()), &convert_all(all.to_vec()))
 }
 
 impl Story {
-    /// `None` if the file has no story.
+    /// Parses the story of a file. Returns `None` if the file has no story.
     ///
     /// # Errors
     /// What is wrong, where, and what is accepted.
@@ -162,7 +163,7 @@ impl Story {
         Ok(story.convert())
     }
 
-    /// What follows the scenario `run` in its file.
+    /// Writes the story as the TOML that follows the scenario `run` in its file.
     #[must_use]
     pub fn to_toml(&self, run: &Scenario) -> String {
         open::Story::from(self.clone()).to_toml(&run.to_open())
@@ -170,7 +171,7 @@ impl Story {
 }
 
 impl Exercise {
-    /// `None` if the file has no exercise.
+    /// Parses the exercise of a file. Returns `None` if the file has no exercise.
     ///
     /// # Errors
     /// What is wrong, where, and what is accepted.
@@ -186,7 +187,7 @@ impl Exercise {
 }
 
 impl Task {
-    /// The known bug that a student is to find.
+    /// Returns the known bug that a student is to find.
     #[must_use]
     pub fn hidden_bug(&self, scenario: &Scenario) -> Option<&'static str> {
         self.bug_to_find(&scenario.to_open())
@@ -198,7 +199,7 @@ impl Task {
         self.check_allowed(at, &action.to_open())
     }
 
-    /// The teacher's scenario with the actions of a student.
+    /// Returns the teacher's scenario with the actions of a student.
     ///
     /// # Errors
     /// They are not allowed.
@@ -215,7 +216,7 @@ impl Task {
 }
 
 impl Recording {
-    /// The settings of its servers, without actions.
+    /// Returns a scenario with the recorded servers' settings, and no actions.
     #[must_use]
     pub fn scenario(&self) -> Scenario {
         Scenario::of(&self.to_scenario())

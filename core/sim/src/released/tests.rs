@@ -1,7 +1,7 @@
 use crate::{Action, ConnectionAction, Scenario, SimEventKind, Timeline, World, internal as open};
 use flotilla_types::Instant;
 
-/// It has an action of a connection, and raises a later alert.
+/// A scenario with an action on a connection, and an alert that is newer than release 0.3.0.
 const FILE: &str = "flotilla = 3\nname = 'x'\nend = '4s'\nnodes = 3\nactions = [
     { at = '1s', do = 'send', client = 1, lines = ['SET a 1'] },
     { at = '1s', do = 'set_calendar', node = 2, ahead = '60s' }]";

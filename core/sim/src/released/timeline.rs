@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 /// Follows a run step by step, and goes back in time with it.
 pub trait Observer: Clone {
-    /// `world` is the state after the step.
+    /// Observes one step. `world` is the state after the step.
     fn observe(&mut self, world: &World, step: &Step);
 }
 
@@ -33,7 +33,7 @@ fn converting(observe: &mut impl FnMut(&World, &Step)) -> impl FnMut(&World, &op
     |world, step| observe(world, &step_of(step.clone()))
 }
 
-/// Functions that are the same in the open type.
+/// Declares methods that only forward to the current (open) type.
 macro_rules! same {
     ($(fn $name:ident(&self $(, $argument:ident: $type:ty)*) -> $result:ty;)+) => {$(
         #[must_use]
@@ -48,7 +48,7 @@ macro_rules! same {
     )+};
 }
 
-/// Any moment of a run, from the nearest checkpoint by a short replay.
+/// Reaches any moment of a run, from the nearest checkpoint by a short replay.
 #[derive(Clone, Debug)]
 pub struct Timeline<O> {
     open: open::Timeline<Converting<O>>,
@@ -60,7 +60,7 @@ impl<O: Observer> Timeline<O> {
         Timeline::of(World::new(Arc::new(scenario)), observer)
     }
 
-    /// `world` has had no step.
+    /// Creates a timeline from a world that has taken no step yet.
     #[must_use]
     pub fn of(world: World, observer: O) -> Timeline<O> {
         let open = open::Timeline::of(world, Converting(observer));

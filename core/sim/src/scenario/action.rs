@@ -392,7 +392,7 @@ pub enum DiskPart {
     Reads,
 }
 
-/// Everything that `do` can say, including requests.
+/// All actions and requests that a file can name in `do`.
 static VERBS: LazyLock<Vec<Verb>> = LazyLock::new(|| {
     let mut verbs = Action::verbs();
     verbs.retain(|verb| verb.name != "ask");
@@ -423,7 +423,7 @@ impl<'de> Deserialize<'de> for Action {
 }
 
 impl Action {
-    /// Everything that `do` can say, with its fields.
+    /// Lists all actions and requests that a file can name in `do`, with their fields.
     #[must_use]
     pub fn all_verbs() -> &'static [Verb] {
         &VERBS
@@ -448,7 +448,7 @@ impl Action {
         Action::read_fields(Row { fields, ..row })
     }
 
-    /// The fields of its row. A request and its client share one.
+    /// Returns the fields of the action's row in a file. A request and its client share one row.
     pub(crate) fn written(&self) -> Written {
         let mut fields = vec![("do", self.verb().into())];
         if let Action::Ask { client, operation } = self {
@@ -460,7 +460,7 @@ impl Action {
         fields
     }
 
-    /// The value of `do`.
+    /// Returns the value of `do`.
     #[must_use]
     pub fn verb(&self) -> &'static str {
         match self {
@@ -469,7 +469,7 @@ impl Action {
         }
     }
 
-    /// The client, if it does this on its connections.
+    /// Returns the client, if this is an action on its Redis connections.
     #[must_use]
     pub fn connected_client(&self) -> Option<ClientId> {
         match self {
@@ -480,14 +480,15 @@ impl Action {
         }
     }
 
-    /// A crash after which the disk's settings decide what survives.
+    /// Returns a crash after which the disk's settings decide what survives.
     #[must_use]
     pub fn crash(node: NodeId) -> Action {
         let keep = Keep::Drawn;
         Action::Crash { node, keep }
     }
 
-    /// How many operations it gives to a client; roughly for an application.
+    /// Counts the operations that the action gives to a client. For an application, it is an
+    /// estimate.
     #[must_use]
     pub fn operations(&self) -> u64 {
         match self {
@@ -523,7 +524,7 @@ pub enum Keep {
         #[cfg_attr(feature = "typescript", tsify(optional))]
         names: u64,
     },
-    /// Only these, counted from 1, the oldest: reordered writes.
+    /// Only the listed appends and changes of names, counted from 1, the oldest: reordered writes.
     Only {
         #[cfg_attr(feature = "typescript", tsify(optional))]
         appends: Vec<u64>,
@@ -610,7 +611,7 @@ pub enum ReadPath {
 impl ReadPath {
     pub const ALL: &[ReadPath] = <ReadPath as VariantArray>::VARIANTS;
 
-    /// Its name in files.
+    /// Returns the name that scenario files use.
     #[must_use]
     pub fn name(self) -> &'static str {
         self.into()

@@ -1,4 +1,5 @@
-//! What the connections of a simulated client are used for.
+//! The applications that simulated Redis clients can run. `connections/applications.rs` has their
+//! code.
 
 use serde::Serialize;
 use strum::{IntoStaticStr, VariantArray, VariantNames};
@@ -57,7 +58,7 @@ impl Application {
     #[doc(hidden)]
     pub const BULK_BYTES: u64 = 20_000;
 
-    /// Its name in files.
+    /// Returns the name that scenario files use.
     #[must_use]
     pub fn name(self) -> &'static str {
         self.into()

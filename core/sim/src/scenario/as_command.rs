@@ -1,7 +1,7 @@
 //! A request of the cache, written as the Redis command that does the same.
 //!
-//! The cache's own `Display` has words for its typed operations. Released fingerprints contain
-//! these, so they stay.
+//! The cache's own `Display` describes operations in words. It can't change, because released
+//! fingerprints contain its output.
 
 use bytes::Bytes;
 use core::fmt::{Display, Formatter, Result};
@@ -10,7 +10,8 @@ use flotilla_cache::{Condition, Expiry, Operation, Query, RedisCommand, TimeToLi
 /// How many requests of a batch are written out.
 const MAX_REQUESTS: usize = 3;
 
-/// `SET color blue`. A request that Redis has no command for is written in words.
+/// Displays a request like `SET color blue`. A request that Redis has no command for is written in
+/// words.
 #[derive(Clone, Copy, Debug)]
 pub struct AsCommand<'a>(pub &'a Operation);
 
@@ -130,7 +131,8 @@ fn after(ttl: Option<TimeToLive>) -> Expiry {
     ttl.map_or(Expiry::Never, Expiry::After)
 }
 
-/// Whole seconds, or else milliseconds, which are the smallest unit of Redis.
+/// Picks the keyword and the amount for a time: in seconds if whole, or else in milliseconds, the
+/// smallest unit of Redis.
 fn in_unit(micros: u64, [seconds, millis]: [&'static str; 2]) -> (&'static str, u64) {
     match micros % 1_000_000 {
         0 => (seconds, micros / 1_000_000),

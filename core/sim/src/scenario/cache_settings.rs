@@ -1,5 +1,5 @@
-//! The table `[cache]` as one list. A server keeps the settings of levels 1 and 2 apart from the
-//! later ones.
+//! Presents the table `[cache]` as one list of settings. A server stores them in two places: those
+//! of cluster levels 1 and 2 in its `Config`, and later ones in `CacheOverrides`.
 
 use super::model::Scenario;
 use flotilla_cache::internal::EvictionPolicy;
@@ -10,7 +10,8 @@ use flotilla_types::{ConfigError, Level, Setting, Settings};
 
 const POLICY: &str = "policy";
 
-/// The order of the calls does not change that of `overrides`.
+/// Sets a setting in `config` or `overrides`, wherever it belongs. The overrides stay sorted, so
+/// the order of calls doesn't matter.
 pub(crate) fn set_cache_setting(
     config: &mut Config,
     overrides: &mut CacheOverrides,
@@ -40,7 +41,7 @@ pub(crate) fn set_cache_setting(
 }
 
 impl Scenario {
-    /// Also those that [`Scenario::tables`] lacks.
+    /// Lists all settings of the cache, including the later ones that [`Scenario::tables`] lacks.
     #[must_use]
     pub fn cache_settings(&self) -> Vec<Setting> {
         let mut all = self.server.cache.settings();

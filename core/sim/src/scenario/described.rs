@@ -1,6 +1,6 @@
-//! Describes everything that `actions` can say, from one declaration for each action and request:
-//! names, types, defaults and comments. Files are read and written by it, and errors, the page's
-//! forms and the documents use it too.
+//! The macro `described!`, which declares each action and request once, with its fields' names,
+//! types, defaults and comments. The parser, the writer, error messages, the page's forms and the
+//! manual all derive from that.
 
 use super::action::ReadPath;
 use super::application::Application;
@@ -17,15 +17,16 @@ use serde::Serialize;
 use serde::ser::{SerializeStruct, Serializer};
 use strum::{VariantArray, VariantNames};
 
+/// The description of one kind of action, which a file names in `do`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(rename_all = "camelCase")]
 pub struct Verb {
-    /// As in a file: `crash`.
+    /// The name, as in a file: `crash`.
     pub name: &'static str,
     /// What it does, in a sentence.
     pub about: String,
-    /// Everything else in the row.
+    /// The fields that the action has besides `do`.
     pub fields: Vec<Field>,
 }
 
@@ -33,7 +34,7 @@ pub struct Verb {
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(rename_all = "camelCase")]
 pub struct Field {
-    /// As in a file.
+    /// The name, as in a file.
     pub name: &'static str,
     /// What the name does not say; may be empty.
     pub about: String,
@@ -70,7 +71,7 @@ pub enum FieldKind {
 }
 
 impl FieldKind {
-    /// What a value looks like in a file, with an example.
+    /// Returns what a value looks like in a file, with an example.
     #[must_use]
     pub fn example(self) -> String {
         let example = match self {
@@ -130,16 +131,17 @@ impl From<FieldError> for Unread {
 /// A type that a field can have.
 pub(super) trait FieldValue: Sized {
     const KIND: FieldKind;
-    /// The kind of a list of them.
+    /// The kind of a list of this type.
     const LIST: FieldKind = FieldKind::Texts;
 
     fn read(value: &Value) -> Result<Self, Unread>;
 
-    /// `None` if there is nothing to write.
+    /// Converts the field to a TOML value. Returns `None` if there is nothing to write.
     fn write(&self) -> Option<Value>;
 }
 
-/// Each line: a type, its kind and that of a list, how to read it and how to write it.
+/// Implements `FieldValue`. Each line: a type, its kind and that of a list, how to read it and how
+/// to write it.
 macro_rules! field_values {
     ($($type:ty, $kind:ident, $list:ident: $read:expr, $write:expr;)*) => {$(
         impl FieldValue for $type {
@@ -159,7 +161,7 @@ macro_rules! field_values {
     )*};
 }
 
-/// All numbers of a scenario are below 2^53.
+/// Converts a number. The cast is safe, because all numbers of a scenario are below 2^53.
 fn integer(number: u64) -> Value {
     Value::Integer(number as i64)
 }
@@ -168,7 +170,7 @@ fn count<T: TryFrom<i64>>(value: &Value) -> Option<T> {
     value.as_integer()?.try_into().ok()
 }
 
-/// A server or a client, by its number or as the page names it: `2` or `"n2"`.
+/// Reads a server or a client, by its number or as the page names it: `2` or `"n2"`.
 fn numbered(value: &Value, letter: char) -> Option<u32> {
     count(value).or_else(|| value.as_str()?.strip_prefix(letter)?.parse().ok())
 }
@@ -188,7 +190,7 @@ field_values! {
         |duration| Value::String(duration.to_string());
 }
 
-/// The names of the variants are the words of a file.
+/// Implements `FieldValue` for enums, which a file spells by the names of their variants.
 macro_rules! choices {
     ($($type:ty),*) => {$(
         impl FieldValue for $type {
@@ -276,7 +278,7 @@ impl<'a> Row<'a> {
         Row { verb: "", fields }
     }
 
-    /// An action or a request.
+    /// Creates the row of an action or a request, which must have `do`.
     pub(super) fn acting(fields: &'a Table) -> Result<Row<'a>, FieldError> {
         match fields.get("do") {
             Some(Value::String(verb)) => Ok(Row { verb, fields }),
@@ -356,7 +358,7 @@ impl<'a> Row<'a> {
         Err(FieldError::new(given, message))
     }
 
-    /// No action or request has this name.
+    /// Returns the error for a `do` that names no action or request.
     pub(super) fn unknown_verb(self, known: &[&str]) -> FieldError {
         let advice = advice(self.verb, known);
         let given = shorten(self.verb);
@@ -365,7 +367,7 @@ impl<'a> Row<'a> {
     }
 }
 
-/// Of many names, the first are the most common.
+/// Suggests a similar name, or else lists the first names, which are the most common.
 fn advice(given: &str, known: &[&str]) -> String {
     let advice = did_you_mean(given, known.iter().copied());
     match known.get(..11).filter(|_| advice.is_empty()) {
@@ -391,7 +393,7 @@ pub(super) fn write<T: FieldValue + PartialEq>(
     }
 }
 
-/// As if they were the fields of a struct.
+/// Serializes the fields as if they were the fields of a struct.
 pub(super) fn serialize<S: Serializer>(fields: &Written, serializer: S) -> Result<S::Ok, S::Error> {
     let mut all = serializer.serialize_struct("", fields.len())?;
     for (name, value) in fields {
@@ -502,7 +504,7 @@ macro_rules! described {
         ),*}
 
         impl ::serde::Serialize for $name {
-            /// Without fields that have their defaults.
+            /// Serializes the struct without fields that have their defaults.
             fn serialize<S: ::serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 use ::serde::ser::SerializeStruct;
                 use $crate::scenario::described::described_as;

@@ -107,7 +107,7 @@ impl Exercise {
         Ok(Some(exercise))
     }
 
-    /// An error comes with the name of its table.
+    /// Reads the exercise's tables. An error comes with the name of its table.
     fn read(file: &Table) -> Result<Exercise, (&'static str, FieldError)> {
         let empty = Table::new();
         let row = |name: &'static str| match file.get(name) {
@@ -118,11 +118,13 @@ impl Exercise {
                 Err(("", FieldError::new(name, message)))
             }
         };
+
         let exercise = Task::read_fields(row("exercise")?).map_err(|mut error| {
             error.message = format!("in `[exercise]`, {}", error.message);
             ("exercise", error)
         })?;
         let answer = Answer::read_fields(row("answer")?).map_err(|error| ("answer", error))?;
+
         let not_tables = || {
             let message = "each question must be a table that begins with `[[questions]]`";
             ("", FieldError::new("questions", message.into()))
@@ -138,6 +140,7 @@ impl Exercise {
                 questions.push(question);
             }
         }
+
         Ok(Exercise {
             exercise,
             questions,
@@ -166,7 +169,7 @@ impl Exercise {
         Ok(())
     }
 
-    /// The text that follows [`Scenario::to_toml`].
+    /// Writes the exercise as the text that follows [`Scenario::to_toml`].
     #[must_use]
     pub fn to_toml(&self) -> String {
         let mut text = String::new();
@@ -209,7 +212,7 @@ impl Exercise {
 }
 
 impl Serialize for Exercise {
-    /// As its file has it, without the fields that have their defaults.
+    /// Serializes the exercise as its file has it, without the fields that have their defaults.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let (task, written, answer) = self.written();
         let mut questions = Vec::new();
@@ -255,13 +258,13 @@ impl Task {
         Ok(())
     }
 
-    /// The rule that a student has to write.
+    /// Returns the rule that a student has to write.
     #[must_use]
     pub fn rule_kind(&self) -> Option<RuleKind> {
         RuleKind::named(self.rule.as_ref()?).ok()
     }
 
-    /// The bug that a student has to name.
+    /// Returns the bug that a student has to name.
     #[must_use]
     #[doc(hidden)]
     pub fn bug_to_find(&self, scenario: &Scenario) -> Option<&'static str> {
@@ -270,8 +273,8 @@ impl Task {
         (on.next().is_none() && self.bugs.iter().any(|one| one == bug)).then_some(bug)
     }
 
-    /// The page's prompt makes the actions `send` and `close`. An exercise of release 0.2.0 allows
-    /// its lines by other names.
+    /// Tells whether a student may add the action. The page's prompt makes the actions `send` and
+    /// `close`, which an exercise of release 0.2.0 allows by other names.
     fn allows(&self, action: &Action) -> bool {
         let has = |verb: &str| self.allow.iter().any(|allowed| allowed == verb);
         has(action.verb())
@@ -301,9 +304,9 @@ impl Task {
         Ok(())
     }
 
-    /// The teacher's scenario with the student's own actions from `handed_in`. The teacher's
-    /// actions all stay, in their order; at the same time, the student's keep their places between
-    /// them.
+    /// Returns the teacher's scenario with the student's own actions from `handed_in`. The
+    /// teacher's actions all stay, in their order; at the same time, the student's keep their
+    /// places between them.
     ///
     /// # Errors
     /// An action is not allowed, or not possible in this scenario.
@@ -338,8 +341,8 @@ impl Task {
     }
 }
 
-/// The numbers, from 1, of the actions in `all` that are not among `given`. Both are in the order
-/// of time.
+/// Returns the numbers, from 1, of the actions in `all` that are not among `given`. Both are in the
+/// order of time.
 #[must_use]
 pub fn own_actions(mut given: &[TimedAction], all: &[TimedAction]) -> Vec<u64> {
     let mut own = Vec::new();
@@ -387,7 +390,7 @@ impl Question {
     }
 }
 
-/// The action that does the same without a connection.
+/// Returns the action that does the same as a command line, without a connection.
 fn verb_of_line(line: &str) -> &'static str {
     use ServerCommand::{Config, Discard, Exec, Multi, Unwatch, Watch};
     let words = split_line(line.to_ascii_lowercase().as_bytes()).unwrap_or_default();
@@ -415,14 +418,14 @@ fn check_name(field: &str, name: &str, what: &str, known: &[&str]) -> Result<(),
 }
 
 impl Expect {
-    /// Everything that `[expect]` can say.
+    /// Describes all fields of `[expect]`.
     #[must_use]
     pub fn described_fields() -> Vec<super::Field> {
         let table = super::described::verbs(&["expect"], &[("", Expect::FIELDS)]);
         table.into_iter().flat_map(|table| table.fields).collect()
     }
 
-    /// The names of the fields that expect something, as in a file.
+    /// Returns the names of the fields that expect something, as in a file.
     #[must_use]
     pub fn names(&self) -> Vec<&'static str> {
         let mut fields = Vec::new();
@@ -430,7 +433,7 @@ impl Expect {
         fields.iter().map(|(name, _)| *name).collect()
     }
 
-    /// Expects only what the fields with these names expect.
+    /// Returns a copy with only the named fields.
     #[must_use]
     pub fn only(&self, names: &[String]) -> Expect {
         let mut fields = Vec::new();

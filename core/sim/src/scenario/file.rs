@@ -1,4 +1,4 @@
-//! Opens all of a scenario file, and names what has no effect in it.
+//! Opens a whole scenario file, with its story or exercise, and warns of parts that have no effect.
 
 use super::editing::spans;
 use super::exercise::Exercise;
@@ -56,11 +56,11 @@ pub struct ScenarioFile {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Warning {
-    /// Such as `expect.leader`, or `actions.0` for the first action.
+    /// The part's path, such as `expect.leader`, or `actions.0` for the first action.
     pub path: String,
-    /// From 1.
+    /// The line, counted from 1.
     pub line: usize,
-    /// In bytes.
+    /// The part's place in the text, in bytes.
     pub span: Range<usize>,
     pub message: String,
 }
@@ -72,6 +72,8 @@ impl fmt::Display for Warning {
 }
 
 impl ScenarioFile {
+    /// Parses and checks a file.
+    ///
     /// # Errors
     /// What is wrong, where, and what is accepted. From release 0.5.0 on, that includes values that
     /// do nothing.
@@ -81,8 +83,8 @@ impl ScenarioFile {
         file.with_warnings(text)
     }
 
-    /// Earlier releases ran a file without reading its exercise or story, so an error there is a
-    /// warning.
+    /// Parses a file that is only to be run. Earlier releases ran a file without reading its
+    /// exercise or story, so an error there is a warning.
     ///
     /// # Errors
     /// As for [`ScenarioFile::parse`].
@@ -99,6 +101,7 @@ impl ScenarioFile {
         file.with_warnings(text)
     }
 
+    /// Parses the scenario alone, without its story or exercise.
     fn without_additions(text: &str) -> Result<ScenarioFile, ScenarioError> {
         let scenario = Scenario::parse(text)?;
         Ok(ScenarioFile {
@@ -145,7 +148,7 @@ impl ScenarioFile {
         Ok(self)
     }
 
-    /// A warning at the place of `path`, or of the nearest part that contains it.
+    /// Returns a warning at the place of `path`, or of the nearest part that contains it.
     #[doc(hidden)]
     #[must_use]
     pub fn warning(&self, path: &str, message: String) -> Warning {
@@ -164,7 +167,7 @@ impl ScenarioFile {
         }
     }
 
-    /// In the order of the file.
+    /// Returns the warnings, in the order of the file.
     #[must_use]
     pub fn warnings(&self) -> &[Warning] {
         &self.warnings
@@ -180,14 +183,14 @@ impl ScenarioFile {
         self.scenario.end
     }
 
-    /// The run before its first step.
+    /// Returns the run before its first step.
     #[must_use]
     pub fn world(&self) -> World {
         World::of(Arc::new(self.scenario.clone()))
     }
 
-    /// The warning for an action of this file that `world` has just refused in `step`, as a whole
-    /// or in part.
+    /// Returns the warning for an action of this file that `world` has just refused in `step`, as a
+    /// whole or in part.
     #[doc(hidden)]
     #[must_use]
     pub fn refusal(&self, world: &World, step: &Step) -> Option<Warning> {
@@ -213,8 +216,8 @@ impl ScenarioFile {
         self.about_action(world, world.actions_done().checked_sub(1)?, &what)
     }
 
-    /// The warnings for actions that were due, but that a run has not reached by its end. Each step
-    /// takes time.
+    /// Returns warnings for actions that were due by the run's end, but never happened. That is
+    /// possible because each step takes a microsecond.
     #[doc(hidden)]
     #[must_use]
     pub fn unreached(&self, world: &World) -> Vec<Warning> {

@@ -62,7 +62,7 @@ pub struct LinkChange {
 }
 
 impl Action {
-    /// Gives a route these limits in both directions.
+    /// Returns the action that gives a route these limits in both directions.
     #[must_use]
     pub fn limit(route: Route, limits: LinkLimits) -> Action {
         let LinkLimits {
@@ -91,7 +91,7 @@ impl Action {
         }
     }
 
-    /// `None` unless it changes a link, or the connection between two sites.
+    /// Returns the change that `set_link` or `set_connection` makes, or `None` for other actions.
     #[must_use]
     pub fn link_change(&self) -> Option<LinkChange> {
         let route = match self {

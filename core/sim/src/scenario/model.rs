@@ -47,14 +47,14 @@ open! {
         /// written.
         pub notice: String,
         [later]
-        /// Whose behavior its servers and its simulation have.
+        /// The release whose behavior the servers and the simulation have.
         pub release: Release,
         /// Whether the first voters still have `--bootstrap`, with only themselves in their
         /// settings. It decides an alert.
         pub bootstrap: bool,
         /// The settings of `[cache]` that need level 3.
         pub overrides: CacheOverrides,
-        /// The links from one site to another share a connection.
+        /// The servers of each data center. The links from one site to another share a connection.
         pub sites: Sites,
         /// The logs that the servers find on their disks. Election timers are then held at first.
         pub logs: Option<Arc<LogTable>>,
@@ -129,25 +129,25 @@ described! {
 pub mod bounds {
     use flotilla_types::Duration;
 
-    /// Of a file, in bytes.
+    /// The size of a file, in bytes.
     pub const TEXT: usize = 256 << 10;
     pub const NODES: u32 = 9;
     pub const ACTIONS: usize = 10_000;
-    /// That one action writes or reads.
+    /// The keys that one action writes or reads.
     pub const KEYS: u64 = 100_000;
     /// Operations per second of a workload.
     pub const RATE: u64 = 10_000;
     /// The exponent of a workload's popularity, in hundredths.
     pub const SKEW: u64 = 400;
-    /// Of all clients together.
+    /// The operations of all clients together.
     pub const OPERATIONS: u64 = 1_000_000;
     /// All message numbers are below this.
     pub const MESSAGE: u64 = 1 << 53;
-    /// Of a name, key or prefix, in bytes.
+    /// The length of a name, key or prefix, in bytes.
     pub const NAME: usize = 1_024;
-    /// In bytes.
+    /// The length of a description, in bytes.
     pub const ABOUT: usize = 16 << 10;
-    /// Of a write by hand, in bytes.
+    /// The length of a value or a command line, in bytes.
     pub const VALUE: usize = 64 << 10;
     /// Keys of one read, or operations of one batch.
     pub const AT_ONCE: usize = 1_000;
@@ -160,16 +160,16 @@ pub mod bounds {
     pub const DISK: u64 = 1 << 40;
     /// The factor by which a disk or a server is slowed down.
     pub const SLOWNESS: u32 = 10_000;
-    /// That one action makes fail.
+    /// The syncs that one action makes fail.
     pub const SYNCS: u64 = 1_000_000;
     /// Unsynced appends, or changes of names, that a crash is told to keep.
     pub const SURVIVORS: usize = 1_000;
-    /// Of a run.
+    /// The length of a run.
     pub const END: Duration = Duration::secs(7 * 24 * 3_600);
 }
 
 impl Scenario {
-    /// A run without actions, with default settings.
+    /// Creates a run without actions, with default settings.
     #[must_use]
     pub fn new(name: impl Into<String>, seed: u64, nodes: u32) -> Scenario {
         Scenario {
@@ -203,7 +203,7 @@ impl Scenario {
         self.check_expect()
     }
 
-    /// All that its actions depend on.
+    /// Checks everything but the actions and expectations, which depend on these settings.
     pub(super) fn check_settings(&self) -> Result<(), ConfigError> {
         check_text("name", &self.name, 1, bounds::NAME)?;
         check_text("about", &self.about, 0, bounds::ABOUT)?;
@@ -216,6 +216,7 @@ impl Scenario {
         }
         let end = Duration::micros(self.end.0);
         check_range("end", end, Duration::millis(1), bounds::END)?;
+
         check_range("nodes", self.nodes, 1, bounds::NODES)?;
         if let Some(voters) = self.voters {
             check_range("voters", voters, 1, self.nodes)?;
@@ -229,6 +230,7 @@ impl Scenario {
                 }
             }
         }
+
         self.server.validate()?;
         self.check_sites()?;
         self.network.validate().map_err(|e| e.within("network"))?;
@@ -240,6 +242,7 @@ impl Scenario {
                 .check_ranges()
                 .map_err(|e| e.within("model_service"))?;
         }
+
         let (window, answers) = (self.clients.window, self.server.cache.answers);
         if u64::from(window) > answers {
             let accepted = format!("at most cache.answers ({answers})");
@@ -248,7 +251,7 @@ impl Scenario {
         Ok(())
     }
 
-    /// It may name servers that actions add.
+    /// Checks `[expect]`. It may name servers that actions add, so those must be read first.
     pub(super) fn check_expect(&self) -> Result<(), ConfigError> {
         if let Some(percent) = self.expect.hit_percent_at_least {
             check_range("expect.hit_percent_at_least", percent, 0, 100)?;

@@ -191,7 +191,7 @@ impl Operation {
         fields
     }
 
-    /// The action with which this client sends it.
+    /// Returns the action in which `client` sends this request.
     #[must_use]
     #[doc(hidden)]
     pub fn asked_by(self, client: ClientId) -> Action {
@@ -199,7 +199,7 @@ impl Operation {
         Action::Ask { client, operation }
     }
 
-    /// For a read, the server to ask (`None` for any) and the read path.
+    /// Returns the server to ask (`None` for any) and the read path, if this is a read.
     #[must_use]
     pub fn read(&self) -> Option<(Option<NodeId>, ReadPath)> {
         match self {
@@ -237,7 +237,7 @@ impl Operation {
         }
     }
 
-    /// The row of the table, if it is a Redis command.
+    /// Returns the entry in the command table, if this is a Redis command.
     #[must_use]
     pub fn redis_command(&self) -> Option<&'static Command> {
         match self {
@@ -246,7 +246,7 @@ impl Operation {
         }
     }
 
-    /// Whether it may change the cache.
+    /// Tells whether the request may change the cache.
     #[must_use]
     pub fn writes(&self) -> bool {
         let Operation::Batch { operations } = self else {
@@ -266,6 +266,7 @@ impl Operation {
             let accepted = format!("a server, 1 to {nodes}");
             return Err(ConfigError::new("node", node.0, accepted));
         }
+
         let key = |key: &str| check_text("key", key, 1, bounds::NAME);
         match self {
             Operation::Put {
@@ -373,7 +374,7 @@ impl Operation {
     }
 }
 
-/// `Err` says what is accepted.
+/// Looks up a command line in the command table. `Err` says what is accepted.
 fn row(line: &str) -> Result<&'static Command, String> {
     let words = split_line(line.as_bytes()).filter(|words| !words.is_empty());
     match find(&words.ok_or("words, whose quotes are closed")?) {

@@ -21,7 +21,7 @@ use std::sync::Arc;
 /// starts.
 pub const VERSION: i64 = Level::NEWEST.number() as i64;
 
-/// Each error says what is wrong, where, and what is accepted.
+/// Why a scenario can't be read. Each error says what is wrong, where, and what is accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ScenarioError {
     #[error("the scenario has {given} bytes, but at most {max} are accepted", max = bounds::TEXT)]
@@ -37,12 +37,12 @@ pub enum ScenarioError {
     Version { given: i64 },
     #[error("{0}")]
     Impossible(ConfigError),
-    /// Actions are numbered from 1.
+    /// An action is wrong. Actions are numbered from 1.
     #[error("action {number}: {error}")]
     Action { number: usize, error: SyntaxError },
 }
 
-/// What a file has outside of its tables.
+/// The top-level fields of a file: name, description and kind.
 #[rustfmt::skip]
 pub(super) const OUTSIDE: [(&str, &str, FieldKind); 12] = [
     ("flotilla", "The version of the file, and the level at which its cluster starts.", FieldKind::Count),
@@ -63,17 +63,21 @@ pub(super) const OUTSIDE: [(&str, &str, FieldKind); 12] = [
 pub(super) const TABLES: [&str; 3] = ["expect", "rules", "sites"];
 
 impl Scenario {
+    /// Parses and checks a scenario.
+    ///
     /// # Errors
     /// What is wrong, where, and what is accepted.
     pub fn parse(text: &str) -> Result<Scenario, ScenarioError> {
         if text.len() > bounds::TEXT {
             return Err(ScenarioError::TooLarge { given: text.len() });
         }
+
         let wrong_in =
             |table| move |error| ScenarioError::Syntax(SyntaxError::in_table(text, table, &error));
         let file = value::parse(text);
         let mut file = file.map_err(|e| ScenarioError::Syntax(SyntaxError::new(text, &e)))?;
-        // Read first, because a later version may have other fields.
+
+        // Read the version first, because a later one may have other fields.
         let version = Row::table(&file).field("flotilla", Some(None));
         let given: i64 = version
             .map_err(wrong_in(""))?
@@ -81,6 +85,7 @@ impl Scenario {
         let level = u8::try_from(given).ok().and_then(Level::new);
         let level = level.ok_or(ScenarioError::Version { given })?;
         let release = read_release(Row::table(&file), level).map_err(wrong_in(""))?;
+
         let notices = replace_removed_policies(&mut file);
         let mut scenario = Scenario::read_outside(Row::table(&file)).map_err(wrong_in(""))?;
         (scenario.server.level, scenario.release) = (level, release);
@@ -99,6 +104,7 @@ impl Scenario {
             };
             read.map_err(wrong_in(name))?;
         }
+
         scenario
             .check_settings()
             .map_err(ScenarioError::Impossible)?;
@@ -108,6 +114,7 @@ impl Scenario {
         Ok(scenario)
     }
 
+    /// Reads the top-level fields.
     fn read_outside(file: Row<'_>) -> Result<Scenario, FieldError> {
         let tables = Scenario::new("", 0, 1).tables().map(|(name, _)| name);
         let known = OUTSIDE.iter().map(|it| it.0).chain(TABLES).chain(tables);
@@ -123,6 +130,7 @@ impl Scenario {
                 format!("`{name}` must be a table, `[{name}]`"),
             ));
         }
+
         let name: String = file.field("name", None)?;
         let about: String = file.field("about", Some(String::new()))?;
         let end: Duration = file.field("end", None)?;
@@ -162,7 +170,7 @@ impl Scenario {
         let known = known_settings(name, settings);
         for (given, value) in table {
             let wrong = |error: ConfigError| FieldError::new(given, error.to_string());
-            // `1.0` may be meant as all, and would be a millionth.
+            // `1.0` may be meant as 100%, but would be a millionth.
             if matches!(value, Value::Other(_)) && given.ends_with("_ppm") {
                 let error = ConfigError::unread(given, &value.text(), units::SHARE);
                 return Err(wrong(error));
@@ -177,7 +185,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// Below level 4, the servers use the nearest policy.
+    /// Sets an eviction policy that needs level 4. Below level 4, the servers use the nearest
+    /// policy.
     pub(crate) fn set_later_policy(&mut self, policy: EvictionPolicy) {
         self.server.cache.policy = policy.nearest();
         let setting = ("policy".into(), policy.name().into());
@@ -253,7 +262,7 @@ fn read_release(file: Row<'_>, level: Level) -> Result<Release, FieldError> {
     })
 }
 
-/// A setting as one text. Earlier versions wrote delays as tables.
+/// Returns a setting as one text. Earlier versions wrote delays as tables.
 fn text_of(value: &Value) -> String {
     let part = |value: Option<&Value>| value.and_then(Value::as_str).unwrap_or("?").to_owned();
     if let Some(range) = value.get("uniform").and_then(Value::as_array) {
@@ -266,7 +275,7 @@ fn text_of(value: &Value) -> String {
     }
 }
 
-/// S3-FIFO replaces two policies of earlier versions. Returns notices.
+/// Replaces two policies of earlier versions with S3-FIFO, and returns notices for the user.
 fn replace_removed_policies(file: &mut Table) -> SmallSet<String> {
     let mut notices = SmallSet::new();
     for value in file.values_mut() {

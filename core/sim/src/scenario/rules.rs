@@ -1,4 +1,4 @@
-//! The table `[rules]`: a reader's expressions in place of Raft's rules.
+//! The table `[rules]` of a scenario file: a user's expressions that replace rules of Raft.
 
 use super::described::{FieldError, Row};
 use super::model::Scenario;
@@ -19,7 +19,7 @@ impl Scenario {
         Ok(())
     }
 
-    /// The lines of the table. An expression has no character that TOML would escape.
+    /// Returns the lines of the table. An expression has no character that TOML would escape.
     pub(super) fn written_rules(&self) -> impl Iterator<Item = String> {
         let rules = self.mutants.rules().iter();
         rules.map(|rule| format!("{} = \"{rule}\"", rule.kind().name()))

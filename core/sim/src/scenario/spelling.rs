@@ -9,16 +9,17 @@ use flotilla_types::internal::{FormerBehavior, Release, units};
 use flotilla_types::{ConfigError, Level, Setting, SettingKind, SettingValue, Settings};
 
 const TIMEOUT_ENDS: [&str; 2] = ["election_timeout_min", "election_timeout_max"];
-/// What `as_in_paper = true` turns off. Leases need the second, and breaking ties the first.
+/// The settings that `as_in_paper = true` turns off. Leases need `check_quorum`, and breaking ties
+/// needs `pre_vote`.
 pub(super) const BEYOND_PAPER: [&str; 2] = ["pre_vote", "check_quorum"];
 const PERCENTAGE: &str = "a percentage, such as \"5%\"";
 
-/// Whether `given` is another name of a field: `delay` of `latency`, or `loss` of `loss_ppm`.
+/// Tells whether `given` is another name of a field: `delay` of `latency`, or `loss` of `loss_ppm`.
 fn is_alias(given: &str, field: &str) -> bool {
     (given, field) == ("delay", "latency") || field.strip_suffix("_ppm") == Some(given)
 }
 
-/// `loss = 5` could be percent or millionths.
+/// Refuses a share without a unit: `loss = 5` could be percent or millionths.
 fn check_unit(given: &str, field: &str, text: &str) -> Result<(), ConfigError> {
     let is_bare = !text.trim().ends_with(['%', 'm']) && units::share(text) != Some(0);
     match given != field && field.ends_with("_ppm") && is_bare {
@@ -27,7 +28,7 @@ fn check_unit(given: &str, field: &str, text: &str) -> Result<(), ConfigError> {
     }
 }
 
-/// All that the table `name` of a file can have.
+/// Lists all settings that the table `name` of a file can have.
 pub(super) fn known_settings(name: &str, table: &dyn Settings) -> Vec<Setting> {
     let mut known = table.settings();
     if name == "cache" {
@@ -36,7 +37,7 @@ pub(super) fn known_settings(name: &str, table: &dyn Settings) -> Vec<Setting> {
     known
 }
 
-/// The settings that one name and value stand for, as [`Settings::set`] reads them.
+/// Returns the settings that one name and value stand for, as [`Settings::set`] reads them.
 pub(super) fn plain_settings(
     known: &[Setting],
     name: &str,
@@ -44,6 +45,8 @@ pub(super) fn plain_settings(
 ) -> Result<Vec<(&'static str, String)>, ConfigError> {
     let names = Vec::from_iter(known.iter().map(|it| it.name));
     let unread = |accepted: &str| ConfigError::unread(name, text, accepted);
+
+    // Two shorthands stand for two settings each.
     if name == "election_timeout" && names.contains(&TIMEOUT_ENDS[0]) {
         let ends = match Latency::read(text) {
             Ok(Latency::Constant(min)) => [min, min.times(2)],
@@ -59,6 +62,7 @@ pub(super) fn plain_settings(
         let is_on = bool::read(text).map_err(|_| unread("true or false"))?;
         return Ok(BEYOND_PAPER.map(|it| (it, (!is_on).to_string())).into());
     }
+
     let setting = known
         .iter()
         .find(|it| it.name == name || is_alias(name, it.name));
@@ -74,8 +78,8 @@ pub(super) fn plain_settings(
     Ok(vec![(setting.name, plain)])
 }
 
-/// The value of an action that changes a setting of the cache. It stays if a cluster accepts it, or
-/// no spelling of it.
+/// Translates the value of a cache setting, such as `64mb`. It stays as typed if a cluster accepts
+/// it so, or if it can't be translated.
 fn plain_cache_value(name: &str, value: &str) -> String {
     let usual = ClusterSettings::default();
     let refusal = usual
@@ -86,7 +90,7 @@ fn plain_cache_value(name: &str, value: &str) -> String {
     plain.map_or(value.into(), |(_, plain)| plain)
 }
 
-/// The value of CONFIG SET or of `set_setting` as it goes into the log.
+/// Returns the value of CONFIG SET or of `set_setting` as it goes into the log.
 pub(crate) fn sent_value(release: Release, name: &str, value: &str) -> String {
     match release.has(FormerBehavior::SettingsWithoutUnits) {
         true => value.into(),
@@ -101,7 +105,7 @@ pub(super) fn given_twice(name: &str, other: &str) -> FieldError {
     )
 }
 
-/// The fields of an action under their `known` names.
+/// Returns the fields of an action under their `known` names.
 pub(super) fn plain_fields(row: Row<'_>, known: &[&str]) -> Result<Table, FieldError> {
     let mut fields = row.fields.clone();
     for (given, value) in row.fields {
@@ -123,7 +127,8 @@ pub(super) fn plain_fields(row: Row<'_>, known: &[&str]) -> Result<Table, FieldE
     Ok(fields)
 }
 
-/// What a text stands for in a field whose name says that it is a size, a share or a policy.
+/// Returns what a text stands for in a field whose name says that it is a size, a share or a
+/// policy.
 pub(super) fn plain_value(field: &str, text: &str) -> Option<Value> {
     let (sign, amount) = text.strip_prefix('-').map_or((1, text), |rest| (-1, rest));
     let digits = match field {
@@ -136,7 +141,7 @@ pub(super) fn plain_value(field: &str, text: &str) -> Option<Value> {
     ))
 }
 
-/// The kind of a number that may have a unit, and what it looks like.
+/// Returns the kind of a number that may have a unit, and what it looks like.
 pub(super) fn unit_of(field: &str) -> Option<(SettingKind, &'static str)> {
     match field.rsplit('_').next()? {
         "ppm" => Some((SettingKind::Ppm, units::SHARE)),

@@ -112,7 +112,7 @@ open! {
     #[non_exhaustive]
     pub struct WhatIf {
         pub step: StoryStep,
-        /// With the changes.
+        /// The story's scenario with the changes.
         pub scenario: Scenario,
         /// The lines of the file that make the changes.
         pub changes: Vec<String>,
@@ -123,7 +123,7 @@ open! {
     #[derive(Clone, Debug, PartialEq, Eq)]
     #[non_exhaustive]
     pub struct Story {
-        /// The run that it tells.
+        /// The run that the story tells.
         pub told: Scenario,
         pub stage: StoryStage,
         pub steps: Vec<StoryStep>,
@@ -178,7 +178,7 @@ impl Story {
         })
     }
 
-    /// The text that follows [`Scenario::to_toml`] of `run`.
+    /// Writes the story as the text that follows [`Scenario::to_toml`] of `run`.
     #[must_use]
     pub fn to_toml(&self, run: &Scenario) -> String {
         let stage = StoryStage {
@@ -199,6 +199,7 @@ impl Story {
 }
 
 impl StoryStage {
+    /// Returns the scenario that the story tells: `original` if given, or else the file's own.
     fn told(&self, of_file: &Scenario) -> Result<Scenario, FieldError> {
         let told = self
             .original
@@ -231,7 +232,7 @@ impl StoryStage {
 }
 
 impl StoryStep {
-    /// A step that waits for no event.
+    /// Creates a step that waits for no event.
     #[doc(hidden)]
     #[must_use]
     pub fn at_moment(at: Duration, title: &str, text: &str) -> StoryStep {
@@ -325,12 +326,14 @@ impl WhatIf {
                 .map(|field| field.0)
                 .chain(Self::CHANGES),
         )?;
+
         let mut scenario = with_settings(told, &row.field("settings", Some(SmallMap::new()))?)?;
         if let Some(names) = row.field::<Option<Vec<String>>>("mutants", Some(None))? {
             let bugs = Mutants::named(&names).and_then(|it| it.with_rules(*told.mutants.rules()));
             scenario.mutants =
                 bugs.map_err(|error| FieldError::new("mutants", error.to_string()))?;
         }
+
         let mut rest = row.fields.clone();
         let mut changes = Vec::new();
         for name in ["mutants", "settings"] {
@@ -344,6 +347,7 @@ impl WhatIf {
             check_totals(&scenario.actions).map_err(at_field)?;
             scenario.actions.sort_by_key(|timed| timed.at);
         }
+
         if scenario == *told {
             let message = "`[what_if]` changes nothing, so add `actions`, `mutants` or `settings`";
             return Err(FieldError::new("title", message.into()));
@@ -357,7 +361,8 @@ impl WhatIf {
     }
 }
 
-/// All branches of a run share its network, disks and clients.
+/// Applies changed settings. Only those of Raft may change, because all branches of a run share its
+/// network, disks and clients.
 fn with_settings(
     told: &Scenario,
     settings: &SmallMap<String, String>,

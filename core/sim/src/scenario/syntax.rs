@@ -1,17 +1,17 @@
-//! An error at a place in a text.
+//! An error in a scenario file, with its line and column.
 
 use super::described::FieldError;
 use core::fmt;
 use flotilla_types::internal::cause_of_syntax_error;
 use toml::de::DeTable;
 
-/// Shows the line with a caret below the column. Both are cut to a readable width, because a file
-/// can come from anywhere.
+/// An error that displays its line with a caret below the column. The line and the message are cut
+/// to a readable width, because a file can come from anywhere.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SyntaxError {
-    /// From 1.
+    /// The line, counted from 1.
     pub line: u64,
-    /// From 1, in characters.
+    /// The column, counted from 1, in characters.
     pub column: u64,
     pub message: String,
     /// The part of the line around the column.
@@ -34,7 +34,7 @@ impl SyntaxError {
         SyntaxError::at(text, start, cause.as_deref().unwrap_or(error.message()))
     }
 
-    /// An error in a table, or outside of all if `table` is empty.
+    /// Locates an error in a table, or at the top level if `table` is empty.
     pub(super) fn in_table(text: &str, table: &str, error: &FieldError) -> SyntaxError {
         let file = DeTable::parse(text).ok();
         let mut within = file.as_ref().map(|file| file.get_ref());
@@ -48,7 +48,7 @@ impl SyntaxError {
         SyntaxError::at(text, start, &error.message)
     }
 
-    /// An error in one of the tables `[[list]]`, which are counted from 0.
+    /// Locates an error in one of the tables `[[list]]`, which are counted from 0.
     pub(super) fn in_list(text: &str, list: &str, place: usize, error: &FieldError) -> SyntaxError {
         let file = DeTable::parse(text).ok();
         let start = || {
@@ -62,7 +62,7 @@ impl SyntaxError {
         SyntaxError::at(text, start().unwrap_or(0), &error.message)
     }
 
-    /// An error in an action, which are numbered from 1.
+    /// Locates an error in an action. Actions are numbered from 1.
     pub(super) fn in_action(text: &str, number: usize, error: &FieldError) -> SyntaxError {
         let file = DeTable::parse(text).ok();
         let word = error.word.as_deref();
@@ -102,7 +102,7 @@ impl SyntaxError {
     }
 }
 
-/// Control characters would move the caret or the terminal's cursor.
+/// Replaces a control character with a space, so that it can't move the caret or the cursor.
 fn printable(c: char) -> char {
     if c.is_control() { ' ' } else { c }
 }

@@ -10,7 +10,7 @@ use flotilla_types::{ConfigError, Instant, Settings};
 const TABLES: usize = 12;
 
 impl Scenario {
-    /// In the order of the file.
+    /// Lists the tables of settings, in the order of the file.
     #[must_use]
     pub fn tables(&self) -> [(&'static str, &dyn Settings); TABLES] {
         [
@@ -87,7 +87,7 @@ impl Scenario {
         units::set(settings, name, text)
     }
 
-    /// The actions must still be possible with the new number of clients.
+    /// Checks that the actions are still possible with the new number of clients.
     fn check_clients_asked(&self) -> Result<(), ConfigError> {
         let (nodes, count) = (self.servers(), self.clients.count);
         for (timed, number) in self.actions.iter().zip(1..) {

@@ -1,8 +1,8 @@
 //! Finds the values of a file that are accepted, but do nothing.
 //!
-//! A mistake is an error from release 0.5.0 on. All else stays a warning: what a later action or a
-//! reader may put to use, and what the page's forms can write, because every file that the page
-//! writes must open.
+//! A finding that is marked as a *mistake* is an error from release 0.5.0 on. Others stay warnings:
+//! values that a later action or the user may put to use, and values that the page's forms can
+//! write, because every file that the page writes must open.
 
 use super::described::shorten;
 use super::value::{Table, Value};
@@ -65,7 +65,7 @@ impl<'a> Part<'a> {
     }
 }
 
-/// `fields` are those of the text of `file`.
+/// Finds the values without effect. `fields` is the parsed TOML of `file`.
 pub(super) fn find(file: &ScenarioFile, fields: Table) -> Vec<Unused> {
     let fields = Value::Table(fields);
     let root = Part {
@@ -94,7 +94,7 @@ pub(super) fn name(timed: &TimedAction) -> String {
     )
 }
 
-/// Its methods add nothing for a part that is absent.
+/// The findings so far. Its methods add nothing for a part that is absent.
 struct Findings(Vec<Unused>);
 
 impl Findings {
@@ -169,7 +169,7 @@ impl Findings {
         for field in expect.fields() {
             let given = field.text();
             let advice = match (field.name(), &*given) {
-                // No check may fail, which is what it says.
+                // An empty `broken` does mean something: no check may fail.
                 ("broken", _) => continue,
                 (_, "false") => "only `true` can be expected",
                 (_, "[]" | "{}") => "only what it lists is expected",
@@ -214,6 +214,7 @@ impl Findings {
                 );
             }
         }
+
         if let Err(error) = scenario.service.check_ranges() {
             self.add(
                 &root.get("model_service").get(&error.field),
@@ -226,6 +227,8 @@ impl Findings {
         }
         let cache = root.get("cache");
         self.substitution(&cache.get("policy"));
+
+        // The remaining warnings hold only if level and policy never change.
         if scenario.actions.iter().any(|it| may_configure(&it.action)) {
             return;
         }
@@ -254,6 +257,7 @@ impl Findings {
         }
     }
 
+    /// Warns if a policy's name stands for another policy here.
     fn substitution(&mut self, policy: &Part<'_>) {
         if let Some(other) = EvictionPolicy::substitute_for(&policy.text()) {
             self.add(
@@ -336,6 +340,7 @@ impl Findings {
                 "does nothing unless `value_most` is above `value_least`",
             );
         }
+
         let (fields, never): (&[&str], _) = match (workload.reads_percent, workload.read_through) {
             (0, _) => (&["path", "read_through"], "reads"),
             (100, false) => (&["ttl", "value_least", "value_most"], "writes"),
@@ -397,6 +402,7 @@ impl Findings {
                 self.mistake(&row.get("reasons"), "does nothing without `right`");
             }
         }
+
         for (place, given) in answer.get("predictions").rows().iter().enumerate() {
             match exercise.questions.get(place) {
                 Some(question) if question.choices.is_empty() => {}
@@ -440,7 +446,7 @@ impl Findings {
     }
 }
 
-/// Whether it may raise the level or change the policy.
+/// Tells whether an action may raise the level or change the policy.
 fn may_configure(action: &Action) -> bool {
     match action {
         Action::Send { lines, .. } => lines.iter().any(|it| is_config_set(it)),

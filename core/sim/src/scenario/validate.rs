@@ -9,10 +9,12 @@ use flotilla_redis::split_line;
 use flotilla_replica::ClientId;
 use flotilla_types::{ConfigError, Duration, Instant, NodeId, check_range};
 
-/// Of one application, and by hand.
+/// The most connections of one application, and the highest connection number in an action.
 pub(crate) const MAX_CONNECTIONS: u32 = 100;
 
 impl Action {
+    /// Checks the action for a run with this many servers and clients.
+    ///
     /// # Errors
     /// The first field that is wrong.
     pub fn validate(&self, nodes: u32, clients: u32) -> Result<(), ConfigError> {
@@ -41,6 +43,7 @@ impl Action {
             }
             Ok(())
         };
+
         match self {
             Action::Crash { node, keep } => {
                 server("node", *node)?;
@@ -275,7 +278,7 @@ impl Action {
                 if *to == Some(*node) {
                     return Err(ConfigError::new("to", node.0, "another server than `node`"));
                 }
-                // Every heartbeat passes.
+                // The lower bound lets every heartbeat pass.
                 bytes.map_or(Ok(()), |bytes| {
                     check_range("bytes", bytes, 200, bounds::DISK)
                 })
@@ -320,20 +323,21 @@ impl TimedAction {
 }
 
 impl Scenario {
-    /// How many servers there are once its actions have added theirs.
+    /// Returns how many servers there are once its actions have added theirs.
     #[must_use]
     pub fn servers(&self) -> u32 {
         self.actions.iter().fold(self.nodes, servers_after)
     }
 
-    /// For an action that follows all of the scenario's.
+    /// Checks an action that follows all of the scenario's, and so may name added servers.
     pub(crate) fn check_action(&self, timed: &TimedAction) -> Result<(), ConfigError> {
         let check = |servers| timed.validate(servers, self.clients.count);
-        // Counting the servers reads all actions.
+        // Try the initial servers first, because counting the added ones reads all actions.
         check(self.nodes).or_else(|_| check(self.servers()))
     }
 
-    /// The first action that names a server before it is added. A file with one can't be read.
+    /// Returns the first action that names a server before it is added. A file with one can't be
+    /// read.
     #[must_use]
     pub fn premature_action(&self) -> Option<&TimedAction> {
         let mut servers = self.nodes;
@@ -372,7 +376,7 @@ pub(crate) fn check_totals(actions: &[TimedAction]) -> Result<(), ConfigError> {
     check_range(field, operations, 0, bounds::OPERATIONS)
 }
 
-/// Survivors are listed by number, so the lists are bounded.
+/// Checks the amounts and list lengths of what a crash keeps.
 fn check_keep(keep: &Keep) -> Result<(), ConfigError> {
     match keep {
         Keep::Drawn | Keep::Nothing | Keep::Everything => Ok(()),
@@ -395,7 +399,7 @@ fn check_message(message: MessageId) -> Result<(), ConfigError> {
     check_range("message", message.0, 1, bounds::MESSAGE - 1)
 }
 
-/// For the delay of a message and the jump of a clock.
+/// Checks the delay of a message or the jump of a clock.
 fn check_span(field: &str, span: Duration) -> Result<(), ConfigError> {
     check_range(field, span, Duration::micros(1), Duration::secs(3_600))
 }

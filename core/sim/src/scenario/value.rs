@@ -21,7 +21,7 @@ pub(crate) enum Value {
     Boolean(bool),
     Array(Vec<Value>),
     Table(Table),
-    /// As it was written, for the error: a fraction, a date, or a number that is too large.
+    /// A fraction, a date, or a number that is too large, kept as written for the error message.
     Other(String),
 }
 
@@ -60,7 +60,7 @@ impl Value {
         Some(text)
     }
 
-    /// A string without its quotes, and any other value as TOML.
+    /// Returns a string without its quotes, and any other value as TOML.
     pub(super) fn text(&self) -> String {
         self.as_str().map_or_else(|| self.to_string(), Into::into)
     }
@@ -86,7 +86,7 @@ impl Value {
         Some(items)
     }
 
-    /// A single value counts as a list of one.
+    /// Returns the items of a list. A single value counts as a list of one.
     pub(super) fn rows(&self) -> &[Value] {
         self.as_array().unwrap_or(core::slice::from_ref(self))
     }
@@ -98,7 +98,7 @@ impl Value {
         Some(table)
     }
 
-    /// A field, if this is a table.
+    /// Returns a field, if this is a table.
     pub(super) fn get(&self, name: &str) -> Option<&Value> {
         self.as_table()?.get(name)
     }
@@ -110,7 +110,7 @@ impl From<&str> for Value {
     }
 }
 
-/// As TOML.
+/// Writes the value as TOML.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

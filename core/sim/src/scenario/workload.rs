@@ -107,7 +107,7 @@ pub enum Distribution {
 }
 
 impl Workload {
-    /// With the default settings.
+    /// Creates a workload with the default settings.
     #[must_use]
     pub fn new(rate: u64, keys: u64) -> Workload {
         let given = [("rate", rate), ("keys", keys)];
@@ -139,8 +139,8 @@ impl Workload {
         })
     }
 
-    /// About how many operations one client sends. 0 if the workload has no end: then the run
-    /// limits it.
+    /// Estimates how many operations one client sends. Returns 0 for a workload without an end,
+    /// which the run's length limits.
     pub(super) fn operations(&self) -> u64 {
         let duration = self.duration.unwrap_or_default().as_micros();
         duration.saturating_mul(self.rate) / 1_000_000

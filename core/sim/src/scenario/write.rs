@@ -12,7 +12,7 @@ use core::fmt::Write;
 use flotilla_types::{Duration, Setting};
 
 impl Scenario {
-    /// Reading it back gives the same scenario.
+    /// Writes the scenario as TOML. Reading it back gives the same scenario.
     #[must_use]
     pub fn to_toml(&self) -> String {
         let mut text = String::new();
@@ -42,6 +42,7 @@ impl Scenario {
         if !mutants.is_empty() {
             let _ = writeln!(text, "mutants = [{}]", mutants.join(", "));
         }
+
         if !self.actions.is_empty() {
             text.push_str("actions = [\n");
             for timed in &self.actions {
@@ -49,9 +50,10 @@ impl Scenario {
             }
             text.push_str("]\n");
         }
+
         for (name, settings) in self.tables() {
             let changed = settings.settings().into_iter();
-            // Given logs change the defaults of these.
+            // `logs` changes the defaults of these settings, so they are always written then.
             let is_set_by_logs = |name| self.logs.is_some() && BEYOND_PAPER.contains(&name);
             let changed = changed.filter(|it| it.given != it.default || is_set_by_logs(it.name));
             let has_later_policy = later_policy(&self.overrides.from_level_three).is_some();
@@ -65,6 +67,7 @@ impl Scenario {
             let added = added.map(|(name, value)| format!("{name} = {}", written(value)));
             add_table(&mut text, name, changed.map(line).chain(added));
         }
+
         add_table(&mut text, "sites", self.written_sites());
         add_table(&mut text, "rules", self.written_rules());
         let mut expect = Vec::new();
@@ -79,7 +82,7 @@ impl Scenario {
     }
 }
 
-/// Adds nothing for a table without lines.
+/// Appends a table with its header, unless it has no lines.
 pub(super) fn add_table(text: &mut String, name: &str, lines: impl Iterator<Item = String>) {
     let mut lines = lines.peekable();
     if lines.peek().is_some() {
@@ -90,7 +93,7 @@ pub(super) fn add_table(text: &mut String, name: &str, lines: impl Iterator<Item
     }
 }
 
-/// A setting as a file has it: numbers and switches are no texts there.
+/// Formats a setting's value as TOML: in quotes, unless it is a number or a Boolean.
 pub(super) fn written(given: &str) -> String {
     let is_number = given.bytes().all(|byte| byte.is_ascii_digit());
     if is_number || matches!(given, "true" | "false") {

@@ -1,31 +1,32 @@
-//! Moments that are kept, so that a replay to any other one is short.
+//! Checkpoints: saved states of a run, from which any other moment is a short replay away.
 //!
-//! Each holds what changed until the next one, so their number decides about memory. Their distance
-//! grows with that from the moment shown and from the latest one: people look around where they
-//! are.
+//! Checkpoints share unchanged data, so their number decides the memory used. They are dense near
+//! the moment shown and near the latest one, where users look around, and sparser further away.
+//! Distances are replay costs, measured in ordinary steps.
 
 use flotilla_types::SmallMap;
 
 #[derive(Clone, Debug)]
 pub struct Checkpoints<T> {
-    /// By step, each with the cost of a replay from the start to there. The beginning is always
-    /// kept.
+    /// The checkpoints by step, each with the cost of a replay from the start to there. The
+    /// beginning is always kept.
     kept: SmallMap<u64, (u64, T)>,
-    /// The greatest distance between them, in ordinary steps. Grows by a quarter whenever memory
-    /// must be saved.
+    /// The greatest distance between checkpoints. It grows by a quarter whenever memory must be
+    /// saved.
     farthest: u64,
 }
 
 /// The smallest distance between checkpoints, in ordinary steps. Replaying it takes about 30 ms in
 /// a browser.
 pub(super) const SPACING: u64 = 2_400;
-/// The distance to the next checkpoint is this part of the distance from where people are.
+/// Checkpoints at distance `d` from the shown or latest moment may be `d / NEAR` apart.
 const NEAR: u64 = 4;
-/// A replay of so many ordinary steps takes about half a second in a browser.
+/// The distance from which a replay counts as slow. It takes about half a second in a browser.
 const LONG: u64 = 32_000;
 
 impl<T> Checkpoints<T> {
-    /// `farthest` is the greatest distance between them, in ordinary steps.
+    /// Starts with one checkpoint. `farthest` is the greatest distance between two, in ordinary
+    /// steps.
     #[must_use]
     pub fn new(beginning: T, farthest: u64) -> Checkpoints<T> {
         Checkpoints {
@@ -34,7 +35,7 @@ impl<T> Checkpoints<T> {
         }
     }
 
-    /// The latest checkpoint that is not after step `number`, and its step.
+    /// Returns the latest checkpoint that is not after step `number`, and its step.
     #[must_use]
     pub fn before(&self, number: u64) -> (u64, &T) {
         let before = self.kept.range(..=number).next_back();
@@ -84,7 +85,7 @@ impl<T> Checkpoints<T> {
         grows
     }
 
-    /// The step before which replays take long.
+    /// Returns the step before which replays take long.
     pub fn thinned_before(&self) -> Option<u64> {
         let mut newer: Option<(u64, u64)> = None;
         for (step, (cost, _)) in self.kept.iter().rev() {

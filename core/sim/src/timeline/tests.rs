@@ -110,7 +110,7 @@ fn checkpoints_are_bounded_in_number_and_distance() {
     assert!(thinned > Instant::ZERO && thinned <= timeline.head());
 }
 
-/// Whoever goes far back looks around there.
+/// A user who goes far back is likely to look around there.
 #[test]
 fn checkpoints_gather_around_the_moment_shown() {
     let mut timeline = long(300 * SPACING);
@@ -123,7 +123,7 @@ fn checkpoints_gather_around_the_moment_shown() {
     assert!(few < 40, "{few} checkpoints");
 }
 
-/// Long ways are gone in parts, through moments of the run.
+/// A long seek is split into parts, each of which ends at a real moment of the run.
 #[test]
 fn a_way_in_parts_leads_to_the_same_moment() {
     let mut timeline = explored();

@@ -7,7 +7,7 @@ const BLOCK: u64 = 256;
 
 #[derive(Clone, Debug, Default)]
 pub struct StepTimes {
-    /// All but the last are full.
+    /// The blocks, of which all but the last are full.
     blocks: Vec<Block>,
     len: u64,
     last: Instant,
@@ -70,14 +70,14 @@ impl StepTimes {
         (self.len, self.last) = (self.len + 1, time);
     }
 
-    /// The time of a step, from 1. `None` if it is not explored.
+    /// Returns the time of a step, from 1. `None` if it is not explored.
     pub fn get(&self, step: u64) -> Option<Instant> {
         let place = step.checked_sub(1).filter(|place| *place < self.len)?;
         let block = self.blocks.get((place / BLOCK) as usize)?;
         block.times().nth((place % BLOCK) as usize)
     }
 
-    /// How many steps happened until `time`.
+    /// Returns how many steps happened until `time`.
     pub fn count_until(&self, time: Instant) -> u64 {
         if time >= self.last {
             return self.len;

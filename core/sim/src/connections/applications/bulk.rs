@@ -1,10 +1,11 @@
-//! Sends slow writes, one at a time. Each also appends to a list, which shows what was applied, and
-//! in which order.
+//! Simulated applications that send large or costly writes, one at a time. Each write also appends
+//! to a list, which shows what was applied, and in which order.
 
 use super::{Draw, Turn, script, transaction};
 use crate::scenario::Application;
 
-/// The first connection only appends. For the others, `slow` adds its commands to that.
+/// Draws the next pipeline. The first connection only appends. For the others, `slow` wraps the
+/// append in a slow write.
 pub(super) fn turn(draw: &mut Draw, slow: fn(String) -> Vec<String>) -> Turn {
     let push = format!("RPUSH list:bulk {}", draw.value());
     match draw.place {
@@ -28,6 +29,7 @@ pub(super) fn costly_script(push: String) -> Vec<String> {
     vec![script(&["LOOP 2500000".into(), push])]
 }
 
+/// Returns the final read, from which the checks learn what was applied.
 pub(super) fn audit() -> Vec<String> {
     vec!["LRANGE list:bulk 0 -1".into()]
 }

@@ -1,10 +1,12 @@
-//! Dialogues on keys that no other connection uses, so each reply is known beforehand. The first
-//! command tells the check which ones to expect.
+//! A simulated application that plays dialogues: lists of commands with their expected replies. No
+//! other connection uses their keys, so the replies are known beforehand. A leading ECHO tells the
+//! checks what to expect.
 
 use super::{Draw, Memory, Turn, long_strings};
 
 const DIALOGUES: &str = include_str!("dialogues.txt");
 
+/// Sends the next few commands of the current dialogue, or of a new one that `next` draws.
 pub(super) fn turn(draw: &mut Draw, memory: Memory, next: fn(&mut Draw) -> String) -> Turn {
     let mut lines = match memory {
         Memory::Unsent(lines) => lines,
@@ -20,6 +22,7 @@ pub(super) fn turn(draw: &mut Draw, memory: Memory, next: fn(&mut Draw) -> Strin
     }
 }
 
+/// Draws a line of `dialogues.txt`.
 pub(super) fn fixed(draw: &mut Draw) -> String {
     let all = Vec::from_iter(
         DIALOGUES
@@ -36,6 +39,7 @@ pub(super) fn fixed_or_long(draw: &mut Draw) -> String {
     }
 }
 
+/// Turns `command > reply | …` into the commands to send. `@` becomes a unique key prefix.
 fn commands(drawn: &str, draw: &mut Draw) -> Vec<String> {
     let prefix = format!("{}:", draw.value());
     let whole = format!("{drawn} | RESET > RESET").replace('@', &prefix);

@@ -6,14 +6,15 @@ use flotilla_types::Rng;
 
 const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
 
-/// The first two connections don't write, so half of them go to the port that is only a Sentinel.
+/// Draws whether a connection uses the Sentinel port. The first two connections don't write, so
+/// half of them go to the port that is only a Sentinel.
 pub(super) fn uses_sentinel_port(place: u32, rng: &mut Rng) -> bool {
     place < 2 && rng.below(2) == 0
 }
 
 pub(super) fn turn(draw: &mut Draw, memory: &Memory, uses_sentinel_port: bool) -> Turn {
     let lines = match (draw.place, uses_sentinel_port, memory) {
-        // As Lettuce does.
+        // The Java client Lettuce subscribes like this.
         (0, true, Memory::Nothing) => vec!["PSUBSCRIBE *"],
         (0, false, Memory::Nothing) => vec!["SUBSCRIBE +switch-master", "SUBSCRIBE +sdown"],
         (0, ..) => vec!["PING"],

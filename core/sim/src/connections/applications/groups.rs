@@ -1,11 +1,12 @@
-//! Adds unique jobs to the key `stream:jobs`, and works on them as the consumers of one group. A
-//! worker forgets some of its jobs, which others then claim.
+//! A simulated application that adds unique jobs to `stream:jobs`, and processes them in one
+//! consumer group. A worker forgets some of its jobs, which others then claim.
 
 use super::{Draw, Turn, is_error, script, transaction};
 use flotilla_redis::Value;
 
 const KEY: &str = "stream:jobs";
 
+/// Returns the reads that show the checks the state of the stream and its group.
 pub(super) fn audit() -> Vec<String> {
     transaction([
         format!("XINFO GROUPS {KEY}"),
@@ -79,7 +80,7 @@ fn acknowledge(draw: &mut Draw, id: &str) -> Vec<String> {
     }
 }
 
-/// Of the entries in a reply, however they are nested.
+/// Collects the ids of the stream entries in a reply, however they are nested.
 fn entry_ids(reply: &Value) -> Vec<String> {
     let Value::Array(all) = reply else {
         return Vec::new();

@@ -1,13 +1,14 @@
-//! Pushes unique jobs to the keys `queue:…`, and takes them with blocking commands. Those of
-//! `queue:moved` are moved to `queue:taken`, and stay there.
+//! A simulated job queue. It pushes unique jobs to the keys `queue:…`, and takes them with blocking
+//! commands. Those of `queue:moved` are moved to `queue:taken`, and stay there.
 
 use super::{Draw, Turn, script, transaction};
 
-/// The first connection of a client pushes jobs.
+/// Tells whether this connection takes jobs. The first connection of a client pushes them instead.
 pub(super) fn is_worker(draw: &Draw) -> bool {
     draw.place > 0
 }
 
+/// Returns a transaction that reads all queues, for the checks.
 pub(super) fn audit() -> Vec<String> {
     let reads = [
         "LRANGE queue:list 0 -1",
@@ -67,7 +68,8 @@ fn take(draw: &mut Draw) -> Turn {
     }
 }
 
-/// All workers are idle when the next job comes to the key `shared`.
+/// Draws a pipeline that pops or pushes at the key `shared`. Pushes are so rare that all workers
+/// are idle at the next one.
 pub(super) fn one_after_the_other(draw: &mut Draw) -> Turn {
     match draw.place {
         0 => Turn {

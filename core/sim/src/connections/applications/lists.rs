@@ -1,5 +1,5 @@
-//! Appends unique values to the lists `list:…`, alone, in transactions and in scripts, and reads
-//! the lists.
+//! A simulated application that appends unique values to the lists `list:…`, alone, in transactions
+//! and in scripts, and reads the lists.
 
 use super::{Draw, Turn, script, transaction};
 use flotilla_cache::MAX_WORK;
@@ -39,6 +39,7 @@ pub(super) fn turn(draw: &mut Draw) -> Turn {
     turn
 }
 
+/// Draws one command, transaction or script on the current two lists.
 fn step(draw: &mut Draw) -> Vec<String> {
     let mut lists = names(draw.now.0 / PERIOD.0);
     lists.rotate_left(draw.one_of([0, 1]));
@@ -52,14 +53,14 @@ fn step(draw: &mut Draw) -> Vec<String> {
         8 => vec![format!("LLEN {list}")],
         9 => transaction(lists.iter().map(|list| read(list))),
         10..12 => transaction([one, read(list), other]),
-        // A list is no number, so the transaction is undone.
+        // INCR fails on a list, so the transaction is undone.
         12 => transaction([one, other, format!("INCR {list}")]),
         13 => transaction([one, "NO-SUCH-COMMAND".into(), other]),
         14 => vec!["MULTI".into(), one, "DISCARD".into(), other],
         15 => vec![script(&[one, other])],
-        // So much work ends a series of writes.
+        // This loop costs enough to end a series, the writes that share a log entry.
         16 => vec![script(&[one, "LOOP 400000".into(), read(list)])],
-        // So much work undoes the script.
+        // This loop exceeds the work limit, so the script is undone.
         17 => vec![script(&[one, other, format!("LOOP {MAX_WORK}")])],
         18 => transaction([script(&[one]), other]),
         _ => vec![

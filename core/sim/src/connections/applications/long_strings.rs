@@ -8,10 +8,11 @@ use flotilla_cache::MAX_WORK;
 const FIRST_BYTES: [usize; 2] = [4_090, 4_200];
 const STEPS: usize = 6;
 
-/// In the form of `dialogues.txt`.
+/// Draws a dialogue in the form of `dialogues.txt`: `command > reply | …`, with `@` as key prefix.
 pub(super) fn dialogue(draw: &mut Draw) -> String {
     let mut value = "b".repeat(draw.one_of(FIRST_BYTES));
     let mut all = vec![format!("SET @a {value} > OK")];
+
     for _ in 0..STEPS {
         let before = value.clone();
         let [(one, first), (other, second)] = [(); 2].map(|()| write(draw, &mut value));
@@ -52,6 +53,7 @@ pub(super) fn dialogue(draw: &mut Draw) -> String {
             value = before;
         }
     }
+
     all.push(format!("GET @a > {value}"));
     all.join(" | ")
 }
@@ -61,8 +63,8 @@ fn transaction(commands: &[&str], reply: &str) -> String {
     format!("MULTI > OK | {queued} > QUEUED | EXEC > {reply}")
 }
 
-/// Returns a command and its reply. The value has only letters, and writes often overlap at its
-/// end.
+/// Draws a write, applies it to `value`, and returns the command and its reply. The value has only
+/// letters, and writes often overlap at its end.
 fn write(draw: &mut Draw, value: &mut String) -> (String, usize) {
     let at = value.len() - draw.rng.between(1, 8) as usize;
     let (byte, text) = (value.as_bytes()[at], draw.one_of(["d", "efg", "hijkl"]));

@@ -1,10 +1,11 @@
-//! The small applications: messages, locks, scans, load and random commands.
+//! The small simulated applications. Each function draws the next pipeline of one connection.
 
 use super::{Draw, Memory, Turn, script, transaction};
 use flotilla_redis::{Value, quoted};
 use flotilla_types::Duration;
 
-/// Every other connection subscribes to the channel `news`, by its name or by a pattern.
+/// Publishes or subscribes. Every other connection subscribes to the channel `news`, by its name or
+/// by a pattern.
 pub(super) fn messages(draw: &mut Draw, memory: &Memory) -> Turn {
     if draw.place.is_multiple_of(2) {
         let mut publish = || format!("PUBLISH news {}", draw.value());
@@ -12,7 +13,7 @@ pub(super) fn messages(draw: &mut Draw, memory: &Memory) -> Turn {
         return Turn::of(match draw.rng.below(6) {
             0 => transaction([one, other]),
             1 => vec![script(&[one]), other],
-            // It is undone, so no subscriber may get the message.
+            // The transaction is undone, so no subscriber may get its message.
             2 => [transaction([one, "LSET absent 0 x".into()]), vec![other]].concat(),
             _ => vec![one, other],
         });
@@ -37,7 +38,8 @@ pub(super) fn messages(draw: &mut Draw, memory: &Memory) -> Turn {
     }
 }
 
-/// The keys `lock:…` name their time to live, in milliseconds. The value of a lock is unique.
+/// Takes, inspects and releases locks. The keys `lock:…` name their time to live, in milliseconds.
+/// The value of a lock is unique.
 pub(super) fn locks(draw: &mut Draw, memory: Memory, replies: &[Value]) -> Turn {
     let holds = |value: &str| replies.last() == Some(&Value::text(value));
     match memory {
@@ -62,7 +64,8 @@ pub(super) fn locks(draw: &mut Draw, memory: Memory, replies: &[Value]) -> Turn 
     }
 }
 
-/// Keys and members that begin with `scan:kept:` are never removed.
+/// Scans keys and collections while changing them. Keys and members that begin with `scan:kept:`
+/// are never removed.
 pub(super) fn scans(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn {
     let scan = |draw: &mut Draw, words: &'static str, cursor: &str| {
         let count = draw.one_of([5, 20, 60]);
@@ -72,11 +75,13 @@ pub(super) fn scans(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn
                 .remembering(Memory::Scanning(words))
         }
     };
+
     if let (Memory::Scanning(words), [Value::Array(page)]) = (memory, replies)
         && let Some(Value::Bulk(cursor)) = page.first().filter(|it| **it != Value::text("0"))
     {
         return scan(draw, words, &quoted(cursor));
     }
+
     let (words, add, remove) = draw.one_of([
         ("SCAN", "SET {} x", "DEL {}"),
         (
@@ -98,6 +103,7 @@ pub(super) fn scans(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn
     if draw.percent(20) {
         return scan(draw, words, "0");
     }
+
     let change = |_| match draw.rng.below(5) {
         0 => add.replace("{}", &format!("scan:kept:{}", draw.value())),
         // A key that is written again must not lose its place.
@@ -108,8 +114,8 @@ pub(super) fn scans(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn
     Turn::of(Vec::from_iter((0..4).map(change)))
 }
 
-/// The first connection fills the cache now and then. The others write as `redis-benchmark -P`
-/// does.
+/// Generates write load. The first connection fills the cache now and then. The others write as
+/// `redis-benchmark -P` does.
 pub(super) fn load(draw: &mut Draw) -> Turn {
     if draw.place == 0 && draw.percent(30) {
         // Whatever the policy, a script keeps its keys, even if they are more than the cache holds.
@@ -140,7 +146,8 @@ pub(super) fn load(draw: &mut Draw) -> Turn {
     }
 }
 
-/// A full cache misses less if it prefers the small values, which the learned policy finds out.
+/// Reads keys, and writes those that were missing. A full cache misses less if it prefers the small
+/// values, which the learned policy finds out.
 pub(super) fn cache_aside(draw: &mut Draw, memory: Memory, replies: &[Value]) -> Turn {
     if let Memory::Read(keys) = memory
         && replies.contains(&Value::Nil)
@@ -153,6 +160,7 @@ pub(super) fn cache_aside(draw: &mut Draw, memory: Memory, replies: &[Value]) ->
     Turn::of(keys.iter().map(|key| format!("GET cached:{key}"))).remembering(Memory::Read(keys))
 }
 
+/// Sends random commands from Redis's command table.
 pub(super) fn commands(draw: &mut Draw) -> Turn {
     let select = format!("SELECT {}", draw.one_of([1, 1, 1, 2]));
     let level = draw.release.highest_level();

@@ -1,6 +1,6 @@
-//! Moves amounts between the keys `account:…` under WATCH. There is one of each type. An absent key
-//! counts as 0, and so does their total. Other transactions watch the keys `flag:…`, which come, go
-//! and expire.
+//! A simulated application that moves amounts between the keys `account:…` under WATCH. There is an
+//! account of each Redis type. An absent key counts as 0, and the total must stay 0. Other
+//! transactions watch the keys `flag:…`, which are set, deleted and expire.
 
 use super::{Draw, Memory, Turn, is_error, transaction};
 use flotilla_redis::{Value, number};
@@ -44,7 +44,7 @@ impl Account {
     }
 }
 
-/// The last word of the reply.
+/// Returns the balance in a reply, which is its last string.
 fn amount(reply: &Value) -> i64 {
     match reply {
         Value::Array(all) => all.last().map_or(0, amount),

@@ -1,13 +1,14 @@
-//! Each key `once:…` gets one element, from another client than the one that waits for it. No later
-//! write makes up for a wakeup that was missed.
+//! A simulated application that exposes missed wakeups of blocking commands. Each key `once:…` gets
+//! one element, from another client than the one that waits for it. No later write makes up for a
+//! wakeup that was missed.
 
 use super::{Draw, Turn, script, transaction};
 use flotilla_redis::Value;
 
-/// Besides the first connection, which writes.
+/// How many connections of a client block. One more, the first, writes.
 pub(crate) const WAITERS: u32 = 6;
 
-/// `None` when it is done.
+/// Draws the next pipeline, or `None` when the connection is done.
 pub(super) fn turn(draw: &mut Draw, replies: &[Value]) -> Option<Turn> {
     match draw.place {
         0 => write(draw),

@@ -1,5 +1,5 @@
-//! The cluster of a run with episodes. Its servers have the timeouts of real ones, and its links
-//! have real speeds. Only the amounts of data are smaller.
+//! Draws the cluster for a run with episodes, which are lasting faults. Its servers have the
+//! timeouts of real ones, and its links have real speeds. Only the amounts of data are smaller.
 
 use super::links::Link;
 use super::{FAULTS_END, FIRST, Theme, half_broken};
@@ -12,7 +12,7 @@ use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 
 pub(super) const LARGE_WRITERS: u32 = 12;
 const CLIENTS_BEGIN: Instant = Instant(300_000);
-/// The values that fill the cache, in bytes.
+/// The size of the values that fill the cache, in bytes.
 const FILLING: u64 = 16 << 10;
 
 pub(super) fn draw(
@@ -31,6 +31,7 @@ pub(super) fn draw(
     scenario.voters = (theme == Theme::Orders).then_some(3);
     scenario.end = FAULTS_END + IDLE_WITHIN;
     (scenario.expect.leader, scenario.expect.equal) = (true, true);
+
     shipped::as_real_servers(level, &mut scenario);
     sizes(theme, &mut scenario, rng);
     delays(theme, &mut scenario, rng);
@@ -38,6 +39,7 @@ pub(super) fn draw(
         Theme::HalfBroken => half_broken::distance(&mut scenario, rng),
         _ => bandwidths(theme, &mut scenario, rng),
     };
+
     clients(theme, &mut scenario);
     let mut workloads = Vec::from_iter((1..=nodes).map(|client| probing(theme, client, rng)));
     match theme {
@@ -54,6 +56,7 @@ pub(super) fn draw(
         Theme::Overload | Theme::HalfBroken => workloads.clear(),
         _ => {}
     }
+
     let start = |workload| TimedAction {
         at: CLIENTS_BEGIN,
         action: Action::Workload(workload),
@@ -70,6 +73,7 @@ pub(super) fn draw(
     scenario
 }
 
+/// Draws the size limits of messages, logs and snapshots.
 fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
     let server = &mut scenario.server;
     let smaller = 2 * rng.below(if theme == Theme::LargeWrites { 2 } else { 3 });
@@ -100,7 +104,7 @@ fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
     }
 }
 
-/// Of disks, and of the links between healthy servers.
+/// Draws the latencies of disks, and of the links between healthy servers.
 fn delays(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
     let sync = Duration::millis(rng.between(1, 8));
     scenario.disk.sync_latency = match theme {
@@ -116,7 +120,8 @@ fn delays(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
     network.client_latency = network.latency.clone();
 }
 
-/// Gives the links between healthy servers a bandwidth. With sites, five servers stand in three.
+/// Gives the links between healthy servers a bandwidth. Some runs spread the servers over three
+/// sites.
 fn bandwidths(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) -> Vec<Action> {
     let megabits = match theme {
         Theme::LargeWrites => rng.between(2, 5),
@@ -152,7 +157,8 @@ pub(super) fn pairs<T: Clone + Ord>(all: &[T], route: fn(T, T) -> Route) -> Vec<
         .collect()
 }
 
-/// Client 2 goes through server 2, with the timeouts of a real server's client.
+/// Configures the clients. In most themes, client n goes through server n, with a real server's
+/// timeouts.
 fn clients(theme: Theme, scenario: &mut Scenario) {
     let clients = &mut scenario.clients;
     clients.count = scenario.nodes
@@ -161,7 +167,7 @@ fn clients(theme: Theme, scenario: &mut Scenario) {
         } else {
             3
         };
-    // Only other clients choose the server and the path of a read.
+    // These themes need direct clients, which can choose the server and the path of a read.
     clients.connections = u32::from(!matches!(
         theme,
         Theme::Leases | Theme::Safeguards | Theme::Overload | Theme::HalfBroken
@@ -170,7 +176,7 @@ fn clients(theme: Theme, scenario: &mut Scenario) {
     (clients.backoff_min, clients.backoff_max) = (Duration::millis(5), Duration::millis(100));
 }
 
-/// A few small requests, which show whether the cluster serves.
+/// Returns a workload of a few small requests, which show whether the cluster serves.
 fn probing(theme: Theme, client: u32, rng: &mut Rng) -> Workload {
     let is_slow = matches!(theme, Theme::SlowDisks | Theme::Election | Theme::Leases);
     Workload {
@@ -187,7 +193,7 @@ fn probing(theme: Theme, client: u32, rng: &mut Rng) -> Workload {
     }
 }
 
-/// Writes so many bytes in a second.
+/// Returns a workload that writes `rate` bytes per second.
 fn writing(client: u32, rate: u64, rng: &mut Rng) -> Workload {
     let writes = rng.between(4, 10);
     Workload {
@@ -196,7 +202,7 @@ fn writing(client: u32, rate: u64, rng: &mut Rng) -> Workload {
     }
 }
 
-/// Writes so many bytes before the first episode.
+/// Returns a workload that writes `bytes` before the first episode.
 fn filling(client: u32, bytes: u64) -> Workload {
     let keys = bytes.div_ceil(FILLING);
     Workload {
@@ -206,7 +212,7 @@ fn filling(client: u32, bytes: u64) -> Workload {
     }
 }
 
-/// `workload` as one that only writes values of this size, one key after the other.
+/// Makes `workload` write only, with values of this size, one key after the other.
 pub(super) fn writes_of(client: u32, prefix: &str, bytes: u64, workload: Workload) -> Workload {
     Workload {
         client: Some(ClientId(client)),

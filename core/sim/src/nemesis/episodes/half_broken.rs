@@ -1,8 +1,8 @@
-//! Episodes in which a server half works for good, while Redis clients write small and large values
-//! at every server.
+//! Episodes (lasting faults) in which a server fails partially, while Redis clients write small and
+//! large values at every server.
 //!
-//! The seed chooses the fault, so that few seeds have them all. Its server, the distance and the
-//! load are drawn.
+//! Consecutive seeds take the faults in turn, so a few seeds cover them all. The server, the
+//! latency and the load are random.
 
 use super::cluster::pairs;
 use super::{Episode, FAULTS_END, minority, overload};
@@ -17,22 +17,22 @@ use flotilla_types::{Duration, Instant, NodeId, Rng};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
     SmallMessages,
-    /// As under a CPU limit of 0.3.
+    /// The server is throttled, as under a CPU limit of 0.3.
     Throttle,
     Hangs(DiskPart),
-    /// So many that the others are no majority.
+    /// The disks of so many followers hang that the other servers are no majority.
     FollowersHang,
     FollowersCut,
-    /// One direction of one link.
+    /// One direction of one link is cut.
     OneWayCut,
     SmallMessagesOnOneLink,
     /// All servers are far apart, and have the default timeouts.
     Distance,
-    /// One of the mode `minority`.
+    /// A fault of the mode `minority`.
     Minority,
 }
 
-/// Their number is no multiple of 3, so each meets every level.
+/// The faults, by seed. Their number is no multiple of 3, so each meets every level.
 const FAULTS: [Fault; 13] = [
     Fault::SmallMessages,
     Fault::Throttle,
@@ -49,7 +49,7 @@ const FAULTS: [Fault; 13] = [
     Fault::Minority,
 ];
 
-/// The last reads come after all faults are undone.
+/// When the clients stop writing. The last reads come after all faults are undone.
 const WRITES_END: Instant = Instant(FAULTS_END.0 + 1_200_000);
 
 fn fault_of(scenario: &Scenario) -> Fault {
@@ -87,7 +87,7 @@ pub(super) fn distance(scenario: &mut Scenario, rng: &mut Rng) -> Vec<Action> {
     all_links(scenario, &delayed(delay))
 }
 
-/// One connection writes small values, and one large ones.
+/// Starts the writers of a server. One connection writes small values, and one large ones.
 pub(super) fn writers(node: NodeId, at: Instant) -> TimedAction {
     let action = bulk(node, 2, WRITES_END.since(at), Duration::secs(1));
     TimedAction { at, action }
@@ -107,6 +107,7 @@ fn bulk(node: NodeId, connections: u32, duration: Duration, pause: Duration) -> 
     }
 }
 
+/// Causes the seed's fault, and in a cluster of five sometimes a second one.
 pub(super) fn break_some(episode: &mut Episode) {
     let fault = fault_of(episode.world.current_scenario());
     if fault != Fault::Distance && episode.percent(20) {
@@ -120,7 +121,7 @@ pub(super) fn break_some(episode: &mut Episode) {
     cause(episode, fault, node);
     let others = episode.others(node);
     if others.len() >= 4 && fault != Fault::Distance && episode.percent(50) {
-        // These concern only one server.
+        // The first five faults affect only one server.
         let second = pick(episode.rng, &FAULTS[..5]).zip(pick(episode.rng, &others));
         if let Some((fault, node)) = second {
             cause(episode, fault, node);
@@ -128,7 +129,8 @@ pub(super) fn break_some(episode: &mut Episode) {
     }
 }
 
-/// Clients of one server write more than the links or the disks take. One value needs 80 to 160 ms.
+/// Overloads the links or the disks with the writes of one server's clients. One value needs 80 to
+/// 160 ms.
 fn add_load(episode: &mut Episode) {
     let bandwidth = Bandwidth(episode.rng.between(10, 20) * 100_000);
     if episode.percent(50) {
@@ -150,7 +152,7 @@ fn add_load(episode: &mut Episode) {
 
 fn cause(episode: &mut Episode, fault: Fault, node: NodeId) {
     let (leader, followers) = (episode.leader, episode.others(episode.leader));
-    // With `node`, it makes a link of the leader.
+    // Choose `other` so that its link to `node` has the leader at one end.
     let other = match node == leader {
         true => episode.follower(),
         false => leader,
@@ -168,7 +170,8 @@ fn cause(episode: &mut Episode, fault: Fault, node: NodeId) {
         Fault::Hangs(part) => {
             episode.act(Action::HangDiskPart { node, part });
             if part == DiskPart::Reads {
-                // It falls behind, and then needs what the leader no longer has in memory.
+                // A follower falls behind, and then needs entries that the leader must read from
+                // disk.
                 let node = if node == leader { other } else { node };
                 episode.act(Action::Kill { node });
                 episode.wait(700, 1_200);
@@ -194,7 +197,8 @@ fn cause(episode: &mut Episode, fault: Fault, node: NodeId) {
     }
 }
 
-/// The servers come close again at the end, or the cluster might never become idle.
+/// Gives all links a long delay. The servers come close again at the end, or the cluster might
+/// never become idle.
 fn move_apart(episode: &mut Episode) {
     let far = episode.rng.between(80, 150);
     for (at, delay) in [(episode.at, far), (FAULTS_END - Duration::millis(1), 1)] {

@@ -1,4 +1,5 @@
-//! Episodes in which servers have more to send than their links carry at once.
+//! Episodes (lasting faults of a random run) in which servers have more to send than their links
+//! can carry.
 
 use super::Episode;
 use super::cluster::{LARGE_WRITERS, writes_of};
@@ -16,7 +17,7 @@ pub(super) struct Link {
 }
 
 impl Link {
-    /// From 1 Mbit/s upward, and with round trips up to 300 ms.
+    /// Draws a link of 1 to 8 Mbit/s, with a round trip of up to 300 ms.
     pub(super) fn slow(rng: &mut Rng) -> Link {
         Link {
             delay: Duration::millis(pick(rng, &[1, 10, 50, 100, 150]).unwrap_or(1)),
@@ -25,13 +26,13 @@ impl Link {
         }
     }
 
-    /// In bytes per second to each server of a site.
+    /// Returns the bytes per second that each server gets, if the largest site shares the link.
     pub(super) fn carries(self, scenario: &Scenario) -> u64 {
         let sharing = scenario.sites.values().map(Vec::len).max().unwrap_or(1) as u64;
         self.bandwidth.0 / 8 / sharing
     }
 
-    /// Between this server and all others, or between their sites.
+    /// Puts the link between this server and all others, or between their sites.
     pub(super) fn put_before(self, episode: &mut Episode, node: NodeId) {
         let sites = &episode.world.current_scenario().sites;
         let limits = LinkLimits {
@@ -57,6 +58,7 @@ impl Link {
     }
 }
 
+/// Makes a follower catch up over a slow link, after a wipe or an isolation.
 pub(super) fn catch_up(episode: &mut Episode, slow: Link) {
     let node = episode.follower();
     slow.put_before(episode, node);
@@ -68,7 +70,8 @@ pub(super) fn catch_up(episode: &mut Episode, slow: Link) {
     episode.act(Action::Heal {});
 }
 
-/// Only the leader drops its entries, so a wiped follower needs no snapshot from the next leader.
+/// Interrupts the transfer of a snapshot. Only the leader drops its entries, so a wiped follower
+/// needs no snapshot from the next leader.
 pub(super) fn interrupt(episode: &mut Episode, slow: Link) {
     let (leader, node) = (episode.leader, episode.follower());
     // The log keeps the entries since the snapshot before the newest.
@@ -93,7 +96,8 @@ pub(super) fn interrupt(episode: &mut Episode, slow: Link) {
     }
 }
 
-/// Waits until the server that was wiped before has its vote again, and leads.
+/// Wipes another follower, but only once the previously wiped server has regained its vote and
+/// leads.
 pub(super) fn wipe_next(episode: &mut Episode, slow: Link, wiped: &mut Option<NodeId>) {
     if let Some(node) = wiped.filter(|node| *node != episode.leader) {
         let raft = episode.world.node(node).replica().map(|it| it.raft());
@@ -104,8 +108,8 @@ pub(super) fn wipe_next(episode: &mut Episode, slow: Link, wiped: &mut Option<No
         return;
     }
     let node = episode.follower();
-    // Behind a slow link, it knows for longer of no members but the first ones. It could not take
-    // over in time.
+    // Behind a slow link, the wiped server knows only the founding members for longer. It could not
+    // take over in time, so this is the last wipe.
     if wiped.is_some() && episode.percent(50) {
         slow.put_before(episode, node);
         episode.wipe(node);
@@ -116,8 +120,8 @@ pub(super) fn wipe_next(episode: &mut Episode, slow: Link, wiped: &mut Option<No
     episode.wait(500, 1_500);
 }
 
-/// A link needs up to 40 ms for one value, and longer than an election timeout for those of all
-/// writers.
+/// Starts many writers of large values. A link needs up to 40 ms for one value, and longer than an
+/// election timeout for those of all writers.
 pub(super) fn write_large_values(episode: &mut Episode) {
     let scenario = episode.world.current_scenario();
     let usual = episode

@@ -1,4 +1,4 @@
-//! Episodes that leave a minority of the servers faulty for good.
+//! Episodes (lasting faults of a random run) that leave a minority of the servers faulty.
 
 use super::Episode;
 use super::links::Link;
@@ -7,7 +7,7 @@ use crate::nemesis::pick;
 use crate::scenario::Action;
 use flotilla_types::NodeId;
 
-/// More often than not, the minority has the first leader.
+/// Makes one server faulty, or two of five. More often than not, the leader is among them.
 pub(super) fn weaken(episode: &mut Episode) {
     let first = if episode.percent(60) {
         episode.leader
@@ -16,7 +16,7 @@ pub(super) fn weaken(episode: &mut Episode) {
     };
     let mut others = episode.others(first);
     let has_two = others.len() >= 4;
-    // A slow connection concerns a whole site.
+    // A slow connection affects a whole site, so the second server must be in the same one.
     for site in episode.world.current_scenario().sites.values() {
         others.retain(|other| site.contains(other) || !site.contains(&first));
     }
@@ -29,6 +29,7 @@ pub(super) fn weaken(episode: &mut Episode) {
     }
 }
 
+/// Gives a server a random lasting fault.
 pub(super) fn fail(episode: &mut Episode, node: NodeId) {
     match episode.rng.below(9) {
         0..3 => episode.act(Action::HangDisk { node }),
@@ -51,7 +52,7 @@ pub(super) fn fail(episode: &mut Episode, node: NodeId) {
     }
 }
 
-/// A sync takes up to 1.6 s.
+/// Slows all disks alike, so that a sync takes up to 1.6 s.
 pub(super) fn slow_all_disks(episode: &mut Episode) {
     let factor = episode.rng.between(50, 200) as u32;
     for node in episode.servers() {

@@ -1,5 +1,5 @@
-//! Episodes in which an operator adds, removes and replaces members, also while an order is
-//! unfinished.
+//! Episodes of a random run in which an operator adds, removes and replaces members. Such a request
+//! is an *order*, and may come while an earlier one is unfinished.
 
 use super::Episode;
 use crate::nemesis::pick;
@@ -45,12 +45,12 @@ fn begin(episode: &mut Episode, members: &Membership, spare: Option<NodeId>) {
     let replaced = voter.filter(|_| episode.percent(70));
     give(episode, spare, replaced);
     if episode.percent(70) {
-        // It never catches up.
+        // The new server dies before it catches up, so the order stays unfinished.
         episode.act(Action::Kill { node });
     }
 }
 
-/// `new` is the server that the unfinished order adds.
+/// Acts while the order to add `new` is unfinished: gives another order, or restarts `new`.
 fn meet_unfinished(
     episode: &mut Episode,
     members: &Membership,

@@ -9,12 +9,13 @@ use flotilla_client::ConnectionsConfig;
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, NodeId};
 
-/// So many connections keep a link, a disk or a processor busy.
+/// The number of connections that keeps a link, a disk or a processor busy.
 const FEW: u32 = 4;
 const LOW_LOAD: Duration = Duration::secs(3);
 const HIGH_LOAD: Duration = Duration::secs(10);
 
-/// In a third of the runs, a fault makes some writes uncertain.
+/// Saturates one resource, and then multiplies the load by ten. In a third of the runs, a fault
+/// makes some writes uncertain.
 pub(super) fn overload(episode: &mut Episode) {
     // One value takes 80 to 200 ms.
     let bandwidth = Bandwidth(episode.rng.between(8, 20) * 100_000);
@@ -68,7 +69,7 @@ pub(super) fn limit_disks(episode: &mut Episode, bandwidth: Bandwidth) {
     }
 }
 
-/// Each server gets its share of the writers, and one with small writes.
+/// Spreads the writers over the servers. Each server also gets a connection with small writes.
 fn write(
     episode: &mut Episode,
     application: Application,
@@ -77,7 +78,7 @@ fn write(
     duration: Duration,
 ) {
     let timeout = match application {
-        // Simulated scripts are short, and all that wait must take longer than this.
+        // Simulated scripts are short, so only a short timeout lets their queue outlast it.
         Application::CostlyScripts => Duration::millis(900),
         _ => ConnectionsConfig::REQUEST_TIMEOUT,
     };

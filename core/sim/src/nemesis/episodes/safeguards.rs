@@ -1,4 +1,5 @@
-//! An episode that needs safeguards which ordinary faults and requests rarely do.
+//! An episode of a random run that exercises three rarely needed safeguards: hiding expired keys
+//! from reads, refusing late writes after a pause, and detecting an altered cache.
 
 use super::Episode;
 use crate::nemesis::pick;
@@ -6,9 +7,9 @@ use crate::scenario::{Action, Operation, ReadPath};
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, NodeId};
 
-/// So many keys of each of two databases expire at once, and one entry removes only one.
+/// How many keys expire at once in each of two databases. A log entry removes only one.
 const EXPIRING: u64 = 6;
-/// Its keys all expire. The typed operations use database 0.
+/// The database for Redis commands, all of whose keys expire. Typed operations use database 0.
 const DATABASE: u32 = 3;
 const TTL_MS: u64 = 60;
 
@@ -25,12 +26,13 @@ pub(super) fn need_each(episode: &mut Episode) {
     }
 }
 
-/// The last three clients have no workload.
+/// Returns one of the last three clients, which have no workload.
 fn idle_client(episode: &Episode, place: u32) -> ClientId {
     ClientId(episode.world.current_scenario().clients.count - place)
 }
 
-/// Slow disks delay the entry that advances log time, and those that remove the keys.
+/// Reads keys that have expired but are not removed yet. Slow disks delay the entry that advances
+/// log time, and those that remove the keys.
 fn read_expired_keys(episode: &mut Episode) {
     let (typed, other) = (idle_client(episode, 0), idle_client(episode, 1));
     let ttl = Some(Duration::millis(TTL_MS));
@@ -48,11 +50,12 @@ fn read_expired_keys(episode: &mut Episode) {
     };
     let operations = (1..=EXPIRING).flat_map(both).collect();
     episode.act(Operation::Batch { operations }.asked_by(other));
+
     episode.wait(TTL_MS - 10, TTL_MS - 10);
     set_disks(episode, 100);
     episode.wait(40, 60);
     for _ in 0..3 {
-        // It is removed last.
+        // This key is removed last.
         let key = format!("gone{EXPIRING}");
         let reads = [
             (typed_read(episode, key.clone()), typed),
@@ -62,6 +65,7 @@ fn read_expired_keys(episode: &mut Episode) {
             episode.act(read.asked_by(client));
         }
     }
+
     episode.wait(200, 250);
     set_disks(episode, 1);
     episode.wait(200, 250);
@@ -133,7 +137,8 @@ fn redis_read(episode: &mut Episode, key: String) -> Operation {
     }
 }
 
-/// The client can't know whether its write has happened, and may repeat it elsewhere.
+/// Sends writes to a paused server, and closes the connections before it resumes. The client can't
+/// know whether its write has happened, and may repeat it elsewhere.
 fn give_up_at_paused_server(episode: &mut Episode) {
     let node = if episode.percent(60) {
         episode.leader
@@ -164,7 +169,7 @@ fn give_up_at_paused_server(episode: &mut Episode) {
     episode.act(Action::Resume { node });
 }
 
-/// A read through the log has another result on the altered server.
+/// Flips a bit in one server's cache, so that a read through the log has another result there.
 fn alter(episode: &mut Episode) {
     let servers = episode.servers();
     let node = pick(episode.rng, &servers).unwrap_or(episode.leader);

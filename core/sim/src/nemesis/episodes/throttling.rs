@@ -1,11 +1,11 @@
-//! Episodes in which processes stand still regularly, as under a CPU quota.
+//! Episodes of a random run in which processes are paused regularly, as under a CPU quota.
 
 use super::Episode;
 use crate::scenario::{Action, Operation, ReadPath};
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, NodeId};
 
-/// Longer than any server stands, so that none misses a jump back.
+/// The smallest clock jump. It exceeds every pause, so that no server misses a jump back.
 const LEAST_JUMP_MS: u64 = 500;
 
 pub(super) fn throttle(episode: &mut Episode, node: NodeId) {
@@ -14,7 +14,7 @@ pub(super) fn throttle(episode: &mut Episode, node: NodeId) {
     episode.act(Action::Throttle { node, runs, stands });
 }
 
-/// No server runs for an election timeout at a time.
+/// Throttles all servers so that none runs for a whole election timeout, then crashes the leader.
 pub(super) fn crash_leader(episode: &mut Episode) {
     let runs = Duration::millis(episode.rng.between(70, 95));
     let stands = Duration::millis(episode.rng.between(100, 300));
@@ -27,8 +27,8 @@ pub(super) fn crash_leader(episode: &mut Episode) {
     episode.act(Action::crash(episode.leader));
 }
 
-/// The leader is cut off while its lease lasts. The others must not take a jump of their clocks for
-/// running time.
+/// Isolates the leader during its lease, makes clocks jump, and reads by lease. The other servers
+/// must not mistake a jump for time that has passed.
 pub(super) fn threaten_lease(episode: &mut Episode) {
     let leader = episode.leader;
     let mut throttled = episode.servers();

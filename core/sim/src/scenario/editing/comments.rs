@@ -1,4 +1,4 @@
-//! Moves the comments of a file to the text that is written for its run.
+//! Keeps a user's comments when a scenario file is written anew, by copying them to the new text.
 
 use super::items::{Item, items, line_start, timed_actions};
 use crate::scenario::Scenario;
@@ -32,14 +32,16 @@ impl Comments {
         }
     }
 
-    /// `written` with these comments. Each stays with the field, table or action that it stood
-    /// behind or above. If that is gone, as a setting with its default is, the comment's whole line
-    /// stands above the next one.
+    /// Returns `written` with these comments. Each stays with the field, table or action that it
+    /// followed or preceded. If that item is gone, as a setting with its default is, its whole line
+    /// becomes a comment above the next item.
     #[must_use]
     pub fn added_to(&self, written: &str) -> String {
         if self.spans.is_empty() {
             return written.into();
         }
+
+        // Find the items that both texts have.
         let source = self.source.as_str();
         let mut lines = SmallMap::new();
         for item in named_items(written) {
@@ -49,6 +51,8 @@ impl Comments {
         }
         let mut kept = Vec::from_iter(&self.items);
         kept.retain(|item| lines.contains_key(&item.path));
+
+        // Choose an offset in the new text for each comment.
         let mut added = Vec::from_iter(self.spans.iter().map(|span| {
             let comment = source[span.clone()].trim_end();
             let next = kept.partition_point(|item| item.span.start < span.start);
@@ -76,6 +80,7 @@ impl Comments {
                 None => (written.len(), format!("{comment}\n")),
             }
         }));
+
         added.sort_by_key(|(place, _)| *place);
         let (mut text, mut copied) = (String::new(), 0);
         for (place, comment) in added {
@@ -86,7 +91,8 @@ impl Comments {
     }
 }
 
-/// An action is named by what it does, because its number changes with the actions before it.
+/// Lists the items of a text. An action is named by what it does, because its number changes with
+/// the actions before it.
 fn named_items(text: &str) -> Vec<Item> {
     let mut items = items(text);
     if let Ok(scenario) = Scenario::parse(text) {
@@ -97,13 +103,13 @@ fn named_items(text: &str) -> Vec<Item> {
     items
 }
 
-/// None unless the place begins a line.
+/// Returns the indentation before `at`, or `None` if other text precedes it on its line.
 fn indent_before(text: &str, at: usize) -> Option<&str> {
     let before = text[..at].trim_end_matches(' ');
     (before.is_empty() || before.ends_with('\n')).then(|| &text[before.len()..at])
 }
 
-/// Whether a comment stands in the first or the last line of an item.
+/// Tells whether a comment stands in the first or the last line of an item.
 fn is_behind(text: &str, item: &Range<usize>, comment: usize) -> bool {
     let from = if item.end <= comment {
         item.end

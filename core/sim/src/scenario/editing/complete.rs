@@ -1,4 +1,4 @@
-//! What can be typed at a place, from the declarations of actions, fields and settings.
+//! Autocompletion for scenario files, from the declarations of actions, fields and settings.
 
 use super::cursor::{Cursor, Expected, Scope, cursor};
 use crate::scenario::described::Declared;
@@ -18,12 +18,13 @@ pub struct Completion {
     pub about: String,
 }
 
-/// The word that is being typed at the place `at`, and all that can stand there.
+/// Returns the span of the word at byte offset `at`, and the completions that can replace it.
 #[must_use]
 pub fn complete(text: &str, at: usize) -> (Range<usize>, Vec<Completion>) {
     if text.len() > bounds::TEXT {
         return (at..at, Vec::new());
     }
+
     let cursor = cursor(text, at);
     let has_value = text[cursor.word.end..]
         .trim_start_matches(' ')
@@ -95,7 +96,7 @@ fn tables(is_list: bool) -> Vec<Completion> {
         .collect()
 }
 
-/// What `do` can say in a list of this name.
+/// Returns the values that `do` can have in a list of this name.
 fn verbs(list: &str) -> Vec<Verb> {
     match list {
         "actions" => Action::all_verbs().to_vec(),
@@ -109,7 +110,7 @@ struct Known {
     name: &'static str,
     about: String,
     example: String,
-    /// All that it can be or, for a list, contain. Empty unless these are few.
+    /// The possible values or, for a list, items. Empty unless they are few.
     values: Vec<String>,
 }
 
@@ -177,7 +178,8 @@ impl Cursor<'_> {
         fields
     }
 
-    /// The value of `do`, and the fields that the row then lacks.
+    /// Returns the text to insert after `do =`: the verb, and the required fields that the row
+    /// lacks.
     fn action(&self, verb: &Verb, row: &Scope<'_>) -> String {
         let lacking = verb
             .fields
@@ -192,12 +194,13 @@ impl Cursor<'_> {
         })
     }
 
-    /// Of the action before the cursor.
+    /// Returns the time of the action before the cursor.
     fn last_time(&self) -> &str {
         let mut rows = self.scopes[..self.before].iter().rev();
         rows.find_map(|it| it.get("at")).unwrap_or("1s")
     }
 
+    /// Describes a field, with an example and the values that fit this file's servers and clients.
     fn known(&self, name: &'static str, about: &str, kind: FieldKind) -> Known {
         let numbered = |letter: char, table: &str, count: &str| {
             let table = self.scopes.iter().find(|it| it.name == table);
@@ -208,6 +211,7 @@ impl Cursor<'_> {
                 (1..=bounds::NODES.min(count)).map(|number| format!("\"{letter}{number}\"")),
             )
         };
+
         let values = match (name, kind) {
             (_, FieldKind::Server | FieldKind::Servers | FieldKind::Groups) => {
                 numbered('n', "", "nodes")
@@ -223,6 +227,7 @@ impl Cursor<'_> {
             (_, FieldKind::Choice(words)) => words.iter().copied().map(written).collect(),
             _ => Vec::new(),
         };
+
         let example = match kind {
             FieldKind::Servers => "[\"n1\"]",
             FieldKind::Groups => "[[\"n1\"], [\"n2\"]]",

@@ -1,10 +1,11 @@
-//! Finds out what a place in an unfinished text is part of.
+//! Finds the context of the editor's cursor in a scenario file, for autocompletion. It reads only
+//! tokens, because an unfinished text is not valid TOML.
 
 use core::ops::Range;
 use toml_parser::Source;
 use toml_parser::lexer::TokenKind;
 
-/// What may come next. A number is the place of a [`Scope`].
+/// What may come next. Each number is the index of a [`Scope`].
 #[derive(Clone, Copy)]
 pub(super) enum Expected<'a> {
     Nothing,
@@ -15,14 +16,14 @@ pub(super) enum Expected<'a> {
     Name(usize),
     Equals(usize, &'a str),
     Value(usize, &'a str),
-    /// In the list that is the value of this field.
+    /// An item in the list that is the value of this field.
     Row(usize, &'a str),
 }
 
 /// The top of the file, a table, or a row in braces.
 #[derive(Default)]
 pub(super) struct Scope<'a> {
-    /// Of the table, or of the field that has the row. Empty for the top.
+    /// The name of the table, or of the field that has the row. Empty for the top.
     pub name: &'a str,
     pub is_row: bool,
     /// Names and values, without quotes. The value of a list or a row is empty.
@@ -39,9 +40,9 @@ pub(super) struct Cursor<'a> {
     pub expected: Expected<'a>,
     /// The word that is being typed, with its quotes.
     pub word: Range<usize>,
-    /// Of the whole text, the top first.
+    /// The scopes of the whole text, the top first.
     pub scopes: Vec<Scope<'a>>,
-    /// How many of them begin before the cursor.
+    /// How many scopes begin before the cursor.
     pub before: usize,
 }
 
@@ -51,6 +52,7 @@ pub(super) fn cursor(text: &str, at: usize) -> Cursor<'_> {
         table: 0,
         open: Vec::new(),
     };
+
     let (mut expected, mut found, mut before) = (Expected::Name(0), None, 0);
     for token in Source::new(text).lex() {
         let (kind, span) = (token.kind(), token.span().start()..token.span().end());
@@ -70,6 +72,7 @@ pub(super) fn cursor(text: &str, at: usize) -> Cursor<'_> {
         }
         expected = reader.after(expected, kind, raw.trim_matches(['"', '\'']));
     }
+
     let (expected, word) = found.unwrap_or((Expected::Nothing, at..at));
     Cursor {
         expected,
@@ -97,6 +100,7 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
+    /// Consumes one token, and returns what is expected after it.
     fn after(&mut self, expected: Expected<'a>, kind: TokenKind, word: &'a str) -> Expected<'a> {
         use Expected::{Equals, Header, Name, Nothing, Row, Value};
         match (kind, expected) {

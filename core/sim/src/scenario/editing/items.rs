@@ -1,4 +1,4 @@
-//! Finds the fields, tables and rows of a text.
+//! Finds where the fields, tables and rows of a scenario file are in its text.
 
 use crate::scenario::described::shorten;
 use crate::scenario::value::{self, Value};
@@ -6,18 +6,18 @@ use crate::scenario::{Scenario, TimedAction};
 use core::ops::Range;
 use toml::de::{DeTable, DeValue};
 
-/// As in `steps.0.title`.
+/// The most parts in a path, as in `steps.0.title`.
 const MAX_DEPTH: usize = 3;
 
 #[derive(Debug)]
 pub(super) struct Item {
-    /// Such as `nodes`, `raft`, `raft.pre_vote` or `actions.0`.
+    /// The item's path, such as `nodes`, `raft`, `raft.pre_vote` or `actions.0`.
     pub path: String,
     /// A field with its value, a row, or the header of a table.
     pub span: Range<usize>,
 }
 
-/// In the order of the text. None if it is not TOML.
+/// Lists the items in the order of the text. The list is empty if the text is not TOML.
 pub(super) fn items(text: &str) -> Vec<Item> {
     let mut items = Vec::new();
     if let Ok(file) = DeTable::parse(text) {
@@ -42,7 +42,7 @@ fn add_parts(items: &mut Vec<Item>, prefix: &str, of: &DeValue<'_>, depth: usize
     }
 }
 
-/// Each action of the text, with the place of its row in `items`.
+/// Lists the actions of the text, each with the index of its row in `items`.
 pub(super) fn timed_actions<'a>(
     text: &str,
     items: &'a [Item],

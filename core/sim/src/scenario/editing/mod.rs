@@ -24,7 +24,7 @@ pub use comments::Comments;
 pub use complete::{Completion, complete};
 pub use reference::fields_of;
 
-/// The part of the text that an error is about, and the error without its place.
+/// Returns the part of the text that an error is about, and the error without its place.
 #[must_use]
 pub fn locate(text: &str, error: &ScenarioError) -> (Range<usize>, String) {
     match error {
@@ -42,7 +42,7 @@ fn span_of(items: &[Item], path: &str) -> Range<usize> {
     item.map_or(0..0, |it| it.span.clone())
 }
 
-/// The field or the word that begins at the error's column.
+/// Returns the field or the word that begins at the error's column.
 fn pointed_at(text: &str, error: &SyntaxError) -> Range<usize> {
     let before = text.split_inclusive('\n').take(error.line as usize - 1);
     let line: usize = before.map(str::len).sum();
@@ -57,7 +57,8 @@ fn pointed_at(text: &str, error: &SyntaxError) -> Range<usize> {
     start..length.map_or(text.len(), |length| start + length)
 }
 
-/// A setting that the text leaves out can be at odds with one that it has.
+/// Returns the span of the setting that an error names. If the text omits that setting, it looks
+/// for the one that conflicts with it.
 fn named_by(text: &str, error: &ConfigError) -> Range<usize> {
     let items = items(text);
     let is_named = |it: &&Item| {
@@ -70,14 +71,14 @@ fn named_by(text: &str, error: &ConfigError) -> Range<usize> {
     found.map_or(0..0, |it| it.span.clone())
 }
 
-/// The place of each field, table and row, by its path.
+/// Returns the place of each field, table and row, by its path.
 pub(super) fn spans(text: &str) -> SmallMap<String, Range<usize>> {
     let mut items = items(text);
     items.sort_by(|one, other| one.path.cmp(&other.path));
     items.into_iter().map(|it| (it.path, it.span)).collect()
 }
 
-/// The time and the place of each action, in the order in which they happen.
+/// Returns the time and the place of each action, in the order in which they happen.
 #[must_use]
 pub fn action_places(text: &str, scenario: &Scenario) -> Vec<(Instant, usize)> {
     let items = items(text);

@@ -5,8 +5,8 @@ use crate::scenario::parse::OUTSIDE;
 use crate::scenario::{Answer, Expect, FieldKind, Question, StoryStage, StoryStep, Task};
 use flotilla_types::prose;
 
-/// The name, kind and description of each field of a table that holds no settings. The top of a
-/// file is the table `""`.
+/// Returns the name, kind and description of each field of a table that holds no settings. The top
+/// of a file is the table `""`.
 #[must_use]
 pub fn fields_of(table: &str) -> Vec<(&'static str, FieldKind, String)> {
     let outside = OUTSIDE.map(|(name, about, kind)| (name, about, kind, true));

@@ -61,7 +61,7 @@ fn send(world: &mut World, (from, to): (u32, u32), bytes: u64) {
     );
 }
 
-/// In milliseconds, in the order of sending.
+/// Returns the arrival times in milliseconds, in the order of sending.
 fn arrivals(world: &World) -> Vec<u64> {
     let in_flight = world.network().in_flight();
     in_flight

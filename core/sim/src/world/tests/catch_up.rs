@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 const N3: NodeId = NodeId(3);
 
-/// n1 leads.
+/// Returns a scenario in which n1 leads.
 fn scenario(actions: &str) -> Scenario {
     let text = format!(
         r#"{HEADER}
@@ -34,12 +34,12 @@ fn scenario(actions: &str) -> Scenario {
 #[derive(Debug, Default)]
 struct Outcome {
     took: Duration,
-    /// To n3.
+    /// The bytes sent to n3.
     bytes: u64,
     snapshots: u64,
     pre_votes: u64,
     retries: u64,
-    /// Of a message, for its link.
+    /// The longest time that a message was queued for its link.
     longest_wait: Duration,
     has_ended: bool,
 }
@@ -158,7 +158,7 @@ fn heartbeats_overtake_large_entries_whose_writers_wait_in_turn() {
     );
 }
 
-/// It can't learn the time from such slow answers, so it would hold all requests.
+/// The leader can't learn the time from such slow answers, so it would hold all requests.
 #[test]
 fn a_leader_that_is_far_from_all_others_steps_down() {
     let link = |to| {

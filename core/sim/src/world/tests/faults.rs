@@ -36,7 +36,7 @@ fn disk_bytes(world: &World, id: NodeId) -> u64 {
     world.node(id).device().disk().used()
 }
 
-/// With syncs so slow that some data is always unsynced.
+/// Like `acting`, with syncs so slow that some data is always unsynced.
 fn slow(actions: &[(u64, Action)]) -> World {
     world(|scenario| {
         scenario.disk.sync_latency = Latency::Constant(Duration::millis(30));

@@ -69,7 +69,7 @@ fn plan(world: &mut World, actions: &str) {
     }
 }
 
-/// With the timeouts of real servers, and this delay each way.
+/// Like `elected`, with the timeouts of real servers, and this delay each way.
 fn like_real(level: u8, latency: &str) -> (World, NodeId) {
     let raft = "heartbeat_interval = '25ms'\nelection_timeout_min = '100ms'\nelection_timeout_max = '200ms'";
     let raft = format!("{raft}\nclock_jump_bound = '50ms'\ninflight_appends = 1");
@@ -232,7 +232,7 @@ fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
         NEWEST,
         &format!("{MENDED}\n[disk]\nsync_latency = '1ms to 2ms'"),
     );
-    // The leader's becomes slow first, so the others store an entry that it lacks for seconds.
+    // The leader's disk slows first, so the others store an entry that it lacks for seconds.
     for node in ALL {
         let ms = if node == leader { 1_000 } else { 1_200 };
         world.add_action(at(

@@ -216,7 +216,6 @@ fn a_slow_server_is_still_slow_after_a_restart() {
     assert_eq!(world.node(N1).input_queue().slowness(), 3);
 }
 
-/// As in the buffer of a socket.
 #[test]
 fn a_full_input_queue_drops_messages() {
     let mut world = doing([(1_000, pause(N1))]);
@@ -308,7 +307,7 @@ fn timers_are_aligned_or_spread_evenly() {
         let mut world = world(|scenario| {
             scenario.nodes = 5;
             scenario.actions = vec![
-                // So that the clocks differ.
+                // The drift makes the clocks differ.
                 at(
                     300,
                     Action::DriftClock {

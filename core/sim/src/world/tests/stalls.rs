@@ -18,7 +18,7 @@ fn steps(actions: &str, ms: u64) -> Vec<Step> {
     run(&mut world, Duration::millis(ms))
 }
 
-/// In milliseconds.
+/// Returns the times of the matching events, in milliseconds.
 fn times(steps: &[Step], is: impl Fn(&SimEventKind) -> bool) -> Vec<u64> {
     let has = |step: &&Step| {
         let mut events = step.events.iter();
