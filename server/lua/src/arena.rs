@@ -15,8 +15,9 @@ const ALIGNMENT: usize = 1 << 32;
 /// The highest value of the setting `script_bytes`.
 pub const LARGEST_LIMIT_BYTES: usize = 512 << 20;
 
-/// The meter checks the limit between instructions, so that no allocation has to fail: Lua would
-/// jump over Rust's frames. This leaves room for the largest step, the growth of the largest table.
+/// The size of the arena. The meter checks the limit between instructions, so that no allocation
+/// has to fail: Lua would jump over Rust's frames. This leaves room for the largest step, the
+/// growth of the largest table.
 const CAPACITY_BYTES: usize = 8 * LARGEST_LIMIT_BYTES;
 
 /// The arena becomes writable in steps of this size, which is a multiple of every system's page.
@@ -26,7 +27,7 @@ pub struct Arena {
     reservation: Reservation,
     base: *mut u8,
     used: Cell<usize>,
-    /// From `base` on. It never shrinks, and `used <= writable`.
+    /// How many bytes from `base` on are writable. It never shrinks, and `used <= writable`.
     writable: Cell<usize>,
     /// The present `Run`, for the functions that Lua calls.
     pub run: Cell<*const c_void>,
@@ -54,8 +55,8 @@ impl Arena {
         self.used.get()
     }
 
-    /// Ends the process if the system has no memory left. Lua would turn a failed allocation into
-    /// an error of the script, which the other servers don't get.
+    /// Makes all used bytes writable. Ends the process if the system has no memory left. Lua would
+    /// turn a failed allocation into an error of the script, which the other servers don't get.
     #[cold]
     fn grow(&self) {
         let (from, to) = (
@@ -81,6 +82,7 @@ impl Arena {
         self.used.set(used);
     }
 
+    /// Copies the used part of the arena. `restore` brings Lua back to the state of such an image.
     pub fn image(&self) -> Box<[u8]> {
         // SAFETY: the range is writable, and nothing writes to it during the copy.
         unsafe { slice::from_raw_parts(self.base, self.used()) }.into()

@@ -32,7 +32,7 @@ impl State<'_> {
         number.ok_or_else(|| self.wrong_type(position, "number"))
     }
 
-    /// Keeps to 2^53, so that sums and differences cannot overflow.
+    /// Reads an integer argument, clamped to ±2^53 so that sums and differences cannot overflow.
     pub fn integer_at(&self, position: usize) -> Result<i64> {
         Ok(number::signed(self.number_at(position)?).clamp(-1 << 53, 1 << 53))
     }
@@ -81,7 +81,7 @@ impl State<'_> {
         }
     }
 
-    /// A string, or a number as a string.
+    /// Converts a string or a number to a string. Returns `None` for other types.
     pub fn to_text(&self, value: Value) -> Result<Option<Text>> {
         match value {
             Value::String(text) => Ok(Some(text)),
@@ -90,7 +90,7 @@ impl State<'_> {
         }
     }
 
-    /// `%.{digits}g`
+    /// Formats a number like C's `%.{digits}g`, and charges for it.
     pub fn print(&self, number: f64, digits: usize) -> Result<String> {
         self.meter.charge(number::PRINTING_UNITS)?;
         Ok(number::general(number, digits))
@@ -113,20 +113,20 @@ impl State<'_> {
         self.set(table, self.string(name)?, value)
     }
 
-    /// `{name = value}`
+    /// Creates the table `{name = value}`.
     pub fn table_with(&self, name: &str, value: impl Into<Value>) -> Result<Table> {
         let table = self.table(0, 1)?;
         self.set_field(table, name, value)?;
         Ok(table)
     }
 
-    /// A field of the value's metatable, or nil.
+    /// Returns a field of the value's metatable, or nil.
     pub fn metafield(&self, value: Value, name: &str) -> Result<Value> {
         let metatable = self.metatable(value);
         metatable.map_or(Ok(Value::Nil), |metatable| self.field(metatable, name))
     }
 
-    /// The first result of a call, or nil.
+    /// Calls a function, and returns its first result or nil.
     pub fn call_for_one(&self, function: Value, arguments: &[Value]) -> Result<Value> {
         let results = self.call(function, arguments)?;
         Ok(results.first().copied().unwrap_or(Value::Nil))

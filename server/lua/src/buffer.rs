@@ -24,7 +24,7 @@ impl<'a, 'r> Buffer<'a, 'r> {
         Ok(())
     }
 
-    /// Makes it a result of the running function.
+    /// Returns the string to Lua, as a result of the running function.
     pub fn give(self) -> Result {
         self.lua.give_string(self.bytes)
     }

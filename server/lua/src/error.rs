@@ -8,11 +8,11 @@ pub type Result<T = ()> = std::result::Result<T, Error>;
 pub enum Error {
     /// A limit is exceeded. The meter knows which, and fails every later charge.
     Stop,
-    /// Gets the position of the caller in front.
+    /// A message, which gets the caller's position as a prefix.
     Message(String),
     /// What is wrong with the argument at this position, from 1.
     Argument(usize, String),
-    /// Raised as it is.
+    /// A Lua value, which is raised as it is.
     Thrown(Value),
 }
 

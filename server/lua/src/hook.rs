@@ -1,5 +1,6 @@
-//! Runs before every instruction. It charges those that can take long by the size of their
-//! operands, keeps the library read-only, and replaces results that depend on the platform.
+//! The hook that Lua calls before every instruction. It charges those that can take long by the
+//! size of their operands, keeps the library read-only, and replaces results that depend on the
+//! platform.
 #![allow(unsafe_code)]
 
 use crate::error::{Error, Result};
@@ -9,7 +10,7 @@ use crate::state::{READ_ONLY, State};
 use crate::value::{ENTRIES_PER_UNIT, Table, Value};
 use mlua_sys::{lua_Debug, lua_State};
 
-// From `lopcodes.h`.
+// The opcodes, from `lopcodes.h`.
 pub const GETTABLE: u32 = 6;
 pub const SETGLOBAL: u32 = 7;
 pub const SETTABLE: u32 = 9;
@@ -58,7 +59,8 @@ pub unsafe extern "C-unwind" fn before_instruction(raw: *mut lua_State, _: *mut 
     }
 }
 
-/// A rehash counts the entries of the array part, even if it then allocates next to nothing.
+/// Returns the work of a rehash, if one has happened. A rehash counts the entries of the array
+/// part, even if it then allocates next to nothing.
 pub fn rehash_units(table: Table, nodes_before: *const [Node]) -> usize {
     if std::ptr::eq(table.nodes(), nodes_before) {
         return 0;
@@ -70,7 +72,7 @@ pub fn rehash_units(table: Table, nodes_before: *const [Node]) -> usize {
 struct Frame<'a>(State<'a>);
 
 impl Frame<'_> {
-    /// A register or a constant that an instruction names.
+    /// Reads a register or a constant that an instruction names.
     #[inline]
     fn operand(&self, index: usize) -> Value {
         let thread = self.0.thread();
@@ -110,6 +112,7 @@ impl Frame<'_> {
         Ok(())
     }
 
+    /// Decodes the next instruction, charges for it, and checks it.
     #[inline]
     fn inspect(&self) -> Result {
         let (lua, thread) = (&self.0, self.0.thread());
@@ -119,6 +122,7 @@ impl Frame<'_> {
         let a = (instruction >> 6 & 0xff) as usize;
         let b = (instruction >> 23) as usize;
         let c = (instruction >> 14 & 0x1ff) as usize;
+
         match instruction & 0x3f {
             GETTABLE | SELF => self
                 .search(self.operand(b), self.operand(c), "__index")
@@ -203,6 +207,7 @@ impl Frame<'_> {
         }
     }
 
+    /// Computes an arithmetic result in Rust, to overwrite Lua's after the instruction.
     fn compute(
         &self,
         register: usize,

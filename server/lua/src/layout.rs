@@ -6,7 +6,7 @@
 use crate::arena::Arena;
 use std::ffi::{c_int, c_void};
 
-/// `TValue`
+/// A value with its type: Lua's `TValue`.
 #[repr(C)]
 #[derive(Clone, Copy)]
 pub struct Slot {
@@ -14,7 +14,7 @@ pub struct Slot {
     pub tag: c_int,
 }
 
-/// `TString`. The bytes follow.
+/// The header of a string: Lua's `TString`. The bytes follow.
 #[repr(C)]
 pub struct String {
     pub next_in_bucket: *const String,
@@ -43,7 +43,7 @@ pub struct Node {
     pub next: *const Node,
 }
 
-/// `lua_State`
+/// A coroutine or the main thread: `lua_State`.
 #[repr(C)]
 pub struct Thread {
     _next: *const c_void,
@@ -55,7 +55,7 @@ pub struct Thread {
     pub next_instruction: *const u32,
 }
 
-/// `global_State`
+/// What all threads share: Lua's `global_State`.
 #[repr(C)]
 pub struct Global {
     pub string_buckets: *const *const String,
@@ -71,7 +71,7 @@ pub struct CallInfo {
     pub function: *const Slot,
 }
 
-/// `LClosure`
+/// A function written in Lua: `LClosure`.
 #[repr(C)]
 pub struct Closure {
     _next: *const c_void,
@@ -81,7 +81,7 @@ pub struct Closure {
     pub prototype: *const Prototype,
 }
 
-/// `Proto`
+/// The compiled code of a function: Lua's `Proto`.
 #[repr(C)]
 pub struct Prototype {
     _next: *const c_void,

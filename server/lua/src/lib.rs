@@ -1,4 +1,6 @@
-//! Runs the Lua 5.1 scripts of Redis, with the same result, calls and charges on every server.
+//! Runs the Lua 5.1 scripts of Redis, with the same result, calls and charges on every server. A
+//! charge counts units of work, which limit a script in place of time. Start reading at
+//! `machine.rs`.
 //!
 //! - Lua hashes addresses, so its state lives in an `arena` where they are the same in every
 //!   process. The `machine` copies an image into the arena before each run, and nothing is
@@ -38,8 +40,8 @@ compile_error!("the sizes and hashes of Lua's objects must be the same on all se
 pub struct Lua;
 
 impl Lua {
-    /// Scripts need 8 GiB of addresses, though not of memory. Without them a server can't apply its
-    /// log, so the first script ends the thread.
+    /// Checks that this process can run scripts. Scripts need 8 GiB of addresses, though not of
+    /// memory. Without them a server can't apply its log, so the first script ends the thread.
     ///
     /// # Errors
     /// The system does not give them to this process.

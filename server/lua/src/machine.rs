@@ -1,4 +1,5 @@
-//! One Lua state for each thread, and the images from which every run starts.
+//! One Lua state for each thread, and the images from which every run starts. An image is a copy of
+//! the arena, which holds all of Lua's memory.
 #![allow(unsafe_code)]
 
 use crate::arena::Arena;
@@ -19,7 +20,7 @@ use std::rc::Rc;
 const MAX_KEPT_ARENA_BYTES: usize = 16 << 20;
 const MAX_CACHE_BYTES: usize = 16 << 20;
 
-/// For the comparison of a source with the one in the cache.
+/// Comparing this many bytes of a source with the cached one is one unit of work.
 const COMPARED_BYTES_PER_UNIT: usize = 128;
 
 const CHUNK_NAME: &[u8] = b"@user_script";
@@ -29,12 +30,12 @@ thread_local! {
 }
 
 pub struct Machine {
-    /// Lua keeps its address.
+    /// The arena must not move, because Lua keeps its address.
     arena: Rc<Arena>,
     raw: *mut lua_State,
     /// The arena with only the library in it: at level 2, and from level 3 on.
     libraries: [Box<[u8]>; 2],
-    /// By SHA-1. A run cannot tell whether its script was here.
+    /// The compiled scripts, by SHA-1. A run cannot tell whether its script was here.
     cache: HashMap<String, Compiled>,
     cache_bytes: usize,
 }
@@ -45,7 +46,7 @@ struct Compiled {
     level: Level,
     units: usize,
     image: Box<[u8]>,
-    /// Valid whenever the image is restored.
+    /// The script's function, which is valid whenever the image is restored.
     function: Value,
 }
 
@@ -154,7 +155,8 @@ impl Machine {
         unsafe { self.arena.restore(image) };
     }
 
-    /// Leaves the same arena and the same charges, whether the script is in the cache or not.
+    /// Compiles a script, or restores its cached image. Leaves the same arena and the same charges,
+    /// whether the script is in the cache or not.
     fn load(&mut self, lua: &State, script: &Script<'_>) -> Result<Value> {
         let cached = self.cache.get(script.sha1);
         let cached = cached.filter(|it| *it.source == *script.source && it.level == script.level);

@@ -15,7 +15,7 @@ pub const BYTES_PER_UNIT: usize = 8;
 
 const IMAGE_BYTES_PER_UNIT: usize = 64;
 
-/// The context hears of work when this much has come together, before a command, and at the end.
+/// Work is reported to the context in batches of this size, before a command, and at the end.
 const BATCH_UNITS: usize = 1000;
 
 pub struct Meter<'a> {
@@ -24,13 +24,13 @@ pub struct Meter<'a> {
     max_bytes: usize,
     unreported_units: Cell<usize>,
     reported_bytes: Cell<usize>,
-    /// Allocated outside the arena: buffers, the words of commands, the reply.
+    /// The bytes allocated outside the arena: buffers, the words of commands, the reply.
     outside_bytes: Cell<usize>,
     stop: OnceCell<ScriptError>,
 }
 
 impl<'a> Meter<'a> {
-    /// The first `free_bytes` of the arena cost no work.
+    /// Creates a meter. The first `free_bytes` of the arena cost no work.
     pub fn new(
         context: &'a mut dyn ScriptContext,
         arena: &'a Arena,
@@ -59,6 +59,7 @@ impl<'a> Meter<'a> {
         self.arena.used() + self.outside_bytes.get()
     }
 
+    /// Counts `units` of work. Fails once the run is found to exceed a limit.
     #[inline]
     pub fn charge(&self, units: usize) -> Result {
         let units = self.unreported_units.get() + units;
@@ -69,7 +70,7 @@ impl<'a> Meter<'a> {
         Ok(())
     }
 
-    /// For one pass over `bytes` that allocates nothing.
+    /// Charges for one pass over `bytes` that allocates nothing.
     pub fn charge_bytes(&self, bytes: usize) -> Result {
         self.charge(1 + bytes / BYTES_PER_UNIT)
     }

@@ -1,6 +1,6 @@
 //! Numbers as text and as integers, as C gives them on x86-64, but on every platform.
 
-/// Always without a sign: processors disagree about it.
+/// The text of NaN. It has no sign, because processors disagree about that.
 pub const NAN: &str = "nan";
 
 pub const PRINTING_UNITS: usize = 30;
@@ -33,7 +33,7 @@ pub fn unsigned(number: f64) -> u64 {
     }
 }
 
-/// The bits of a double, with one pattern for every NaN.
+/// Returns the bits of a double, with one pattern for every NaN.
 pub fn double_bits(number: f64) -> u64 {
     if number.is_nan() {
         0xfff8 << 48
@@ -42,7 +42,7 @@ pub fn double_bits(number: f64) -> u64 {
     }
 }
 
-/// The bits of the nearest float, with one pattern for every NaN.
+/// Returns the bits of the nearest float, with one pattern for every NaN.
 pub fn float_bits(number: f64) -> u32 {
     if number.is_nan() {
         0xffc0 << 16
@@ -51,7 +51,7 @@ pub fn float_bits(number: f64) -> u32 {
     }
 }
 
-/// `%.{digits}g`
+/// Formats a number like C's `%.{digits}g`.
 pub fn general(number: f64, digits: usize) -> String {
     if number.is_nan() {
         return NAN.into();
@@ -76,7 +76,7 @@ pub fn general(number: f64, digits: usize) -> String {
     .concat()
 }
 
-/// `%.{digits}g` of a finite number, with its trailing zeros.
+/// Formats a finite number like `%.{digits}g`, but keeps trailing zeros.
 pub fn general_with_zeros(number: f64, digits: usize) -> String {
     let decimals = digits.max(1) - 1;
     let (_, exponent) = mantissa_and_exponent(number, decimals);
@@ -87,7 +87,7 @@ pub fn general_with_zeros(number: f64, digits: usize) -> String {
     }
 }
 
-/// `%.{decimals}e` of a finite number.
+/// Formats a finite number like `%.{decimals}e`.
 pub fn scientific(number: f64, decimals: usize) -> String {
     let (mantissa, exponent) = mantissa_and_exponent(number, decimals);
     format!("{mantissa}e{exponent:+03}")

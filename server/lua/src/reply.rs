@@ -12,13 +12,14 @@ use flotilla_redis::{Value as Reply, Version};
 /// A table that lies deeper in a script's result becomes an error in its place.
 const MAX_DEPTH: usize = 200;
 
-/// What an element of a reply counts as. It is not `size_of`, which a compiler may change.
+/// The memory that is charged for an element of a reply. It is not `size_of`, which a compiler may
+/// change.
 const ELEMENT_BYTES: usize = 48;
 
 /// The digits that keep every double apart.
 pub const EXACT_DIGITS: usize = 17;
 
-/// Text for one line of the protocol.
+/// Converts bytes to text without line ends, for a status or an error.
 pub fn line(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).replace(['\r', '\n'], " ")
 }
@@ -30,6 +31,7 @@ pub fn to_lua(lua: &State, reply: &Reply, version: Version) -> Result<Value> {
     };
     let float = |text: &str| text.parse().unwrap_or(f64::NAN);
     let tagged = |name, value: Value| lua.table_with(name, value).map(Value::Table);
+
     match (reply, version) {
         (Reply::Status(status), _) => tagged("ok", string(status)?),
         (Reply::Error(error), _) => tagged("err", string(error.as_bytes())?),
@@ -95,7 +97,7 @@ fn array_to_lua<'a>(
     Ok(array.into())
 }
 
-/// The reply of a script that has raised `error`.
+/// Builds the reply of a script that has raised `error`.
 pub fn from_error(lua: &State, error: Value, sha1: &str) -> Result<Reply> {
     let mut message = match error {
         Value::Table(table) => match lua.to_text(lua.field(table, "err")?)? {
@@ -113,7 +115,7 @@ pub fn from_error(lua: &State, error: Value, sha1: &str) -> Result<Reply> {
     Ok(Reply::Error(message))
 }
 
-/// The reply of a script that has returned `value`.
+/// Builds the reply of a script that has returned `value`.
 pub fn from_lua(lua: &State, value: Value) -> Result<Reply> {
     element(lua, value, 0)
 }
@@ -189,7 +191,8 @@ pub fn counted_bytes(lua: &State, bytes: &[u8]) -> Result<Bytes> {
     Ok(Bytes::copy_from_slice(bytes))
 }
 
-/// A byte that is not UTF-8 becomes three.
+/// Like `line`, but charges for the worst case, in which each byte is invalid UTF-8 and becomes
+/// three.
 fn counted_line(lua: &State, bytes: &[u8]) -> Result<String> {
     lua.meter.allocate(3 * bytes.len())?;
     Ok(line(bytes))

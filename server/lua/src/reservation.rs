@@ -21,7 +21,7 @@ impl Reservation {
         self.start
     }
 
-    /// `from` is a multiple of the size of a page.
+    /// Makes `len` bytes writable. `from` is a multiple of the size of a page.
     pub fn make_writable(&self, from: *mut u8, len: usize) -> io::Result<()> {
         assert!(self.start <= from && from.addr() + len <= self.start.addr() + self.len);
         // SAFETY: the range is a part of this reservation, and loses no access and no contents.

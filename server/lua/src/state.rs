@@ -75,7 +75,8 @@ impl<'a> Run<'a> {
     }
 }
 
-/// The compiler walks a list of jumps whenever it adds one, so the words that do so count squared.
+/// Returns the work of compiling a source. The compiler walks a list of jumps whenever it adds one,
+/// so the words that do so count squared.
 pub fn compiling_units(source: &[u8]) -> usize {
     let words = source.split(|byte| !byte.is_ascii_alphabetic());
     let jumps = words.filter(|&word| matches!(word, b"and" | b"or" | b"elseif" | b"break"));
@@ -185,7 +186,7 @@ impl<'a> State<'a> {
         self.meter.charge(1 + slots / ENTRIES_PER_UNIT)
     }
 
-    /// The argument at `position`, from 1. A missing one is nil.
+    /// Returns the argument at `position`, from 1. A missing one is nil.
     pub fn argument(&self, position: usize) -> Value {
         if !(1..=self.argument_count).contains(&position) {
             return Value::Nil;
@@ -225,7 +226,7 @@ impl<'a> State<'a> {
         self.meter.charge(1 + units)
     }
 
-    /// A number, or the number that a string spells.
+    /// Returns a number, or the number that a string spells.
     pub fn to_number(&self, value: Value) -> Result<Option<f64>> {
         match value {
             Value::Number(number) => return Ok(Some(number)),
@@ -242,7 +243,7 @@ impl<'a> State<'a> {
         Ok(number)
     }
 
-    /// A new table with room for so many entries in its two parts.
+    /// Creates a new table with room for so many entries in its two parts.
     pub fn table(&self, array: usize, hash: usize) -> Result<Table> {
         self.meter.require_room((array + hash) * 16)?;
         // SAFETY: it only allocates, and the sizes are below Lua's limit of 2^26.
@@ -257,7 +258,7 @@ impl<'a> State<'a> {
         }
     }
 
-    /// `rawset`, also for a table of the library.
+    /// Sets a key like `rawset`, even in a read-only table of the library.
     pub fn set(&self, table: Table, key: impl Into<Value>, value: impl Into<Value>) -> Result {
         let key = key.into();
         match key {
@@ -275,7 +276,7 @@ impl<'a> State<'a> {
         self.meter.charge(1 + hook::rehash_units(table, nodes))
     }
 
-    /// `#table`
+    /// Evaluates `#table`.
     pub fn length(&self, table: Table) -> Result<usize> {
         table.charge_length(self.meter)?;
         self.push(table.into());
@@ -308,14 +309,15 @@ impl<'a> State<'a> {
         self.pop_table()
     }
 
-    /// For the chunks that are compiled from now on.
+    /// Sets the globals for the chunks that are compiled from now on.
     pub fn set_globals(&self, globals: Table) {
         self.push(globals.into());
         // SAFETY: the top slot is a table.
         unsafe { ffi::lua_replace(self.raw, ffi::LUA_GLOBALSINDEX) };
     }
 
-    /// A function of Lua that runs `function`, which finds `captured` through [`State::captured`].
+    /// Creates a function of Lua that runs `function`, which finds `captured` through
+    /// [`State::captured`].
     pub fn function(&self, function: Function, captured: Option<Value>) -> Value {
         // SAFETY: it only allocates. Without `debug`, a script cannot reach the upvalues.
         unsafe {
@@ -337,7 +339,8 @@ impl<'a> State<'a> {
         self.pop_table()
     }
 
-    /// Like `user_script:3: `, for the function `level` calls above the running one.
+    /// Returns a position like `user_script:3: `, for the function `level` calls above the running
+    /// one.
     pub fn position(&self, level: c_int) -> Value {
         // SAFETY: it only allocates.
         unsafe { ffi::luaL_where(self.raw, level) };
@@ -383,7 +386,8 @@ impl<'a> State<'a> {
         Ok(results)
     }
 
-    /// To name a variable in a message, Lua reads the code of the whole function.
+    /// Charges for an error, by the size of the source. To name a variable in a message, Lua reads
+    /// the code of the whole function.
     pub fn charge_error(&self) -> Result {
         let source_bytes = self.run.source_bytes.get();
         self.meter.charge(ERROR_UNITS + source_bytes / 16)
@@ -426,7 +430,8 @@ impl<'a> State<'a> {
         }
     }
 
-    /// Returns the position of the argument, if the error is about one.
+    /// Pushes an error onto the stack. Returns the position of the argument, if the error is about
+    /// one.
     fn push_error(&self, error: Error, level: c_int) -> Option<c_int> {
         match error {
             Error::Stop => self.push(Value::Nil),

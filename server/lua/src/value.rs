@@ -12,7 +12,7 @@ use mlua_sys as ffi;
 use std::ops::Deref;
 use std::slice;
 
-/// Equality is that of `rawequal`.
+/// A Lua value. Equality is that of `rawequal`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Value {
     Nil,
@@ -69,7 +69,7 @@ impl Value {
         Slot { bits, tag }
     }
 
-    /// Where an object is in the arena, which is the same on every server.
+    /// Returns where an object is in the arena, which is the same on every server.
     pub fn offset(self) -> usize {
         self.slot().bits as u32 as usize
     }
@@ -122,8 +122,8 @@ impl Deref for Text {
 }
 
 impl Text {
-    /// The work of finding this string among all others. Lua hashes at most 32 of its bytes, so
-    /// many strings can share a bucket.
+    /// Returns the work of finding this string among all others. Lua hashes at most 32 of its
+    /// bytes, so many strings can share a bucket.
     ///
     /// # Safety
     /// `global` belongs to the state of this string.
@@ -146,8 +146,9 @@ impl Text {
         units
     }
 
-    /// Lua hashes at most 32 bytes of a string, so similar records meet in one bucket. A comparison
-    /// of two ends at their first difference, and from level 3 on, the charge knows that.
+    /// Returns the work of comparing two strings of the same length. Lua hashes at most 32 bytes of
+    /// a string, so similar records meet in one bucket. A comparison of two ends at their first
+    /// difference, and from level 3 on, the charge knows that.
     fn comparing_units(self, other: Text, level: Level) -> usize {
         match self.get(..128) {
             _ if level < Level::THREE => self.len() / 128,
@@ -172,13 +173,13 @@ impl Table {
         unsafe { (*self.0).array_length as usize }
     }
 
-    /// The hash part. Its address changes when Lua rehashes the table.
+    /// Returns the hash part. Its address changes when Lua rehashes the table.
     pub fn nodes(self) -> *const [Node] {
         // SAFETY: the table is valid for the run.
         unsafe { std::ptr::slice_from_raw_parts((*self.0).nodes, 1 << (*self.0).log2_nodes) }
     }
 
-    /// The key and the value at a position. The array part comes first, then the hash part.
+    /// Returns the key and the value at a position. The array part comes first, then the hash part.
     fn entry(self, position: usize) -> Option<(Value, Value)> {
         // SAFETY: each position is checked against the length of its part.
         unsafe {
@@ -191,7 +192,8 @@ impl Table {
         }
     }
 
-    /// The position of `key`. It searches as Lua does, and charges for the collisions on the way.
+    /// Finds the position of `key`. It searches as Lua does, and charges for the collisions on the
+    /// way.
     pub fn find(self, key: Value, meter: &Meter) -> Result<Option<usize>> {
         let nodes = self.nodes();
         let mask = nodes.len() - 1;
@@ -210,6 +212,7 @@ impl Table {
             Value::Boolean(boolean) => mask & usize::from(boolean),
             _ => key.offset() % (mask | 1),
         };
+
         let nodes = nodes.cast::<Node>();
         let mut passed = 0;
         // SAFETY: `first` is below the number of nodes, and a node's successor is in the same
@@ -222,11 +225,12 @@ impl Table {
             }
             (!node.is_null()).then(|| node.offset_from_unsigned(nodes))
         };
+
         meter.charge(passed / ENTRIES_PER_UNIT)?;
         Ok(index.map(|index| self.array_length() + index))
     }
 
-    /// `rawget`
+    /// Looks up a key like `rawget`.
     pub fn get(self, key: impl Into<Value>, meter: &Meter) -> Result<Value> {
         meter.charge(1)?;
         let entry = self.find(key.into(), meter)?.and_then(|at| self.entry(at));
@@ -246,7 +250,7 @@ impl Table {
         Ok(())
     }
 
-    /// `next`
+    /// Returns the entry after `key`, like Lua's `next`.
     pub fn next(self, key: Value, meter: &Meter) -> Result<Option<(Value, Value)>> {
         let start = match self.find(key, meter)? {
             Some(position) => position + 1,

@@ -19,8 +19,8 @@ macro_rules! opcodes {
     };
 }
 
-/// `lua-src` installs only the public headers, so these come from its sources, in the version that
-/// this crate pins.
+/// Finds Lua's internal headers. `lua-src` installs only the public headers, so these come from its
+/// sources, in the version that this crate pins.
 fn headers() -> PathBuf {
     let manifest = include_str!("../../Cargo.toml");
     let pinned = manifest

@@ -84,7 +84,7 @@ pub fn with_position(lua: &State, message: Text, level: i64) -> Result<Value> {
     Ok(lua.string([&*position, &*message].concat())?.into())
 }
 
-/// The collector stays off.
+/// Implements `collectgarbage` without collecting: the collector stays off.
 fn collect_garbage(lua: &State) -> Result {
     match lua.optional(1, State::text_at)?.as_deref() {
         Some(b"count") => lua.give(lua.meter.allocated_bytes() as f64 / 1024.0),
@@ -173,8 +173,8 @@ fn pcall(lua: &State) -> Result {
     lua.give_all([false.into(), error])
 }
 
-/// The handler runs after the stack is unwound: inside an error of the hook, Lua would run it
-/// without the hook. Without `debug`, it has no use for the stack.
+/// Implements `xpcall`. The handler runs after the stack is unwound: inside an error of the hook,
+/// Lua would run it without the hook. Without `debug`, it has no use for the stack.
 fn xpcall(lua: &State) -> Result {
     let handler = lua.any_at(2)?;
     let error = match lua.call(lua.argument(1), &[]) {
@@ -227,7 +227,7 @@ fn to_number(lua: &State) -> Result {
     lua.give(number.map_or(Value::Nil, Value::Number))
 }
 
-/// Like C's `strtoul` with 64 bits.
+/// Parses an integer like C's `strtoul` with 64 bits.
 fn parse_unsigned(text: &[u8], base: u32) -> Option<u64> {
     let digits = match text {
         [b'+' | b'-', rest @ ..] => rest,
@@ -257,7 +257,7 @@ fn to_string(lua: &State) -> Result {
     }
 }
 
-/// `tostring` without metamethods.
+/// Converts a value like `tostring` without metamethods.
 pub fn describe(lua: &State, value: Value) -> Result<Text> {
     if let Some(text) = lua.to_text(value)? {
         return Ok(text);

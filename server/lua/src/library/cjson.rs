@@ -82,7 +82,7 @@ pub fn open(lua: &State) -> Result<Table> {
     Ok(library)
 }
 
-/// The settings for a call of `encode` or `decode`.
+/// Checks the argument count of `encode` or `decode`, and returns the current settings.
 pub fn begin(lua: &State) -> Result<Settings> {
     if lua.argument_count != 1 {
         return Err(Error::argument(1, "expected 1 argument"));
@@ -112,7 +112,7 @@ fn integer(
     lua.give(*setting(json))
 }
 
-/// Like [`integer`], for the first argument.
+/// Like [`integer`], for a switch in the first argument.
 fn switch(lua: &State, setting: fn(&mut Settings) -> &mut Switch) -> Result {
     let json = &mut lua.run.settings.borrow_mut().json;
     *setting(json) = match lua.argument(1) {

@@ -64,7 +64,7 @@ fn pack_value(lua: &State, buffer: &mut Buffer, value: Value, depth: usize) -> R
     }
 }
 
-/// A table is an array if its keys are exactly 1 to n.
+/// Packs a table as an array if its keys are exactly 1 to n, and otherwise as a map.
 fn pack_table(lua: &State, buffer: &mut Buffer, table: Table, depth: usize) -> Result {
     let (mut count, mut max_index) = (0, 0);
     table.for_each(lua.meter, |key, _| {

@@ -1,11 +1,12 @@
-//! Lua's own coroutines. They inherit the hook; `resume` and `wrap` let a stop pass.
+//! Lua's own coroutines. They inherit the hook that meters instructions. `resume` and `wrap` are
+//! replaced, so that they can't catch the error that stops a script at a limit.
 
 use super::base::with_position;
 use crate::error::{Error, Result};
 use crate::state::State;
 use crate::value::{Table, Value};
 
-/// Needs the globals with which the state was created.
+/// Builds the `coroutine` library. Needs the globals with which the state was created.
 pub fn open(lua: &State) -> Result<Table> {
     let Value::Table(library) = lua.field(lua.globals(), "coroutine")? else {
         unreachable!("Lua's base library has coroutines")

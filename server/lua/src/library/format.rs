@@ -106,6 +106,7 @@ impl<'a> Conversion<'a> {
                 )));
             }
         };
+
         let padding = vec![b' '; self.width.saturating_sub(text.len())];
         buffer.add(
             if self.has(b'-') {
@@ -133,7 +134,7 @@ impl<'a> Conversion<'a> {
         }
     }
 
-    /// The least length of what follows `prefix`, if zeros fill the width.
+    /// Returns the least length of what follows `prefix`, if zeros fill the width.
     fn zero_padded_length(&self, prefix: &str) -> usize {
         if self.has(b'0') && !self.has(b'-') {
             return self.width.saturating_sub(prefix.len());

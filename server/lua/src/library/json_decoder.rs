@@ -45,7 +45,7 @@ impl Decoder<'_, '_> {
         ))
     }
 
-    /// Skips white space.
+    /// Skips white space, and returns the next byte without consuming it.
     fn peek(&mut self) -> Option<u8> {
         while let Some(b' ' | b'\t' | b'\n' | b'\r') = self.text.get(self.at) {
             self.at += 1;
@@ -112,7 +112,7 @@ impl Decoder<'_, '_> {
         Ok(key)
     }
 
-    /// A literal or a number.
+    /// Parses a literal or a number.
     fn word(&mut self) -> Result<Value> {
         let rest = &self.text[self.at..];
         let is_part = |byte: &&u8| byte.is_ascii_alphanumeric() || b"+-.".contains(byte);
@@ -187,7 +187,7 @@ impl Decoder<'_, '_> {
         Some(character)
     }
 
-    /// `\u` and four hexadecimal digits.
+    /// Parses `\u` and four hexadecimal digits.
     fn code_unit(&mut self) -> Option<u16> {
         let digits = self.text[self.at..].strip_prefix(b"\\u")?.get(..4)?;
         let add = |unit, &digit| Some(16 * unit + char::from(digit).to_digit(16)? as u16);

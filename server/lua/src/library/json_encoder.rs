@@ -1,4 +1,4 @@
-//! `cjson.encode`
+//! `cjson.encode`, which writes a Lua value as JSON.
 
 use super::cjson::{self, Settings, Switch};
 use super::max_nesting;
@@ -84,7 +84,8 @@ impl Encoder<'_, '_> {
         self.buffer.add("\"")
     }
 
-    /// A table is an array if it has keys, and all are positive integers.
+    /// Returns a table's length if it is encoded as an array: it has keys, all are positive
+    /// integers, and it is not too sparse.
     fn array_length(&self, table: Table) -> Result<Option<usize>> {
         let (mut length, mut count, mut previous) = (0, 0, Value::Nil);
         while let Some((key, _)) = table.next(previous, self.lua.meter)? {

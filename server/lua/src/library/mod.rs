@@ -69,14 +69,14 @@ pub fn install(lua: &State) -> Result {
     Ok(())
 }
 
-/// Adds what level 3 has, behind the image of level 2.
+/// Adds the globals of level 3. Call it after the memory image for level 2 has been taken.
 pub fn install_level_three(lua: &State) -> Result {
     let globals = lua.globals();
-    // Valkey's name for it.
+    // `server` is Valkey's name for `redis`.
     lua.set_field(globals, "server", lua.field(globals, "redis")?)
 }
 
-/// A table of `functions` with room for `more` entries: growing it would enlarge the image.
+/// Creates a table of `functions` with room for `more` entries: growing it would enlarge the image.
 fn with_functions(lua: &State, functions: Functions, more: usize) -> Result<Table> {
     let table = lua.table(0, functions.len() + more)?;
     for &(name, function) in functions {
@@ -85,8 +85,8 @@ fn with_functions(lua: &State, functions: Functions, more: usize) -> Result<Tabl
     Ok(table)
 }
 
-/// The deepest nesting that `cjson` and `cmsgpack` follow. They share the stack with the open
-/// calls, and without optimization, either can take half of 2 MiB.
+/// Returns the deepest nesting that `cjson` and `cmsgpack` follow. They share the stack with the
+/// open calls, and without optimization, either can take half of 2 MiB.
 fn max_nesting(lua: &State) -> usize {
     match lua.run.open_calls.get() {
         ..=16 => MAX_NESTING,
@@ -102,7 +102,7 @@ fn undefined_global(lua: &State) -> Result {
     )))
 }
 
-/// The value that `pcall` returns for an error of a call. A stop passes.
+/// Converts an error into the value that `pcall` returns. An exceeded limit can't be caught.
 fn catch(lua: &State, error: Error) -> Result<Value> {
     match error {
         Error::Thrown(value) => Ok(value),

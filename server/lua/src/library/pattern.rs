@@ -14,7 +14,7 @@ const MAX_DEPTH: usize = 200;
 pub enum Capture {
     Open(usize),
     Closed(Range<usize>),
-    /// `()`
+    /// The position that `()` captures.
     Position(usize),
 }
 
@@ -35,7 +35,7 @@ enum Class<'a> {
     Set(&'a [u8]),
 }
 
-/// The end of a match.
+/// The end of a match, or `None` if there is no match.
 type End = Result<Option<usize>>;
 
 impl<'a, 'r> Matcher<'a, 'r> {
@@ -48,7 +48,7 @@ impl<'a, 'r> Matcher<'a, 'r> {
         }
     }
 
-    /// The first match that begins in `starts`.
+    /// Finds the first match that begins in `starts`.
     pub fn search(
         &mut self,
         pattern: &[u8],
@@ -141,7 +141,7 @@ impl<'a, 'r> Matcher<'a, 'r> {
         Err(Error::message("invalid pattern capture"))
     }
 
-    /// `%b()`
+    /// Matches `%b()`: a text between balanced delimiters.
     fn balanced(&self, at: usize, open: u8, close: u8) -> End {
         if self.subject.get(at) != Some(&open) {
             return Ok(None);
@@ -161,7 +161,8 @@ impl<'a, 'r> Matcher<'a, 'r> {
         Ok(None)
     }
 
-    /// `%f[set]`. A zero byte stands before and after the subject.
+    /// Matches `%f[set]`: a position where the previous byte is outside the set, and the next
+    /// inside. A zero byte stands before and after the subject.
     fn frontier<'p>(&self, at: usize, pattern: &'p [u8]) -> Result<(Option<usize>, &'p [u8])> {
         if !pattern.starts_with(b"[") {
             return Err(Error::message("missing '[' after '%f' in pattern"));
@@ -171,7 +172,7 @@ impl<'a, 'r> Matcher<'a, 'r> {
         Ok(((!has(at.wrapping_sub(1)) && has(at)).then_some(at), rest))
     }
 
-    /// `%1`
+    /// Matches a back reference like `%1`.
     fn repeated(&self, at: usize, digit: u8) -> End {
         match self.captures.get(usize::from(digit.wrapping_sub(b'1'))) {
             Some(Capture::Closed(range)) => {

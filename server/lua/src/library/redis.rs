@@ -1,4 +1,5 @@
-//! `redis`. <https://redis.io/docs/latest/develop/programmability/lua-api/#redis_object>
+//! The `redis` library, through which scripts run commands.
+//! <https://redis.io/docs/latest/develop/programmability/lua-api/#redis_object>
 
 use super::{Functions, with_functions};
 use crate::error::{Error, Result};
@@ -9,7 +10,7 @@ use crate::value::{Table, Value};
 use flotilla_redis::{Value as Reply, Version, double_text};
 use flotilla_types::Level;
 
-/// For each word of a command, besides its bytes.
+/// The work charged for each word of a command, besides its bytes.
 const WORD_UNITS: usize = 4;
 
 const FUNCTIONS: Functions = &[
@@ -87,7 +88,8 @@ fn run_command(lua: &State) -> Result<Reply> {
     lua.meter.call(&words, version(lua))
 }
 
-/// From level 3 on, it has the shortest form, as in Redis 7.2.
+/// Formats a number as an argument of a command. From level 3 on, it has the shortest form, as in
+/// Redis 7.2.
 fn word(lua: &State, number: f64) -> Result<String> {
     if lua.run.level < Level::THREE {
         return lua.print(number, reply::EXACT_DIGITS);
@@ -141,7 +143,7 @@ fn log(lua: &State) -> Result {
     }
 }
 
-/// Every server runs the script, so there is nothing to choose.
+/// Implements `redis.set_repl`, which has no effect because every server runs the script.
 fn set_replication(lua: &State) -> Result {
     match (lua.argument_count, lua.to_number(lua.argument(1))?) {
         (1, None | Some(0.0..4.0)) => Ok(()),

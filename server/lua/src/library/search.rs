@@ -9,7 +9,7 @@ use crate::state::State;
 use crate::value::Value;
 use std::ops::Range;
 
-/// In Lua 5.1, a zero byte ends a pattern.
+/// Cuts a pattern at its first zero byte, as Lua 5.1 does.
 fn until_zero<'a>(lua: &State, pattern: &'a [u8]) -> Result<&'a [u8]> {
     lua.meter.charge(pattern.len() / 4)?;
     Ok(&pattern[..memchr::memchr(0, pattern).unwrap_or(pattern.len())])
@@ -20,7 +20,7 @@ fn start_at(lua: &State, subject: &[u8]) -> Result<usize> {
     Ok(position.saturating_sub(1).min(subject.len()))
 }
 
-/// The first match from `start` on, or only at `start` if the pattern begins with `^`.
+/// Finds the first match from `start` on, or only at `start` if the pattern begins with `^`.
 fn search(matcher: &mut Matcher, pattern: &[u8], start: usize) -> Result<Option<Range<usize>>> {
     match pattern {
         [b'^', rest @ ..] => matcher.search(rest, start..=start),
@@ -28,7 +28,7 @@ fn search(matcher: &mut Matcher, pattern: &[u8], start: usize) -> Result<Option<
     }
 }
 
-/// The first capture of a pattern without any is the whole match.
+/// Returns the capture at `index`. If the pattern has none, the first is the whole match.
 fn capture(lua: &State, matcher: &Matcher, index: usize, whole: &Range<usize>) -> Result<Value> {
     let range = match matcher.captures.get(index) {
         Some(Capture::Closed(range)) => range,
@@ -121,6 +121,7 @@ pub fn gsub(lua: &State) -> Result {
         i64::MAX
     };
     let most = most.min(lua.integer_or(4, most)?);
+
     let mut matcher = Matcher::new(lua.meter, &subject);
     let mut buffer = Buffer::new(lua);
     let (mut count, mut start, mut copied) = (0, 0, 0);
@@ -135,6 +136,7 @@ pub fn gsub(lua: &State) -> Result {
             whole.end,
         );
     }
+
     buffer.add(&subject[copied..])?;
     buffer.give()?;
     lua.give(count)
@@ -184,7 +186,7 @@ fn expand(
     buffer.add(template)
 }
 
-/// `object[key]`
+/// Evaluates `object[key]`, following `__index`.
 fn index(lua: &State, mut object: Value, key: Value) -> Result<Value> {
     for _ in 0..MAX_METATABLE_CHAIN {
         if let Value::Table(table) = object {

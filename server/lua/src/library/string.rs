@@ -31,7 +31,7 @@ pub fn open(lua: &State) -> Result<Table> {
     Ok(library)
 }
 
-/// A negative position counts from the end.
+/// Converts a position, which counts from the end if it is negative, to one from the start.
 pub fn from_start(position: i64, text: &[u8]) -> usize {
     let offset = if position < 0 {
         text.len() as i64 + 1

@@ -1,4 +1,4 @@
-//! `struct`, with the sizes of 64-bit Linux.
+//! The `struct` library, which packs binary data, with the sizes of 64-bit Linux.
 //! <https://redis.io/docs/latest/develop/programmability/lua-api/#struct-library>
 
 use super::Functions;
@@ -18,11 +18,11 @@ enum Kind {
     Unsigned,
     Float,
     Double,
-    /// `x`
+    /// The option `x`.
     Padding,
-    /// `c`. With size 0, the string or the previous value gives the size.
+    /// The option `c`. With size 0, the string or the previous value gives the size.
     Characters,
-    /// `s`
+    /// The option `s`.
     ZeroTerminated,
 }
 
@@ -61,7 +61,7 @@ impl<'a> Format<'a> {
         Ok(number.unwrap_or(default))
     }
 
-    /// The next field, which is to begin at `offset` or at the next aligned one.
+    /// Parses the next field, which is to begin at `offset` or at the next aligned one.
     fn next(&mut self, offset: usize) -> Result<Option<Field>> {
         while let Some(&option) = self.rest.split_off_first() {
             let integer = if option.is_ascii_lowercase() {
@@ -116,7 +116,7 @@ impl<'a> Format<'a> {
         Ok(())
     }
 
-    /// Bytes beyond the eighth are zero.
+    /// Writes an integer of `size` bytes. Bytes beyond the eighth are zero.
     fn write(&self, bits: u64, size: usize, buffer: &mut Buffer) -> Result {
         let mut bytes = [0; MAX_INTEGER_BYTES];
         bytes[..8].copy_from_slice(&bits.to_le_bytes());
@@ -186,6 +186,7 @@ fn unpack(lua: &State) -> Result {
     let Ok(mut offset) = usize::try_from(lua.integer_or(3, 1)? - 1) else {
         return Err(Error::argument(3, "offset must be 1 or greater"));
     };
+
     let too_short = || Error::argument(2, "data string too short");
     let mut values = Vec::new();
     while let Some(Field { kind, size, gap }) = format.next(offset)? {
@@ -218,6 +219,7 @@ fn unpack(lua: &State) -> Result {
             Kind::ZeroTerminated => lua.string(&bytes[..size - 1])?.into(),
         });
     }
+
     lua.give_all(values)?;
     lua.give(offset + 1)
 }

@@ -118,7 +118,8 @@ fn sort(lua: &State) -> Result {
     (1..=length).try_for_each(|index| lua.set(table, index, values[index - 1]))
 }
 
-/// Rust's sort may change its comparisons with the compiler, and may panic if they are no order.
+/// Sorts with the same comparisons on every server. Those of Rust's sort may change with the
+/// compiler, and it may panic if they are inconsistent.
 fn merge_sort(
     values: &mut [Value],
     left: &mut Vec<Value>,
@@ -144,7 +145,7 @@ fn merge_sort(
     Ok(())
 }
 
-/// `x < y`
+/// Evaluates `x < y`, following `__lt`.
 fn is_less(lua: &State, x: Value, y: Value) -> Result<bool> {
     match (x, y) {
         (Value::Number(x), Value::Number(y)) => return lua.meter.charge(1).map(|()| x < y),

@@ -5,7 +5,7 @@ use flotilla_lua::Lua;
 use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped, Value, Version};
 use flotilla_types::Level;
 
-/// Less than `MAX_WORK`, so that endless scripts end soon.
+/// The work limit. It is less than `MAX_WORK`, so that endless scripts end soon.
 pub const WORK: u64 = 2_000_000;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -17,7 +17,7 @@ pub enum Event {
 pub struct Context {
     pub level: Level,
     pub limit: u64,
-    /// To every command.
+    /// The reply to every command.
     pub reply: Value,
     pub work: u64,
     pub events: Vec<Event>,
@@ -59,7 +59,8 @@ impl Context {
         self.run_with_seed(source, 0)
     }
 
-    /// All scripts get the same name, so only those that are repeated at once come from the cache.
+    /// Runs a script. All scripts get the same name, so only those that are repeated at once come
+    /// from the cache.
     pub fn run_with_seed(&mut self, source: &str, seed: u64) -> Result<Value, ScriptError> {
         let (keys, arguments) = ([Bytes::from("k1")], [Bytes::from("a1")]);
         let mut script = Script::new(source.as_bytes(), "SHA");
