@@ -30,7 +30,7 @@ const SOURCE: [&str; 14] = [
     "xtask",
 ];
 
-/// Folders in it that builds have made.
+/// The folders of build output, which are not copied.
 const BUILT: [&str; 2] = ["node_modules", "target"];
 
 fn main() {
@@ -40,6 +40,7 @@ fn main() {
     }
 }
 
+/// Writes `page.rs`, an array with the path and the contents of each file of the page.
 fn write_list() -> Result<()> {
     println!("cargo::rustc-check-cfg=cfg(page_is_built_in)");
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or("Cargo sets OUT_DIR")?);
@@ -140,7 +141,7 @@ fn replace(root: &Path, top: &str, copy: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// The files at or below `name`, from `root` and with `/` on every system.
+/// Lists the files at or below `name`, relative to `root` and with `/` on every system.
 fn files(root: &Path, name: &str) -> io::Result<Vec<String>> {
     if !root.join(name).is_dir() {
         return Ok(vec![name.to_owned()]);

@@ -15,7 +15,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// A failure to accept is printed once in this time, for all ports together.
 const WARNING_PAUSE: Duration = Duration::from_secs(10);
 
-/// More connections than wait at a port.
+/// An upper bound on the connections in a port's backlog.
 const MAX_BACKLOG: usize = 4_096;
 
 /// Open files for the log, snapshots, threads and the model service.
@@ -28,10 +28,10 @@ pub const SPARE_CLIENTS: usize = 4;
 /// replaced.
 pub const PER_SERVER: usize = 8;
 
-/// How many it opens to each.
+/// How many connections one server opens to each other one.
 const TO_SERVER: usize = 3;
 
-/// `who` connects, for the log.
+/// Accepts the next connection, retrying after errors. `who` names the caller in the log.
 pub async fn next(listener: &TcpListener, who: &str) -> (TcpStream, SocketAddr) {
     static WARNED_AT: Mutex<Option<Instant>> = Mutex::new(None);
     loop {
@@ -49,8 +49,8 @@ pub async fn next(listener: &TcpListener, who: &str) -> (TcpStream, SocketAddr) 
     }
 }
 
-/// The connections that wait now. It asks the system, because the runtime may not have heard of
-/// them yet.
+/// Accepts all connections in the backlog. It asks the system, because the runtime may not have
+/// heard of them yet.
 pub fn backlog(listener: &TcpListener) -> impl Iterator<Item = (TcpStream, SocketAddr)> {
     let accept = move |_| {
         let (socket, address) = SockRef::from(listener).accept()?;
@@ -79,7 +79,7 @@ pub fn room_for_clients(wanted: u64, servers: usize) -> u64 {
     room
 }
 
-/// Returns the limit.
+/// Tries to raise the limit of open files to `wanted`, and returns the resulting limit.
 #[cfg(unix)]
 fn raise_open_files(wanted: u64) -> u64 {
     use rustix::process::{Resource, getrlimit, setrlimit};

@@ -1,4 +1,5 @@
-//! The connections between servers.
+//! The connections between servers. Start with `network.rs`, which knows the addresses, and
+//! `peer.rs`, which has the protocol.
 
 pub(crate) mod bootstrap;
 pub(crate) mod lookup;

@@ -1,4 +1,5 @@
-//! The loop around the replica: it passes on everything that happens, and carries out the effects.
+//! The server's main loop. It feeds events to the replica, which is the server's logic without any
+//! I/O, and carries out the replica's effects. Start reading at `Host::run`.
 //!
 //! Sockets and the disk have tasks and threads of their own. They send [`Event`]s; only this loop
 //! touches the core. Everything that waits becomes one step of the replica.
@@ -50,7 +51,8 @@ pub enum End {
     ShutDown,
     /// The cluster continues without this incarnation.
     Superseded(Incarnation),
-    /// It has no entries yet, and has learned how many servers founded the cluster.
+    /// The server has no entries yet, and has learned that another number of servers founded the
+    /// cluster.
     OtherFounders(u32),
     Failed(String),
 }
@@ -69,12 +71,12 @@ const TURN_TIME: Duration = Duration::millis(50);
 /// a leader. The step itself goes on, because only counted work may stop a command.
 pub(crate) const LONGEST_STEP: time::Duration = time::Duration::from_secs(10);
 
-/// An idle loop wakes after this time, so a standstill may seem longer by this much.
+/// The longest sleep of an idle loop. A pause of the process may seem longer by this much.
 const LONGEST_SLEEP: Duration = Duration::millis(50);
 
 /// How long a server that has shut down waits for the other ones to answer its clients.
 const LAST_CALLS: Duration = Duration::secs(1);
-/// Enough for the connections to write what they have.
+/// How long the connections get to write their last replies.
 const LAST_REPLIES: time::Duration = time::Duration::from_millis(10);
 
 /// The threads beside those for the disk.
@@ -84,6 +86,7 @@ pub struct Threads {
     pub probes: Option<Probes>,
 }
 
+/// The state of the main loop.
 pub struct Host {
     cluster: ClusterId,
     node: NodeId,
@@ -94,17 +97,17 @@ pub struct Host {
     disk: DiskThreads,
     clients: Arc<Registry>,
     operations: Operations,
-    /// For the next step of the replica.
+    /// The inputs for the next step of the replica.
     inputs: Inputs,
     connections: Connections<Session>,
-    /// As the other servers were told.
+    /// This server's address for Sentinel clients, as the other servers were last told.
     sentinel: SentinelReport,
     /// The connections to other servers.
     peers: BTreeMap<(NodeId, Traffic), Link>,
     /// The newest connection over which another server passes on requests. Their answers go back
     /// there. A server that restarts numbers its requests anew, and ignores answers to others.
     askers: BTreeMap<NodeId, (Connection, Link)>,
-    /// When the loop has last looked for a standstill.
+    /// When the loop last checked whether the process had stood still.
     ran_at: Instant,
     /// Once the replica has shut down: when this server ends at the latest.
     ends_by: Option<Instant>,
@@ -157,6 +160,7 @@ impl Host {
                 sleep(LAST_REPLIES).await;
                 return (end, self.disk);
             }
+
             // The timer may fire early, so it moves only if it would fire late.
             let replica_due = self.core.replica().deadline();
             let due = self.deadline(replica_due);
@@ -176,6 +180,7 @@ impl Host {
             };
             let now = self.core.now();
             let is_due = replica_due.is_some_and(|due| due <= now);
+
             // Lets the sockets deliver more, so that one write to the disk serves many requests.
             // After a wait that brought one event, the sockets were just polled.
             if !was_idle || count != 1 || is_due {
@@ -193,6 +198,7 @@ impl Host {
         }
     }
 
+    /// Returns when the loop must wake at the latest, given the replica's own deadline.
     fn deadline(&self, replica: Option<Instant>) -> Instant {
         if !self.inputs.is_empty(self.core.replica()) {
             return self.core.now();
@@ -211,6 +217,7 @@ impl Host {
             .sample(now, || self.clients.counts.commands_processed());
     }
 
+    /// Returns why the loop must end, if it must.
     fn end(&mut self) -> Option<End> {
         let replica = self.core.replica();
         if let Some(why) = self.operations.lost_folder() {
@@ -380,7 +387,7 @@ impl Host {
                 self.threads.model.ask(question);
             }
             if !effects.discarded.is_empty() {
-                // This may take as long as a thousand steps.
+                // Freeing this memory may take as long as a thousand steps.
                 let discarded = std::mem::take(&mut effects.discarded);
                 std::thread::spawn(move || drop(discarded));
             }
@@ -411,6 +418,7 @@ impl Host {
         self.threads.repeater.follow((raft.term(), raft.leader()));
     }
 
+    /// Sends a message to another server, and gives heartbeats and their responses to the repeater.
     fn send(&mut self, envelope: Envelope) {
         let Some(link) = self.peers.get_mut(&(envelope.to, Traffic::Messages)) else {
             return;
@@ -458,7 +466,8 @@ impl Host {
         }
     }
 
-    /// Delivers an answer of this server's replica. Clients are named after their servers.
+    /// Delivers an answer of this server's replica. Its client id is the number of the server that
+    /// asked.
     fn deliver(&mut self, now: Instant, mut response: Response) {
         self.core.stats.reads_answered +=
             u64::from(matches!(response.outcome, Outcome::Read { .. }));

@@ -1,12 +1,13 @@
 //! The native server: a host for the replicated cache, for Redis clients.
 //!
 //! The consensus, the cache and the client's protocol are in the core, which does no I/O. This
-//! crate gives them sockets, a disk and a clock.
+//! crate gives them sockets, a disk and a clock. Start reading at `host.rs`, the main loop, and
+//! then at `clients/connection.rs`.
 //!
 //! | folder | what it does |
 //! |---|---|
 //! | `cli` | the program: its commands, and its settings |
-//! | `host` | starts one server, and runs the loop around its replica, with the disk and the model |
+//! | `host` | starts one server, and runs its main loop, with the disk and the model |
 //! | `clients` | Redis clients |
 //! | `cluster` | other servers |
 //! | `operators` | what a server tells about itself, and what it does for an operator |
@@ -51,14 +52,14 @@ pub mod settings {
     pub use crate::security::passwords::Passwords;
 }
 
-/// A number that no other process draws, and no client can guess.
+/// Returns a random number that differs between processes, and that no client can guess.
 #[must_use]
 pub fn random() -> u64 {
     use std::hash::{BuildHasher, Hasher, RandomState};
     RandomState::new().build_hasher().finish()
 }
 
-/// For the tasks of one thread, with sockets and timers.
+/// Builds a single-threaded runtime with sockets and timers.
 fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()

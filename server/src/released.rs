@@ -42,7 +42,7 @@ released_settings! {
     pub cluster: ClusterId,
     pub node: NodeId,
     pub dir: PathBuf,
-    /// For Redis clients.
+    /// The address for Redis clients.
     pub listen: SocketAddr,
     /// Where each server listens for the others, n1 first. Of a server in `names`, only the port
     /// counts.
@@ -52,23 +52,23 @@ released_settings! {
     pub request_timeout: Duration,
     pub core: Config,
     pub maxclients: u64,
-    /// In bytes.
+    /// The memory limit of all clients together, in bytes.
     pub maxmemory_clients: u64,
-    /// `None` for a model in a thread of the server.
+    /// The model service, or `None` for a model in a thread of the server.
     pub model_url: Option<ModelUrl>,
     /// The servers that are listed by a host name.
     pub names: BTreeMap<NodeId, String>,
-    /// For the other servers, if not at this one's address in `servers`.
+    /// The address to listen on for other servers, if it is not this server's own in `servers`.
     pub peer_listen: Option<SocketAddr>,
     pub bootstrap: bool,
-    /// For metrics and probes.
+    /// The address for metrics and probes.
     pub http: Option<SocketAddr>,
     pub logs_json: bool,
     pub passwords: Passwords,
     pub tls_dir: Option<PathBuf>,
     /// Whether clients need TLS too, if there is a `tls_dir`.
     pub tls_clients: bool,
-    /// In bytes. `None` without the flight recorder.
+    /// The size of the flight recording, in bytes. `None` without the flight recorder.
     pub record_size: Option<u64>,
 }
 
@@ -108,7 +108,7 @@ impl Deref for AllSettings {
 }
 
 impl Settings {
-    /// The settings that every server needs, as a file.
+    /// Formats the settings that every server needs, as a file.
     #[must_use]
     pub fn to_toml(&self) -> String {
         join(self.clone().into()).to_toml()

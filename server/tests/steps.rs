@@ -22,7 +22,7 @@ use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::Arc;
 
-/// In one entry, as the server does it.
+/// How many writes share one entry, as the server batches them.
 const TOGETHER: u64 = 100;
 const KEYS: u64 = 100_000;
 /// Writes at once, one in each entry.

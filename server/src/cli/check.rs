@@ -38,6 +38,7 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
         warnings: warnings(settings),
         is_running: false,
     };
+
     check.folder()?;
     check.ports()?;
     check.certificate()?;
@@ -47,6 +48,7 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
     check
         .warnings
         .extend(limits::low_capacity(cache.capacity_bytes, cache.maxmemory));
+
     let mut text = format!(
         "The settings are valid. This is {} of {} servers of cluster {}.\n",
         settings.node,
@@ -64,7 +66,7 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
     Ok(())
 }
 
-/// Those that a start logs too.
+/// Returns the warnings that both `check` and a starting server print.
 pub fn warnings(settings: &ServerSettings) -> Vec<String> {
     let (cache, mut all) = (&settings.core.cache, settings.warnings.clone());
     all.extend(settings.passwords.warnings());
@@ -124,7 +126,7 @@ impl Check<'_> {
         }
     }
 
-    /// Plans the recovery of a start, and carries out nothing.
+    /// Checks the stored data by a dry run of recovery, which writes nothing.
     fn data(&mut self, disk: &DirectoryReader) -> Result<()> {
         let settings = self.settings;
         folder::stored_founders(settings, disk)?;
@@ -160,7 +162,8 @@ impl Check<'_> {
                 Err(error) if error.kind() != io::ErrorKind::AddrInUse => {
                     return Err(port.failure(error).into());
                 }
-                // The program that this server replaces may have it until then.
+                // Only a warning: the program that this server will replace may still hold the
+                // port.
                 Err(error) if !self.is_running => {
                     self.warnings.push(port.failure(error).to_string())
                 }

@@ -31,12 +31,12 @@ use tokio::net::TcpStream;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, timeout};
 
-/// Between the port of a server for clients and its port for other servers.
+/// The offset from a server's client port to its port for other servers.
 const PEER_PORTS: u16 = 100;
 const MAX_SERVERS: u16 = 9;
-/// Between the port of the first server and that of the page.
+/// The offset from the first server's port to the page's port.
 const PAGE_PORT: u16 = 200;
-/// Between the port of a server for clients and the one that is only a Sentinel.
+/// The offset from a server's client port to its Sentinel port.
 const SENTINEL_PORTS: u16 = 300;
 const RECORD_SIZE: &str = "256mb";
 /// The exit code of one of these servers after an error. On Windows, Task Manager ends a process
@@ -109,6 +109,7 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
     check_unused(dir)?;
     let known = known(dir)?;
     let servers = count(options, known.as_ref())?;
+
     let address = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
     let peers: Vec<String> = (0..servers)
         .map(|place| address(port + PEER_PORTS + place).to_string())
@@ -132,12 +133,13 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
         }
         all.push(settings);
     }
+
     if known.is_none() {
         all.iter().try_for_each(serve::init)?;
     }
     let write = |settings: &ServerSettings| {
         let path = file_of(dir, settings.node.0 as u16);
-        // Without the cluster's id, its data would be lost.
+        // Replace the file atomically: without the cluster's id, the data would be lost.
         let written = replace(&path, settings.to_toml().as_bytes())
             .map_err(|error| io::Error::other(error.root_cause().to_string()));
         written.map_err(in_file(&path)).map(|()| path)
@@ -145,7 +147,7 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
     all.iter().map(write).collect()
 }
 
-/// The servers of a running cluster read their settings again when they restart.
+/// Fails if a server runs in `dir`, because it would read the rewritten settings when it restarts.
 fn check_unused(dir: &Path) -> Result<(), ServeError> {
     let folders = (1..=MAX_SERVERS).map(|node| folder_of(dir, node));
     for folder in folders.filter(|folder| folder.exists()) {
@@ -157,8 +159,7 @@ fn check_unused(dir: &Path) -> Result<(), ServeError> {
     Ok(())
 }
 
-/// The settings of n1 in an existing cluster. Without any data there is none, even if settings are
-/// left.
+/// Reads the settings of n1, or returns `None` if no server has data, even if settings are left.
 fn known(dir: &Path) -> Result<Option<ServerSettings>, DevError> {
     let mut folders = (1..=MAX_SERVERS).map(|node| folder_of(dir, node));
     let Some(used) = folders.find(|folder| is_used(folder)) else {
@@ -205,12 +206,14 @@ pub(super) async fn run_with_page(
     }
     let files = prepare(options)?;
     let ports: Vec<u16> = (options.port..).take(files.len()).collect();
-    // Otherwise the servers of another cluster would seem to be ready.
+
+    // If another cluster had these ports, its answers would pass for those of our servers.
     for port in ports.iter().flat_map(|port| [*port, port + PEER_PORTS]) {
         if !is_free(port) {
             return Err(DevError::PortInUse { port });
         }
     }
+
     let sentinels = Vec::from_iter(ports.iter().map(|port| sentinel_address(*port, options)));
     let (failed, mut failures) = mpsc::unbounded_channel();
     let (mut stops, mut servers, happenings) = (Vec::new(), Vec::new(), Happenings::default());
@@ -237,6 +240,7 @@ pub(super) async fn run_with_page(
         stops.push((stop, task));
         servers.push((folder_of(&options.dir, node), acts));
     }
+
     let address = match page {
         Some(page) => Some(
             live::start(
@@ -250,6 +254,7 @@ pub(super) async fn run_with_page(
         ),
         None => None,
     };
+
     let greet = async {
         wait_until_ready(&ports, options).await;
         say!("{}", greeting(&ports, &sentinels, address.as_deref()));
@@ -260,6 +265,7 @@ pub(super) async fn run_with_page(
         () = stopped(&mut stop) => None,
         () = greet => None,
     };
+
     say!("\nStops the servers.");
     for (stop, task) in stops {
         let _ = stop.send(true);
@@ -272,8 +278,8 @@ fn is_free(port: u16) -> bool {
     std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()
 }
 
-/// For the server with this port for clients. Few programs need it, so the server also runs
-/// without.
+/// Picks the Sentinel address of the server with this client port. Returns `None` if the options
+/// name one, or if the port is taken: few programs need it, so the server runs without.
 fn sentinel_address(port: u16, options: &Options) -> Option<SocketAddr> {
     let is_given = options
         .set

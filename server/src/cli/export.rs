@@ -1,5 +1,5 @@
-//! `export`: writes the keys of a cluster or a backup as an RDB file. Of a cluster, it fetches a
-//! backup first.
+//! `export`: writes the keys of a cluster or a backup as an RDB file. To export a cluster, it first
+//! fetches a backup.
 
 mod listpack;
 mod rdb;
@@ -69,7 +69,8 @@ impl Export {
     }
 }
 
-/// `flotilla export monday.backup` must not destroy the backup.
+/// Tells whether `path` is absent, empty or an RDB file. `flotilla export monday.backup` must not
+/// destroy the backup.
 fn may_replace(path: &Path) -> bool {
     let mut head = Vec::<u8>::new();
     let mut read = || File::open(path)?.take(5).read_to_end(&mut head);
@@ -77,7 +78,7 @@ fn may_replace(path: &Path) -> bool {
         || (path.is_file() && read().is_ok() && matches!(&head[..], b"" | b"REDIS" | b"VALKE"))
 }
 
-/// Returns the number of keys, without those that have expired by `now_ms`.
+/// Writes the keys that have not expired by `now_ms` as an RDB file, and returns their number.
 pub fn write(
     saved: &Saved,
     now_ms: i64,

@@ -1,4 +1,4 @@
-//! Small files that people edit, and files that must be whole or absent.
+//! Reads small text files that people edit, and replaces files atomically.
 
 use anyhow::{Context, Result};
 use std::fs::{self, File, OpenOptions};
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 const MAX_TEXT_BYTES: u64 = 1 << 20;
 
-/// Also with a byte order mark, and in UTF-16, as Windows saves it.
+/// Reads a text file in UTF-8, or with a byte order mark also in UTF-16, as Windows saves it.
 pub fn read_text(path: &Path) -> io::Result<String> {
     let mut bytes = Vec::new();
     if File::open(path)?
@@ -33,7 +33,7 @@ pub fn read_text(path: &Path) -> io::Result<String> {
     text.ok_or_else(|| io::Error::other("it is not text in UTF-8"))
 }
 
-/// A new file that only its owner can read.
+/// Creates a new file that only its owner can read.
 pub fn create_private(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     #[cfg(unix)]
@@ -41,7 +41,7 @@ pub fn create_private(path: &Path) -> io::Result<File> {
     options.write(true).create_new(true).open(path)
 }
 
-/// A file that gets its name only when it is whole. Until then, a former one stays.
+/// A temporary file that is renamed when it is complete. Until then, a former file stays intact.
 pub struct Unfinished {
     pub file: File,
     pub path: PathBuf,
@@ -76,7 +76,7 @@ impl Unfinished {
         Ok(())
     }
 
-    /// Without a sync, so a power failure may leave the file incomplete.
+    /// Gives the file its final name without a sync, so a power failure may leave it incomplete.
     pub fn rename(&self) -> io::Result<()> {
         fs::rename(&self.path, &self.name)
     }

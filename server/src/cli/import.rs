@@ -55,11 +55,11 @@ pub enum Found {
     String(Bytes),
     /// The command that adds a member to a collection, and its arguments after the key.
     Member(&'static str, Vec<Bytes>),
-    /// In the place of a field of a hash: when it expires, like [`Key::expires`].
+    /// A hash field that has its own expiry, at this time in milliseconds since 1970.
     ExpiringField(i64),
-    /// Before its entries.
+    /// A stream's metadata, which is reported before its entries.
     Stream(Stream),
-    /// With each field and its value.
+    /// An entry of a stream, with alternating fields and values.
     Entry(StreamId, Vec<Bytes>),
     /// Why the key can't be taken.
     Unusable(String),
@@ -77,7 +77,7 @@ type Command = Vec<Bytes>;
 pub struct Key {
     pub database: u64,
     pub name: Bytes,
-    /// In milliseconds since 1970.
+    /// The expiry, in milliseconds since 1970.
     pub expires: Option<i64>,
 }
 
@@ -89,7 +89,7 @@ impl fmt::Display for Key {
     }
 }
 
-/// Like [`Key::expires`].
+/// Returns the time in milliseconds since 1970.
 pub fn now_ms() -> i64 {
     (crate::host::timed::calendar().0 / 1_000) as i64
 }
@@ -98,7 +98,7 @@ fn word(value: impl ToString) -> Bytes {
     value.to_string().into()
 }
 
-/// The words of `name`, then the arguments.
+/// Builds a command from the words of `name`, then the arguments.
 fn command<const N: usize>(name: &'static str, arguments: [&Bytes; N]) -> Command {
     name.split(' ')
         .map(Bytes::from)
@@ -135,7 +135,7 @@ impl Import {
         writer.finish(read)
     }
 
-    /// Reads all of it once, so that nothing is taken from a damaged file.
+    /// Opens the RDB file and validates all of it, so that nothing is imported from a damaged one.
     fn checked_file(&self) -> Result<File> {
         const PIPE: &str = "it is read twice, so it can't be a pipe: save it as a file";
         let mut file = File::open(&self.source)?;

@@ -43,6 +43,7 @@ fn file(args: &Inspect) -> Result<()> {
         progress.show_bytes("reading", read, total)
     })?;
     drop(progress);
+
     let (cache, minutes) = (&saved.cache, calendar().since(saved.time).0 / 60_000_000);
     if args.json {
         let whole = json!({
@@ -59,6 +60,7 @@ fn file(args: &Inspect) -> Result<()> {
         print(&format!("{whole:#}\n"));
         return Ok(());
     }
+
     print(&format!(
         "A backup of cluster {} after entry {}, at level {}, {} h {} min old.\n{} keys in {} bytes, and {} scripts.\nSound: its checksum is correct.\n",
         saved.cluster,
@@ -77,7 +79,7 @@ pub fn owner(disk: &dyn Disk) -> Option<Identity> {
     survey(disk).ok()?.owner()
 }
 
-/// If a start would find that data is damaged or may be missing.
+/// Describes a finding of recovery if it means that data is damaged or may be missing.
 pub fn damage(finding: &Finding) -> Option<String> {
     let row = finding.case().row();
     is_damage(finding).then(|| format!("{} ({})", row.situation.trim_end_matches('.'), row.id))

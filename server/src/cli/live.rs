@@ -3,7 +3,7 @@
 //!
 //! | request | answer |
 //! |---|---|
-//! | `GET /live/TOKEN/frames/VIEWER` | the beginning of a recording for a new viewer, and later its new frames |
+//! | `GET /live/TOKEN/frames/VIEWER` | a recording's beginning at first, then its new frames |
 //! | `POST /live/TOKEN/crash/2`, also `pause`, `resume` and `restart` | acts on that process |
 //! | any other `GET` | a file of the page |
 //!
@@ -37,7 +37,8 @@ const ARRIVED_WITHIN: Duration = Duration::millis(200);
 /// How much of the past a new viewer gets.
 const PAST: Duration = Duration::secs(30);
 
-/// One that asks again after more new ones, or after this time, gets a new beginning.
+/// A viewer is forgotten after this many others have asked, or after `MAX_ABSENCE`. If it asks
+/// again, it gets a new beginning.
 const MAX_VIEWERS: usize = 4;
 const MAX_ABSENCE: Duration = Duration::secs(120);
 
@@ -67,10 +68,10 @@ pub struct Live {
     page: Page,
     port: u16,
     token: String,
-    /// The folder of each server, and the way to its process.
+    /// The folder of each server, and the channel to its supervisor.
     servers: Vec<(PathBuf, mpsc::UnboundedSender<Act>)>,
     happenings: Happenings,
-    /// The newest last.
+    /// The viewers by name, with the one that asked most recently last.
     viewers: Mutex<VecDeque<(String, Viewer)>>,
 }
 
@@ -83,7 +84,7 @@ struct Viewer {
     happenings: usize,
 }
 
-/// Returns the address of the page. It takes any free port if this one is not.
+/// Starts the web server on `port`, or on any free port if that is taken. Returns the page's URL.
 pub async fn start(
     page: Page,
     port: u16,
@@ -117,6 +118,7 @@ pub async fn start(
 }
 
 impl Live {
+    /// Tells whether the request's `Host` and `Origin` are those of this page.
     fn is_own<B>(&self, request: &Request<B>) -> bool {
         let header = |name| {
             request
@@ -134,7 +136,7 @@ impl Live {
         })
     }
 
-    /// The time that it takes says nothing about the token.
+    /// Checks the token by comparing digests, so that the timing reveals nothing about it.
     fn is_token(&self, given: &str) -> bool {
         let digest = |text: &str| ring::digest::digest(&ring::digest::SHA256, text.as_bytes());
         digest(given).as_ref() == digest(&self.token).as_ref()
@@ -237,6 +239,7 @@ impl Viewer {
             reader.look()?;
             while reader.read(&mut self.merger)? {}
         }
+
         let mut out = Vec::new();
         if self.began.is_none() {
             let began = self.merger.time_zero(now - PAST);
@@ -254,6 +257,7 @@ impl Viewer {
             });
             self.began = Some(began);
         }
+
         self.asked = now;
         let (began, written) = (self.began.unwrap_or(now), now - WRITTEN_WITHIN);
         // The first answer must have a beginning.

@@ -39,7 +39,8 @@ pub fn start_log(verbose: u8, is_json: bool) {
     }
 }
 
-/// For commands without a log. Scripts read the same standard output with and without it.
+/// Prints a warning for a command without a log. It goes to the standard error, so that it doesn't
+/// disturb scripts.
 pub fn warn(text: &str) {
     let _ = Output.write_all(format!("warning: {}\n", terminal::one_line(text)).as_bytes());
 }

@@ -59,7 +59,7 @@ fn warn_of_short_lists(status: &Status, add: &[u32], remove: &[u32]) {
             .and_then(|listed| Bootstrap::unsafe_list_alert(node, listed, &members))
         {
             print(&format!("Warning: {}.\n", alerts::text(&alert)));
-        // It is down, or has an earlier release.
+        // The server is down, or runs an earlier release.
         } else if server.data_bytes.is_none() && !add.is_empty() {
             print(&format!(
                 "Warning: the settings of {node} are not known. If it has --bootstrap, its `servers` must list all members.\n"
@@ -68,7 +68,8 @@ fn warn_of_short_lists(status: &Status, add: &[u32], remove: &[u32]) {
     }
 }
 
-/// Waits as long as the cluster is changing: a new server may need hours to catch up.
+/// Adds and removes members, and waits as long as the change lasts: a new server may need hours to
+/// catch up.
 pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
     let mut remote = target.connect()?;
     let changes = [("ADD", add), ("REMOVE", remove)]
@@ -85,6 +86,7 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
             .chain(changes.iter().map(String::as_str)),
     ))?;
     warn_of_short_lists(&before, add, remove);
+
     let is_done = |leader: &&Report| {
         !leader.is_changing
             && add.iter().all(|node| leader.voters.contains(node))
@@ -120,7 +122,8 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
     }
 }
 
-/// What a change of the members waits for. That may be the new servers of an earlier change.
+/// Describes what a change of the members waits for. That may be the new servers of an earlier
+/// change.
 fn waiting(leader: &Report, add: &[u32]) -> String {
     let lag = |node: &u32| match (leader.unreachable.get(node), leader.lags.get(node)) {
         (Some(why), _) => why.clone(),
@@ -166,7 +169,8 @@ pub fn transfer(target: &Target, to: Option<u32>) -> Result<()> {
     }
 }
 
-/// A verified backup that does not have its name yet, with its contents and its size in bytes.
+/// Fetches a backup into a temporary file and verifies it. Returns the file, its contents and its
+/// size in bytes.
 pub(super) fn fetch_backup(
     target: &Target,
     path: &Path,

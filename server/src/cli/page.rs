@@ -17,7 +17,7 @@ use std::{fs, io};
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
-/// See `build.rs`.
+/// The paths and contents of the built-in page's files, as `build.rs` lists them.
 const BUILT_IN: &[(&str, &[u8])] = &include!(concat!(env!("OUT_DIR"), "/page.rs"));
 
 const MAX_CONNECTIONS: usize = 64;
@@ -29,12 +29,12 @@ pub type Answer = Result<Bytes, (StatusCode, String)>;
 pub struct Page(BTreeMap<String, Bytes>);
 
 impl Page {
-    /// That of the flag `--page`, or else the one that is built in.
+    /// Loads the page from the folder of `--page`, or else returns the built-in one.
     pub fn chosen(dir: Option<&Path>) -> Result<Option<Page>> {
         dir.map_or(Ok(Page::built_in()), |dir| Page::read(dir).map(Some))
     }
 
-    /// `None` if this build has none.
+    /// Returns the built-in page, if this build has one.
     pub fn built_in() -> Option<Page> {
         let files = BUILT_IN
             .iter()

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 
-/// The links that `flotilla-tools` prints name the first one.
+/// The ports to try, in order. The links that `flotilla-tools` prints name the first one.
 const PORTS: Range<u16> = 7878..7978;
 
 const NO_PAGE: &str = "\

@@ -297,7 +297,8 @@ fn name_and_value(text: &str) -> Result<(String, String), String> {
 }
 
 impl From {
-    /// For commands other than `serve` and `check`, which print the warnings in their own form.
+    /// Reads the settings and prints their warnings. `serve` and `check` print those in their own
+    /// form instead.
     fn settings_after_warnings(self) -> Result<ServerSettings, SettingsError> {
         let settings = self.settings()?;
         settings.warnings.iter().for_each(|it| warn(it));
@@ -334,7 +335,7 @@ impl From {
 
 #[must_use]
 pub fn main() -> ExitCode {
-    // Linux clears a huge page of memory as a whole, which is half of the longest steps.
+    // Linux zeroes a huge page all at once, which accounts for half of the longest steps.
     #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     let words = Vec::from_iter(std::env::args_os());
@@ -464,8 +465,8 @@ fn run(command: Command, verbose: u8) -> Result<()> {
     Ok(())
 }
 
-/// Each value from a file must have passed [`terminal::one_line`]. A program that closes the
-/// output, like `head`, has read enough.
+/// Prints to the standard output. Each value from a file must have passed [`terminal::one_line`].
+/// Errors are ignored: a program that closes the output, like `head`, has read enough.
 pub(super) fn print(text: &str) {
     let _ = io::stdout().write_all(terminal::lines(text).as_bytes());
 }

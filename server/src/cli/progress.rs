@@ -18,6 +18,7 @@ impl Progress {
         }
     }
 
+    /// Prints a line of progress if one is due.
     pub fn show(&mut self, text: impl FnOnce() -> String) {
         if Instant::now() >= self.due {
             self.has_open_line = io::stderr().is_terminal();
@@ -31,7 +32,7 @@ impl Progress {
         }
     }
 
-    /// `total` may be too low.
+    /// Shows the progress in megabytes. `total` may be an underestimate.
     pub fn show_bytes(&mut self, doing: &str, bytes: u64, total: u64) {
         self.show(|| {
             format!(

@@ -24,7 +24,7 @@ pub fn backup(file: &[u8]) -> Result<Saved> {
     backup::decode(file, file.len() as u64, Config::default(), |_| {})
 }
 
-/// An RDB file, and the number of its keys.
+/// Returns a backup as an RDB file, and the number of its keys.
 pub fn export(saved: &Saved) -> Result<(Vec<u8>, usize)> {
     let mut file = Vec::new();
     let keys = export::write(saved, 0, Some(Trailers::Short), &mut file)?;

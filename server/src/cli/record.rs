@@ -1,4 +1,4 @@
-//! `record save`: one file with what all servers have recorded. And `replay` for such a file.
+//! `record save` merges the recordings of all servers into one file, and `replay` repeats it.
 
 use super::files::Unfinished;
 use super::operate::fetch;
@@ -33,7 +33,7 @@ use std::path::{Path, PathBuf};
 /// A server whose process runs, and that has recorded nothing for so long, is paused or hangs.
 const SILENCE: Duration = Duration::secs(2);
 
-/// Zeros make no file longer than this.
+/// The limit on the length to which a recorded file is padded with zeros.
 const MAX_FILE_BYTES: u64 = 1 << 32;
 
 impl Source for Remote {
@@ -98,7 +98,8 @@ fn ask_cluster(target: &Target) -> Result<Servers> {
         .collect())
 }
 
-/// `dir` is a server's folder, or has such folders, as that of `flotilla dev` does.
+/// Opens the recordings in `dir`, which is a server's folder or, as in `flotilla dev`, their
+/// parent.
 fn read_folders(dir: &Path) -> Result<Vec<Server>> {
     let inner = std::fs::read_dir(dir)
         .with_context(|| dir.display().to_string())?
@@ -169,6 +170,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
             other.cluster
         );
     }
+
     let newest = found()
         .filter_map(|server| server.reader.newest())
         .map(|head| head.calendar)
@@ -177,6 +179,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
         .filter(|_| !found().any(|server| server.runs))
         .unwrap_or_else(calendar);
     let wanted = now - last;
+
     let mut merger = Merger::default();
     let (said, has_older) = collect(&mut servers, wanted, &mut merger)?;
     merger.align();
@@ -187,6 +190,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
         .last()
         .map_or(1, |node| node.0)
         .max(merger.highest_server);
+
     let mut file = beginning(&Header {
         release: env!("CARGO_PKG_VERSION").into(),
         cluster: first.cluster,
@@ -199,6 +203,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
         .write_all(&file)
         .with_context(|| format!("can't write {}", path.display()))?;
     new.finish()?;
+
     let older = if has_older {
         " The servers have more: see --last."
     } else {
@@ -222,7 +227,8 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
     Ok(())
 }
 
-/// Returns a line for each server, and whether something older was left out.
+/// Reads each recording into `merger`, from about `wanted` on. Returns a line of text for each
+/// server, and whether the servers have older records.
 fn collect(
     servers: &mut Servers,
     wanted: CalendarTime,
@@ -275,6 +281,7 @@ fn collect(
             false => reader.end_run(merger, &Record::Killed),
         }
     }
+
     ensure!(
         any,
         "no server has a recording that can be replayed\n{said}"
@@ -346,6 +353,7 @@ pub fn replay(file: &[u8]) -> Result<String> {
         offset = next;
         progress.show_bytes("replaying", offset as u64, file.len() as u64);
     }
+
     let states = replicas.iter().map(|(node, (replica, _))| {
         format!(
             "{node} has applied entry {}, and has {} keys.\n",
@@ -360,6 +368,7 @@ pub fn replay(file: &[u8]) -> Result<String> {
     ))
 }
 
+/// Rebuilds the replica at the beginning of a run. Returns `None` if that fails or differs.
 fn begin_again(begin: &Begin, scripts: &RecordedScripts) -> Option<Replica> {
     let files = begin.files.iter().map(|file| {
         (file.len <= MAX_FILE_BYTES.max(file.bytes.len() as u64))

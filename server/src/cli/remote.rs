@@ -1,4 +1,4 @@
-//! The program as a Redis client, which waits for each reply.
+//! A blocking Redis client, with which the program's commands talk to a server.
 
 use super::files::read_text;
 use super::settings::listening;
@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use tokio_rustls::rustls::ClientConfig;
 
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Fewer than the wrong ones after which a server closes the connection.
+/// How many passwords are tried. It is too few for the server to close the connection.
 const MAX_PASSWORDS: usize = 4;
 /// The longest value of Redis, and a little more.
 const MAX_REPLY_BYTES: usize = 513 << 20;
@@ -73,7 +73,8 @@ impl Target {
         self.address.is_some()
     }
 
-    /// An error never quotes the address, which may have a password.
+    /// Extracts `host:port` from an address or URL. An error never quotes the address, which may
+    /// have a password.
     fn host_and_port(&self, address: &str) -> Result<String> {
         ensure!(
             !address.contains('@'),
@@ -100,7 +101,7 @@ impl Target {
         Ok(with_port(host))
     }
 
-    /// With the same password and TLS.
+    /// Connects to `address` with this target's password and TLS settings.
     pub fn connect_to(&self, address: &str) -> Result<Remote> {
         let passwords = self.passwords()?;
         let mut remote =
@@ -140,7 +141,7 @@ pub fn may_use_tls() -> bool {
     env::var("FLOTILLA_TLS_CLIENTS").map_or(true, |given| given != "false")
 }
 
-/// A URL without a port means that of Redis.
+/// Appends Redis's default port if `host` has none.
 pub fn with_port(host: &str) -> String {
     match host.ends_with(']') || !host.contains(':') {
         true => format!("{host}:6379"),
@@ -184,6 +185,7 @@ impl Remote {
                 .is_some_and(|(_, port)| port.parse::<u16>().is_ok()),
             "{address:?} is no host and port, like 127.0.0.1:7001"
         );
+
         let how = if config.is_some() { " with TLS" } else { "" };
         let runtime = crate::runtime()?;
         let socket = runtime
@@ -201,7 +203,7 @@ impl Remote {
         })
     }
 
-    /// An error reply is `Err`.
+    /// Sends one command and returns its reply. An error reply becomes `Err`.
     pub fn ask(&mut self, words: &[&str]) -> Result<Value> {
         match self
             .ask_all(&[words
@@ -224,7 +226,7 @@ impl Remote {
         }
     }
 
-    /// Sends all commands at once.
+    /// Sends the commands as one pipeline, and returns their replies.
     pub fn ask_all(&mut self, commands: &[Vec<Bytes>]) -> Result<Vec<Value>> {
         let encoded = commands.iter().map(|words| {
             Value::from_iter(words.iter().cloned().map(Value::Bulk)).encoded(Version::Resp2)
@@ -234,6 +236,7 @@ impl Remote {
             &mut self.socket,
             &mut self.input,
         );
+
         let send = async {
             writer.write_all(&output).await?;
             anyhow::Ok(writer.flush().await?)
@@ -260,6 +263,7 @@ impl Remote {
             }
             Ok(replies)
         };
+
         let both = self
             .runtime
             .block_on(async { tokio::try_join!(send, receive) });

@@ -46,6 +46,7 @@ pub fn restore(file: &Path, settings: &ServerSettings) -> Result<()> {
     found(&saved.cache, saved.entry, settings)
 }
 
+/// Writes the folder of a founding server of the new cluster, with `cache` as its state.
 fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
     let (mut disk, count, mut progress) = (
         folder::open_empty(settings)?,
@@ -56,6 +57,7 @@ fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
         serve::start(settings, count, Clock::start()),
         one_line(&settings.dir.to_string_lossy()),
     );
+
     let context =
         || format!("can't write {dir}, so start no server there, and try again with a new `dir`");
     folder::set_founders(&mut disk, count).with_context(context)?;
@@ -68,6 +70,7 @@ fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
     )
     .with_context(context)?;
     drop(progress);
+
     let others = if count > 1 {
         " Restore the other servers from the same file, then start all."
     } else {
@@ -80,7 +83,8 @@ fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
     Ok(())
 }
 
-/// Without a file for the backup, it only says what may be lost.
+/// Saves the state in `dir` as the backup `file`, and restores a new server from it. Without
+/// `file`, it only says what may be lost.
 pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> Result<()> {
     let disk = DirectoryReader::open(dir)?;
     if let Some(holder) = disk.holder() {
@@ -92,6 +96,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
     let former = owner(&disk)
         .with_context(|| format!("{} has no log and no snapshot of a server", dir.display()))?;
     check_new(former.cluster, settings)?;
+
     let founders = folder::read_founders(&disk).unwrap_or(former.node.0);
     let start = Start {
         cluster: former.cluster,
@@ -109,6 +114,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
         "{} has no entry that can be read",
         dir.display()
     );
+
     let mut text = format!(
         "{} is the folder of {} of cluster {}. It has {} keys after entry {last} of term {term}.\n\n\
          What may be lost: every write after that entry. The other servers may have acknowledged some without this one.\n",
@@ -134,6 +140,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
         }
     }
     print(&(text + "\n"));
+
     let Some(file) = file else {
         bail!(
             "nothing was written. If a majority of the servers can still be started, do that instead: it loses nothing. \
@@ -146,6 +153,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
         "{} exists already: choose another --backup",
         file.display()
     );
+
     let mut new = Unfinished::create(file)?;
     Backup::new(former.cluster, last, &cache)
         .try_for_each(|piece| new.file.write_all(&piece))

@@ -1,11 +1,11 @@
-//! When a server stops.
+//! Handles the signals that stop a server.
 
 use std::io::{self, Read as _};
 use std::thread;
 use tokio::sync::watch;
 
-/// True after Ctrl-C or a request to terminate. These signals have a thread of their own, because a
-/// server may use more than one runtime.
+/// Returns a flag that becomes true after Ctrl-C or SIGTERM. These signals have a thread of their
+/// own, because a server may use more than one runtime.
 pub fn stop_on_signal(or_input_closes: bool) -> io::Result<watch::Receiver<bool>> {
     let (stop, stopped) = watch::channel(false);
     let runtime = crate::runtime()?;
@@ -46,7 +46,7 @@ async fn signal() -> io::Result<()> {
     tokio::signal::ctrl_c().await
 }
 
-/// Tools send it so that a program reads its files again, and a closed terminal sends it.
+/// Ignores SIGHUP, which tools send to make a program reload its files, and a closed terminal too.
 #[cfg(unix)]
 pub fn ignore_hangup() -> io::Result<()> {
     use tokio::signal::unix::{SignalKind, signal};

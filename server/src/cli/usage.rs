@@ -26,7 +26,8 @@ pub fn other_program() -> String {
     )
 }
 
-/// Clap suggests names that only share some letters, like `restore` for `stop`.
+/// Improves the suggestions for an unknown command. Clap suggests names that only share some
+/// letters, like `restore` for `stop`.
 pub fn with_advice(mut error: Error) -> Error {
     let Some(ContextValue::String(name)) = error.get(ContextKind::InvalidSubcommand).cloned()
     else {
@@ -56,8 +57,8 @@ pub fn with_advice(mut error: Error) -> Error {
     error
 }
 
-/// A warning for each flag that does nothing beside the others. A variable gets none: it is set for
-/// all commands.
+/// Returns a warning for each flag that does nothing beside the others. A variable gets none: it is
+/// set for all commands.
 pub fn unused_flags(matches: &ArgMatches) -> Vec<String> {
     let Some((command, flags)) = matches.subcommand() else {
         return Vec::new();

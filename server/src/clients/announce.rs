@@ -6,7 +6,7 @@ use flotilla_client::Announcement;
 use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, SocketAddr};
 
-/// Reports of release 0.2.0 lack it.
+/// A server's address for clients, as it reports it to the others. Release 0.2.0 sends none.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SentinelReport {
@@ -43,7 +43,7 @@ impl SentinelReport {
     }
 }
 
-/// `None` while that server bootstraps.
+/// Extracts a server's address for clients from its report. Returns `None` while it bootstraps.
 pub fn announcement(report: &Report) -> Option<Announcement> {
     if let Some(sentinel) = &report.sentinel {
         return Some(sentinel.announcement());
@@ -54,7 +54,7 @@ pub fn announcement(report: &Report) -> Option<Announcement> {
     Some(announcement)
 }
 
-/// `in_servers` is the server's own entry there.
+/// Returns the IP address of `listen`, or for a wildcard the server's own host in `servers`.
 fn default_host(listen: SocketAddr, in_servers: &str) -> String {
     match parse(in_servers) {
         Ok((host, _)) if listen.ip().is_unspecified() => host,
@@ -62,7 +62,7 @@ fn default_host(listen: SocketAddr, in_servers: &str) -> String {
     }
 }
 
-/// A host, and maybe a port. The error says what would be right.
+/// Parses a host with an optional port. The error says what would be right.
 pub fn parse(text: &str) -> Result<(String, Option<u16>), String> {
     let accepted = "the host at which clients reach this server, with or without a port, like db1.example.org or [2001:db8::1]:6379";
     let ip = |text: &str| text.trim_matches(['[', ']']).parse::<IpAddr>();
@@ -80,7 +80,8 @@ pub fn parse(text: &str) -> Result<(String, Option<u16>), String> {
     }
 }
 
-/// Messages separate it from addresses by a space. The error says what would be right.
+/// Checks a master's name, which has no space because Sentinel's messages separate fields by one.
+/// The error says what would be right.
 pub fn master_name(text: &str) -> Result<String, String> {
     let fits = (1..=200).contains(&text.len()) && text.bytes().all(|it| it.is_ascii_graphic());
     let accepted = "1 to 200 ASCII characters without a space, like mymaster";

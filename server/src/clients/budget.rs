@@ -1,5 +1,5 @@
-//! The memory of all Redis clients together: unfinished commands, transactions, and replies that
-//! wait.
+//! Limits the memory of all Redis clients together (`maxmemory-clients`): their unfinished
+//! commands, transactions and unsent replies.
 //!
 //! Above half of the limit, connections that use much begin no more commands. Above the limit, the
 //! largest is closed.
@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::sync::mpsc::UnboundedSender;
 
-/// A connection that uses less is never slowed.
+/// A connection that uses at most this many bytes is never slowed.
 const SMALL: usize = 256 << 10;
 
 /// Shares are counted in steps of this size, so that most commands change nothing.
@@ -23,7 +23,7 @@ pub struct Budget {
     total: AtomicUsize,
     /// The bytes of each connection that is not being closed.
     shares: Mutex<BTreeMap<i64, (usize, UnboundedSender<ToSocket>)>>,
-    /// By CLIENT NO-EVICT.
+    /// The connections that CLIENT NO-EVICT protects.
     spared: Mutex<BTreeSet<i64>>,
 }
 
@@ -45,7 +45,7 @@ impl Budget {
         })
     }
 
-    /// The connection gets [`ToSocket::TooLarge`] if it must be closed.
+    /// Registers a connection. It gets [`ToSocket::TooLarge`] if it must be closed.
     pub fn share(self: &Arc<Budget>, id: i64, socket: UnboundedSender<ToSocket>) -> Share {
         self.shares().insert(id, (0, socket));
         Share {
@@ -91,7 +91,8 @@ impl Budget {
         Some(socket)
     }
 
-    /// A connection is spared as long as closing the others can keep the limit.
+    /// Closes the largest connection. Protected ones are spared if closing others can keep the
+    /// limit.
     fn close_largest(&self) {
         let spared = lock(&self.spared).clone();
         let bytes_of = |id| self.shares().get(id).map_or(0, |(bytes, _)| *bytes);
@@ -110,6 +111,8 @@ impl Budget {
 }
 
 impl Share {
+    /// Updates the connection's memory use, and closes connections while the total is over the
+    /// limit.
     pub fn set(&mut self, bytes: usize) {
         let (budget, bytes) = (&self.budget, bytes.next_multiple_of(STEP));
         if std::mem::replace(&mut self.bytes, bytes) == bytes {
@@ -126,7 +129,7 @@ impl Share {
         }
     }
 
-    /// Whether the connection should first finish what it has begun.
+    /// Tells whether memory is so short that the connection should first finish what it has begun.
     pub fn is_tight(&self) -> bool {
         self.bytes > SMALL && self.budget.used() > self.budget.limit / 2
     }

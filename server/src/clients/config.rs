@@ -51,7 +51,7 @@ fn is_own(name: &[u8], registry: &Registry) -> bool {
         || Timeouts::NAMES.contains(&&*quoted(name).to_ascii_lowercase())
 }
 
-/// After an error, nothing has changed.
+/// Changes settings that belong to this server alone: all of them, or after an error none.
 fn set_own(pairs: &[[Bytes; 2]], registry: &Registry) -> Result<(), Error> {
     let (mut timeouts, mut of_slowlog) = (*lock(&registry.timeouts), Vec::new());
     for [name, value] in pairs {
@@ -76,7 +76,7 @@ fn is_asked(patterns: &[Bytes], name: &str) -> bool {
         .any(|pattern| matches(&pattern.to_ascii_lowercase(), name.as_bytes()))
 }
 
-/// What tools ask a Redis, as it applies to this server.
+/// Lists this server's values for the settings that tools commonly ask Redis for.
 fn own(registry: &Registry) -> impl Iterator<Item = (&'static str, String)> {
     let all = [
         ("save", String::new()),
@@ -94,6 +94,7 @@ fn own(registry: &Registry) -> impl Iterator<Item = (&'static str, String)> {
         .chain(registry.slowlog.settings())
 }
 
+/// Builds the reply to CONFIG GET. `found` has the replicated settings, if they were read.
 pub fn reply(
     patterns: &[Bytes],
     registry: &Registry,
@@ -115,6 +116,7 @@ pub fn reply(
     Value::fields(asked.map(|(name, value)| (name, Value::text(value))))
 }
 
+/// Turns CONFIG SET of replicated settings into an operation for the log.
 fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Operation, Error> {
     let mut changes = NamedSettings::new();
     let mut substitution = None;
@@ -140,7 +142,7 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Ope
     Ok(Operation::Configure(changes))
 }
 
-/// Why a setting that is not replicated can't be set in this command.
+/// Explains why a setting that is not replicated can't be set in this command.
 fn why_not(name: &str, registry: &Registry) -> String {
     if is_own(name.as_bytes(), registry) {
         return format!("`{name}` belongs to this server alone: set it in a command of its own");

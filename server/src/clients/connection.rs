@@ -1,5 +1,8 @@
-//! The socket of a Redis client: it passes commands on to the loop, writes what comes back, and
-//! bounds the memory of both.
+//! The task that serves the socket of one Redis client. It parses commands, passes them to the
+//! server's main loop (`host.rs`), writes the replies, and bounds the memory of both. Start reading
+//! at `Connection::exchange`.
+//!
+//! A stranger is a client that has yet to give a password.
 
 mod last_words;
 mod output;
@@ -39,6 +42,7 @@ const MAX_COMMAND_BYTES: usize = 32 << 20;
 /// before they read, and would never read if it were longer. So they are cut off after a while.
 const MAX_REPLY_BYTES: usize = 256 << 20;
 const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
+/// A timer that fires later than this shows that the server itself was held up.
 const LATE_TIMER: Duration = Duration::from_millis(100);
 const READ_BYTES: usize = 16 << 10;
 
@@ -46,11 +50,12 @@ const READ_BYTES: usize = 16 << 10;
 pub const STRANGER_TIME: Duration = Duration::from_secs(10);
 const STRANGER_BYTES: usize = 64 << 10;
 
-/// Returns how many bytes it took. With TLS they may wait, so without any it flushes those.
+/// Writes some of `output`, and returns how many bytes. If `output` is empty, it flushes the bytes
+/// that TLS has buffered.
 async fn send(to: &mut Writer, output: &mut Output) -> io::Result<usize> {
     match output.pieces() {
         0 => to.flush().await.map(|()| 0),
-        // The system's call for one piece is cheaper.
+        // For one piece, a plain write is cheaper than a vectored one.
         1 => (to.write(output.chunk()).await).inspect(|sent| output.advance(*sent)),
         _ => to.write_buf(output).await,
     }
@@ -64,8 +69,8 @@ enum Timer {
     ReadAhead,
 }
 
-/// Most connections have no timer. The box keeps their tasks small, so that many fit into the
-/// processor's cache.
+/// Waits until the timer expires. Most connections have no timer. The box keeps their tasks small,
+/// so that many fit into the processor's cache.
 async fn expired(timer: Option<(Instant, Timer)>) -> Option<Timer> {
     let (at, timer) = timer?;
     Box::pin(sleep_until(at.into())).await;
@@ -88,7 +93,7 @@ pub struct Connection {
     /// What the buffer of `output` holds, sent or not.
     output_bytes: usize,
     share: Share,
-    /// As the loop has told it last.
+    /// The connection's state, as the loop last reported it.
     state: ConnectionState,
     is_stranger: bool,
     /// When the latest input or reply came. With an `idle_timeout`, also when output left.
@@ -96,7 +101,7 @@ pub struct Connection {
     idle_timeout: Option<Duration>,
     /// The client has closed its sending side, and may still wait for replies.
     has_input_ended: bool,
-    /// From then on, the input is no command.
+    /// When a protocol error occurred. All later input is discarded.
     invalid_since: Option<Instant>,
     read_ahead: Option<ReadAhead>,
     closing: Option<Closing>,
@@ -122,6 +127,7 @@ impl Connection {
         let share = registry.budget.share(id.0, socket.clone());
         let client = registry.add(id, address, port, socket);
         let session = Session::new(Arc::clone(registry), Arc::clone(&client));
+
         let connection = Connection {
             registry: Arc::clone(registry),
             client,
@@ -156,7 +162,8 @@ impl Connection {
             .send(Event::Socket(self.client.id, news));
     }
 
-    /// `is_buffered`: with TLS.
+    /// Serves the client until the connection ends, and closes it. `is_buffered` is true with TLS,
+    /// whose writes need a flush.
     pub async fn serve(
         mut self,
         mut socket: (Reader, Writer),
@@ -174,17 +181,19 @@ impl Connection {
                 false => timeout(LAST_WORDS, socket.1.shutdown()).await?,
             };
         };
+
         warn!("closed the connection of the client at {address}: {why}");
-        // From here on, its memory is not counted.
+        // The budget stops counting this connection, so keep only a short rest of its output.
         let unsent = self.output.remaining();
         let is_short = unsent <= READ_BYTES && self.replies.is_empty();
         let rest = is_short.then(|| self.output.copy_to_bytes(unsent));
-        // The client takes it for the reply to its oldest command, which the cluster may still
-        // apply.
+        // The client takes the error for the reply to its oldest command, which the cluster may
+        // still apply.
         let error = match self.unanswered.is_empty() {
             true => Error::new(why),
             false => Error(format!("UNCERTAIN {why}")),
         };
+
         drop(self);
         match rest {
             Some(rest) => close_with(socket, &rest, error).await,
@@ -192,20 +201,24 @@ impl Connection {
         }
     }
 
-    /// Returns the reason if the client exceeds a limit.
+    /// Reads commands and writes replies until the connection ends. Returns the reason if the
+    /// client exceeds a limit.
     async fn exchange(
         &mut self,
         (from, to): &mut (Reader, Writer),
         input: &Input,
         is_buffered: bool,
     ) -> io::Result<Option<String>> {
-        let (mut must_flush, mut known_at) = (false, Instant::now());
+        let mut must_flush = false;
+        let mut known_at = Instant::now();
         loop {
             if self.is_too_large {
                 return Ok(Some(self.share.why_closed()));
             }
+
             let has_more = self.pass_commands();
             self.fill_output();
+
             let is_stranger = self.is_stranger;
             if !is_stranger {
                 known_at = self.now;
@@ -214,6 +227,7 @@ impl Connection {
                     "before AUTH, at most {STRANGER_BYTES} bytes are accepted"
                 )));
             }
+
             if self.read_ahead.is_some() && !self.can_read_ahead() {
                 self.end_read_ahead();
             }
@@ -223,7 +237,9 @@ impl Connection {
             if is_done && self.output.is_empty() && !must_flush {
                 return Ok(None);
             }
-            // Its client may read no reply until it has sent everything.
+
+            // Keep reading and discarding: the client may read no reply until it has sent
+            // everything.
             if self.invalid_since.is_some() {
                 (self.parser, self.input) = Default::default();
             }
@@ -238,6 +254,7 @@ impl Connection {
                 self.fit_input();
             }
             self.share.set(self.memory());
+
             let is_unread = (self.reply_bytes >= MAX_REPLY_BYTES || self.share.is_tight())
                 && !self.output.is_empty();
             let timers = [
@@ -247,6 +264,7 @@ impl Connection {
                 self.read_ahead.map(|it| (it.until, Timer::ReadAhead)),
             ];
             let first = timers.into_iter().flatten().min_by_key(|(at, _)| *at);
+
             tokio::select! {
                 biased;
                 Some(timer) = expired(first), if first.is_some() => match timer {
@@ -267,7 +285,7 @@ impl Connection {
                     must_flush = is_buffered && written > 0;
                     self.registry.counts.output_bytes.add(written as u64);
                 }
-                // It gets the replies that its socket takes at once.
+                // A client that is cut off gets only the replies that its socket takes at once.
                 () = ready(()), if self.closing.is_some_and(|how| how != Closing::Finished) => return Ok(None),
                 Some(news) = self.from_loop.recv() => {
                     self.on_news(news);
@@ -287,7 +305,7 @@ impl Connection {
                         read_ahead.must_look = true;
                     }
                 }
-                // Only after the read, which takes what TLS holds.
+                // This comes after the read, which drains the buffer of TLS.
                 () = ready(()), if self.read_ahead.is_some_and(|it| it.must_look) => self.look_ahead(input)?,
             }
         }
@@ -301,6 +319,7 @@ impl Connection {
         !self.has_input_ended && self.input.len() + self.parser.memory() <= most
     }
 
+    /// Ends the read-ahead if the socket has been drained.
     fn look_ahead(&mut self, input: &Input) -> io::Result<()> {
         let has_rest = !self.input.is_empty() || self.parser.is_within_command();
         if let Some(read_ahead) = &mut self.read_ahead
@@ -317,7 +336,8 @@ impl Connection {
         }
     }
 
-    /// As in Redis, a client that waits for a reply or for messages is not idle.
+    /// Returns when the client will be closed as idle. As in Redis, a client that waits for a reply
+    /// or for messages is not idle.
     fn idle_until(&self) -> Option<Instant> {
         let until = self.now + self.idle_timeout?;
         let waits = !self.unanswered.is_empty()
@@ -326,7 +346,8 @@ impl Connection {
         (!waits).then_some(until)
     }
 
-    /// For another command. A stranger has one at a time, because it may be the password.
+    /// Tells whether another command may be passed on. A stranger has one at a time, because it may
+    /// be the password.
     fn has_room(&self) -> bool {
         let is_busy = !self.unanswered.is_empty() || !self.output.is_empty();
         self.closing.is_none()
@@ -348,7 +369,8 @@ impl Connection {
     /// Makes room for the next read. A long word gets a buffer of its size, which is not kept
     /// afterwards.
     fn fit_input(&mut self) {
-        let (len, wanted) = (self.input.len(), self.parser.wanted());
+        let len = self.input.len();
+        let wanted = self.parser.wanted();
         let (least, fitting) = match wanted > len {
             true => (wanted, wanted.max(READ_BYTES)),
             false => (len + READ_BYTES / 4, len + len.max(READ_BYTES)),
@@ -363,8 +385,10 @@ impl Connection {
     /// Passes on the commands in the input, as far as there is room. Returns whether more may be
     /// there.
     fn pass_commands(&mut self) -> bool {
-        let (mut commands, mut invalid) = (Vec::new(), None);
+        let mut commands = Vec::new();
+        let mut invalid = None;
         let mut has_more = self.invalid_since.is_none();
+
         while has_more && self.has_room() {
             match self.parser.next(&mut self.input) {
                 Ok(Some(words)) if !is_http(&words[0]) => {
@@ -389,10 +413,12 @@ impl Connection {
                 }
             }
         }
+
         if !commands.is_empty() {
             self.tell(FromSocket::Commands(commands));
             let mut details = self.client.details();
-            (details.memory, details.active_at) = (self.memory(), self.now);
+            details.memory = self.memory();
+            details.active_at = self.now;
         }
         if let Some(error) = invalid {
             self.tell(FromSocket::Invalid(error));
@@ -414,7 +440,10 @@ impl Connection {
 
     fn on_output(&mut self, output: ConnectionOutput, is_stranger: bool) {
         self.now = Instant::now();
-        (self.state, self.closing, self.is_stranger) = (output.state, output.closing, is_stranger);
+        self.state = output.state;
+        self.closing = output.closing;
+        self.is_stranger = is_stranger;
+
         for sent in output.sent {
             if matches!(sent, Sent::Reply(_)) {
                 self.command_bytes -= self.unanswered.pop_front().unwrap_or(0);
@@ -425,6 +454,7 @@ impl Connection {
         }
     }
 
+    /// Moves queued replies into `output` once that is empty.
     fn fill_output(&mut self) {
         if !self.output.is_empty() {
             return;
@@ -438,8 +468,8 @@ impl Connection {
     }
 }
 
-/// As in Redis. Any web page can make a browser send a request to this port, and its body would be
-/// taken for commands.
+/// Recognizes an HTTP request, as Redis does. Any web page can make a browser send a request to
+/// this port, and its body would be taken for commands.
 fn is_http(command: &[u8]) -> bool {
     command.eq_ignore_ascii_case(b"POST") || command.eq_ignore_ascii_case(b"Host:")
 }

@@ -1,5 +1,5 @@
-//! The commands of release 0.1.0 as its operations, for a cluster at level 1. This module never
-//! grows.
+//! Translates the Redis commands of release 0.1.0 into that release's operations. A cluster at
+//! level 1 may still have such servers, so its log can hold nothing newer. This module never grows.
 //!
 //! Each is translated into one question to the cache, and the cache's answer into a reply of Redis.
 
@@ -49,7 +49,7 @@ pub enum Ask {
 }
 
 impl Ask {
-    /// The same question as an operation in the log.
+    /// Returns the same question as an operation in the log.
     #[must_use]
     pub fn into_operation(self) -> Operation {
         match self {
@@ -158,7 +158,7 @@ pub fn translate(words: &[Bytes]) -> Task {
     (command.run)(words).unwrap_or_else(Task::Reply)
 }
 
-/// At most 128 bytes of each word, as Redis quotes them.
+/// Returns at most 128 bytes of a word, as Redis quotes it in errors.
 fn quoted(word: &[u8]) -> String {
     String::from_utf8_lossy(&word[..word.len().min(128)]).into_owned()
 }
@@ -287,7 +287,7 @@ fn expiry(key: &Bytes, unit: Unit) -> Result<Task, Reply> {
     read(Query::Expiry { key }, Then::Expires(unit, Clock::Calendar))
 }
 
-/// Only a read shows whether the key had an expiry. A batch does both at once.
+/// Translates PERSIST. Only a read shows whether the key had an expiry. A batch does both at once.
 fn persist(words: &[Bytes]) -> Result<Task, Reply> {
     let key = words[1].clone();
     let keys = vec![key.clone()];
@@ -374,7 +374,8 @@ fn hello(words: &[Bytes]) -> Result<Task, Reply> {
     Ok(Task::Hello(version))
 }
 
-/// Clients introduce themselves with these. The server keeps nothing about them.
+/// Answers the CLIENT subcommands with which clients introduce themselves. The server keeps nothing
+/// about them.
 fn client(words: &[Bytes]) -> Result<Task, Reply> {
     match &words[1].to_ascii_uppercase()[..] {
         b"SETINFO" | b"SETNAME" => Ok(Task::Reply(Reply::OK)),

@@ -27,6 +27,7 @@ pub async fn accept(
     let places = Arc::new(Semaphore::new(registry.maxclients as usize));
     let spare_places = Arc::new(Semaphore::new(accept::SPARE_CLIENTS));
     let mut last_id = 0;
+
     let mut open = |(socket, mut address): (TcpStream, SocketAddr), port: ClientPort| {
         last_id += 1;
         let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
@@ -58,6 +59,7 @@ pub async fn accept(
             drop(place);
         });
     };
+
     loop {
         tokio::select! {
             biased;
@@ -72,7 +74,7 @@ pub async fn accept(
     }
 }
 
-/// A busy port does not keep the other one waiting.
+/// Accepts a client at either port. A busy port does not keep the other one waiting.
 async fn next(
     clients: &Listener,
     sentinel: Option<&Listener>,
@@ -99,7 +101,8 @@ async fn serve(connection: Connection, socket: TcpStream, tls: Option<&Tls>) -> 
     connection.serve(halves, &input, tls.is_some()).await
 }
 
-/// At once, because the connection takes a file from the reserve. The client may have left.
+/// Refuses a client without waiting, because its socket uses one of the reserved open files. The
+/// client may have left.
 fn refuse(socket: TcpStream) {
     if let Ok(mut socket) = socket.into_std() {
         let _ = socket.write_all(b"-ERR max number of clients reached\r\n");

@@ -30,7 +30,7 @@ pub struct Registry {
     pub passwords: Passwords,
     pub counts: Counts,
     pub inbox: Inbox,
-    /// Each permit asks the listener to accept all that wait, and to send
+    /// Each permit asks the listener to accept its whole backlog, and to send
     /// [`Event::BacklogAccepted`].
     pub backlogs: Semaphore,
     clients: Mutex<BTreeMap<ConnectionId, Arc<Client>>>,
@@ -38,7 +38,7 @@ pub struct Registry {
     has_monitors: AtomicBool,
 }
 
-/// Since the start, or since CONFIG RESETSTAT.
+/// Statistics since the start, or since CONFIG RESETSTAT.
 #[derive(Debug, Default)]
 pub struct Counts {
     pub connections: Counter,
@@ -47,7 +47,7 @@ pub struct Counts {
     pub output_bytes: Counter,
     pub errors: Counter,
     pub durations: Histogram,
-    /// In the order of the table.
+    /// The counts for each command, in the order of the command table.
     pub commands: Vec<CommandCounts>,
 }
 
@@ -59,7 +59,7 @@ pub struct CommandCounts {
     pub micros: Counter,
 }
 
-/// Only the thread of the loop adds to it, so that needs no locked instruction.
+/// A counter that only the main loop's thread adds to, so it needs no locked instruction.
 #[derive(Debug, Default)]
 pub struct Counter(AtomicU64);
 
@@ -85,7 +85,7 @@ pub struct ClientPort {
 }
 
 impl ClientPort {
-    /// For HELLO and INFO.
+    /// Returns the mode that HELLO and INFO report at this port.
     pub fn mode(self) -> &'static str {
         match self.only_sentinel {
             true => "sentinel",
@@ -112,7 +112,7 @@ pub struct Details {
     /// What its password allows. `None` until it has given one.
     pub right: Option<Right>,
     pub state: ConnectionState,
-    /// With that of its socket.
+    /// The connection's memory in bytes, including the buffers of its socket's task.
     pub memory: usize,
     /// The name of its latest command.
     pub latest: &'static str,
@@ -137,7 +137,7 @@ impl Client {
 }
 
 impl Counts {
-    /// Of what INFO shows.
+    /// Resets the counters that INFO shows.
     pub fn reset(&self) {
         let own = [
             &self.connections,
@@ -248,7 +248,7 @@ impl Registry {
         self.has_monitors.store(!monitors.is_empty(), Relaxed);
     }
 
-    /// Shows a command to those who monitor.
+    /// Shows a command to the clients that have sent MONITOR.
     pub fn begun(&self, client: &Client, row: &Command, command: &RedisCommand) {
         if !self.has_monitors.load(Relaxed) {
             return;
@@ -298,7 +298,7 @@ impl Registry {
         }
     }
 
-    /// A line of CLIENT LIST.
+    /// Formats a line of CLIENT LIST.
     pub fn describe(&self, client: &Client) -> String {
         let (monitors, is_subscribed) = (self.is_monitor(client), client.is_subscribed());
         let Details {
@@ -319,6 +319,7 @@ impl Registry {
             active_at: at,
             right: _,
         } = &*client.details();
+
         let flags = [
             (monitors, 'O'),
             (is_subscribed, 'P'),
@@ -381,7 +382,7 @@ impl Registry {
         ))
     }
 
-    /// CLIENT KILL with an address alone, or with filters.
+    /// Runs cLIENT KILL with an address alone, or with filters.
     pub fn kill(&self, asker: &Client, args: &[Bytes]) -> Outcome {
         let (mut clients, mut spares_asker) = (self.all(), args.len() > 1);
         let is_at = |address: SocketAddr, given: &Bytes| address.to_string() == *given;
@@ -420,6 +421,7 @@ impl Registry {
             }
             _ => return Err(Error::syntax()),
         }
+
         clients.retain(|client| !spares_asker || client.id != asker.id);
         for client in &clients {
             self.remove(client);

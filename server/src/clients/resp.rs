@@ -16,10 +16,11 @@ pub const MAX_WORDS: usize = 1 << 20;
 /// The longest line, as in Redis.
 const MAX_LINE: usize = 64 << 10;
 
-/// The handle of a word, and the line before it in the input.
+/// The overhead of a word in bytes: its handle, and its length line in the input.
 const WORD_MEMORY: usize = size_of::<Bytes>() + 8;
 
-/// After such an error the position of the next command is unknown, so the connection must close.
+/// Input that breaks the protocol. The position of the next command is then unknown, so the
+/// connection must close.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProtocolError {
     #[error("too big inline request: a line has at most {MAX_LINE} bytes")]
@@ -52,7 +53,7 @@ pub struct Parser {
 }
 
 impl Parser {
-    /// The words for the client, which name an exceeded limit.
+    /// Formats an error for the client, and names the limit if one was exceeded.
     pub(crate) fn explain(&self, error: &ProtocolError) -> String {
         match self.exceeded {
             Some((limit, unit)) => format!("{error}: a command has at most {limit} {unit}"),
@@ -91,6 +92,7 @@ impl Parser {
                 return Ok(Some(words));
             }
         }
+
         while self.missing > 0 {
             let Some(word) = self.string(input)? else {
                 return Ok(None);
@@ -105,7 +107,7 @@ impl Parser {
         self.wanted
     }
 
-    /// What the words of an unfinished command take in memory.
+    /// Returns how many bytes the words of an unfinished command take.
     pub(crate) fn memory(&self) -> usize {
         match self.missing {
             0 => 0,
@@ -123,6 +125,7 @@ impl Parser {
         let Some(end) = line_end(input)? else {
             return Ok(None);
         };
+
         let digits = &input[1..end];
         let digits = digits.strip_suffix(b"\r").unwrap_or(digits);
         let len = number(digits).and_then(|len| usize::try_from(len).ok());
@@ -131,6 +134,7 @@ impl Parser {
             self.exceeded = Some((MAX_COMMAND, "bytes"));
             return Err(ProtocolError::StringLength);
         }
+
         let start = end + 1;
         let Some(after) = input.get(start + len..start + len + 2) else {
             self.wanted = start + len + 2;
@@ -139,6 +143,7 @@ impl Parser {
         if after != b"\r\n" {
             return Err(ProtocolError::ExpectedLineEnd);
         }
+
         input.advance(start);
         let word = input.split_to(len).freeze();
         input.advance(2);
@@ -148,7 +153,7 @@ impl Parser {
     }
 }
 
-/// The position of the next `\n`.
+/// Finds the position of the next `\n`.
 fn line_end(input: &[u8]) -> Result<Option<usize>, ProtocolError> {
     let line = &input[..input.len().min(MAX_LINE)];
     match line.iter().position(|byte| *byte == b'\n') {

@@ -28,7 +28,7 @@ const MAX_WRONG_PASSWORDS: u32 = 5;
 pub struct Session {
     registry: Arc<Registry>,
     pub client: Arc<Client>,
-    /// `None` until it has given a password.
+    /// What the client may do. It is `None` until the client has given a password.
     right: Option<Right>,
     wrong_passwords: u32,
     /// The name of its latest command.
@@ -64,6 +64,7 @@ impl ConnectionHost for Session {
             ServerCommand::Slowlog => self.registry.slowlog.command(args),
             other => unreachable!("the core runs {other:?}"),
         };
+
         if self.wrong_passwords >= MAX_WRONG_PASSWORDS {
             caller.closes = true;
             warn!(
@@ -131,12 +132,12 @@ impl Session {
         }
     }
 
-    /// Whether it still has to give a password.
+    /// Tells whether the client still has to give a password.
     pub fn is_stranger(&self) -> bool {
         self.right.is_none()
     }
 
-    /// Tells the other connections what has changed.
+    /// Updates what CLIENT LIST shows about this connection.
     pub fn publish(&self, state: ConnectionState) {
         let mut details = self.client.details();
         (details.state, details.latest) = (state, self.latest);
@@ -147,6 +148,7 @@ impl Session {
         self.client.details().right = right;
     }
 
+    /// Passes a question to the main loop, which replies later.
     fn inquire(&self, inquiry: Inquiry, caller: &Caller) -> Handled {
         let inbox = &self.registry.inbox;
         let asker = Asker {
@@ -172,7 +174,8 @@ impl Session {
         }
     }
 
-    /// The password alone decides. Without any, there is only the default user, who needs none.
+    /// Runs AUTH. The password alone decides the right. If none is set, there is only the default
+    /// user, who needs none.
     fn auth(&mut self, args: &[Bytes]) -> Result<(), Error> {
         let right = match (args, self.registry.passwords.are_set()) {
             ([_], false) => {
@@ -202,6 +205,7 @@ impl Session {
                 .filter(|node| *node > 0)
                 .ok_or_else(|| Error::new("servers are numbered from 1"))
         };
+
         let inquiry = match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
             (b"STATUS", []) => Inquiry::Status,
             (b"RECORD", args) => Inquiry::Record(args.to_vec()),
@@ -242,6 +246,7 @@ impl Session {
                 ));
             }
         };
+
         let mut options = args.get(1..).unwrap_or_default();
         // A HELLO that fails changes nothing.
         let (mut credentials, mut new_name) = (None, None);
@@ -261,12 +266,14 @@ impl Session {
                 }
             }
         }
+
         credentials.map(|given| self.auth(given)).transpose()?;
         self.right.ok_or_else(no_password)?;
         if let Some(name) = new_name {
             self.client.details().name = name;
         }
         caller.version = version;
+
         // Every server accepts writes.
         let role = match self.is_only_sentinel() {
             true => "sentinel",
@@ -324,7 +331,7 @@ pub(super) fn no_password() -> Error {
     Error("NOAUTH Authentication required.".into())
 }
 
-/// It stands in a line of CLIENT LIST.
+/// Checks the name of a client or library, which must fit into a line of CLIENT LIST.
 fn name(given: &[u8]) -> Result<String, Error> {
     match given.len() <= MAX_NAME_BYTES && given.iter().all(u8::is_ascii_graphic) {
         true => Ok(String::from_utf8_lossy(given).into()),

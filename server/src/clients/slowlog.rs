@@ -11,13 +11,14 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::time::Duration;
 
-/// With the defaults of Redis. The first is in microseconds, and a negative one logs nothing.
+/// The settings, with the defaults of Redis. The first is in microseconds, and a negative one logs
+/// nothing.
 const SETTINGS: [(&str, i64); 2] = [
     ("slowlog-log-slower-than", 10_000),
     ("slowlog-max-len", 128),
 ];
 
-/// Whatever `slowlog-max-len` says.
+/// The most entries that are kept, whatever `slowlog-max-len` says.
 const MAX_ENTRIES: i64 = 10_000;
 const MAX_WORDS: usize = 32;
 const MAX_WORD_BYTES: usize = 128;
@@ -26,7 +27,7 @@ const MAX_WORD_BYTES: usize = 128;
 pub struct Slowlog {
     settings: [AtomicI64; 2],
     count: AtomicI64,
-    /// The newest first.
+    /// The entries, newest first.
     entries: Mutex<VecDeque<Entry>>,
 }
 
@@ -38,7 +39,7 @@ struct Entry {
     address: SocketAddr,
     /// The beginnings of the words, and then the client's name.
     text: Vec<u8>,
-    /// Of the whole words.
+    /// The length of each word before it was shortened.
     lengths: Vec<usize>,
     /// How many more words the command had.
     left_out: usize,
@@ -111,7 +112,8 @@ impl Slowlog {
         (0..=took.as_micros() as i64).contains(&self.settings[0].load(Relaxed))
     }
 
-    /// Under load every command is slow. So an entry takes over the memory of the oldest one.
+    /// Logs a slow command. Under load every command is slow. So an entry takes over the memory of
+    /// the oldest one.
     pub fn add(&self, words: &[Bytes], took: Duration, address: SocketAddr, name: &str) {
         let most = self.settings[1].load(Relaxed).clamp(0, MAX_ENTRIES) as usize;
         let mut entries = lock(&self.entries);
@@ -123,6 +125,7 @@ impl Slowlog {
             .unwrap_or_default();
         text.clear();
         lengths.clear();
+
         let shown = if words.len() > MAX_WORDS {
             MAX_WORDS - 1
         } else {
@@ -133,6 +136,7 @@ impl Slowlog {
             lengths.push(word.len());
         }
         text.extend_from_slice(name.as_bytes());
+
         entries.push_front(Entry {
             id: self.count.fetch_add(1, Relaxed),
             seconds: (calendar().0 / 1_000_000) as i64,

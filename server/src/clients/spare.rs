@@ -15,7 +15,7 @@ use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-/// For the handshake, for all commands, and for the refusal.
+/// The time limit for each stage: the handshake, all commands together, and the refusal.
 const PATIENCE: Duration = Duration::from_secs(1);
 /// Enough for the passwords that `flotilla status` tries, and its question.
 const MAX_COMMANDS: usize = 5;
@@ -29,13 +29,14 @@ pub async fn serve(socket: TcpStream, tls: Option<&Tls>, registry: &Registry) ->
     timeout(PATIENCE, close_with(socket, b"", refusal)).await?
 }
 
-/// Ends at the first command that `flotilla status` does not send.
+/// Answers AUTH and FLOTILLA STATUS, and returns at any other command.
 async fn answer((from, to): &mut (Reader, Writer), registry: &Registry) -> Option<()> {
     let (mut parser, mut input) = (Parser::default(), BytesMut::new());
     let mut from = from.take(MAX_INPUT_BYTES);
     // Every right includes the status.
     let mut right = registry.passwords.first_right();
     let is = |word: &Bytes, name: &str| word.eq_ignore_ascii_case(name.as_bytes());
+
     for _ in 0..MAX_COMMANDS {
         let words = loop {
             if let Some(words) = parser.next(&mut input).ok()? {

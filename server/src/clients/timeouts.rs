@@ -5,19 +5,20 @@ use std::io;
 use std::time::Duration;
 use tokio::net::TcpStream;
 
-/// So many probes may go unanswered, as in Redis. Together they take `tcp-keepalive` again.
+/// How many keepalive probes may go unanswered, as in Redis. Together they take `tcp-keepalive`
+/// again.
 const PROBES: u32 = 3;
-/// Linux refuses more.
+/// The longest keepalive time that Linux accepts, in seconds.
 const MAX_KEEPALIVE: u32 = 32_767;
 
-/// In seconds. 0 turns one off.
+/// The two timeouts, in seconds. 0 turns one off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Timeouts {
     idle: u32,
     keepalive: u32,
 }
 
-/// Those of Redis.
+/// The defaults are those of Redis.
 impl Default for Timeouts {
     fn default() -> Timeouts {
         Timeouts {
@@ -30,7 +31,8 @@ impl Default for Timeouts {
 impl Timeouts {
     pub const NAMES: [&str; 2] = ["timeout", "tcp-keepalive"];
 
-    /// `name` is one of [`Timeouts::NAMES`]. The error says what would be right.
+    /// Parses and sets the timeout `name`, which is one of [`Timeouts::NAMES`]. The error says what
+    /// would be right.
     pub fn set(&mut self, name: &str, text: &str) -> Result<(), String> {
         let (setting, most) = match name == Timeouts::NAMES[0] {
             true => (&mut self.idle, i32::MAX as u32),

@@ -15,7 +15,7 @@ use tracing::info;
 
 const LOG_PAUSE: Duration = Duration::from_secs(5);
 
-/// Returns whether no server has data.
+/// Waits until it is known whether any server has data, and returns true if none has.
 pub async fn is_new_cluster(
     settings: &ServerSettings,
     network: &Network,
@@ -35,6 +35,7 @@ pub async fn is_new_cluster(
         BTreeMap::new(),
         interval_at(Instant::now() + LOG_PAUSE / 5, LOG_PAUSE),
     );
+
     loop {
         if let Some(is_new) = bootstrap.is_new_cluster() {
             return is_new;
@@ -65,7 +66,7 @@ pub async fn is_new_cluster(
                         Note::Report(own.clone().into()).send(&mut link);
                         link.flush();
                     }
-                    // A connection ends with its link.
+                    // Keep the link, because dropping it closes the connection.
                     links.insert((to, Some(traffic)), link);
                 }
                 Event::Accepted { from, link, .. } => drop(links.insert((from, None), link)),

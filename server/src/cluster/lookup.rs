@@ -1,4 +1,4 @@
-//! From a host's name to a connection.
+//! Resolves a host name, and connects to one of its addresses.
 //!
 //! The system's resolver waits for 5 s by default before it asks the second name server
 //! (resolv.conf(5)), and it can't be interrupted. So a lookup outlives the attempt to connect that
@@ -21,7 +21,7 @@ const PATIENCE: Duration = Duration::from_millis(100);
 /// How long one address may be silent before the next is tried too (RFC 8305, section 5).
 const NEXT_ADDRESS: Duration = Duration::from_millis(250);
 
-/// Without the port.
+/// Returns the host of an address, without port and brackets.
 pub fn host_of(address: &str) -> &str {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     host.trim_matches(['[', ']'])
@@ -40,7 +40,8 @@ pub struct Lookup {
 
 #[derive(Clone, Default)]
 struct Answers {
-    /// They stay if a lookup fails, so that servers can reconnect while the name servers are down.
+    /// The latest addresses. They stay if a lookup fails, so that servers can reconnect while the
+    /// name servers are down.
     found: Vec<SocketAddr>,
     failure: Option<String>,
     was_slow: bool,
@@ -88,8 +89,8 @@ impl Lookup {
         })
     }
 
-    /// An outdated record may lead to another server, which accepts the connection and refuses the
-    /// greeting.
+    /// Moves `address` to the end of those to try. An outdated record may lead to another server,
+    /// which accepts the connection and refuses the greeting.
     pub fn on_refused(&self, address: SocketAddr) {
         let mut refused = lock(&self.refused);
         refused.retain(|it| *it != address && self.answers.borrow().found.contains(it));
@@ -117,7 +118,8 @@ pub fn slow(address: &str, took: Duration) -> String {
     format!("the lookup of {host} took {seconds:.1} s: one of the name servers may be silent")
 }
 
-/// The first connection that succeeds. The error names each address.
+/// Tries the addresses with staggered starts, and returns the first connection that succeeds. The
+/// error names each address.
 pub async fn connect_to_any(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
     let (mut rest, mut attempts, mut failures) = (addresses.iter(), JoinSet::new(), Vec::new());
     loop {

@@ -28,7 +28,7 @@ pub struct NoConnection {
     pub is_refusal: bool,
 }
 
-/// An address, and what makes an attempt to connect to it begin again.
+/// A server's address, and a signal that restarts the attempts to connect to it.
 type Destination = (Arc<Lookup>, Arc<Notify>);
 
 pub struct Network {
@@ -80,7 +80,7 @@ impl Network {
         })
     }
 
-    /// Returns whether it had one already.
+    /// Sets a server's address, and returns whether it had one already.
     pub fn set_address(&self, node: NodeId, address: &str) -> bool {
         let mut addresses = lock(&self.addresses);
         let is_known = addresses.contains_key(&node);
@@ -94,15 +94,15 @@ impl Network {
         is_known
     }
 
-    /// The server has connected to this one. An attempt to reach it may still wait for its former
-    /// address.
+    /// Restarts the attempts to reach `node`, which has just connected to this server. They may
+    /// still be waiting at its former address.
     pub fn heard_from(&self, node: NodeId) {
         if let Some((_, moved)) = lock(&self.addresses).get(&node) {
             moved.notify_waiters();
         }
     }
 
-    /// Connects to a new server. A connection that works stays.
+    /// Records a server's address, and connects to it if it is new. A connection that works stays.
     pub fn learn(self: &Arc<Network>, node: NodeId, address: &str, inbox: &Inbox) {
         if !self.set_address(node, address) && node != self.node {
             for traffic in [Traffic::Messages, Traffic::Requests] {

@@ -16,9 +16,10 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Note {
-    /// The first frame of a connection for messages, and then twice a second.
+    /// The sender's state. It is the first frame of a connection for messages, and is then sent
+    /// twice a second.
     Report(Box<Report>),
-    /// For the leader, with a number for the answer.
+    /// An operator's order for the leader, with a number that `Done` repeats.
     Order(u64, Order),
     Done(u64, Result<(), String>),
     /// The server's loop runs a long command, so it sends no reports.
@@ -45,7 +46,7 @@ pub struct Report {
     pub sentinel: Option<SentinelReport>,
     pub version: String,
     pub level: u8,
-    /// That its release can use. Release 0.2.0 does not say it.
+    /// The highest level that its release can use. Release 0.2.0 does not say it.
     pub highest_level: Option<u8>,
     /// How many servers founded its cluster.
     pub founders: u32,
@@ -66,9 +67,9 @@ pub struct Report {
     pub learners: Vec<u32>,
     /// A change of the members is not complete.
     pub is_changing: bool,
-    /// Of a leader: how many entries each follower lacks.
+    /// On a leader, how many entries each follower lacks.
     pub lags: BTreeMap<u32, u64>,
-    /// Of a leader: the followers that are far behind. Releases before 0.4.0 don't say it.
+    /// On a leader, the followers that are far behind. Releases before 0.4.0 don't say it.
     pub catching_up: BTreeMap<u32, CatchUp>,
     pub removed: Vec<u32>,
     /// Why it has no connection to these servers.
@@ -78,19 +79,19 @@ pub struct Report {
     pub founding: Option<String>,
     /// When the oldest known folder of that founding was prepared, in seconds since 1970.
     pub founded_at: Option<u64>,
-    /// Of keys and values.
+    /// The size of keys and values.
     pub data_bytes: Option<u64>,
     pub limits: Option<Limits>,
-    /// In seconds since 1970.
+    /// When its certificate expires, in seconds since 1970.
     pub certificate_end: Option<u64>,
-    /// Releases before 0.5.0 don't say these two.
+    /// Releases before 0.5.0 report neither `health` nor `times`.
     pub health: Option<HealthReport>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub times: Option<Times>,
 }
 
 impl Report {
-    /// What a server says also before it has a replica.
+    /// Returns a report with only the facts that are known before the replica starts.
     pub(crate) fn of_this_release() -> Report {
         Report {
             version: env!("CARGO_PKG_VERSION").into(),
@@ -124,7 +125,7 @@ impl From<&Report> for PeerReport {
 }
 
 impl Note {
-    /// It may get lost. Release 0.1.0 gets none.
+    /// Sends the note, which may get lost. Release 0.1.0 gets none.
     pub fn send(&self, link: &mut Link) {
         if link.knows_level_two() {
             link.send(&self.frame());

@@ -56,21 +56,23 @@ pub const READABLE: RangeInclusive<u8> = 2..=4;
 /// The version of release 0.1.0, which has level 1 only and refuses every other greeting.
 pub(super) const FIRST_RELEASED: u8 = 2;
 
-/// Above the largest message: an append of one entry with the largest batch.
+/// The longest frame in bytes. It exceeds the largest message, an append of one entry with the
+/// largest batch.
 pub const MAX_FRAME: usize = 80 << 20;
 
 const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(10);
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
-/// A lookup and a handshake take several round trips.
+/// The time limit for connecting. A lookup and a handshake take several round trips.
 pub(super) const DIAL_TIMEOUT: Duration = Duration::from_secs(2);
 const ECHO_INTERVAL: Duration = Duration::from_millis(250);
-/// How many intervals of silence a server accepts that has connected, and one that has accepted.
+/// How many silent echo intervals are tolerated by the connecting side, and by the accepting side.
 const SILENCE_CONNECTED: u32 = 4;
 const SILENCE_ACCEPTED: u32 = 40;
 const CONGESTED_BYTES: usize = 1 << 20;
-/// Enough for the replies to a series of ordinary writes.
+/// The size up to which an answer is small. The replies to a series of ordinary writes fit.
 const SMALL_ANSWER_BYTES: u64 = 16 << 10;
-/// Small answers may wait behind so many bytes. That is more than large ones can fill.
+/// A small answer is still queued behind this many unsent bytes. That is more than large ones can
+/// fill.
 const MAX_BEFORE_SMALL_ANSWER: usize = 2 * MAX_FRAME;
 const READ_BYTES: usize = 64 << 10;
 
@@ -85,7 +87,7 @@ pub enum Frame {
     /// Follows the greeting since version 3. It comes back if the greeting was accepted. Later ones
     /// show that the connection works.
     Echo,
-    /// Since version 3: see `note.rs`.
+    /// A note in JSON, since version 3: see `note.rs`.
     Note(String),
 }
 
@@ -100,13 +102,13 @@ pub struct Hello {
 /// What a connection carries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Traffic {
-    /// Of consensus.
+    /// Raft's messages, and notes.
     Messages,
-    /// Of clients, with their answers.
+    /// Forwarded requests of clients, and their answers.
     Requests,
 }
 
-/// Counts the connections from other servers.
+/// The serial number of a connection that was accepted from another server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Connection(pub u64);
 
@@ -133,7 +135,7 @@ pub struct Link {
 }
 
 impl Link {
-    /// Returns false if the other server reads too slowly. The frame is dropped then.
+    /// Queues a frame. If the other server reads too slowly, drops the frame and returns false.
     pub fn send(&mut self, frame: &Frame) -> bool {
         let has_room = self.has_room();
         if has_room {
@@ -142,9 +144,9 @@ impl Link {
         has_room
     }
 
-    /// The other server waits for as long as the connection lasts. So if there is no room, it is
-    /// told to ask again. Small answers have more room: replacing one saves little, and repeats a
-    /// write.
+    /// Queues a response, which must not be dropped: the other server waits for it as long as the
+    /// connection lasts. If there is no room, it becomes `Unknown`, so that the request is retried.
+    /// Small answers get more room, because replacing one saves little and repeats a write.
     pub(crate) fn answer(&mut self, mut response: Response) {
         let fits = self.has_room()
             || (self.waiting_bytes() < MAX_BEFORE_SMALL_ANSWER
@@ -163,7 +165,7 @@ impl Link {
         has_room_behind(self.waiting_bytes() as u64)
     }
 
-    /// Whether a heartbeat would wait behind a large entry.
+    /// Tells whether a heartbeat would wait behind a large entry.
     pub(crate) fn is_congested(&self) -> bool {
         self.waiting_bytes() > CONGESTED_BYTES
     }
@@ -220,7 +222,8 @@ async fn write(
     }
 }
 
-/// A pause of this server counts as one interval.
+/// Returns a timer that ticks once per echo interval. A pause of this server counts as one
+/// interval.
 fn ticks() -> Interval {
     let mut ticks = interval_at(Instant::now() + ECHO_INTERVAL, ECHO_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -259,7 +262,7 @@ impl Reader {
         }
     }
 
-    /// Returns false at the end of the connection.
+    /// Reads more bytes into `input`. Returns false at the end of the connection.
     async fn read(&mut self) -> io::Result<bool> {
         self.input.reserve(READ_BYTES);
         let mut silent_ticks = 0;
@@ -323,7 +326,7 @@ impl Reader {
     }
 }
 
-/// Whether settings or certificates are wrong, and not the connection lost.
+/// Tells whether an error comes from wrong settings or certificates, rather than a lost connection.
 fn is_refusal(error: &io::Error) -> bool {
     matches!(
         error.kind(),
@@ -354,7 +357,8 @@ pub(crate) async fn accept(
             match receive(&network, socket, connection, &inbox).await {
                 Err(error) if Damaged::is_cause_of(&error) => report_damage(address, &inbox),
                 Err(error) if is_refusal(&error) => {
-                    // The other side tries again and again.
+                    // The other side keeps retrying, so the same reason is logged only now and
+                    // then.
                     let (why, mut logged) = (error.to_string(), lock(&logged));
                     if logged.0 != why || logged.1.elapsed() > REFUSAL_LOG_PAUSE {
                         warn!("closed the connection from {address}: {why}");
@@ -390,6 +394,7 @@ async fn greet(own: Hello, reader: &mut Reader) -> io::Result<Hello> {
     Ok(hello)
 }
 
+/// Serves an accepted connection: checks its greeting, and passes its frames to the main loop.
 async fn receive(
     network: &Arc<Network>,
     socket: TcpStream,
@@ -417,7 +422,7 @@ async fn receive(
                 &Frame::Refused(error.to_string()),
                 &mut refusal,
             );
-            // It may have left.
+            // The other server may have disconnected already.
             let _ = (writer.write_all(&refusal).await, writer.flush().await);
             return Err(error);
         }
@@ -435,7 +440,7 @@ async fn receive(
         link.send(&Frame::Echo);
         link.flush();
     }
-    // The connection ends with its link.
+    // Keep the link, because dropping it closes the connection.
     let _link = match traffic {
         Traffic::Messages => Some(link),
         Traffic::Requests => {

@@ -24,23 +24,25 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
-/// From then on, the other servers are told why they get no report and no echo.
+/// Once a step has run this long, the other servers are told why they get no report and no echo.
 const LONG_STEP: Duration = Duration::from_millis(250);
 
-/// After its last use. The other server would close a silent connection soon after.
+/// How long an unused connection stays open. The other server would close a silent connection soon
+/// after.
 const KEEP_CONNECTION: Duration = Duration::from_secs(5);
 
-/// Its thread ends with it.
+/// The main loop's handle to the repeater thread, which ends when this is dropped.
 pub struct Repeater(Arc<Mutex<Latest>>);
 
 struct Latest {
-    /// The loop runs at least once in each heartbeat interval.
+    /// When the main loop last let the sockets run. It does so at least once per heartbeat
+    /// interval.
     turn: Instant,
     /// When its latest step began or ended.
     moved_at: Instant,
     is_in_step: bool,
     leader: (Term, Option<NodeId>),
-    /// Each with whether a later one waits behind a large entry.
+    /// The message to repeat for each server, and whether it is due even if the loop is not busy.
     messages: BTreeMap<NodeId, (Envelope, bool)>,
 }
 
@@ -74,7 +76,7 @@ impl Repeater {
         Ok(Repeater(latest))
     }
 
-    /// The loop has let the sockets send. Between the steps of one turn, it does not.
+    /// Notes that the main loop has let the sockets send, which it does only once per turn.
     pub fn turn(&self) {
         lock(&self.0).turn = Instant::now();
     }
@@ -84,7 +86,7 @@ impl Repeater {
         (latest.moved_at, latest.is_in_step) = (Instant::now(), true);
     }
 
-    /// After each step, with the server's term and its leader.
+    /// Notes the end of a step. A new term or leader discards the stored messages.
     pub fn follow(&self, leader: (Term, Option<NodeId>)) {
         let mut latest = lock(&self.0);
         (latest.moved_at, latest.is_in_step) = (Instant::now(), false);
@@ -93,8 +95,8 @@ impl Repeater {
         }
     }
 
-    /// The message shows that this server runs, and may overtake others. `is_due` sends it even if
-    /// the loop is not busy.
+    /// Stores a message to repeat. It must be one that may overtake others. `is_due` sends it even
+    /// if the loop is not busy.
     pub fn note(&self, envelope: Envelope, is_due: bool) {
         let messages = &mut lock(&self.0).messages;
         let was_due = messages
@@ -149,14 +151,15 @@ async fn run(network: Arc<Network>, interval: Duration, latest: Weak<Mutex<Lates
                 tokio::spawn(send_all(Arc::clone(&network), messages));
                 sender
             });
-            // It may still be busy with an earlier copy.
+            // The task may still be busy with an earlier copy.
             let _ = sender.try_send(repeated);
         }
         sleep(pause).await;
     }
 }
 
-/// To one server, over a connection of its own, because the loop's thread serves the others.
+/// Sends the copies for one server. It opens its own connection, because the usual ones belong to
+/// the main loop's busy thread.
 async fn send_all(network: Arc<Network>, mut messages: mpsc::Receiver<Repeated>) {
     let mut socket = None;
     loop {

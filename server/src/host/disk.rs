@@ -24,7 +24,7 @@ pub struct DiskThreads {
     logged: u64,
 }
 
-/// For such writes, a segment of zeros saves less than it costs to write it.
+/// The size from which a write gains less from a zero-filled segment than filling that costs.
 const LARGE_WRITE: u64 = 128 << 10;
 
 enum Task {
@@ -43,7 +43,7 @@ struct DiskThread {
 }
 
 impl DiskThreads {
-    /// `segment` is the length of a full segment of the log.
+    /// Starts the threads. `segment` is the length of a full segment of the log.
     pub fn start(directory: Directory, inbox: &Inbox, segment: u64) -> io::Result<DiskThreads> {
         let start = |name| DiskThread::start(name, directory.handle(), inbox.clone());
         let (snapshots, reads) = (start("snapshots")?, start("reads")?);
@@ -57,7 +57,7 @@ impl DiskThreads {
         })
     }
 
-    /// See [`DiskThreads::have_ended`].
+    /// Queues a write. If its thread has died, [`DiskThreads::have_ended`] reports that.
     pub fn write(&mut self, write: Write) {
         if write.id.queue == DiskQueue::Log {
             let bytes = write.ops.iter().map(appended).sum::<u64>();
@@ -75,12 +75,14 @@ impl DiskThreads {
         let _ = thread.tasks.send(Task::Write(write));
     }
 
-    /// Completes the message. It comes back as [`Event::Complete`] or [`Event::ReadFailed`].
+    /// Reads the bytes of the snapshot that a message lacks. The result is [`Event::Complete`] or
+    /// [`Event::SnapshotUnreadable`].
     pub fn read(&self, envelope: Envelope) {
         let _ = self.reads.tasks.send(Task::Read(envelope));
     }
 
-    /// The result is [`Event::Complete`] or [`Event::SnapshotUnreadable`].
+    /// Reads old entries for a follower. The result is [`Event::Complete`] or
+    /// [`Event::ReadFailed`].
     pub fn read_entries(&self, read: EntryRead) {
         let _ = self.reads.tasks.send(Task::ReadEntries(read));
     }
@@ -99,14 +101,15 @@ impl DiskThreads {
         })));
     }
 
-    /// Only a panic ends a thread before [`DiskThreads::close`].
+    /// Tells whether any thread has ended. Only a panic ends a thread before
+    /// [`DiskThreads::close`].
     #[must_use]
     pub fn have_ended(&self) -> bool {
         let mut all = [&self.log, &self.snapshots, &self.reads].into_iter();
         all.any(|one| one.thread.is_finished())
     }
 
-    /// Waits for the writes so far.
+    /// Waits for the queued writes, and ends the threads.
     #[must_use]
     pub fn close(self) -> Directory {
         drop((self.snapshots.close(), self.reads.close()));

@@ -1,4 +1,4 @@
-//! A server's folder, beyond the files of the core.
+//! Opens and inspects a server's data folder, and stores how many servers founded the cluster.
 
 mod watch;
 
@@ -11,7 +11,7 @@ use flotilla_storage::{Directory, Disk, DiskError};
 use std::path::Path;
 use std::{fs, io};
 
-/// Has the number of [`Founders`].
+/// The name of the file with the number of [`Founders`].
 const FOUNDERS: &str = "servers";
 
 fn names(dir: &Path) -> impl Iterator<Item = String> + use<> {
@@ -37,7 +37,7 @@ pub fn open_empty(settings: &ServerSettings) -> Result<Directory, ServeError> {
     }
 }
 
-/// A folder that does not say so gets the number of `servers`.
+/// Returns the number of founders. If the folder has none, it stores the length of `servers`.
 pub fn founders(settings: &ServerSettings, disk: &mut Directory) -> Result<u32, ServeError> {
     if let Some(count) = stored_founders(settings, disk)? {
         return Ok(count);
@@ -47,7 +47,7 @@ pub fn founders(settings: &ServerSettings, disk: &mut Directory) -> Result<u32, 
     Ok(given)
 }
 
-/// When the folder was prepared, in seconds since 1970. A copy may seem younger.
+/// Returns when the folder was prepared, in seconds since 1970. A copy may seem younger.
 pub fn prepared_at(dir: &Path) -> Option<u64> {
     let written = dir.join(FOUNDERS).metadata().ok()?.modified().ok()?;
     Some(
@@ -58,7 +58,7 @@ pub fn prepared_at(dir: &Path) -> Option<u64> {
     )
 }
 
-/// Fails if `servers` lacks one of them.
+/// Returns the stored number of founders, if any. Fails if `servers` lacks one of them.
 pub fn stored_founders(
     settings: &ServerSettings,
     disk: &dyn Disk,
@@ -81,7 +81,7 @@ pub fn stored_founders(
     }
 }
 
-/// The error says what is wrong with the file.
+/// Reads the number of founders. The error says what is wrong with the file.
 pub fn read_founders(disk: &dyn Disk) -> Result<u32, String> {
     let bytes = disk
         .read(FOUNDERS)
@@ -95,7 +95,7 @@ pub fn read_founders(disk: &dyn Disk) -> Result<u32, String> {
     }
 }
 
-/// A crash leaves the whole file or the former one.
+/// Stores the number of founders. A crash leaves the whole file or the former one.
 pub fn set_founders(disk: &mut Directory, count: u32) -> Result<(), DiskError> {
     let new = format!("{FOUNDERS}.tmp");
     disk.remove(&new)?;
@@ -105,7 +105,8 @@ pub fn set_founders(disk: &mut Directory, count: u32) -> Result<(), DiskError> {
     disk.sync_dir()
 }
 
-/// Release 0.1.0 let others read its files. A file of another owner stays as it is.
+/// Makes the data files readable only by their owner, which release 0.1.0 did not do. A file of
+/// another owner stays as it is.
 #[cfg(unix)]
 pub fn make_private(dir: &Path) {
     use std::os::unix::fs::PermissionsExt as _;
@@ -117,7 +118,7 @@ pub fn make_private(dir: &Path) {
 #[cfg(not(unix))]
 pub fn make_private(_: &Path) {}
 
-/// Of its file system, as `df` counts it.
+/// Returns the usage of the folder's file system, as `df` counts it.
 #[cfg(unix)]
 pub fn usage(dir: &Path) -> Option<DiskUsage> {
     let system = rustix::fs::statvfs(dir).ok()?;

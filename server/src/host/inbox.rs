@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 
 /// How many requests to take into one step.
 const MAX_REQUESTS: usize = 1_024;
-/// The same for the commands in them. One more event may exceed it.
+/// How many commands to take into one step. One more event may exceed it.
 const MAX_COMMANDS: usize = 4_096;
 
 /// Where the tasks of this server send their events. Messages between servers and reports of the
@@ -42,7 +42,7 @@ pub fn inbox() -> (Inbox, Events) {
 }
 
 impl Inbox {
-    /// Returns false if the server has stopped.
+    /// Queues an event for the main loop. Returns false if the server has stopped.
     pub fn send(&self, event: Event) -> bool {
         let queue = match event {
             Event::Socket(..)
@@ -61,7 +61,7 @@ impl Events {
         self.urgent.is_empty() && self.requests.is_empty()
     }
 
-    /// Those that are there, except the requests of clients.
+    /// Takes the queued events other than the requests of clients, without waiting.
     pub fn urgent(&mut self) -> impl Iterator<Item = Event> {
         std::iter::from_fn(|| self.urgent.try_recv().ok())
     }
@@ -93,18 +93,18 @@ impl Events {
 #[derive(Debug)]
 pub enum Event {
     Socket(ConnectionId, FromSocket),
-    /// The connections that came during a standstill are open.
+    /// The listener has accepted all connections that arrived while the process stood still.
     BacklogAccepted,
     /// A Redis client asks about this server.
     Inquiry(Inquiry, Asker),
-    /// To an [`Inquiry`].
+    /// The reply to an [`Inquiry`].
     Reply(CommandNumber, Value),
     /// A line for MONITOR.
     Monitored(ConnectionId, Bytes),
     Killed(ConnectionId),
     /// A monitor asks for `/metrics`.
     Metrics(oneshot::Sender<String>),
-    /// For a connection beyond `maxclients`.
+    /// A connection beyond `maxclients` asks for the status.
     Status(oneshot::Sender<Value>),
     Note(NodeId, Note),
     Written {
@@ -137,7 +137,7 @@ pub enum Event {
     /// A message to another server has the entries, or the bytes of the snapshot, that it lacked.
     Complete(Envelope),
     ReadFailed(ReadError),
-    /// With the last entry that it covers.
+    /// The snapshot that ends at this index can't be read.
     SnapshotUnreadable(flotilla_types::Index, flotilla_storage::DiskError),
     Model(ModelResponse),
     /// A request that another server has passed on.
@@ -168,7 +168,7 @@ pub enum FromSocket {
 pub enum ToSocket {
     Output {
         output: ConnectionOutput,
-        /// It still has to give a password.
+        /// The client still has to give a password.
         is_stranger: bool,
     },
     /// The clients exceed their budget, and this one needs most.
@@ -183,14 +183,14 @@ pub enum ToSocket {
 /// What only the loop can answer.
 #[derive(Debug)]
 pub enum Inquiry {
-    /// With the names of sections.
+    /// INFO, with the names of sections.
     Info(Vec<Bytes>),
     ResetStats,
     Status,
     Order(Order),
-    /// Of a state that has this entry.
+    /// A backup, which must include the entry at this index.
     Backup(Index),
-    /// With the arguments of `FLOTILLA RECORD`.
+    /// `FLOTILLA RECORD`, with its arguments.
     Record(Vec<Bytes>),
 }
 

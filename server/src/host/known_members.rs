@@ -17,7 +17,7 @@ pub struct KnownMembers {
 }
 
 impl KnownMembers {
-    /// The next reports replace a file that is missing or damaged.
+    /// Reads the stored addresses. If the file is missing or damaged, the next reports replace it.
     pub fn read(dir: &Path) -> KnownMembers {
         let path = dir.join(FILE);
         let stored = fs::read(&path).ok();
@@ -37,7 +37,7 @@ impl KnownMembers {
         self.has_changed |= self.all.insert(from, report.clone()) != Some(report);
     }
 
-    /// In another thread, because the disk may hang.
+    /// Stores changed addresses in another thread, because the disk may hang.
     pub fn store_if_changed(&mut self) {
         if self.writing.as_ref().is_none_or(JoinHandle::is_finished)
             && std::mem::take(&mut self.has_changed)

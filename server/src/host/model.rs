@@ -44,7 +44,7 @@ fn answer(model: &mut Model, question: &Question) -> Answer {
     }
 }
 
-/// Its thread ends with it.
+/// A handle to the model's thread, which ends when this is dropped.
 pub(crate) struct ModelThread(mpsc::Sender<ModelRequest>);
 
 impl ModelThread {
@@ -56,7 +56,8 @@ impl ModelThread {
         Ok(ModelThread(sender))
     }
 
-    /// The answer is an [`Event::Model`]. While earlier questions wait, there is none.
+    /// Asks the model, which answers with an [`Event::Model`]. If its queue is full, the request is
+    /// dropped.
     pub(crate) fn ask(&self, request: ModelRequest) {
         let _ = self.0.try_send(request);
     }

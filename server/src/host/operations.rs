@@ -50,7 +50,7 @@ pub struct Operations {
     clients_use_tls: bool,
     /// See [`Report::founded_at`].
     founded_at: Option<u64>,
-    /// They wait for these entries.
+    /// The requested backups, each with the index that must be applied first.
     backups: Vec<(Index, Asker)>,
     pub(super) orders: Orders,
 }
@@ -115,7 +115,7 @@ impl Operations {
         self.catch_ups.follow(now, &replica.metrics(now));
     }
 
-    /// Why the server must stop, if its folder is gone.
+    /// Returns why the server must stop, if its folder is gone.
     pub fn lost_folder(&self) -> Option<String> {
         let is_gone = self.folder.seen().is_gone;
         is_gone.then(|| advice::lost_folder(&self.dir))
@@ -134,6 +134,7 @@ impl Operations {
         }
     }
 
+    /// Returns a server's latest report, unless it is outdated.
     pub(super) fn report_of(&self, node: NodeId, now: Instant) -> Option<&Report> {
         self.reports
             .get(&node)
@@ -183,6 +184,7 @@ impl Host {
         }
     }
 
+    /// Begins each requested backup whose entry has been applied.
     pub(super) fn begin_backups(&mut self) {
         let replica = self.core.replica();
         self.operations.backups.retain(|(entry, asker)| {
@@ -208,7 +210,7 @@ impl Host {
         self.tell(to, &Note::Report(self.report().into()));
     }
 
-    /// Returns false if there is no connection.
+    /// Sends a note to another server. Returns false if there is no connection.
     pub(super) fn tell(&mut self, to: NodeId, note: &Note) -> bool {
         let link = self
             .peers
@@ -243,6 +245,7 @@ impl Host {
                 report.address
             );
         }
+
         // The settings of a server that has moved name its present address.
         operations
             .network
@@ -252,6 +255,7 @@ impl Host {
         if let Some(sentinel) = &report.sentinel {
             operations.known_members.on_report(from.0, sentinel);
         }
+
         let health = report.health.clone();
         if let Some(times) = &report.times.take() {
             let is_link_full = health
@@ -260,6 +264,7 @@ impl Host {
                 || operations.facts.connectivity.working.contains(&from);
             (operations.round_trips).on_report(now, self.node, from, times, is_link_full);
         }
+
         let mut peer = PeerReport::from(&report);
         peer.has_removed_receiver = report.removed.contains(&self.node.0);
         if let Some(announcement) = announcement(&report) {
@@ -268,6 +273,7 @@ impl Host {
         if let Some(other) = Founders::new(operations.founders).corrected_by(&peer, last) {
             operations.other_founders = Some(other.count());
         }
+
         let replica = self.core.replica();
         if !peer.has_other_founding(replica) {
             operations.readiness.on_report(&peer);
@@ -280,6 +286,7 @@ impl Host {
                 .chain(report.founded_at)
                 .min();
         }
+
         operations.monitor.on_report(from, &peer, now);
         operations.reports.insert(from, (now, report));
     }
@@ -343,6 +350,7 @@ impl Host {
         } else {
             metrics.standing
         };
+
         Report {
             node: self.node.0,
             address: operations.network.address(self.node),
@@ -406,6 +414,8 @@ impl Host {
             .keys()
             .filter_map(|node| operations.report_of(*node, self.core.now()));
         let mut servers = Vec::from_iter(others.cloned().chain([own.clone()]));
+
+        // Members without a recent report get a placeholder.
         let members = own.voters.iter().chain(&own.learners).copied();
         let silent = Vec::from_iter(
             members.filter(|node| servers.iter().all(|report| report.node != *node)),
@@ -428,6 +438,7 @@ impl Host {
                 ..Report::default()
             }
         }));
+
         servers.sort_by_key(|report| report.node);
         Status {
             cluster: self.cluster.to_string(),

@@ -15,7 +15,8 @@ const PATIENCE: Duration = Duration::secs(3);
 
 #[derive(Default)]
 pub struct Orders {
-    /// Those that wait for the leader, and since when.
+    /// The orders that were forwarded to the leader and await its answer, each with when it was
+    /// sent.
     passed_on: BTreeMap<u64, (Instant, Asker)>,
     /// Whose order is among the inputs of the next step.
     current: Option<Origin>,
@@ -106,7 +107,7 @@ impl Host {
         }
     }
 
-    /// After the step.
+    /// Answers the current order. Call it after the step that has handled the order.
     pub(super) fn answer_order(&mut self) {
         let orders = &mut self.operations.orders;
         if let (refusal, Some(origin)) = (orders.refusal.take(), orders.current.take()) {

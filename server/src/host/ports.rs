@@ -34,7 +34,7 @@ impl Port {
         let listed = settings.servers[settings.node.0 as usize - 1];
         let (setting, address) = match settings.peer_listen {
             Some(address) => ("peer_listen", address),
-            // A name may have addresses of either version.
+            // A host name may resolve to IPv4 or IPv6 addresses.
             None if settings.names.contains_key(&settings.node) => {
                 ("servers", (Ipv6Addr::UNSPECIFIED, listed.port()).into())
             }
@@ -50,7 +50,7 @@ impl Port {
         })
     }
 
-    /// Fails if two of them can't both be open.
+    /// Lists the server's ports. Fails if two of them can't both be open.
     pub fn all(settings: &ServerSettings) -> Result<Vec<Port>, ServeError> {
         let mut all = vec![Port::for_servers(settings), Port::for_clients(settings)];
         all.extend(Port::for_monitoring(settings));
@@ -69,13 +69,15 @@ impl Port {
         Ok(all)
     }
 
+    /// Tells whether listening on this port also occupies `other`.
     fn includes(self, other: Port) -> bool {
         let (own, other) = (self.address, other.address);
         let is_any = own.ip().is_unspecified() && (own.is_ipv6() || other.is_ipv4());
         own.port() != 0 && own.port() == other.port() && (is_any || own.ip() == other.ip())
     }
 
-    /// `[::]` includes IPv4, whatever the system's default, and works on a system without IPv6.
+    /// Binds a socket. `[::]` includes IPv4, whatever the system's default, and works on a system
+    /// without IPv6.
     pub fn bind(self) -> io::Result<TcpSocket> {
         let bound = bind(self.address);
         let is_any = self.address.ip() == Ipv6Addr::UNSPECIFIED;

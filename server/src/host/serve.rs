@@ -1,4 +1,5 @@
-//! Starts one server, and starts it again if the cluster continues without its incarnation.
+//! Starts one server, and starts it again if the cluster continues without its incarnation. An
+//! incarnation is a server's identity until it loses data.
 
 use super::folder;
 use super::operations::Operations;
@@ -88,7 +89,7 @@ pub(crate) fn init(settings: &ServerSettings) -> Result<(), ServeError> {
         .map_err(|error| in_folder(error, settings))
 }
 
-/// The core names only the file.
+/// Adds the folder to a disk error, because the core names only the file.
 fn in_folder(error: ServeError, settings: &ServerSettings) -> ServeError {
     match error {
         ServeError::Disk(error) => {
@@ -131,7 +132,8 @@ pub(crate) fn serve(
     serve_in_folder(settings, record, stop).map_err(|error| in_folder(error, settings))
 }
 
-/// With the runtime, all its tasks and connections end. A lookup of a name may go on for long.
+/// Runs `task` in a new runtime, and then ends all of that runtime's tasks and connections. It does
+/// not wait for name lookups, which may take long.
 fn in_runtime<T>(task: impl Future<Output = Result<T, ServeError>>) -> Result<T, ServeError> {
     let runtime = crate::runtime()?;
     let result = runtime.block_on(task);
@@ -149,6 +151,7 @@ fn serve_in_folder(
         warn!("{why}");
     }
     let renewal = Renewal::start(tls.clone(), settings.passwords.clone())?;
+
     let mut disk = Directory::open(&settings.dir)?;
     folder::make_private(&settings.dir);
     if settings.bootstrap && !folder::has_data(&settings.dir) {
@@ -163,6 +166,7 @@ fn serve_in_folder(
             Some(false) => info!("the cluster exists, so this server joins it"),
         }
     }
+
     loop {
         let founders = folder::founders(settings, &mut disk)?;
         let end;
@@ -188,7 +192,7 @@ fn serve_in_folder(
     }
 }
 
-/// Whether the cluster is new. `None` if the server is stopped first.
+/// Asks the other servers whether the cluster is new. `None` if the server is stopped first.
 async fn bootstrap(
     settings: &ServerSettings,
     tls: Option<Arc<Tls>>,
@@ -227,6 +231,7 @@ fn listen(port: Port, only_sentinel: bool) -> Result<Listener, ServeError> {
     ))
 }
 
+/// Opens the ports, starts the replica and the threads, and runs the main loop until it ends.
 async fn run(
     settings: &ServerSettings,
     (disk, founders): (Directory, u32),
@@ -324,8 +329,8 @@ async fn run(
         registry,
         operations,
     );
-    // A task follows the task that wakes it at once. Before the runtime's own future, the sockets
-    // are polled again.
+    // Run the loop as a task, which runs right after the task that wakes it. The runtime's own
+    // future would wait until the sockets are polled again.
     let ended = tokio::spawn(host.run(events)).await;
     let (end, disk) = ended.unwrap_or_else(|failed| resume_unwind(failed.into_panic()));
     Ok((end, disk.close()))
@@ -348,9 +353,10 @@ fn warn_of_ignored(settings: &ServerSettings, replica: &Replica) {
     }
 }
 
+/// Collects the parameters with which the replica starts.
 pub(crate) fn start(settings: &ServerSettings, founders: u32, clock: Clock) -> Start {
-    // Only used if the disk is empty or lacks data. Then it must be higher than all earlier ones.
-    // If the clock was set back, the cluster says so.
+    // This incarnation is used only if the disk is empty or lacks data. Then it must be higher than
+    // all earlier ones. If the clock was set back, the cluster says so.
     let since_1970 = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
     let incarnation = Incarnation(since_1970.as_millis() as u64);
     Start {

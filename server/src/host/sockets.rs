@@ -1,4 +1,4 @@
-//! Passes between the sockets of Redis clients and the core's connections.
+//! Passes commands and replies between the sockets of Redis clients and the core's connections.
 
 use super::Host;
 use super::inbox::{FromSocket, ToSocket};
@@ -29,8 +29,8 @@ impl Host {
         }
     }
 
-    /// Clients give up whether the process was paused, a call of the system blocked, or a step took
-    /// long.
+    /// Checks whether the loop has stood still for so long that clients may have given up. The
+    /// cause may be a paused process, a blocked system call or a long step.
     pub(super) fn note_standstill(&mut self, now: Instant) {
         let stood = now.since(std::mem::replace(&mut self.ran_at, now));
         if self.connections.on_standstill(stood) {
@@ -59,6 +59,7 @@ impl Host {
             }
         }
         self.core.write_steps();
+
         for output in all {
             let Some(session) = self.connections.host_mut(output.connection) else {
                 continue;
@@ -75,6 +76,7 @@ impl Host {
                 is_stranger,
             });
         }
+
         if late_writes > 0 {
             warn!(
                 "refused the writes of clients ({late_writes}) that may have given up while this server stood still"

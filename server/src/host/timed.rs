@@ -1,4 +1,4 @@
-//! The replica with its clock, its effects and maybe a recording.
+//! Wraps the replica: gives each step its time, measures it, and passes it to any recorder.
 
 use crate::host::disk::DiskThreads;
 use crate::operators::queue::Mark;
@@ -15,8 +15,8 @@ use std::time;
 /// The longest step may seem longer by this much.
 const STEP_PRECISION: Duration = Duration::millis(1);
 
-/// A recording notes a step that used the processor for so long, unless it took so many times
-/// longer: then the process was paused in it.
+/// A recording notes a step that used this much processor time, unless it lasted `MOSTLY_PAUSED`
+/// times as long: then the process was paused in it.
 const LONG_STEP: Duration = Duration::millis(20);
 const MOSTLY_PAUSED: u64 = 32;
 
@@ -25,16 +25,16 @@ pub struct TimedReplica {
     clock: Clock,
     recorder: Option<QueuedRecorder>,
     flight_recorder: Option<FlightRecorder>,
-    /// What [`processor_time`] said, and when. It needs a call of the system, which takes as long
-    /// as a small step.
+    /// The latest reading of [`processor_time`], and when it was taken. It is cached, because the
+    /// system call takes as long as a small step.
     used: (time::Duration, Instant),
-    /// Of the steps since the host took them.
+    /// The effects that the host has not carried out yet.
     pub effects: Effects,
     pub stats: Stats,
 }
 
-/// Microseconds since the start of this run. It counts the time in which the machine was suspended,
-/// or a lease would outlast it.
+/// A clock that counts microseconds since the start of this run. It counts the time in which the
+/// machine was suspended, or a lease would outlast it.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock(time::Duration);
 
@@ -56,7 +56,8 @@ impl Clock {
     }
 }
 
-/// The standard library's clock stands still during a suspend, on Linux and on macOS.
+/// Returns the time since boot, including suspends. The standard library's clock stands still
+/// during a suspend, on Linux and on macOS.
 #[cfg(unix)]
 fn since_boot() -> time::Duration {
     #[cfg(target_os = "linux")]
@@ -69,13 +70,14 @@ fn since_boot() -> time::Duration {
 #[cfg(not(unix))]
 use processor_time as since_boot;
 
-/// What the machine's calendar clock shows.
+/// Returns the wall-clock time.
 pub fn calendar() -> CalendarTime {
     let since = time::SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
     CalendarTime(since.as_micros() as u64)
 }
 
-/// What this thread has used. Unlike the time that passes, it does not depend on other programs.
+/// Returns the processor time that this thread has used. Unlike the time that passes, it does not
+/// depend on other programs.
 #[cfg(unix)]
 fn processor_time() -> time::Duration {
     let used = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
@@ -129,7 +131,7 @@ impl TimedReplica {
         &self.replica
     }
 
-    /// Handles inputs that wait at the same time. Returns when it has ended.
+    /// Runs one step of the replica with the queued inputs. Returns the time at which it ended.
     pub fn step(&mut self, inputs: &mut Inputs) -> Instant {
         // If the thread is interrupted between the two clocks, the calendar seems late, and never
         // early.
@@ -138,6 +140,7 @@ impl TimedReplica {
             self.used = (processor_time(), now);
         }
         let inputs = inputs.take(&self.replica, now, calendar);
+
         // Recorders need the effects of this step alone.
         let records = self.recorder.is_some() || self.flight_recorder.is_some();
         let mut earlier = (records && self.effects != Effects::default())
@@ -154,6 +157,7 @@ impl TimedReplica {
             earlier.append(&mut self.effects);
             std::mem::swap(earlier, &mut self.effects);
         }
+
         let ended = self.now();
         let passed = ended.since(now);
         if passed > self.stats.longest_step.min(LONG_STEP) {
@@ -174,7 +178,7 @@ impl TimedReplica {
         self.replica.take_notices()
     }
 
-    /// `None` without a flight recorder.
+    /// Marks the present end of the flight recorder's queue, if there is such a recorder.
     pub fn mark_recording(&self) -> Option<Mark> {
         self.flight_recorder.as_ref().map(FlightRecorder::mark)
     }
@@ -183,14 +187,14 @@ impl TimedReplica {
         self.flight_recorder.as_mut().map(|it| &mut it.clients)
     }
 
-    /// Before replies and messages leave.
+    /// Flushes the flight recorder. Call it before replies and messages leave.
     pub fn write_steps(&mut self) {
         if let Some(recorder) = &mut self.flight_recorder {
             recorder.flush(&self.replica);
         }
     }
 
-    /// When all effects are carried out.
+    /// Lets the flight recorder begin a new part. Call it when all effects are carried out.
     pub fn continue_recording(&mut self, disk: &DiskThreads) {
         if let Some(recorder) = &mut self.flight_recorder {
             recorder.begin_part_if_due(self.clock.now(), &self.replica, disk);

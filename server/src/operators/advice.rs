@@ -65,7 +65,8 @@ fn founding(report: &Report) -> String {
     )
 }
 
-/// `reported` gives the latest report of a server.
+/// Explains why the server has stopped, and what to do. `reported` gives the latest report of a
+/// server.
 pub fn stopped<'r>(
     error: &StopError,
     dir: &Path,

@@ -18,7 +18,7 @@ use std::path::Path;
 const MAGIC: &[u8; 9] = b"FLOTBAK\0\x01";
 const HEAD_BYTES: usize = MAGIC.len() + 24;
 
-/// A server encodes a piece between two steps.
+/// How many bytes a server encodes at a time, between two steps.
 const PIECE_BYTES: usize = 256 << 10;
 
 /// Encodes the file piece by piece. Meanwhile it keeps former values from being freed.
@@ -26,7 +26,7 @@ const PIECE_BYTES: usize = 256 << 10;
 pub struct Backup {
     head: Option<Bytes>,
     cache: SnapshotWriter,
-    /// `None` after the end.
+    /// The checksum of the pieces so far, or `None` after the last one.
     checksum: Option<u32>,
     /// Roughly the size of the file.
     pub bytes: u64,
@@ -62,7 +62,7 @@ impl Iterator for Backup {
     }
 }
 
-/// What a file has.
+/// The contents of a backup.
 pub struct Saved {
     pub cluster: ClusterId,
     pub entry: Index,
@@ -70,7 +70,7 @@ pub struct Saved {
     pub cache: Cache,
 }
 
-/// Reads and checks all of it. A backup of level 1 has no settings, and gets `config`. `progress`
+/// Reads and verifies a backup. A backup of level 1 has no settings, and gets `config`. `progress`
 /// gets the bytes read so far.
 pub fn read(path: &Path, config: Config, progress: impl FnMut(u64)) -> Result<Saved> {
     let read = || {
@@ -80,7 +80,7 @@ pub fn read(path: &Path, config: Config, progress: impl FnMut(u64)) -> Result<Sa
     read().with_context(|| path.display().to_string())
 }
 
-/// [`read`], for a file of `len` bytes that is open.
+/// Like [`read`], for an open file of `len` bytes.
 pub fn decode(
     mut file: impl Read,
     len: u64,
@@ -116,6 +116,7 @@ pub fn decode(
     else {
         bail!("it is cut short")
     };
+
     let (mut reader, mut checksum, mut piece) = (
         SnapshotReader::new(config),
         crc32c::crc32c(&head),
@@ -131,12 +132,14 @@ pub fn decode(
         reader.push(piece).context("it is damaged")?;
         progress(len - left);
     }
+
     let mut end = [0; 4];
     file.read_exact(&mut end)?;
     ensure!(
         end == checksum.to_le_bytes(),
         "it is damaged or cut short: its checksum is wrong"
     );
+
     let cache = reader.finish().context("it is damaged")?;
     let streams = cache
         .iter()
@@ -154,8 +157,8 @@ pub fn decode(
     })
 }
 
-/// Whether each pending entry belongs to exactly one consumer. The reader of snapshots can't afford
-/// this check, because a server runs it in short steps.
+/// Tells whether each pending entry belongs to exactly one consumer. The reader of snapshots can't
+/// afford this check, because a server runs it in short steps.
 fn is_consistent(group: Group<'_>) -> bool {
     let mut owned: Vec<(StreamId, &[u8])> = Vec::new();
     for consumer in group.consumers() {

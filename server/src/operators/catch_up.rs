@@ -15,7 +15,7 @@ const LOG_PAUSE: Duration = Duration::secs(5);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CatchUp {
-    /// That the follower lacks. `None` until it has said what it has.
+    /// How many entries the follower lacks. `None` until it has said what it has.
     pub entries: Option<u64>,
     pub snapshot: Option<SnapshotBytes>,
 }
@@ -47,7 +47,7 @@ pub struct CatchUps {
     /// The commit index at recent moments, oldest first. Only the first can be older than
     /// [`BEHIND`].
     commits: VecDeque<(Instant, Index)>,
-    /// By follower.
+    /// The progress of each follower that is catching up.
     pub current: BTreeMap<u32, CatchUp>,
     logged: BTreeMap<NodeId, Logged>,
 }
@@ -70,7 +70,7 @@ impl CatchUps {
         self.current.clear();
         let is_follower = |node: &NodeId| metrics.followers.iter().any(|it| it.node == *node);
         self.logged.retain(|node, _| is_follower(node));
-        // A silent one has an alert.
+        // A silent follower gets an alert instead.
         for follower in metrics.followers.iter().filter(|it| it.silence < BEHIND) {
             let is_behind = follower.matched.is_some_and(|it| Some(it) < due);
             if is_behind || follower.sending.is_some() {

@@ -21,7 +21,8 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::{JoinHandle, yield_now};
 use tokio::time::timeout;
 
-/// They are open files of the server's reserve. Each serves one request.
+/// How many connections may be open, out of the server's reserve of open files. Each serves one
+/// request.
 const MAX_CONNECTIONS: usize = 16;
 const MAX_REQUEST_BYTES: usize = 16 << 10;
 
@@ -43,7 +44,7 @@ struct Published {
     not_ready: Option<&'static str>,
 }
 
-/// It holds `None` while a start reads the data.
+/// What the main loop has last published. It is `None` while a starting server reads its data.
 type Latest = watch::Receiver<Option<Published>>;
 
 impl Probes {

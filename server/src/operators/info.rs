@@ -17,9 +17,9 @@ pub const REDIS_VERSION: &str = "7.2.0";
 struct Info<'a> {
     text: String,
     port: ClientPort,
-    /// As Sentinel describes it.
+    /// The master, as Sentinel describes it.
     master: Option<String>,
-    /// Since the start.
+    /// The time since the server started.
     now: Instant,
     replica: &'a Replica,
     stats: &'a Stats,
@@ -69,6 +69,7 @@ pub fn reply(
         has("all") || has("everything"),
         asked.is_empty() || has("default"),
     );
+
     let mut info = Info {
         text: String::new(),
         port,
@@ -82,6 +83,7 @@ pub fn reply(
         true => SENTINEL_SECTIONS,
         false => SECTIONS,
     };
+
     for (name, section) in sections {
         if wants_all || has(name) || (wants_default && *name != "Commandstats") {
             let gap = if info.text.is_empty() { "" } else { "\r\n" };
@@ -160,7 +162,8 @@ fn memory(info: &mut Info<'_>) {
     info.add("mem_clients_normal", info.clients.budget.used());
 }
 
-/// The log stands for Redis's append-only file. A server that can't write it stops.
+/// Writes the section on persistence. The log stands for Redis's append-only file. A server that
+/// can't write it stops.
 fn persistence(info: &mut Info<'_>) {
     info.add("loading", 0);
     info.add(
@@ -192,7 +195,7 @@ fn stats(info: &mut Info<'_>) {
     info.add("total_error_replies", counts.errors.get());
 }
 
-/// Every server takes writes, and no client should turn to another one.
+/// Reports the role `master`, because every server takes writes and no client should look further.
 fn replication(info: &mut Info<'_>) {
     info.add("role", "master");
     info.add("connected_slaves", 0);

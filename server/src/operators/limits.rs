@@ -15,11 +15,11 @@ use tracing::{info, warn};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Limits {
-    /// The one of the two limits that binds.
+    /// The name of the effective limit: `maxmemory` or the capacity.
     pub bound_setting: String,
     pub bound_bytes: u64,
     pub capacity_bytes: u64,
-    /// 0 if there is none in force.
+    /// The setting `maxmemory` in bytes, or 0 if it is not in force.
     pub maxmemory: u64,
     pub policy: String,
 }
@@ -57,6 +57,7 @@ impl fmt::Display for Limits {
     }
 }
 
+/// Returns a warning if the capacity is lower than `maxmemory`.
 pub fn low_capacity(capacity: u64, maxmemory: u64) -> Option<String> {
     (capacity < maxmemory).then(|| {
         format!(
@@ -70,7 +71,7 @@ pub fn low_capacity(capacity: u64, maxmemory: u64) -> Option<String> {
 
 /// Logs the limits at the start and after each change, and the first eviction of a run.
 pub struct LimitsLog {
-    /// Of this server's settings.
+    /// The eviction policy that this server's settings name.
     policy_name: Option<String>,
     logged: Option<Limits>,
     has_evicted: bool,
@@ -107,8 +108,8 @@ impl LimitsLog {
     }
 }
 
-/// The script engine reserves its addresses at the first script. By then, threads and data have
-/// taken theirs.
+/// Returns warnings about resource limits under which a script could stop the server. The script
+/// engine reserves its addresses at the first script. By then, threads and data have taken theirs.
 pub fn of_process() -> Vec<String> {
     let (is_space_limited, data_bytes) = process_limits();
     let space = |will| {
@@ -134,7 +135,7 @@ pub fn of_process() -> Vec<String> {
     reservation.into_iter().chain(data).collect()
 }
 
-/// Whether the address space is limited, and the limit on writable memory in bytes.
+/// Returns whether the address space is limited, and the limit on writable memory in bytes.
 #[cfg(target_os = "linux")]
 fn process_limits() -> (bool, Option<u64>) {
     use rustix::process::{Resource, getrlimit};

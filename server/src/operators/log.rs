@@ -12,7 +12,7 @@ use flotilla_types::words::list;
 use flotilla_types::{ClusterId, Duration};
 use tracing::{debug, error, info, trace, warn};
 
-/// `cluster` is the id in this server's settings.
+/// Logs an event of the replica. `cluster` is the id in this server's settings.
 pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
     match event {
         Event::Raft(RaftEvent::TooManyVotesOnHold { on_hold, .. }) => {
@@ -66,7 +66,7 @@ pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
             "cache.{name} is {own} in this server's settings, but it uses the cluster's {used}. To change \
              that, use CONFIG SET, or restart all voters with the same new value"
         ),
-        // It tries again every few seconds.
+        // The leader retries every few seconds, so later failures are logged ever more rarely.
         Event::ModelPaused { failures, .. } if *failures < 4 || failures.is_power_of_two() => {
             warn!(
                 "the last {failures} answers of the model were late or wrong, so S3-FIFO evicts until it answers well"

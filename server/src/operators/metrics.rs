@@ -16,7 +16,8 @@ use std::fmt::{Display, Write as _};
 struct Text(String);
 
 impl Text {
-    /// A name that ends in `_total` is that of a counter. Labels have no quotes or line ends.
+    /// Writes a metric with its samples. A name that ends in `_total` is that of a counter. Labels
+    /// have no quotes or line ends.
     fn family<T: Display>(
         &mut self,
         name: &str,
@@ -83,8 +84,8 @@ impl Text {
         self.sample(&format!("{name}_count"), "", count);
     }
 
-    /// A row of the core's table gets its name and its unit, in Prometheus's style. A word becomes
-    /// a label.
+    /// Writes a metric of the core's table, with its name and unit in Prometheus's style. A value
+    /// that is a word becomes a label.
     fn of_table<T>(&mut self, prefix: &str, metric: &Metric<T>, subjects: &[(String, &T)]) {
         let word = metric.name.to_lowercase().replace([' ', '-'], "_");
         let unit = match metric.unit {
@@ -94,6 +95,7 @@ impl Text {
             "" if metric.help.ends_with("since it started") => "_total",
             _ => "",
         };
+
         let samples =
             subjects
                 .iter()
@@ -110,6 +112,7 @@ impl Text {
                     }
                     Value::None => None,
                 });
+
         let help = [metric.name, metric.help].join(": ");
         self.family(
             &format!("{prefix}{word}{unit}"),
@@ -119,7 +122,7 @@ impl Text {
     }
 }
 
-/// Of a server that bootstraps.
+/// Returns the metrics of a server that bootstraps.
 pub fn before_start() -> String {
     let mut text = Text::default();
     text.ready(false);
@@ -145,6 +148,7 @@ pub fn text(
     for metric in OF_FOLLOWER {
         text.of_table("follower_", metric, &followers);
     }
+
     let alert = |kind: AlertKind| {
         let is_raised = report.alerts.iter().any(|alert| alert.name == kind.name());
         (
@@ -161,6 +165,7 @@ pub fn text(
         "1 while the alert is raised",
         AlertKind::ALL.iter().copied().map(alert),
     );
+
     text.family(
         "info",
         "The server and its release",
@@ -185,6 +190,7 @@ pub fn text(
         "The limit at which the cache is full",
         [(format!("setting=\"{}\"", bound.setting), bound.bytes)],
     );
+
     let counts = &clients.counts;
     let calls = COMMANDS
         .iter()
@@ -205,6 +211,7 @@ pub fn text(
         "A write to the log with its sync",
         &stats.log_syncs,
     );
+
     for (name, help, value) in [
         (
             "error_replies_total",

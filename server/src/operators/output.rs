@@ -14,7 +14,7 @@ const MAX_QUEUED_BYTES: usize = 1 << 20;
 static QUEUE: OnceLock<Queue<Vec<u8>>> = OnceLock::new();
 static DROPPED: AtomicU64 = AtomicU64::new(0);
 
-/// Each write must be a whole line.
+/// A writer to the standard error. Each write must be a whole line.
 pub struct Output;
 
 impl Write for Output {
@@ -37,7 +37,8 @@ impl Write for Output {
     }
 }
 
-/// From now on, no thread waits for its lines. The program must [`drain`] the queue before it ends.
+/// Starts the thread that prints, so that no other thread blocks on output. The program must
+/// [`drain`] the queue before it ends.
 pub fn start_queue() -> io::Result<()> {
     let queue = Queue::start("output", MAX_QUEUED_BYTES, |line: Vec<u8>| print(&line))?;
     let queue = QUEUE.get_or_init(|| queue);
@@ -55,7 +56,7 @@ pub fn start_queue() -> io::Result<()> {
 }
 
 fn print(line: &[u8]) {
-    // Its reader may have left.
+    // The reader of the output may have closed it.
     let _ = io::stderr().write_all(line);
     if QUEUE.get().is_some_and(Queue::is_empty)
         && let count @ 1.. = DROPPED.swap(0, Relaxed)

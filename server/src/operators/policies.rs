@@ -3,7 +3,7 @@
 use flotilla_cache::internal::EvictionPolicy;
 use flotilla_types::Level;
 
-/// What it does in a full cache.
+/// Describes what a policy does in a full cache.
 pub fn effect(policy: EvictionPolicy) -> &'static str {
     match policy {
         EvictionPolicy::NoEviction => "refuses writes",
@@ -15,8 +15,8 @@ pub fn effect(policy: EvictionPolicy) -> &'static str {
     }
 }
 
-/// What a cluster that was given `name` does instead. `None` if `running` is what the name says, or
-/// has nothing to do with it.
+/// Explains which policy runs in place of the requested `name`. `None` if `running` is what the
+/// name says, or has nothing to do with it.
 pub fn substitution(name: &str, running: EvictionPolicy) -> Option<String> {
     let meant = EvictionPolicy::from_typed(name).ok()?;
     let runs = format!("`{name}` runs as {running}, which {}", effect(running));
@@ -28,12 +28,12 @@ pub fn substitution(name: &str, running: EvictionPolicy) -> Option<String> {
     })
 }
 
-/// The same for a cluster that is given `name` at this level.
+/// Like `substitution`, for a cluster that is given `name` at this level.
 pub fn substitution_at(name: &str, level: Level) -> Option<String> {
     substitution(name, EvictionPolicy::from_typed(name).ok()?.at(level))
 }
 
-/// The same for all levels, because `check` does not know that of a cluster with data.
+/// Like `substitution`, for all levels, because `check` does not know an existing cluster's level.
 pub fn substitutions(name: &str) -> Vec<String> {
     let Ok(meant) = EvictionPolicy::from_typed(name) else {
         return Vec::new();

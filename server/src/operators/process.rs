@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 pub static RUN_ID: LazyLock<String> =
     LazyLock::new(|| format!("{:016x}{:016x}{:08x}", random(), random(), random() as u32));
 
-/// Now, and at most so far.
+/// Returns the current and the peak resident memory.
 pub fn resident_bytes() -> Option<(u64, u64)> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
     let bytes = |name| {
@@ -26,7 +26,7 @@ pub fn resident_bytes() -> Option<(u64, u64)> {
     bytes("VmRSS:").zip(bytes("VmHWM:"))
 }
 
-/// In the program, and in the kernel.
+/// Returns the processor time in user mode and in the kernel.
 pub fn cpu_seconds() -> Option<(f64, f64)> {
     // Fields 14 and 15 of proc_pid_stat(5), in hundredths of a second. The name before them may
     // have spaces.

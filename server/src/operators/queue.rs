@@ -8,10 +8,11 @@ use std::{io, thread};
 /// A thread that needs longer for its queue counts as blocked.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Its owner decides what to leave out while it is full.
+/// The queue of a writing thread. Pushing never blocks: the owner decides what to drop while it is
+/// full.
 pub struct Queue<T> {
     tasks: mpsc::Sender<Task<T>>,
-    /// Of the items that the thread has not begun.
+    /// The size of the items that the thread has not begun.
     bytes: Arc<AtomicUsize>,
     max_bytes: usize,
 }
@@ -62,12 +63,12 @@ impl<T: Send + 'static> Queue<T> {
         self.bytes.load(Relaxed) == 0
     }
 
-    /// Until then, an item of any size fits.
+    /// Tells whether the limit is reached. Below it, an item of any size fits.
     pub fn is_full(&self) -> bool {
         self.bytes.load(Relaxed) >= self.max_bytes
     }
 
-    /// `bytes` is the memory that the item has allocated.
+    /// Queues an item. `bytes` is the memory that the item has allocated.
     pub fn push(&self, bytes: usize, item: T) {
         let bytes = bytes + size_of::<Task<T>>();
         self.bytes.fetch_add(bytes, Relaxed);

@@ -37,10 +37,10 @@ const MAGIC: &[u8; 9] = b"FLOTREC\0\x05";
 /// The format of release 0.1.0. It has no level, and no inputs of level 2.
 const FIRST_FORMAT: u8 = 4;
 
-/// Its recordings name no release.
+/// The release that is assumed for a recording that names none.
 const FIRST_RELEASE: &str = "0.1.0";
 
-/// It is large, because a full queue ends the recording.
+/// The limit of the writer's queue. It is large, because a full queue ends the recording.
 const MAX_QUEUED_BYTES: usize = 256 << 20;
 
 /// What [`Replica::start`] got.
@@ -78,7 +78,7 @@ impl Start {
         }
     }
 
-    /// With Lua, and the behavior of this release.
+    /// Returns a replica's setup with Lua, and the behavior of this release.
     pub(crate) fn setup(&self, overrides: &CacheOverrides) -> Setup {
         Setup {
             scripts: Some(Arc::new(flotilla_lua::Lua)),
@@ -157,7 +157,7 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Fails if the file exists: it may be an earlier recording.
+    /// Creates a recording. Fails if the file exists: it may be an earlier recording.
     pub fn create(path: &Path, start: &Start) -> io::Result<Recorder> {
         Recorder::create_with(path, start, &CacheOverrides::default())
     }
@@ -259,7 +259,8 @@ fn write_step(
     )
 }
 
-/// Such a file has digests of the events of release 0.3.0, whichever release writes it.
+/// Returns the digest of a step's effects. It covers only the events of release 0.3.0, whichever
+/// release writes the file.
 #[allow(deprecated)]
 fn digest(effects: &Effects) -> u64 {
     crate::released::record::digest(effects)
@@ -302,7 +303,7 @@ pub struct Recording<'a> {
     release: &'a str,
     start: Start,
     overrides: CacheOverrides,
-    /// Still encoded, because decoded steps take several times the memory.
+    /// The steps, still encoded, because decoded steps take several times the memory.
     frames: &'a [u8],
     steps: u64,
 }
@@ -377,14 +378,14 @@ impl<'a> Recording<'a> {
     }
 }
 
-/// A replica trusts its host and the other servers, and asserts what Raft guarantees. A damaged
-/// recording can have a step that breaks this, which is a difference like any other. The replica
-/// must not be used afterwards.
+/// Runs `step`, and returns `None` if it panics. A replica trusts its host and the other servers,
+/// and asserts what Raft guarantees. A damaged recording can have a step that breaks this, which is
+/// a difference like any other. The replica must not be used afterwards.
 pub(crate) fn unless_impossible<T>(step: impl FnOnce() -> T) -> Option<T> {
     std::panic::catch_unwind(std::panic::AssertUnwindSafe(step)).ok()
 }
 
-/// `None` at the end, or if the rest is unfinished.
+/// Takes the next frame. Returns `None` at the end, or if the frame is unfinished.
 fn next_frame<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
     let (len, after) = rest.split_first_chunk()?;
     let (frame, after) = after.split_at_checked(u64::from_le_bytes(*len) as usize)?;
@@ -411,12 +412,12 @@ fn decode_start(frame: &[u8]) -> Option<(Start, CacheOverrides, &str)> {
     Some((start, overrides, release))
 }
 
-/// `None` for a step that is damaged.
+/// Decodes each step, and yields `None` for a damaged one.
 fn decode_steps(mut frames: &[u8]) -> impl Iterator<Item = Option<Step<Vec<Input>>>> {
     std::iter::from_fn(move || next_frame(&mut frames)).map(decode_all)
 }
 
-/// Bytes that are left over show that the value was misread.
+/// Decodes a value that must fill `bytes`: any rest shows that it was misread.
 fn decode_all<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Option<T> {
     let (value, rest) = postcard::take_from_bytes(bytes).ok()?;
     rest.is_empty().then_some(value)

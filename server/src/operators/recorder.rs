@@ -1,9 +1,10 @@
 //! The flight recorder: a server keeps the recent steps of its replica in the folder `recording`,
 //! within a size.
 //!
-//! The steps stand in parts. A part usually has a beginning, a start or a checkpoint, so older ones
-//! can be removed. The files that belong to a beginning are hard links: the core only appends to a
-//! file, so a link and a length keep it as it was.
+//! The recording is divided into numbered parts. A part usually has a beginning from which a replay
+//! can start, so older parts can be removed. That is either the server's start or a checkpoint, a
+//! copy of the replica's state. The data files of a beginning are hard links: the core only appends
+//! to a file, so a link and a length keep it as it was.
 //!
 //! The loop only encodes steps, and `writer.rs` takes them from a queue. If that is full or a write
 //! fails, the recording has a gap until the next checkpoint. A missing number between two parts
@@ -47,21 +48,21 @@ pub const MIN_SIZE: u64 = 16 << 20;
 /// A part has at least so many bytes of steps.
 const MIN_PART: u64 = MIN_SIZE / PARTS;
 
-/// A part has at most this share of the size.
+/// A new part begins when the current one has reached the recording's size divided by this.
 const PARTS: u64 = 16;
 
-/// The queue also holds no more than the size of the recording.
+/// The limit of the writer's queue, unless the recording's size is smaller.
 const MAX_QUEUED_BYTES: u64 = 64 << 20;
 
 /// How long the log waits for the files of a checkpoint to be kept. If it then removes one, that
 /// checkpoint fails.
 const KEEP_PATIENCE: std::time::Duration = std::time::Duration::from_millis(100);
 
-/// After the disk has refused a write.
+/// How long recording pauses after the disk has refused a write.
 const RETRY_PAUSE: Duration = Duration::secs(10);
 
-/// A checkpoint costs about as much as writing its bytes several times. But a saved file has all
-/// steps since one.
+/// The bytes of steps between checkpoints, for each byte of state. It is a compromise: a checkpoint
+/// costs as much as writing its bytes several times, but a saved file needs all steps since one.
 const STEPS_PER_STATE: u64 = 16;
 const MAX_INTERVAL: u64 = 32 << 20;
 
@@ -84,9 +85,9 @@ pub struct FlightRecorder {
     pub clients: ClientNotes,
     scripts: Arc<WatchedScripts>,
     buffer: Vec<u8>,
-    /// For `None`, the keeper only makes room.
+    /// The channel to the keeper's thread. For `None`, the keeper only makes room.
     checkpoints: mpsc::Sender<Option<Checkpoint>>,
-    /// Until the replica has started.
+    /// The data files for the first beginning, held until the replica has started.
     first_files: Option<Files>,
 }
 
@@ -113,7 +114,8 @@ struct State {
 }
 
 impl State {
-    /// Encodes it twice, which costs less than fresh memory for all of it.
+    /// Encodes the replica twice, first only for the length. That costs less than buffering all of
+    /// it.
     fn of(replica: &Replica) -> Option<State> {
         let lengths = replica.checkpoint_pieces()?.map(|piece| piece.len() as u64);
         Some(State {
@@ -130,14 +132,14 @@ struct Keeper {
     dir: PathBuf,
     folder: Folder,
     size: u64,
-    /// Without files and checkpoint.
+    /// The template for each beginning, without files and checkpoint.
     begin: Begin,
-    /// Each is logged once in a run.
+    /// The warnings of `write_begin`, each of which is logged once in a run.
     warnings: Arc<[Once; 3]>,
 }
 
 impl FlightRecorder {
-    /// Before the replica starts.
+    /// Opens the recording and starts its threads. Call it before the replica starts.
     pub fn open(
         start: &Start,
         overrides: &CacheOverrides,
@@ -163,6 +165,7 @@ impl FlightRecorder {
             },
             files: Vec::new(),
         };
+
         let (checkpoints, waiting) = mpsc::channel();
         let (keeper, interval) = (
             Keeper {
@@ -178,6 +181,7 @@ impl FlightRecorder {
         std::thread::Builder::new()
             .name("recorder".into())
             .spawn(move || waiting.iter().for_each(|next| own.work(next, &bytes)))?;
+
         let (failed, failures) = mpsc::channel();
         let mut writer = Writer {
             folder: keeper.folder.clone(),
@@ -186,6 +190,7 @@ impl FlightRecorder {
             number: None,
             file: None,
         };
+
         let max_bytes = size.min(MAX_QUEUED_BYTES) as usize;
         Ok(FlightRecorder {
             first_files: Some(keeper.keep_files(number, disk.list())),
@@ -209,7 +214,7 @@ impl FlightRecorder {
         self.scripts.clone()
     }
 
-    /// `effects` are those of the start.
+    /// Records the replica's start, which had these `effects`.
     pub fn started(&mut self, effects: &Effects) {
         let digest = digest(effects);
         let at = self.keeper.begin.step.at;
@@ -228,8 +233,8 @@ impl FlightRecorder {
         self.mark().wait();
     }
 
-    /// Effects for the disk leave at once, so their step is queued at once. Other steps wait for
-    /// [`Self::flush`].
+    /// Runs and records one step. Effects for the disk leave at once, so their step is queued at
+    /// once. Other steps wait for [`Self::flush`].
     pub fn step(
         &mut self,
         replica: &mut Replica,
@@ -253,26 +258,27 @@ impl FlightRecorder {
         }
     }
 
-    /// Right after that step.
+    /// Notes that the step just recorded took long.
     pub fn note_long_step(&mut self, at: Instant, took: Duration, replica: &Replica) {
         encode(&Note::LongStep { took }, &mut self.clients.notes);
         self.frame_notes(at, replica);
     }
 
-    /// Before messages and replies leave, so that a kill loses few steps that another process has
-    /// seen.
+    /// Queues the buffered steps. Call it before messages and replies leave, so that a kill loses
+    /// few steps that another process has seen.
     pub fn flush(&mut self, replica: &Replica) {
         let now = self.clock.now();
         self.frame_notes(now, replica);
         self.write(now);
     }
 
-    /// Behind the steps of all replies and messages that have left.
+    /// Returns a mark in the queue behind the steps of all replies and messages that have left.
     pub fn mark(&self) -> Mark {
         self.queue.mark()
     }
 
-    /// Below level 3, the recording stays one that release 0.2.0 reads.
+    /// Adds the pending notes as a frame. Below level 3 they are dropped, so that release 0.2.0 can
+    /// read the recording.
     fn frame_notes(&mut self, at: Instant, replica: &Replica) {
         if self.clients.notes.is_empty() {
             return;
@@ -346,7 +352,8 @@ impl FlightRecorder {
         self.bytes = 0;
     }
 
-    /// Between two steps, when all writes so far are in the queues of the disk.
+    /// Begins a new part, and perhaps a checkpoint, if one is due. Call it between two steps, when
+    /// all writes so far are in the queues of the disk.
     pub fn begin_part_if_due(&mut self, now: Instant, replica: &Replica, disk: &DiskThreads) {
         self.flush(replica);
         let interval = self.interval.load(Relaxed);
@@ -392,7 +399,8 @@ impl FlightRecorder {
 }
 
 impl Drop for FlightRecorder {
-    /// After a panic in a step, the last frame is unfinished, as it may be after a kill.
+    /// Writes the remaining steps. After a panic in a step, the last frame is unfinished, as it may
+    /// be after a kill.
     fn drop(&mut self) {
         self.write(self.clock.now());
         if !self.mark().wait() {
@@ -402,7 +410,7 @@ impl Drop for FlightRecorder {
 }
 
 impl Keeper {
-    /// Keeps none if they are too large.
+    /// Links the data files into part `number`, unless they are too large, and returns their list.
     fn keep_files(&self, number: u64, files: Vec<FileInfo>) -> Files {
         if self.fits(files.iter().map(|file| file.len).sum()) {
             // The log waits for this, so `make_room` usually removes enough. The last eighth is for
@@ -432,17 +440,20 @@ impl Keeper {
         else {
             return self.make_room(0);
         };
+
         let files = files
             .recv()
             .map_err(|_| io::Error::other("the disk's thread has ended"))
             .and_then(|files| self.keep_files(number, files));
         drop(keeping);
+
         let state = files
             .as_ref()
             .ok()
             .filter(|files| self.fits(bytes_of(files)))
             .and_then(|_| State::of(&replica));
         drop(replica);
+
         let next = match (&files, &state) {
             (Ok(files), Some(state)) => self.interval(bytes_of(files), state.len),
             _ => self.size / PARTS,
@@ -459,13 +470,13 @@ impl Keeper {
         interval.store(next, Relaxed);
     }
 
-    /// A beginning may take half of the size.
+    /// Tells whether a beginning is small enough. It may take half of the recording's size.
     fn fits(&self, bytes: u64) -> bool {
         bytes <= self.size / 2
     }
 
-    /// The bytes of steps from a checkpoint to the next one. Two beginnings and their steps should
-    /// have room.
+    /// Returns the bytes of steps from a checkpoint to the next one. Two beginnings and their steps
+    /// should have room.
     fn interval(&self, files: u64, state: u64) -> u64 {
         let room = (self.size / 8 * 3).saturating_sub(files + state);
         let most = room
@@ -474,8 +485,8 @@ impl Keeper {
         (STEPS_PER_STATE * state).min(most).max(MIN_PART)
     }
 
-    /// The last quarter is for what grows until the next part: its steps, and the segment of the
-    /// log.
+    /// Removes old parts until `bytes` more fit into three quarters of the size. The last quarter
+    /// is for what grows until the next part: its steps, and the segment of the log.
     fn make_room(&self, bytes: u64) {
         self.folder
             .shrink_to((self.size / 4 * 3).saturating_sub(bytes), &[]);
@@ -511,7 +522,8 @@ impl Keeper {
         }
     }
 
-    /// The log grows and shrinks with each snapshot, so the advice has room for its largest size.
+    /// Warns that `record_size` is too small. The log grows and shrinks with each snapshot, so the
+    /// advice has room for its largest size.
     fn warn_of_size(&self, bytes: u64) {
         let log = self
             .begin

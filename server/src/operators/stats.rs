@@ -14,20 +14,20 @@ pub struct Stats {
     /// Writes to the log, each with its sync.
     pub log_writes: Times,
     pub log_syncs: Histogram,
-    /// In processor time.
+    /// The processor time of the replica's longest step.
     pub longest_step: Duration,
-    /// Each has the reads that waited together.
+    /// Answered read requests, each of which may hold a batch of commands.
     pub reads_answered: u64,
     pub slow_write_logged: Option<Instant>,
     /// Keys that the model has chosen for eviction, and its answers that were of no use.
     pub model_chosen: u64,
     pub model_unusable: u64,
     pub command_rate: Rate,
-    /// At the latest CONFIG RESETSTAT.
+    /// The key statistics at the latest CONFIG RESETSTAT.
     pub keys_at_reset: KeyStats,
 }
 
-/// The upper bounds of its buckets, in microseconds.
+/// The upper bounds of a histogram's buckets, in microseconds.
 const BOUNDS: [u64; 15] = [
     100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000,
     1_000_000, 2_500_000, 5_000_000,
@@ -47,8 +47,8 @@ impl Histogram {
         self.micros.add(micros);
     }
 
-    /// Each upper bound in seconds, with the count above the one before. The last bucket has no
-    /// bound.
+    /// Returns each bucket's upper bound in seconds, and its own count, which is not cumulative.
+    /// The last bucket has no bound.
     pub fn buckets(&self) -> impl Iterator<Item = (Option<f64>, u64)> {
         self.counts
             .iter()
@@ -80,7 +80,7 @@ impl Rate {
 }
 
 impl Stats {
-    /// Of what INFO shows.
+    /// Resets the statistics that INFO shows.
     pub fn reset(&mut self, keys: KeyStats) {
         *self = Stats {
             log_syncs: std::mem::take(&mut self.log_syncs),
@@ -124,7 +124,8 @@ impl Times {
         self.total
     }
 
-    /// At least `percent` of the durations were no longer than this. Zero if there are none.
+    /// Returns a duration that at least `percent` of the samples don't exceed. Zero if there are
+    /// none.
     #[must_use]
     pub fn percentile(&self, percent: u64) -> Duration {
         let mut left = (self.total * percent).div_ceil(100);
@@ -138,7 +139,7 @@ impl Times {
     }
 }
 
-/// Durations below [`PARTS`] have ranges of their own.
+/// Returns the index of a duration's range. Durations below [`PARTS`] have ranges of their own.
 fn range(micros: u64) -> usize {
     let doublings = u64::from((micros / PARTS).checked_ilog2().map_or(0, |log| log + 1));
     let place = match doublings {
@@ -148,7 +149,7 @@ fn range(micros: u64) -> usize {
     place as usize
 }
 
-/// The longest duration in a range.
+/// Returns the longest duration in a range.
 fn end(range: usize) -> u64 {
     let (doublings, part) = (range as u64 / PARTS, range as u64 % PARTS);
     match doublings {

@@ -1,4 +1,4 @@
-//! All servers as one of them knows them.
+//! The output of `flotilla status`: all servers, as the one that was asked knows them.
 
 use super::words::date;
 use crate::cluster::note::Report;
@@ -11,13 +11,13 @@ use std::net::SocketAddr;
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Status {
     pub cluster: String,
-    /// The others' reports are up to two seconds old.
+    /// The server that was asked. The others' reports are up to two seconds old.
     pub asked: u32,
     pub servers: Vec<Report>,
 }
 
-/// Where clients reach a server. One that listens on all addresses has the host name that the other
-/// servers use.
+/// Returns where clients reach a server. One that listens on all addresses has the host name that
+/// the other servers use.
 pub(crate) fn client_address(report: &Report) -> String {
     match (
         report.listen.parse::<SocketAddr>(),
@@ -43,7 +43,8 @@ impl Status {
         self.servers.iter().find(|server| server.node == self.asked)
     }
 
-    /// By the asked server's own knowledge, because the report of a leader outlives it.
+    /// Tells whether the asked server knows a leader. Reports don't count, because one may outlive
+    /// the leader that sent it.
     pub fn has_leader(&self) -> bool {
         self.own().is_some_and(|own| own.leader.is_some())
     }
@@ -100,7 +101,7 @@ impl Status {
             .collect()
     }
 
-    /// Each text once, with the servers that have it.
+    /// Returns each text once, with the servers that have it.
     fn grouped(
         &self,
         texts: impl Fn(&Report) -> Vec<String>,
@@ -174,6 +175,7 @@ impl fmt::Display for Status {
                 self.cluster, self.asked
             )?,
         }
+
         let heading = [
             "SERVER", "ADDRESS", "ROLE", "READY", "LAG", "DISK", "VERSION", "ALERTS",
         ]
@@ -191,6 +193,7 @@ impl fmt::Display for Status {
                 .map(|(column, cell)| format!("{cell:0$}  ", width(column)));
             writeln!(f, "{}", cells.collect::<String>().trim_end())?;
         }
+
         for lines in [self.catch_ups(), self.facts(), self.problems()] {
             if !lines.is_empty() {
                 writeln!(f, "\n{}", lines.join("\n"))?;

@@ -6,7 +6,7 @@ use flotilla_types::{CalendarTime, Duration};
 /// The last second of the year 9999.
 const LAST_DATE: u64 = 253_402_300_799;
 
-/// `2027-03-01 14:05 UTC`.
+/// Formats a time like `2027-03-01 14:05 UTC`.
 pub fn date(time: CalendarTime) -> String {
     let since_1970 = std::time::Duration::from_secs((time.0 / 1_000_000).min(LAST_DATE));
     let time = rcgen::date_time_ymd(1970, 1, 1) + since_1970;
@@ -18,7 +18,7 @@ pub fn date(time: CalendarTime) -> String {
     )
 }
 
-/// `1.5 s`, `24 hours`.
+/// Formats a duration like `1.5 s` or `24 hours`.
 pub fn span(time: Duration) -> String {
     let seconds = time.0 as f64 / 1e6;
     let units = [(86_400.0, "days"), (3_600.0, "hours"), (60.0, "minutes")];
@@ -28,7 +28,7 @@ pub fn span(time: Duration) -> String {
     }
 }
 
-/// `512 bytes`, `1.5 GiB`.
+/// Formats a size like `512 bytes` or `1.5 GiB`.
 pub fn size(bytes: u64) -> String {
     size_in(bytes, &["bytes", "KiB", "MiB", "GiB", "TiB"])
 }

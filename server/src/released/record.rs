@@ -10,7 +10,7 @@ fn effects_of(open: &open::Effects) -> Effects {
     open.clone().convert().expect("only events are left out")
 }
 
-/// What such a file stores of a step. Later events are no part of it.
+/// Returns the digest that a recording stores for a step. It ignores events newer than 0.3.0.
 pub(crate) fn digest(effects: &open::Effects) -> u64 {
     Fingerprint::of(&effects_of(effects))
 }

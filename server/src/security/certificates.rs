@@ -18,8 +18,9 @@ const AUTHORITY_KEY: &str = "ca.key";
 const AUTHORITY_DAYS: u32 = 7_300;
 const DAY: Duration = Duration::from_secs(86_400);
 
-/// It begins up to a day early, because clocks differ. That is part of `days`, and so is the last
-/// second (RFC 5280, section 4.1.2.5): Apple's verifier accepts at most 825 days.
+/// Returns the parameters of a certificate for `days`. Its validity begins up to a day early,
+/// because clocks differ. That is part of `days`, and so is the last second (RFC 5280, section
+/// 4.1.2.5): Apple's verifier accepts at most 825 days.
 fn parameters(title: &str, names: Vec<String>, days: u32) -> Result<CertificateParams> {
     let mut parameters = CertificateParams::new(names)?;
     let now = date_time_ymd(1970, 1, 1) + Duration::from_micros(calendar().0);
@@ -34,17 +35,18 @@ fn parameters(title: &str, names: Vec<String>, days: u32) -> Result<CertificateP
 struct Authority {
     issuer: Issuer<'static, KeyPair>,
     certificate: Vec<u8>,
-    /// If the folder does not have it yet.
+    /// The private key, if it is new and must still be written.
     new_key: Option<String>,
 }
 
 impl Authority {
-    /// Makes one only for a folder without certificates and keys: the running servers would not
-    /// trust it.
+    /// Loads the folder's authority. It creates one only if the folder has no certificates and
+    /// keys, because running servers would not trust it.
     fn of(dir: &Path) -> Result<Authority> {
         let mut own = parameters("Flotilla authority", Vec::new(), AUTHORITY_DAYS)?;
         own.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         own.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+
         if ![AUTHORITY, AUTHORITY_KEY, CERTIFICATE, KEY]
             .iter()
             .any(|name| dir.join(name).exists())
@@ -56,6 +58,7 @@ impl Authority {
                 issuer: Issuer::new(own, key),
             });
         }
+
         let needed = |name| {
             read(dir, name).map_err(Error::msg).with_context(|| {
                 format!("nothing was changed. A renewal needs {AUTHORITY} and {AUTHORITY_KEY}, and a new authority needs a new --dir")
@@ -75,7 +78,7 @@ impl Authority {
         })
     }
 
-    /// A new pair, verified as a server would verify it.
+    /// Issues a new certificate and key, and verifies them as a server would.
     fn issue(&self, hosts: &[String], days: u32) -> Result<Credentials> {
         let own = ["localhost", "127.0.0.1", "::1"].map(String::from);
         let mut server = parameters("Flotilla server", [hosts, &own].concat(), days)?;
@@ -101,7 +104,7 @@ fn former_names(dir: &Path) -> Option<Vec<String>> {
     x509::names(&certificates(CERTIFICATE, &read(dir, CERTIFICATE).ok()?).ok()?[0])
 }
 
-/// Returns what to tell the operator.
+/// Writes new certificates to `dir`. Returns what to tell the operator.
 pub fn write(dir: &Path, hosts: &[String], days: u32) -> Result<String> {
     for host in hosts {
         let is_name = !host.is_empty()

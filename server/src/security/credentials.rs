@@ -13,7 +13,7 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName,
 use tokio_rustls::rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use tokio_rustls::rustls::{CertificateError, ClientConfig, Error, RootCertStore, ServerConfig};
 
-/// As Kubernetes names them.
+/// The names of the files, as Kubernetes names them.
 pub const AUTHORITY: &str = "ca.crt";
 pub const CERTIFICATE: &str = "tls.crt";
 pub const KEY: &str = "tls.key";
@@ -47,7 +47,7 @@ impl Files {
     }
 }
 
-/// At least one.
+/// Parses the certificates of a PEM file, and fails if it has none.
 pub fn certificates(name: &str, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, Failure> {
     let all = CertificateDer::pem_slice_iter(pem)
         .collect::<Result<Vec<_>, _>>()
@@ -65,8 +65,8 @@ pub fn roots(authorities: &[CertificateDer<'static>]) -> Result<Arc<RootCertStor
     Ok(Arc::new(roots))
 }
 
-/// Why a certificate is refused. Unlike that of rustls, the text does not change with the time, so
-/// it is logged once.
+/// Explains why a certificate is refused. Unlike that of rustls, the text does not change with the
+/// time, so it is logged once.
 pub fn reason(error: &Error) -> String {
     use CertificateError as Is;
     let when = |time: &UnixTime| date(CalendarTime(time.as_secs().saturating_mul(1_000_000)));
@@ -105,7 +105,7 @@ pub fn reason(error: &Error) -> String {
     format!("the certificate {what}")
 }
 
-/// The [`reason`], and what to do if the certificate is one of this cluster.
+/// Returns the [`reason`], and what to do if the certificate is one of this cluster.
 pub fn fault(error: &Error) -> String {
     use CertificateError as Is;
     let reason = reason(error);
@@ -144,8 +144,8 @@ fn verify_as_server(chain: &[CertificateDer<'_>], roots: &RootCertStore) -> Resu
     )
 }
 
-/// The first end in the chain. That of its authority counts, because OpenSSL checks it, although
-/// rustls does not.
+/// Returns the earliest expiry in the chain. That of its authority counts too, because OpenSSL
+/// checks it, although rustls does not.
 fn end_of(
     chain: &[CertificateDer<'_>],
     authorities: &[CertificateDer<'static>],
@@ -164,7 +164,8 @@ fn end_of(
 pub struct Credentials {
     pub files: Files,
     pub for_clients: Arc<ServerConfig>,
-    /// Demands a certificate of the authority.
+    /// The configuration for accepting other servers, which must show a certificate of the
+    /// authority.
     pub for_servers: Arc<ServerConfig>,
     pub to_servers: Arc<ClientConfig>,
     pub end: CalendarTime,
@@ -184,11 +185,13 @@ impl Credentials {
         provider().key_provider.load_private_key(key.clone_key()).map_err(|_| {
             format!("{KEY} has a kind of key that is not supported, such as P-521. Use {KINDS_OF_KEYS}")
         })?;
+
         let verifier =
             WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider()).build()?;
         verifier
             .verify_client_cert(&chain[0], &chain[1..], UnixTime::now())
             .map_err(|error| refused(&error))?;
+
         let server = ServerConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()?;
         let for_clients = server
@@ -199,6 +202,7 @@ impl Credentials {
         let for_servers = server
             .with_client_cert_verifier(verifier)
             .with_single_cert(chain.clone(), key.clone_key())?;
+
         Ok(Credentials {
             files,
             end: end_of(&chain, &authorities).ok_or(format!("{CERTIFICATE} has no end date"))?,
@@ -217,7 +221,7 @@ impl Credentials {
         x509::names(&self.own).unwrap_or_default()
     }
 
-    /// Whether a program that connects to `host` accepts the certificate.
+    /// Tells whether a program that connects to `host` accepts the certificate.
     pub fn serves(&self, host: &str) -> Result<(), String> {
         let name = ServerName::try_from(host)
             .map_err(|_| format!("no certificate can have the name {host}"))?;

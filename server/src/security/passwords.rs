@@ -12,7 +12,7 @@ use tracing::info;
 
 const MAX_BYTES: usize = 1 << 10;
 
-/// Each includes those before it.
+/// What a client may do. Each right includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Right {
     Read,
@@ -28,7 +28,7 @@ impl Right {
         (Right::Operate, "password"),
     ];
 
-    /// `None` if a stranger may send it.
+    /// Returns the right that a command needs, or `None` if it is allowed without a password.
     pub(crate) fn needed(row: &Command, words: &[Bytes]) -> Option<Right> {
         use ServerCommand as Own;
         let is = |subcommand: &str| words[1].eq_ignore_ascii_case(subcommand.as_bytes());
@@ -75,13 +75,14 @@ impl Right {
 /// The texts that one setting makes valid, the most likely first.
 pub(crate) struct Accepted {
     pub(crate) texts: Vec<String>,
-    /// How many passwords they are. The others differ only in white space.
+    /// How many of the texts are the passwords themselves. The setting's whole text may follow
+    /// them.
     count: usize,
 }
 
 impl Accepted {
-    /// A variable that was filled from a file has the file's line end, and clients may send it or
-    /// not.
+    /// Accepts a password with or without its line end. A variable that was filled from a file has
+    /// the file's line end, and clients may send it or not.
     pub(crate) fn of_text(text: &str) -> Result<Accepted, String> {
         Accepted::new(&[text.trim_end_matches(['\r', '\n'])], text)
     }
@@ -90,9 +91,9 @@ impl Accepted {
         Accepted::of_lines(&read_text(path).map_err(|error| error.to_string())?)
     }
 
-    /// A line `or` stands between two passwords. A line end alone can't: programs wrap long
-    /// passwords, and the last line of one may be easy to guess. The whole text stays valid, as in
-    /// release 0.2.0.
+    /// Parses a password file. A line `or` stands between two passwords. A line end alone can't:
+    /// programs wrap long passwords, and the last line of one may be easy to guess. The whole text
+    /// stays valid, as in release 0.2.0.
     pub(crate) fn of_lines(text: &str) -> Result<Accepted, String> {
         let lines = Vec::from_iter(text.split_inclusive('\n'));
         let parts = Vec::from_iter(lines.split(|line| line.trim() == "or").map(<[_]>::concat));
@@ -137,7 +138,7 @@ fn digest_of(password: &[u8]) -> Vec<u8> {
 struct Source {
     right: Right,
     file: Option<PathBuf>,
-    /// Within a password, at the start.
+    /// Whether a password spanned several lines when the server started.
     had_line_end: bool,
     digests: Mutex<Vec<Vec<u8>>>,
 }
@@ -151,8 +152,8 @@ impl PartialEq for Source {
 
 impl Eq for Source {}
 
-/// Only their digests, so that the time of a comparison says nothing about a password. Clones share
-/// what a server reads again from their files.
+/// The valid passwords. Only digests are kept, so that the time of a comparison reveals nothing.
+/// Clones share what a server reads again from their files.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Passwords(Vec<Arc<Source>>);
 
@@ -177,7 +178,8 @@ impl Passwords {
             .filter_map(|source| Some((&**source, source.file.as_deref()?)))
     }
 
-    /// Returns the failures. The former passwords of such a file stay valid.
+    /// Reloads the password files, and returns the errors. A file that fails keeps its former
+    /// passwords.
     pub(crate) fn read_again(&self) -> Vec<String> {
         let mut failures = Vec::new();
         for (source, file) in self.in_files() {
@@ -211,7 +213,7 @@ impl Passwords {
         !self.0.is_empty()
     }
 
-    /// Of a new connection.
+    /// Returns the right of a new connection: the highest if no password is set, and else none.
     pub(crate) fn first_right(&self) -> Option<Right> {
         (!self.are_set()).then_some(Right::Operate)
     }

@@ -10,7 +10,7 @@ use std::{io, thread};
 
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// The thread ends when the last clone is dropped.
+/// A handle to the reloading thread, which ends when the last clone is dropped.
 #[derive(Clone, Default)]
 pub struct Renewal(Arc<Mutex<Option<String>>>);
 
@@ -34,7 +34,7 @@ impl Renewal {
         Ok(renewal)
     }
 
-    /// Why the files are not in use as they are.
+    /// Returns why the latest reload has failed, if it has.
     pub fn failure(&self) -> Option<String> {
         lock(&self.0).clone()
     }

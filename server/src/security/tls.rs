@@ -21,14 +21,14 @@ use tracing::info;
 const HANDSHAKE: u8 = 0x16;
 
 pub type Reader = Box<dyn AsyncRead + Send + Unpin>;
-/// With TLS, bytes may wait until it is flushed.
+/// The sending half of a connection. With TLS, bytes may stay buffered until it is flushed.
 pub type Writer = Box<dyn AsyncWrite + Send + Unpin>;
 
 pub type Failure = Box<dyn Error + Send + Sync>;
 
 pub struct Tls {
     dir: PathBuf,
-    /// By which the other servers reach this one.
+    /// The host name by which the other servers reach this one.
     host: String,
     in_use: Mutex<Arc<Credentials>>,
 }
@@ -53,7 +53,7 @@ pub fn client() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, Failure> {
 }
 
 impl Tls {
-    /// `None` without `tls.dir`.
+    /// Loads the certificates, or returns `None` without `tls.dir`.
     pub fn open(settings: &ServerSettings) -> Result<Option<Arc<Tls>>, String> {
         let Some(dir) = &settings.tls_dir else {
             return Ok(None);
@@ -78,7 +78,8 @@ impl Tls {
         served.map_err(|why| format!("{}: {why}", self.dir.display()))
     }
 
-    /// The files may be half renewed, or not valid yet. Then the former ones stay in use.
+    /// Reloads the certificates. If they are half renewed or not valid yet, the former ones stay in
+    /// use.
     pub fn read_again(&self) -> Result<(), String> {
         let (files, dir) = (Files::read(&self.dir)?, self.dir.display());
         if files == self.credentials().files {
@@ -105,7 +106,7 @@ impl Tls {
 #[error("{}", fault(.0))]
 struct Refusal(rustls::Error);
 
-/// Why the other side's certificate was refused, if that is what ended a handshake.
+/// Returns why the other side's certificate was refused, if that is what ended a handshake.
 pub fn refused_certificate(error: &io::Error) -> Option<&rustls::Error> {
     let Refusal(cause) = error.get_ref()?.downcast_ref()?;
     matches!(cause, rustls::Error::InvalidCertificate(_)).then_some(cause)
@@ -118,7 +119,7 @@ fn explained(error: io::Error) -> io::Error {
     }
 }
 
-/// For a Redis client, which needs only the authority's certificate.
+/// Returns the TLS configuration for a Redis client, which needs only the authority's certificate.
 pub fn of_client(dir: &Path) -> Result<Arc<ClientConfig>, Failure> {
     Ok(client()?
         .with_root_certificates(roots(&certificates(AUTHORITY, &read(dir, AUTHORITY)?)?)?)
@@ -126,7 +127,7 @@ pub fn of_client(dir: &Path) -> Result<Arc<ClientConfig>, Failure> {
         .into())
 }
 
-/// Without TLS.
+/// Splits a socket into its halves, without TLS.
 pub fn plain(socket: TcpStream) -> (Reader, Writer) {
     let (reader, writer) = socket.into_split();
     (Box::new(reader), Box::new(writer))
@@ -137,7 +138,7 @@ fn halves(stream: impl AsyncRead + AsyncWrite + Send + 'static) -> (Reader, Writ
     (Box::new(reader), Box::new(writer))
 }
 
-/// Whether the other side has begun a handshake.
+/// Tells whether the other side has begun a handshake.
 pub async fn is_offered(socket: &TcpStream) -> io::Result<bool> {
     let mut first = [HANDSHAKE];
     socket.peek(&mut first).await?;
@@ -162,7 +163,7 @@ pub async fn accept(
     ))
 }
 
-/// `address` is a host and a port.
+/// Connects to `address`, a host and a port, with TLS if that is given.
 pub async fn connect(
     address: &str,
     tls: Option<Arc<ClientConfig>>,
@@ -171,7 +172,8 @@ pub async fn connect(
     begin(connect_to_any(&found).await?, address, tls).await
 }
 
-/// On a new connection to `address`, whose host the certificate must name.
+/// Performs the TLS handshake, if any, on a new connection. The certificate must name the host of
+/// `address`.
 pub async fn begin(
     socket: TcpStream,
     address: &str,

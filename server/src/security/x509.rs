@@ -7,7 +7,7 @@ use yasna::models::{GeneralizedTime, TaggedDerValue, UTCTime};
 use yasna::tags::{TAG_SEQUENCE, TAG_UTCTIME};
 use yasna::{Tag, construct_der, parse_der};
 
-/// 2.5.29.17
+/// The object identifier 2.5.29.17, in DER.
 const SUBJECT_ALT_NAME: &[u8] = &[0x55, 0x1d, 0x11];
 
 fn sequence(der: &[u8]) -> Option<Vec<TaggedDerValue>> {
@@ -25,10 +25,10 @@ fn fields(certificate: &[u8]) -> Option<Vec<TaggedDerValue>> {
     parts(sequence(certificate)?.first()?)
 }
 
-/// The last moment at which it is valid.
+/// Returns the last moment at which a certificate is valid.
 pub fn end(certificate: &[u8]) -> Option<CalendarTime> {
     let fields = fields(certificate)?;
-    // It follows the signature's algorithm and the issuer.
+    // The validity is the third sequence, after the signature's algorithm and the issuer.
     let validity = fields
         .iter()
         .filter(|one| one.tag() == TAG_SEQUENCE)
@@ -43,7 +43,7 @@ pub fn end(certificate: &[u8]) -> Option<CalendarTime> {
     ))
 }
 
-/// Its host names and IP addresses.
+/// Returns the host names and IP addresses of a certificate.
 pub fn names(certificate: &[u8]) -> Option<Vec<String>> {
     let extensions = fields(certificate)?.pop()?;
     let extension = sequence(extensions.value())?

@@ -9,7 +9,7 @@ use std::time::Duration;
 use std::{fs, thread};
 use tempfile::TempDir;
 
-/// The servers get these flags, and run in the temporary folder.
+/// Starts servers with these flags, in a temporary folder.
 fn started(count: u16, flags: &str) -> Result<(Cluster, TempDir)> {
     let (mut cluster, place) = unstarted(count, &["request_timeout=30s"])?;
     let (mock, dir) = (mock(place.path())?, place.path().display());
@@ -87,11 +87,11 @@ fn a_server_whose_file_of_inputs_blocks_serves_and_completes_it_before_it_ends()
     Ok(())
 }
 
-/// With small files, so that a checkpoint fits.
+/// Flags for a recording, with small files, so that a checkpoint fits.
 const RECORDED: &str = "--set record_size=16mb --set storage.segment_bytes=200000 \
     --set snapshot.log_bytes=600000 --set raft.trailing_entries=0";
 
-/// What `flotilla replay` says of the recording, which must pass the checks of the page.
+/// Returns what `flotilla replay` says of the recording, which must pass the checks of the page.
 fn save_and_replay(cluster: &Cluster, place: &TempDir) -> Result<String> {
     let file = place.path().join("saved.flotilla");
     operate(cluster, 1, &format!("record save {}", file.display()))?;

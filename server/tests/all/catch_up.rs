@@ -6,13 +6,13 @@ use flotilla_soak::cluster::{Cluster, wait_for};
 use flotilla_soak::relay::{Link, Relay};
 use std::time::Duration;
 
-/// The slowest that must work.
+/// The slowest link that must work.
 const SLOW: Link = Link {
     bits_per_second: 1_000_000,
     round_trip: Duration::from_millis(300),
 };
 
-/// It takes a minute for a megabyte.
+/// A link that takes a minute for a megabyte.
 const CRAWLING: Link = Link {
     bits_per_second: 130_000,
     round_trip: Duration::ZERO,

@@ -17,7 +17,7 @@ fn dev(dir: &Path, more: &[&str]) -> Command {
     command
 }
 
-/// Ends with the test, also if that fails.
+/// The process of `flotilla dev`. It ends with the test, even if that fails.
 struct Dev(Child);
 
 impl Drop for Dev {
@@ -51,7 +51,7 @@ fn signal(process: u32, name: &str) -> Result<()> {
     Ok(())
 }
 
-/// Three servers use the ports from the first one on, and those 100 above.
+/// Finds free ports. Three servers use the ports from the first one on, and those 100 above.
 fn first_port() -> u16 {
     let free = |port: &u16| TcpListener::bind((Ipv4Addr::LOCALHOST, port + 100)).is_ok();
     // Another test may take ports at the same time.
@@ -102,7 +102,7 @@ fn a_second_start_finds_all_data() -> Result<()> {
     })
 }
 
-/// What a cluster says that can't start.
+/// Returns the error of a cluster that can't start.
 fn refused(dir: &Path, port: u16) -> Result<String> {
     let mut dev = dev(dir, &["--port", &port.to_string()]);
     dev.stdout(Stdio::piped()).stderr(Stdio::piped());

@@ -81,7 +81,8 @@ fn the_only_server_that_was_restored_says_to_restore_the_others() -> Result<()> 
     cluster.wait_until_whole().and(wait_for_keys(&cluster, 3))
 }
 
-/// From one server with `bootstrap` to three. Also returns the former list, as a setting.
+/// Grows a cluster from one server with `bootstrap` to three. Also returns the former list, as a
+/// setting.
 fn grown() -> Result<(Cluster, tempfile::TempDir, String)> {
     let (mut cluster, place) = servers(1, &["bootstrap=true"])?;
     write(&cluster, 1, "k", 7)?;

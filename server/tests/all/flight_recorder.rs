@@ -18,7 +18,7 @@ pub fn open(file: &Path) -> Result<Session> {
     Ok(Session::recorded(Recording::open(&fs::read(file)?.into())?))
 }
 
-/// The frame at the end, with all servers and marks. It must be that of a whole replay.
+/// Returns the frame at the end, with all servers and marks. It must be that of a whole replay.
 pub fn replayed(session: &mut Session) -> Frame {
     session.seek(Instant(u64::MAX), u64::MAX);
     let frame = session.frame();
@@ -40,7 +40,7 @@ pub fn kill_recorded(cluster: &mut Cluster, node: usize) -> Result<()> {
     cluster.kill(node)
 }
 
-/// What several parts keep counts once.
+/// Returns the size of a recording. A file that several parts keep counts once.
 fn recorded_bytes(cluster: &Cluster, node: usize) -> Result<u64> {
     let files = fs::read_dir(cluster.folder(node).join("recording"))?.flatten();
     let sizes = files.filter_map(|file| {

@@ -6,7 +6,7 @@ use flotilla_redis::Value;
 use flotilla_soak::cluster::wait_for;
 use std::thread;
 
-/// Its times don't change by themselves.
+/// A command that shows the whole stream. The times in its reply don't change by themselves.
 const WHOLE_STREAM: &str = "XINFO STREAM jobs FULL COUNT 0";
 
 /// Acknowledges and deletes jobs until the group is gone. Returns how many.

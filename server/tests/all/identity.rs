@@ -101,7 +101,7 @@ fn a_list_without_all_founders_is_refused() -> Result<()> {
     Ok(())
 }
 
-/// Another server, as far as the first one can tell.
+/// A mock of another server.
 struct Peer {
     socket: TcpStream,
     input: BytesMut,

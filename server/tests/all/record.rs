@@ -23,7 +23,7 @@ const WRITES: usize = 500;
 /// Where a recording has the version of its format.
 const FORMAT: usize = 8;
 
-/// Without the zeros of unused space.
+/// Reads a folder's files, without the zeros of unused space.
 fn files(folder: &Path) -> Result<BTreeMap<String, bytes::Bytes>> {
     let disk = Directory::open(folder)?;
     // The host writes this file, and the replica does not.
@@ -138,7 +138,7 @@ fn a_recording_repeats_every_output() -> Result<()> {
     Ok(())
 }
 
-/// Where each frame of a recording has its content.
+/// Returns where each frame of a recording has its content.
 fn frames(recording: &[u8]) -> Vec<Range<usize>> {
     let (mut frames, mut at) = (Vec::new(), FORMAT + 1);
     while let Some(len) = recording[at..].first_chunk() {
@@ -149,7 +149,7 @@ fn frames(recording: &[u8]) -> Vec<Range<usize>> {
     frames
 }
 
-/// What `flotilla replay` says about a recording that it can't repeat.
+/// Returns what `flotilla replay` says about a recording that it can't repeat.
 fn refusal(recording: &[u8]) -> Result<String> {
     let file = tempfile::NamedTempFile::new()?;
     fs::write(&file, recording)?;

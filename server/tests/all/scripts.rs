@@ -4,7 +4,7 @@ use crate::common::{Connection, number, restart, three, wait_for_keys};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, wait_for};
 
-/// What each server has itself.
+/// Returns each server's reply from its own data.
 fn local(cluster: &Cluster, line: &str) -> Result<Vec<String>> {
     let commit = number(cluster, cluster.wait_for_leader()?, "raft_commit")?;
     let ask = |node| {
@@ -16,7 +16,7 @@ fn local(cluster: &Cluster, line: &str) -> Result<Vec<String>> {
     cluster.nodes().map(ask).collect()
 }
 
-/// Each of these would differ between processes in plain Lua.
+/// A script whose results would differ between processes in plain Lua.
 const UNSTEADY: &str = "local seen, keys = {}, {} \
     for n = 1, 50 do keys[{}] = n keys['k' .. n] = n keys[function() end] = n end \
     for _, n in pairs(keys) do seen[#seen + 1] = n end \

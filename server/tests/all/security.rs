@@ -1,4 +1,4 @@
-//! Each door, with the right key and with a wrong one.
+//! Access with right and wrong credentials.
 
 use crate::common::{Connection, operate, refused};
 use anyhow::{Result, ensure};

@@ -147,7 +147,8 @@ fn a_cluster_that_rises_keeps_its_limits_and_gets_the_settings_of_its_files() ->
     Ok(())
 }
 
-/// At level 1, each server still applies entries with its own limits.
+/// Starts servers with different limits. At level 1, each server still applies entries with its own
+/// limits.
 fn differing(limits: &[&str]) -> Result<(Cluster, tempfile::TempDir)> {
     let (mut cluster, place) = three(&["level=1"])?;
     assert_eq!(set_long(&cluster, 1, "long")?, "OK");

@@ -18,7 +18,7 @@ raft.election_timeout_min = '1s'
 raft.election_timeout_max = '2s'
 ";
 
-/// Ends with the test, also if that fails.
+/// A server's process. It ends with the test, even if that fails.
 struct Server(Child);
 
 impl Drop for Server {

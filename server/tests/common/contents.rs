@@ -95,7 +95,7 @@ fn consumer_groups(server: &mut Connection, key: &Bytes) -> Result<Vec<Vec<Bytes
     Ok(rows.into_iter().map(|row| vec![row.into()]).collect())
 }
 
-/// What Redis 6 does not know of the streams in database 0.
+/// Returns the counts of the streams in database 0, which Redis 6 lacks.
 pub fn stream_counts(port: u16) -> Result<BTreeMap<String, String>> {
     let (mut server, mut all) = (Connection::to(port)?, BTreeMap::new());
     for key in strings(server.ask("KEYS *stream*")?)? {
@@ -175,7 +175,7 @@ fn sorted(mut members: Vec<Vec<Bytes>>) -> Vec<Vec<Bytes>> {
     members
 }
 
-/// Redis 7.0 prints 17 digits.
+/// Rewrites a score in its shortest form, because Redis 7.0 prints 17 digits.
 fn with_shortest_score(mut pair: Vec<Bytes>) -> Result<Vec<Bytes>> {
     pair[1] = format!("{:e}", std::str::from_utf8(&pair[1])?.parse::<f64>()?).into();
     Ok(pair)

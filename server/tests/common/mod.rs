@@ -35,7 +35,7 @@ pub fn servers(count: u16, set: &[&str]) -> Result<(Cluster, TempDir)> {
     Ok((cluster, place))
 }
 
-/// The reply as `redis-cli` prints it, in one line.
+/// Sends a command, and returns the reply as `redis-cli` prints it, in one line.
 pub fn ask(cluster: &Cluster, node: usize, line: &str) -> Result<String> {
     let mut client = wait_for("the server to listen", || cluster.client(node).ok())?;
     Ok(text(client.ask(&line.split(' ').collect::<Vec<_>>())?))
@@ -94,7 +94,7 @@ pub fn fill(client: &mut Client, numbers: std::ops::Range<u32>, value: &str) -> 
     Ok(())
 }
 
-/// It reads all types of RESP2 and RESP3.
+/// A client connection that reads all types of RESP2 and RESP3.
 pub struct Connection {
     socket: TcpStream,
     input: Vec<u8>,
@@ -110,12 +110,12 @@ impl Connection {
         })
     }
 
-    /// The line is split as `redis-cli` would.
+    /// Sends a command and returns its reply. The line is split as `redis-cli` would.
     pub fn ask(&mut self, line: &str) -> Result<Value> {
         self.ask_words(&split_line(line.as_bytes()).expect("quotes are closed"))
     }
 
-    /// The reply in one line.
+    /// Sends a command, and returns the reply in one line.
     pub fn text(&mut self, line: &str) -> Result<String> {
         Ok(match self.ask(line)? {
             Value::Bulk(text) | Value::Status(text) => String::from_utf8_lossy(&text).into(),
@@ -149,7 +149,7 @@ pub fn program() -> Command {
     Command::new(env!("CARGO_BIN_EXE_flotilla"))
 }
 
-/// What the program prints, on both outputs. `Err` if it fails.
+/// Returns what the program prints, on both outputs. `Err` if it fails.
 pub fn output(command: &mut Command) -> Result<String> {
     let output = command.output()?;
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();

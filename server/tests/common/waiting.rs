@@ -24,7 +24,7 @@ impl Client {
         Ok(Client { socket, input })
     }
 
-    /// Commands are separated by `; `.
+    /// Sends commands, which are separated by `; `.
     pub fn send(&mut self, lines: &str) -> Result<&mut Client> {
         let lines = lines.replace("; ", "\r\n") + "\r\n";
         self.socket.write_all(lines.as_bytes())?;
@@ -53,7 +53,7 @@ impl Client {
         }
     }
 
-    /// In one line, without quotes.
+    /// Returns the next reply or message in one line, without quotes.
     pub fn receive(&mut self) -> Result<String> {
         let next = self.next()?;
         Ok(next.map_or("closed".into(), |(value, _)| {

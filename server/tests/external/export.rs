@@ -45,7 +45,7 @@ fn trailers_of(server: &Path) -> Result<&'static str> {
     })
 }
 
-/// It loads dump.rdb of that folder, and checks every packed element.
+/// Starts a server that loads dump.rdb from `folder`, and checks every packed element.
 fn loading(server: &Path, folder: &Path) -> Result<Redis> {
     Redis::start_with(
         Command::new(server)

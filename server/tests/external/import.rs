@@ -20,7 +20,7 @@ pub fn add_every_encoding(port: u16) -> Result<()> {
     Ok(())
 }
 
-/// It keeps its files in `place`.
+/// Starts a Redis that keeps its files in `place`.
 fn redis_in(place: &Path, flags: &str) -> Result<Redis> {
     Redis::start_with(
         Command::new("redis-server")
@@ -34,7 +34,7 @@ fn cluster_and_redis(set: &[&str], flags: &str) -> Result<(Cluster, Redis, TempD
     Ok((cluster, redis_in(place.path(), flags)?, place))
 }
 
-/// Both ways to name it. It saves the file now, in its folder `place`.
+/// Saves an RDB file in `place`, and returns both ways to name the Redis as a source.
 pub fn sources(redis: &Redis, place: &Path) -> Result<[String; 2]> {
     let file = place.join("dump.rdb");
     run_all(&mut Connection::to(redis.1)?, &["SAVE"])?;

@@ -1,4 +1,4 @@
-//! The process of one server of `flotilla dev`.
+//! Starts, pauses and restarts the process of one server of `flotilla dev`.
 
 use super::{DevError, SERVER_FAILED, stopped};
 use crate::cli::live::{Act, Happenings};
@@ -16,7 +16,7 @@ use tokio::time::sleep;
 const RESTART_PAUSE: Duration = Duration::from_secs(1);
 
 pub(super) struct Supervisor {
-    /// Of its settings.
+    /// The server's settings file.
     pub path: PathBuf,
     pub set: Vec<(String, String)>,
     pub verbose: u8,
@@ -34,7 +34,8 @@ pub(super) struct Server {
 }
 
 impl Supervisor {
-    /// The server stops when its input closes, even if this process was killed.
+    /// Starts the server's process. It stops when its input closes, even if this process was
+    /// killed.
     pub(super) fn start(&self) -> Result<Server, DevError> {
         let Supervisor {
             path, set, node, ..
@@ -58,6 +59,7 @@ impl Supervisor {
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(Stdio::piped());
+
         let mut process = command.spawn().map_err(DevError::Process)?;
         if let Some(id) = process.id() {
             say!("n{node} | is process {id}");
@@ -121,7 +123,7 @@ impl Supervisor {
         }
     }
 
-    /// Returns whether the process is killed.
+    /// Carries out an action from the page. Returns whether it killed the process.
     fn act(&self, server: &mut Server, act: Act) -> bool {
         let process = &mut server.process;
         match act {
@@ -141,7 +143,8 @@ impl Supervisor {
     }
 }
 
-/// On Unix, a killed process has no exit code. On Windows, it has the code that its killer chose.
+/// Tells whether an exit code means that the server failed, rather than was killed. On Unix, a
+/// killed process has no exit code. On Windows, it has the code that its killer chose.
 fn is_failure(code: i32) -> bool {
     const PANICKED: i32 = 101;
     match cfg!(windows) {
@@ -150,7 +153,7 @@ fn is_failure(code: i32) -> bool {
     }
 }
 
-/// Returns whether the signal was sent.
+/// Pauses or resumes the process. Returns whether the signal was sent.
 #[cfg(unix)]
 fn set_paused(process: &Child, is_paused: bool) -> bool {
     use rustix::process::{Pid, Signal, kill_process};
@@ -168,7 +171,7 @@ fn set_paused(process: &Child, is_paused: bool) -> bool {
     })
 }
 
-/// Returns whether the system did it.
+/// Pauses or resumes the process. Returns whether that succeeded.
 #[cfg(windows)]
 #[allow(unsafe_code, reason = "the standard library can't pause a process")]
 fn set_paused(process: &Child, is_paused: bool) -> bool {
@@ -202,7 +205,7 @@ fn set_paused(process: &Child, is_paused: bool) -> bool {
     unsafe { change(handle) == 0 }
 }
 
-/// Returns the last line.
+/// Prints each line of a server's log after the server's name, and returns the last line.
 async fn prefix(output: impl AsyncRead + Unpin, node: u16) -> String {
     let mut last = String::new();
     let mut lines = BufReader::new(output).lines();

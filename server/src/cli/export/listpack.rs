@@ -26,7 +26,7 @@ struct Listpack {
     trailers: Option<Trailers>,
 }
 
-/// Each entry is stored by how it differs from the first. There is at least one.
+/// Encodes one or more entries as a node. Each is stored by how it differs from the first.
 pub fn node(entries: &[ItemRef<'_>], trailers: Option<Trailers>) -> Result<Vec<u8>> {
     let mut pack = Listpack {
         bytes: vec![0; HEAD_BYTES],
@@ -105,8 +105,8 @@ impl Listpack {
         Ok(())
     }
 
-    /// Seven bits to a byte. It is read backwards, so the highest bit says that another byte
-    /// precedes.
+    /// Appends an element's trailer: its length in `width` bytes, seven bits to a byte. It is read
+    /// backwards, so the highest bit says that another byte precedes.
     fn end_element(&mut self, len: usize, width: u32) {
         for place in (0..width).rev() {
             self.bytes

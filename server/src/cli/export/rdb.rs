@@ -43,6 +43,8 @@ impl<'a> Writer<'a> {
             self.bytes(&[code::EXPIRY_MS])?;
             self.bytes(&at.to_le_bytes())?;
         }
+
+        // The numbers are the `RDB_TYPE_*` constants in Redis's `rdb.h`.
         self.bytes(&[match entry.collection().map(Collection::kind) {
             None => 0,
             Some(Kind::List) => 1,
@@ -105,6 +107,7 @@ impl<'a> Writer<'a> {
         })
     }
 
+    /// Writes the number of items, and then each item.
     fn counted<T>(
         &mut self,
         mut items: impl ExactSizeIterator<Item = T>,
@@ -124,6 +127,7 @@ impl<'a> Writer<'a> {
         self.bytes(string)
     }
 
+    /// Writes a length in 1, 2, 5 or 9 bytes. The first byte tells which.
     fn length(&mut self, length: u64) -> Result<()> {
         let (first, more): (u8, usize) = match length {
             0..0x40 => (length as u8, 0),

@@ -7,10 +7,10 @@ use crate::cli::remote::Remote;
 use anyhow::{Result, bail};
 use flotilla_redis::Value;
 
-/// For a cluster that does not tell its limit. It refuses what is too long itself.
+/// The size limit assumed if the cluster does not report one. The cluster still enforces its own.
 const ASSUMED_VALUE_BYTES: u64 = 16 << 20;
 
-/// A key that expires so soon may be gone by the cluster's clock when the question arrives.
+/// Keys that expire within this time are not verified: by the cluster's clock they may be gone.
 const SOON_MS: i64 = 60_000;
 
 /// How many keys one EXISTS names at most, with how many bytes; and how many keys are asked for
@@ -50,14 +50,15 @@ impl Destination {
         self.remote.ask_all(commands)
     }
 
-    /// Since the import began. A follower may count too few, if it lags or installs a snapshot.
+    /// Counts the evictions since the import began. A follower may count too few, if it lags or
+    /// installs a snapshot.
     pub fn evicted(&mut self) -> Result<u64> {
         let evicted = Info::of(&mut self.remote)?.number("evicted_keys");
         Ok(evicted.unwrap_or(0).saturating_sub(self.evicted_before))
     }
 
-    /// How many of these keys are gone, other than by their expiry. A transaction is never a stale
-    /// read.
+    /// Counts the `keys` that are gone, other than by expiry. It asks in transactions, because
+    /// those never read stale data.
     pub fn missing(&mut self, keys: &[Key], progress: &mut Progress) -> Result<u64> {
         let (mut missing, mut checked) = (0_u64, 0_usize);
         let databases = keys.chunk_by(|one, next| one.database == next.database);

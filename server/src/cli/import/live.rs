@@ -1,5 +1,5 @@
-//! Reads the keys of a running Redis with SCAN, and their members page by page. Of a key that is
-//! written meanwhile, it may get any mixture of former and new members.
+//! Reads the keys of a running Redis with SCAN, and their members page by page. A key that is
+//! written meanwhile may come out as any mixture of its old and new members.
 
 mod replies;
 mod streams;
@@ -24,7 +24,7 @@ struct Database<'a> {
     number: u64,
     value_bytes: u64,
     has_groups: bool,
-    /// Possible from Redis 7.4 and Valkey 9 on.
+    /// Whether any hash field has an expiry, which is possible from Redis 7.4 and Valkey 9 on.
     has_expiring_fields: bool,
     each: Each<'a>,
 }
@@ -37,7 +37,8 @@ enum Kind {
     SortedSet,
 }
 
-/// `only` is a database. Of a string, at most one byte more than `value_bytes` is fetched.
+/// Reports the keys of all databases, or of the database `only`, to `each`. It fetches at most
+/// `value_bytes + 1` bytes of a string.
 pub fn read(mut redis: Remote, only: Option<u64>, value_bytes: u64, each: Each<'_>) -> Result<()> {
     let info =
         Info::of(&mut redis).context("can't read Redis; its password belongs in REDISCLI_AUTH")?;
@@ -48,6 +49,7 @@ pub fn read(mut redis: Remote, only: Option<u64>, value_bytes: u64, each: Each<'
         (0..info.number("number_of_libraries").unwrap_or(0))
             .try_for_each(|_| each(Found::Other(FUNCTIONS)))?;
     }
+
     let listed = info
         .fields()
         .filter_map(|(name, _)| name.strip_prefix("db")?.parse().ok());
@@ -71,7 +73,7 @@ pub fn read(mut redis: Remote, only: Option<u64>, value_bytes: u64, each: Each<'
     Ok(())
 }
 
-/// `Err` if the server has no data to read.
+/// Returns why the source has only a part of the data, if so. Fails if it has none to read.
 fn why_partial(redis: &mut Remote, info: &Info) -> Result<Option<String>> {
     ensure!(
         info.get("redis_mode").or(info.get("server_mode")) != Some("sentinel"),
@@ -87,6 +89,7 @@ fn why_partial(redis: &mut Remote, info: &Info) -> Result<Option<String>> {
     if info.get("cluster_enabled") != Some("1") {
         return Ok(None);
     }
+
     let mut why = String::from(
         "the source is one shard of a Redis Cluster. Import from the master of each shard",
     );
@@ -107,7 +110,7 @@ fn why_partial(redis: &mut Remote, info: &Info) -> Result<Option<String>> {
     Ok(Some(why))
 }
 
-/// How many members to ask for after this page of `count`.
+/// Returns how many members to ask for after this page of `count`.
 fn next_count(count: usize, page: &Value) -> usize {
     (count * PAGE_BYTES / page.size().max(1)).clamp(1, MAX_PAGE.min(4 * count))
 }
@@ -143,6 +146,7 @@ impl Database<'_> {
         let replies = self
             .redis
             .ask_all(&Vec::from_iter(names.iter().flat_map(commands)))?;
+
         let mut collections = Vec::new();
         for (name, [kind, bytes, value, left]) in names.iter().zip(replies.as_chunks().0) {
             let key = Key {
@@ -178,6 +182,8 @@ impl Database<'_> {
             (self.each)(Found::Key(key))?;
             (self.each)(found)?;
         }
+
+        // Fetch the first page of all collections in one round trip.
         let first = |(key, kind): &(Key, Kind)| kind.request(&key.name, &word(0), 0..FIRST_PAGE);
         let pages = self
             .redis
@@ -202,7 +208,7 @@ impl Database<'_> {
         })
     }
 
-    /// `page` is the first.
+    /// Reports all members of a collection, given its first `page`.
     fn read_members(&mut self, name: &Bytes, kind: Kind, mut page: Value) -> Result<()> {
         let (mut count, mut read) = (FIRST_PAGE, 0);
         loop {
@@ -264,8 +270,8 @@ impl Kind {
         }
     }
 
-    /// A list is asked for these ranks, and another kind for about as many members from the cursor
-    /// on.
+    /// Builds the command for one page: these ranks of a list, or about as many members of another
+    /// kind from the cursor on.
     fn request(self, name: &Bytes, cursor: &Bytes, ranks: Range<usize>) -> Command {
         let scan = |scan| command(scan, [name, cursor, &word("COUNT"), &word(ranks.len())]);
         match self {
@@ -276,7 +282,8 @@ impl Kind {
         }
     }
 
-    /// The cursor of a page, which is empty for a list, and the arguments that add each member.
+    /// Returns the cursor of a page, which is empty for a list, and the arguments that add each
+    /// member.
     fn members(self, page: &Value) -> Result<(Bytes, Vec<Vec<Bytes>>)> {
         let (cursor, words) = match self {
             Kind::List => (Bytes::new(), strings(page)?),

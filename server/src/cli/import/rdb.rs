@@ -30,7 +30,7 @@ const MOVING_SLOTS: &str = "it is one shard of a Redis Cluster, and was saved wh
 /// The first version with a checksum.
 const CHECKED: u32 = 5;
 
-/// What a byte in the place of a type may say instead.
+/// The opcodes that may stand where the type of a value is expected.
 pub mod code {
     pub const TEMPLATE: u8 = 0xf2;
     /// Redis and Valkey have each given this number a meaning.
@@ -57,10 +57,10 @@ struct Reader<'a> {
     is_valkey: bool,
     /// From Redis 8.10 on, hashes can share the names of their fields.
     templates: HashMap<u64, Vec<Bytes>>,
-    /// Of the next key.
+    /// The database of the next key.
     database: u64,
     expires: Option<i64>,
-    /// The latest one, for errors.
+    /// The latest key, for error messages.
     key: Option<Key>,
     is_in_value: bool,
 }
@@ -246,7 +246,7 @@ impl Reader<'_> {
         self.array().map(i64::from_le_bytes)
     }
 
-    /// Memory grows with what the file has, and not by the length that it states.
+    /// Reads `len` bytes in pieces, so that a damaged length can't cause a huge allocation.
     fn bytes(&mut self, len: u64) -> Result<Bytes> {
         if len > MAX_STRING_BYTES {
             return self.pass_long_string(len, len);
@@ -260,7 +260,7 @@ impl Reader<'_> {
         Ok(bytes.into())
     }
 
-    /// Leaves the key out, and returns an empty string in the place of this one.
+    /// Skips an oversized string, reports its key as unusable, and returns an empty string.
     fn pass_long_string(&mut self, mut stored: u64, whole: u64) -> Result<Bytes> {
         let why =
             format!("it has a string of {whole} bytes, and at most {MAX_STRING_BYTES} are read");
@@ -308,7 +308,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Passes items by a layout: `l` is a length, `s` a string, `m` the data of a module, and a
+    /// Skips items by a layout: `l` is a length, `s` a string, `m` the data of a module, and a
     /// digit that many bytes.
     fn pass(&mut self, layout: &str) -> Result<()> {
         layout.bytes().try_for_each(|item| match item {
@@ -327,7 +327,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// A length, and that many items.
+    /// Reads a length, and that many items.
     fn list<T>(&mut self, mut item: impl FnMut(&mut Self) -> Result<T>) -> Result<Vec<T>> {
         (0..self.length()?).map(|_| item(self)).collect()
     }
@@ -337,8 +337,8 @@ impl Reader<'_> {
     }
 }
 
-/// Each run is some literal bytes, or a copy of earlier ones
-/// (<http://oldhome.schmorp.de/marc/liblzf.html>).
+/// Decompresses LZF data to `whole` bytes. Each run is some literal bytes, or a copy of earlier
+/// ones (<http://oldhome.schmorp.de/marc/liblzf.html>).
 fn lzf(mut input: &[u8], whole: usize) -> Option<Vec<u8>> {
     let mut output = Vec::with_capacity(input.len());
     while output.len() <= whole

@@ -11,7 +11,8 @@ use std::collections::BTreeSet;
 static HASH: Crc<u16> = Crc::<u16>::new(&CRC_16_XMODEM);
 const SLOTS: u16 = 16_384;
 
-/// Far more than random slots would need, because a CRC gives similar names similar slots.
+/// How many slots must be in use before a gap counts. It is far more than random slots would need,
+/// because a CRC gives similar names similar slots.
 const MIN_USED: usize = 512;
 const MIN_GAP: u16 = SLOTS / 5;
 
@@ -28,7 +29,7 @@ impl Slots {
         self.used.insert(slot(&key.name));
     }
 
-    /// The first and the last of more unused slots in a row than chance explains.
+    /// Returns the first and last slot of an unused range that is too long to be chance.
     pub fn gap(&self) -> Option<(u16, u16)> {
         if self.has_other_databases || self.used.len() < MIN_USED {
             return None;

@@ -30,7 +30,8 @@ pub struct Certificates {
 }
 
 impl Certificates {
-    /// An operator who names certificates expects the password to be encrypted.
+    /// Refuses certificates for a source without TLS. An operator who names certificates expects
+    /// the password to be encrypted.
     pub fn check(&self, source: &str) -> Result<()> {
         let uses_tls = source
             .split_once("://")
@@ -65,7 +66,8 @@ impl Certificates {
     }
 }
 
-/// Redis uses OpenSSL, which accepts more certificates than rustls does.
+/// Builds the error for a rejected certificate. Redis uses OpenSSL, which accepts more certificates
+/// than rustls does.
 fn refusal(whose: &str, error: &Error) -> anyhow::Error {
     let first = match error {
         Error::InvalidCertificate(
@@ -79,7 +81,7 @@ fn refusal(whose: &str, error: &Error) -> anyhow::Error {
     )
 }
 
-/// At least one.
+/// Reads the items of a PEM file, and fails if it has none.
 fn pem<T: PemObject>(file: &Path, what: &str) -> Result<Vec<T>> {
     let text = read_text(file).with_context(|| file.display().to_string())?;
     let all: Result<Vec<T>, _> = T::pem_slice_iter(text.as_bytes()).collect();
@@ -87,7 +89,7 @@ fn pem<T: PemObject>(file: &Path, what: &str) -> Result<Vec<T>> {
     all.with_context(|| format!("{} has no {what} in PEM format", file.display()))
 }
 
-/// Also returns the database, if the address names one.
+/// Connects and authenticates. Also returns the database, if the address names one.
 pub fn connect(
     scheme: &str,
     address: &str,
@@ -106,6 +108,7 @@ pub fn connect(
             "{scheme}:// is not supported: use redis:// or rediss://, or save a file with `redis-cli --rdb`"
         ),
     };
+
     ensure!(
         !address.contains('@'),
         "give the password of Redis in REDISCLI_AUTH, as PASSWORD or USER:PASSWORD, not in the address"
@@ -113,6 +116,7 @@ pub fn connect(
     let (address, only) = address.split_once('/').unwrap_or((address, ""));
     let only = (!only.is_empty()).then(|| only.parse::<u64>()).transpose();
     let only = only.context("a database's number may follow the address")?;
+
     let mut redis =
         Remote::connect_with(&with_port(address), config).map_err(|error| {
             match error.downcast_ref().and_then(tls::refused_certificate) {
@@ -153,7 +157,8 @@ impl Info {
         self.get(name)?.parse().ok()
     }
 
-    /// Flotilla has consumer groups, XINFO and XSETID from level 3 on.
+    /// Tells whether the server has consumer groups, XINFO and XSETID. Flotilla does from level 3
+    /// on.
     pub fn has_groups(&self) -> bool {
         self.number("raft_level").is_none_or(|level| level >= 3)
     }

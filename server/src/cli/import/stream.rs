@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 pub struct Stream {
     /// The highest id that it has ever had.
     pub last_id: StreamId,
-    /// Redis 6 has neither of these two.
+    /// How many entries were ever added. Redis 6 has neither this nor `max_deleted_id`.
     pub entries_added: Option<u64>,
     pub max_deleted_id: StreamId,
     pub groups: Vec<Group>,
@@ -31,9 +31,9 @@ pub struct Group {
 
 pub struct Pending {
     pub id: StreamId,
-    /// Empty after the XNACK of Redis 8.8, as XPENDING shows it.
+    /// The entry's owner. It is empty after the XNACK of Redis 8.8, as XPENDING shows it.
     pub consumer: Bytes,
-    /// In milliseconds since 1970.
+    /// The time of the last delivery, in milliseconds since 1970.
     pub delivered_at: i64,
     pub deliveries: u64,
 }
@@ -44,9 +44,10 @@ const FIRST: StreamId = StreamId {
     sequence: 1,
 };
 
+/// Turns a stream's entries, in order, into the commands that rebuild it.
 pub struct Builder {
     stream: Stream,
-    /// The ids that need an entry, and that the entries have not reached yet.
+    /// The ids still ahead that get a placeholder unless a real entry has them.
     needed: BTreeSet<StreamId>,
     placeholders: Vec<StreamId>,
     first_entry: Option<StreamId>,
@@ -67,7 +68,7 @@ impl Builder {
         }
     }
 
-    /// For level 2, where a stream can learn its last id only from an entry.
+    /// Creates a builder for level 2, where a stream can learn its last id only from an entry.
     pub fn without_groups(last_id: StreamId) -> Builder {
         Builder {
             needed: BTreeSet::from_iter((last_id >= FIRST).then_some(last_id)),
@@ -96,13 +97,15 @@ impl Builder {
         additions
     }
 
-    /// What follows the last entry.
+    /// Returns the commands that follow the last entry: they restore the groups and ids, and remove
+    /// the placeholders.
     pub fn finish(mut self) -> impl Iterator<Item = Addition> {
         if self.entries == 0 {
-            // It creates the key.
+            // An empty stream needs a placeholder to create its key.
             self.needed.insert(FIRST);
         }
         let placeholders = self.placeholders_up_to(StreamId::MAX);
+
         let first_entry = self.first_entry;
         // XSETID of Redis 6 and 7.0 could set the last id below a deleted one, which it refuses
         // today.
@@ -121,6 +124,7 @@ impl Builder {
                 }
                 _ => ("XDEL", vec![word(id)]),
             });
+
         let stream = self.stream;
         let ids = vec![
             word(last_id),
@@ -129,6 +133,7 @@ impl Builder {
             word("MAXDELETEDID"),
             word(stream.max_deleted_id),
         ];
+
         let groups = stream.groups.into_iter().flat_map(Group::additions);
         placeholders
             .into_iter()

@@ -13,11 +13,11 @@ use bytes::Bytes;
 use flotilla_cache::DATABASES;
 use flotilla_redis::Value;
 
-/// How many keys are sent together, unless they have this many bytes before.
+/// A batch is sent once it has this many keys, or this many bytes.
 const TOGETHER: usize = 500;
 const TOGETHER_BYTES: usize = 4 << 20;
 
-/// How many members one transaction adds, unless they have this many bytes before.
+/// A piece of a collection is sent as one transaction once it has this many members or bytes.
 const PIECE_MEMBERS: usize = 1_000;
 const PIECE_BYTES: usize = 256 << 10;
 
@@ -31,9 +31,9 @@ pub struct Writer {
     destination: Destination,
     allows_eviction: bool,
     temporary: Bytes,
-    /// `None` while the source reports a key that is left out, or has expired.
+    /// The current key. It is `None` if that key is left out, or has expired.
     open: Option<Open>,
-    /// If the open key is a stream.
+    /// The builder for the open key, if that is a stream.
     stream: Option<Builder>,
     waiting: Vec<Whole>,
     waiting_bytes: usize,
@@ -129,7 +129,7 @@ impl Writer {
         Ok(())
     }
 
-    /// `read` says whether the source got to its end.
+    /// Completes the import and prints its result. `read` says whether the source got to its end.
     pub fn finish(mut self, read: Result<()>) -> Result<()> {
         let missing = match read.and_then(|()| self.complete()) {
             Ok(missing) => missing,
@@ -166,7 +166,7 @@ impl Writer {
 
     fn stop(mut self, error: anyhow::Error) -> Result<()> {
         if let Some(open) = self.open.take().filter(|open| open.sent > 0) {
-            // It expires if this fails too.
+            // If this fails too, the temporary key expires by itself.
             let _ = self.delete_temporary(open.key.database);
         }
         match self.taken.len() {
@@ -175,7 +175,8 @@ impl Writer {
         }
     }
 
-    /// To go on would also evict the keys that the cluster had before.
+    /// Fails if the cluster has evicted keys, unless that is allowed. Going on would also evict the
+    /// keys that it had before.
     fn check_evictions(&mut self) -> Result<()> {
         if !self.allows_eviction
             && let evicted @ 1.. = self.destination.evicted()?
@@ -204,7 +205,8 @@ impl Writer {
         Builder::without_groups(stream.last_id)
     }
 
-    /// A server may close the connection at a word that is far too long.
+    /// Leaves the open key out if `word` is too long. A server may close the connection at a word
+    /// that is far too long.
     fn check_length(&mut self, word: &Bytes) -> Result<()> {
         let (bytes, limit) = (word.len() as u64, self.destination.value_bytes);
         if bytes > limit {
@@ -283,7 +285,7 @@ impl Writer {
         let (Some(open), name) = (&mut self.open, &self.temporary) else {
             return Ok(());
         };
-        // It fails if the earlier pieces have been evicted.
+        // Renaming the key to itself fails if the earlier pieces have been evicted.
         let mut commands = Vec::from_iter((open.sent > 0).then(|| command("RENAME", [name, name])));
         open.sent += open.piece_members;
         commands.extend(open.take_piece(name));
@@ -373,7 +375,7 @@ impl Writer {
     }
 }
 
-/// Why the cluster has refused a key. `Err` if the next one would fare no better.
+/// Returns why the cluster refused a key, if it did. Fails if the error would hit every key.
 fn refusal(replies: &[Value]) -> Result<Option<&str>> {
     let Some(Value::Error(error)) = replies.iter().find(|one| matches!(one, Value::Error(_)))
     else {

@@ -1,4 +1,4 @@
-//! Hosts and ports.
+//! Parses the addresses in settings, and finds this machine among them.
 
 use flotilla_types::NodeId;
 use std::fmt;
@@ -8,9 +8,9 @@ const FORMAT: &str = "a host and a port, like 127.0.0.1:7001 or db1.example.org:
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Address {
-    /// It is looked up for each connection.
+    /// The host name, which is looked up for each connection.
     pub(super) name: Option<String>,
-    /// With a name, 0.0.0.0 and the port.
+    /// The IP address and port. With a host name, the IP address is 0.0.0.0.
     pub(super) socket: SocketAddr,
 }
 
@@ -24,7 +24,8 @@ impl fmt::Display for Address {
 }
 
 impl Address {
-    /// `localhost` and no host at all mean 127.0.0.1. The error says what would be right.
+    /// Parses `host:port`. `localhost` and no host at all mean 127.0.0.1. The error says what would
+    /// be right.
     fn parse(text: &str) -> Result<Address, String> {
         if let Ok(socket) = text.parse() {
             return Ok(Address { name: None, socket });
@@ -83,8 +84,8 @@ fn host_name() -> String {
         .to_ascii_lowercase()
 }
 
-/// The server that has this machine's name, or else one of its addresses. The error says why there
-/// is none.
+/// Finds the server that has this machine's name, or else one of its addresses. The error says why
+/// there is none.
 pub(super) fn own_place(all: &[Address]) -> Result<NodeId, String> {
     let own = host_name();
     let places = |is_own: &dyn Fn(&Address) -> bool| {
@@ -115,7 +116,7 @@ pub(super) fn own_place(all: &[Address]) -> Result<NodeId, String> {
     }
 }
 
-/// An address of this machine. The error says what would be right.
+/// Parses a loopback address. The error says what would be right.
 pub fn loopback(text: &str) -> Result<SocketAddr, String> {
     let address = listening(text, true)?;
     address
@@ -130,7 +131,7 @@ pub fn loopback(text: &str) -> Result<SocketAddr, String> {
         })
 }
 
-/// `is_safe`: other machines may reach it.
+/// Parses an address to listen on. Unless `is_safe`, only a loopback address is accepted.
 pub(crate) fn listening(text: &str, is_safe: bool) -> Result<SocketAddr, String> {
     if !is_safe {
         listening(text, true)?;

@@ -22,6 +22,7 @@ impl Given {
                 return Err(SettingsError::new(source, advice));
             }
         }
+
         let servers_source = self.source_of("servers").unwrap_or_default();
         let example = "for example 127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103";
         let addresses = self.required("servers", example, Address::list)?;
@@ -45,12 +46,14 @@ impl Given {
             self.optional(name, (), |text| settings.timeouts.set(name, text))?;
         }
         settings.core = self.core()?;
+
         let unused = whole.unused(&settings);
         settings.warnings = [whole.warnings, unused].concat();
         Ok(settings)
     }
 
-    /// Other machines may reach a port only if it is protected, or with `open_to_anyone`.
+    /// Reads the addresses to listen on. Other machines may reach a port only if it is protected,
+    /// or with `open_to_anyone`.
     fn ports(
         &mut self,
         settings: &mut ServerSettings,
@@ -71,6 +74,7 @@ impl Given {
         settings.http = self.optional("http", None, |text| {
             listening(text, is_open || (has_tls && has_password)).map(Some)
         })?;
+
         let for_servers = |text: &str| listening(text, is_open || has_tls);
         settings.peer_listen =
             self.optional("peer_listen", None, |text| for_servers(text).map(Some))?;
@@ -111,8 +115,8 @@ impl Given {
         })
     }
 
-    /// A relative folder follows the working directory. If a file names it, its data may lie beside
-    /// that file instead.
+    /// Reads `dir`. A relative path starts at the working directory, unless it comes from a
+    /// settings file and the data lies beside that file.
     fn dir(&mut self) -> Result<PathBuf, SettingsError> {
         let source = self.source_of("dir");
         let dir = self.required("dir", "the folder for the server's data", path)?;
@@ -123,6 +127,7 @@ impl Given {
         else {
             return Ok(dir);
         };
+
         // The path may lead through the file's folder, as that of `flotilla dev` does.
         let mut ends = (0..dir.iter().count()).map(|skipped| {
             (
@@ -135,6 +140,7 @@ impl Given {
             Some(folder.join(end))
                 .filter(|beside| whole.ends_with(start) && folder::has_data(beside))
         });
+
         match beside {
             Some(beside) if !folder::has_data(&dir) => Ok(beside),
             Some(beside) if fs::canonicalize(&beside).ok() != fs::canonicalize(&dir).ok() => {
@@ -171,7 +177,8 @@ impl Given {
         Ok(passwords)
     }
 
-    /// `accepted` says what the setting looks like, for the case that it is missing.
+    /// Removes a setting and parses it with `read`. `accepted` says what the setting looks like,
+    /// for the case that it is missing.
     fn required<T>(
         &mut self,
         name: &str,
@@ -200,7 +207,7 @@ impl Given {
         }
     }
 
-    /// Everything that is left belongs to the core.
+    /// Reads all remaining settings as those of the core.
     fn core(mut self) -> Result<Config, SettingsError> {
         let mut config = Config {
             level: self.optional("level", Level::NEWEST, values::level)?,
@@ -215,7 +222,7 @@ impl Given {
         let valid = config.validate();
         valid.map_err(|error| SettingsError::new(source(&error), error))?;
         if !self.texts.contains_key("cache.capacity_bytes") {
-            // Its default must not be the lower limit.
+            // The default capacity must not be lower than `maxmemory`.
             config.cache.capacity_bytes = config
                 .cache
                 .maxmemory

@@ -1,4 +1,5 @@
-//! The settings of the cache that depend on the cluster's level.
+//! The settings of the cache that depend on the cluster's level. The level is the version of the
+//! replicated behavior that all servers have agreed on.
 
 use super::{Given, SettingsError};
 use flotilla_cache::internal::EvictionPolicy;
@@ -10,7 +11,7 @@ use flotilla_types::{ConfigError, Level, Setting, Settings};
 const POLICY: &str = "cache.policy";
 
 impl Given {
-    /// As it was given, which may be a name of Redis.
+    /// Returns the eviction policy's name as it was given, which may be one of Redis's names.
     pub(super) fn policy_name(&self) -> Option<String> {
         self.texts.get(POLICY).map(|(name, _)| name.clone())
     }
@@ -28,6 +29,7 @@ impl Given {
                 .from_level_three
                 .push(("model_scores".into(), "true".into()));
         }
+
         if let Some((name, source)) = self.texts.get_mut(POLICY) {
             let policy = EvictionPolicy::from_typed(name).map_err(|accepted| {
                 SettingsError::new(&*source, ConfigError::unread(POLICY, name, accepted))
@@ -38,6 +40,7 @@ impl Given {
                 .then(|| ("policy".into(), policy.to_string()));
             overrides.from_level_three.extend(later);
         }
+
         for (name, _) in ClusterSettings::default().named() {
             let path = format!("cache.{name}");
             let Some((text, source)) = self.texts.get(&path).cloned() else {
@@ -60,8 +63,8 @@ impl Given {
     }
 }
 
-/// The tables of the core, each with its name and its description. The values are the defaults of a
-/// new cluster.
+/// Returns the tables of the core, each with its name and its description. The values are the
+/// defaults of a new cluster.
 pub(crate) fn described_tables() -> [(&'static str, String, Vec<Setting>); 8] {
     let mut config = Config::for_servers();
     let cache = CacheOverrides::for_servers().of_new_cluster(&config.cache);

@@ -3,7 +3,8 @@
 use super::{Given, names, redis_names};
 use std::collections::BTreeMap;
 
-/// By their names in Redis and here. `bind` and `port` together become `listen`.
+/// The settings that carry over, by their names in Redis and here. `bind` and `port` together
+/// become `listen`.
 const CARRIED: [(&str, &str); 7] = [
     ("maxmemory", "maxmemory"),
     ("maxmemory-policy", "maxmemory-policy"),
@@ -17,7 +18,8 @@ const CARRIED: [(&str, &str); 7] = [
 /// The first argument of each directive. As in Redis, a later line replaces an earlier one.
 type Directives<'t> = BTreeMap<String, &'t str>;
 
-/// `None` if it is no file of Redis. Only values that are valid here are shown, so no password is.
+/// Explains how to convert a `redis.conf`, or returns `None` if `text` is none. It quotes only
+/// values that are valid here, so it never shows a password.
 pub(super) fn explain(text: &str) -> Option<String> {
     let mut directives = directives(text)?;
     let mut carried = Vec::new();
@@ -30,6 +32,7 @@ pub(super) fn explain(text: &str) -> Option<String> {
             carried.push(format!("listen = \"{listen}\""));
         }
     }
+
     for (of_redis, own) in CARRIED {
         match directives.get(of_redis) {
             Some(value) if is_valid(own, value) => {
@@ -42,6 +45,7 @@ pub(super) fn explain(text: &str) -> Option<String> {
             _ => {}
         }
     }
+
     let mut text = format!(
         "this is a file of Redis, and Flotilla's settings are TOML. These carry over:\n\n    {}\n\n",
         carried.join("\n    ")
@@ -70,7 +74,8 @@ fn directives(text: &str) -> Option<Directives<'_>> {
     all.keys().any(is_known).then_some(all)
 }
 
-/// In Redis, `-` marks an address that may be missing, and `*` stands for all.
+/// Joins `bind` and `port`. In Redis, `-` marks an address that may be missing, and `*` stands for
+/// all.
 fn address(host: &str, port: &str) -> String {
     match host.trim_start_matches('-') {
         "*" => format!("0.0.0.0:{port}"),
@@ -80,7 +85,7 @@ fn address(host: &str, port: &str) -> String {
     }
 }
 
-/// Among the least settings that a server needs.
+/// Tells whether a setting is accepted when it is added to a minimal configuration.
 fn is_valid(name: &str, value: &str) -> bool {
     let mut given = Given::default();
     for (name, value) in [
@@ -97,7 +102,7 @@ fn is_valid(name: &str, value: &str) -> bool {
     given.check().is_ok()
 }
 
-/// One line for each advice.
+/// Lists the directives that don't carry over, in one line for each piece of advice.
 fn others(directives: &Directives<'_>) -> String {
     let (mut groups, own) = (BTreeMap::<&str, Vec<&str>>::new(), names());
     for name in directives.keys() {

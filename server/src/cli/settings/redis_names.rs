@@ -61,7 +61,7 @@ const ADVICE: &[(&[&str], &str)] = &[
     ),
 ];
 
-/// `name` may be written as in a variable.
+/// Returns advice if `name` is a setting that only Redis has. It may be spelled `LIKE_THIS`.
 pub(crate) fn advice(name: &str) -> Option<String> {
     let name = name.to_ascii_lowercase().replace('_', "-");
     let advice = instead(&name)?;
@@ -70,7 +70,7 @@ pub(crate) fn advice(name: &str) -> Option<String> {
     ))
 }
 
-/// What to do in place of a setting of Redis.
+/// Returns what to do in place of a setting of Redis.
 pub(super) fn instead(name: &str) -> Option<&'static str> {
     Some(ADVICE.iter().find(|(names, _)| names.contains(&name))?.1)
 }

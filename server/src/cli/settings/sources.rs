@@ -19,7 +19,7 @@ pub struct Given {
     pub(super) warnings: Vec<String>,
 }
 
-/// Without the texts, which may be passwords.
+/// Shows only the names, because the values may be passwords.
 impl fmt::Debug for Given {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_set().entries(self.texts.keys()).finish()
@@ -28,7 +28,7 @@ impl fmt::Debug for Given {
 
 const PREFIX: &str = "FLOTILLA_";
 
-/// The variables that are set, and look like settings.
+/// Lists the environment variables that look like settings.
 pub(crate) fn variables() -> Vec<String> {
     let all = std::env::vars_os().map(|(name, _)| match cfg!(windows) {
         true => name.to_string_lossy().to_ascii_uppercase(),
@@ -39,7 +39,7 @@ pub(crate) fn variables() -> Vec<String> {
     }))
 }
 
-/// The environment variable of a setting.
+/// Returns the environment variable of a setting.
 fn variable(name: &str) -> String {
     format!(
         "{PREFIX}{}",
@@ -47,7 +47,7 @@ fn variable(name: &str) -> String {
     )
 }
 
-/// All settings, as files and flags name them.
+/// Lists all settings, as files and flags name them.
 pub(crate) fn names() -> Vec<String> {
     let core = described_tables().map(|(table, _, all)| {
         all.into_iter()
@@ -151,6 +151,7 @@ impl Given {
             false => (name, source),
         };
         let (name, text) = from_redis(name, text);
+
         // A password replaces its file from an earlier source, and the other way round.
         let other = name
             .strip_suffix("_file")
@@ -176,13 +177,14 @@ impl Given {
                 });
             }
         }
+
         self.written.insert(name.into(), written.into());
         self.texts.insert(name.into(), (text, source.into()));
     }
 }
 
-/// Where TOML is valid, but probably says something else than was meant. It quotes no value, which
-/// may be a password.
+/// Returns a warning if a value is valid TOML, but probably not what was meant. It quotes no value,
+/// which may be a password.
 fn doubt(name: &str, value: &toml::Value) -> Option<&'static str> {
     use toml::Value::{Array, Float, Integer, String, Table};
     let is_password = name.starts_with("password") && !name.ends_with("_file");
@@ -206,7 +208,7 @@ fn doubt(name: &str, value: &toml::Value) -> Option<&'static str> {
     }
 }
 
-/// `None` for dates, which no setting has.
+/// Converts a TOML value to a setting's text. Returns `None` for a date or a table.
 fn text_of(value: &toml::Value) -> Option<String> {
     match value {
         toml::Value::String(text) => Some(text.clone()),

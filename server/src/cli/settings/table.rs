@@ -33,7 +33,7 @@ macro_rules! server_settings {
         pub const OWN: &[(&str, &str)] = &[$(($name, $about)),*];
 
         impl ServerSettings {
-            /// The rows have their defaults. It names no cluster and no server yet.
+            /// Returns the defaults, without a cluster or any server.
             pub fn empty() -> ServerSettings {
                 ServerSettings { $($checked: $empty,)* $($($field: $default,)?)* }
             }
@@ -55,7 +55,7 @@ server_settings! {
         cluster: ClusterId = ClusterId(0);
         node: NodeId = NodeId(0);
         dir: PathBuf = PathBuf::new();
-        /// For Redis clients.
+        /// The address for Redis clients.
         listen: SocketAddr = (Ipv4Addr::LOCALHOST, 0).into();
         /// Where each server listens for the others, n1 first. Of a server in `names`, only the
         /// port counts.
@@ -69,9 +69,10 @@ server_settings! {
         timeouts: Timeouts = Timeouts::default();
         core: Config = Config::for_servers();
         cache: CacheOverrides = CacheOverrides::default();
-        /// As it was given, which may be a name of Redis.
+        /// The eviction policy's name as it was given, which may be one of Redis's names.
         policy_name: Option<String> = None;
-        /// About what was given and has no effect. A release started with it, so it is no error.
+        /// Warnings about settings without effect. An earlier release accepted them, so they are no
+        /// errors.
         warnings: Vec<String> = Vec::new();
     }
 
@@ -126,7 +127,7 @@ server_settings! {
 }
 
 impl ServerSettings {
-    /// Where the others reach a server of `servers`.
+    /// Returns where the others reach a server of `servers`.
     pub(crate) fn address_of(&self, node: NodeId) -> String {
         let socket = self.servers[node.0 as usize - 1];
         Address {

@@ -20,8 +20,8 @@ static KINDS: LazyLock<BTreeMap<String, SettingKind>> = LazyLock::new(|| {
     tables.into_iter().flatten().collect()
 });
 
-/// Translates a setting into what the core reads. What it does not know stays as it is, for the
-/// error.
+/// Translates a setting's name and units into the core's. Anything unknown is left unchanged, so
+/// that the error can quote it.
 pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
     let own = REDIS_NAMES
         .iter()
@@ -38,8 +38,8 @@ pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
     (own, text)
 }
 
-/// Minutes, hours and days become whole seconds, as in every release: servers compare their
-/// settings.
+/// Normalizes a duration. Minutes, hours and days become whole seconds, as in every release:
+/// servers compare their settings.
 pub(crate) fn duration(text: &str) -> String {
     match time(text) {
         Some(time) if !text.contains(['s', 'S']) => format!("{}s", time.as_micros() / 1_000_000),

@@ -7,13 +7,14 @@ use flotilla_replica::{Config, Consistency};
 use flotilla_types::{Level, Settings as _};
 
 impl Given {
-    /// `settings` were read from `self`.
+    /// Returns a warning for each setting without effect. `settings` were read from `self`.
     pub(super) fn unused(&self, settings: &ServerSettings) -> Vec<String> {
         let mut all = Vec::new();
         let mut unused = |name: &str, when: &str| {
             let given = self.texts.get(name);
             all.extend(given.map(|(_, source)| format!("{source}: `{name}` has no effect {when}")));
         };
+
         let core = &settings.core;
         let cache = settings.cache.of_new_cluster(&core.cache);
         if settings.tls_clients && settings.tls_dir.is_none() {
@@ -25,6 +26,7 @@ impl Given {
         if core.raft.break_ties && !core.raft.pre_vote {
             unused("raft.break_ties", "without `raft.pre_vote`");
         }
+
         let without_model = match core.cache.policy {
             PolicyKind::Learned if cache.added.model_scores || core.level < Level::THREE => None,
             PolicyKind::Learned => Some("while `cache.model_scores` is false"),
@@ -43,6 +45,7 @@ impl Given {
                 }
             }
         }
+
         for name in self.texts.keys() {
             if core.level < Level::THREE
                 && name.strip_prefix("cache.").is_some_and(AddedConfig::has)
@@ -50,6 +53,7 @@ impl Given {
                 unused(name, "below level 3");
             }
         }
+
         let text = |name: &str| self.texts.get(name).map(|(text, _)| text);
         for (right, name) in Right::ALL {
             let mut higher = Right::ALL.iter().filter(|(other, _)| *other > right);

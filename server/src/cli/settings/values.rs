@@ -1,4 +1,4 @@
-//! Reads single values. An error says what would be right.
+//! Parsers for the values of settings. Each error describes the values that are accepted.
 
 use super::units;
 use crate::operators::recorder;
@@ -21,7 +21,7 @@ pub(super) fn switch(text: &str) -> Result<bool, String> {
     }
 }
 
-/// No shell has replaced `~` in a file, or behind `=`.
+/// Parses a path and expands `~`, because no shell does that in a file or after `=`.
 pub(super) fn path(text: &str) -> Result<PathBuf, String> {
     match (Path::new(text).strip_prefix("~"), std::env::home_dir()) {
         _ if text.is_empty() => Err("a path".into()),
@@ -37,7 +37,7 @@ pub(super) fn cluster(text: &str) -> Result<ClusterId, String> {
     number.map(ClusterId).ok_or_else(cluster_format)
 }
 
-/// Suggests a new id, because a new cluster needs one that no other has.
+/// Describes a valid cluster id, and suggests a random one, because a new cluster needs its own.
 pub(super) fn cluster_format() -> String {
     let new = ClusterId(crate::random());
     format!(
@@ -79,7 +79,7 @@ pub(super) fn client_memory(text: &str) -> Result<u64, String> {
     size.ok_or_else(|| "at least 1mb, as bytes or with kb, mb or gb".into())
 }
 
-/// In bytes. `None` without the flight recorder.
+/// Parses a size in bytes. 0 becomes `None`, which turns the flight recorder off.
 pub(super) fn record_size(text: &str) -> Result<Option<u64>, String> {
     match size(text) {
         Some(0) => Ok(None),

@@ -3,7 +3,7 @@
 use super::{OWN, ServerSettings, described_tables};
 
 impl ServerSettings {
-    /// The settings that every server needs, as a file.
+    /// Formats the settings that every server needs, as a file.
     pub fn to_toml(&self) -> String {
         let servers: Vec<String> = self
             .nodes()
@@ -20,7 +20,7 @@ impl ServerSettings {
     }
 }
 
-/// All settings with their defaults, as a file.
+/// Formats all settings with their defaults, as a file.
 pub(crate) fn described_defaults() -> String {
     let mut text = "# Settings of a server. A description names the default of a setting that has no value here.\n# Each is also a variable, like FLOTILLA_RAFT_PRE_VOTE.\n\n".to_owned();
     for (name, about) in OWN {

@@ -6,10 +6,10 @@ use std::io::IoSlice;
 
 /// How many bytes are encoded ahead of the client. One more reply may exceed them.
 pub(super) const MAX_UNSENT: usize = 1 << 20;
-/// A shorter piece is copied, so that one call of the system sends many.
+/// A piece shorter than this is copied, so that one system call sends many.
 const SHARED_BYTES: usize = 4 << 10;
 
-/// No piece is empty.
+/// A queue of pieces of bytes to send. No piece is empty.
 #[derive(Debug, Default)]
 pub(super) struct Output(VecDeque<Bytes>);
 
@@ -22,7 +22,7 @@ impl Output {
         self.0.len()
     }
 
-    /// How many replies of these lengths an empty output takes, and their bytes.
+    /// Returns how many replies of these lengths an empty output takes, and their bytes.
     pub(super) fn fitting(lengths: impl Iterator<Item = usize>) -> (usize, usize) {
         let (mut count, mut bytes) = (0, 0);
         for length in lengths {
@@ -34,7 +34,7 @@ impl Output {
         (count, bytes)
     }
 
-    /// The pieces have `bytes` together.
+    /// Appends pieces whose total length is `bytes`, and joins the short ones.
     pub(super) fn extend(&mut self, pieces: impl Iterator<Item = Bytes>, bytes: usize) {
         let mut copied = Vec::new();
         for piece in pieces.filter(|piece| !piece.is_empty()) {

@@ -1,5 +1,5 @@
-//! After a standstill, a socket is read beyond the commands that it may pass on, to see whether its
-//! input ends there.
+//! Finds out whether a client left while the server stood still, for example in a pause. The socket
+//! is read beyond the commands that may be passed on, to see whether its input has ended.
 
 use crate::clients::registry::lock;
 use crate::security::tls::{Reader, Writer};
@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedReadHalf;
 
-/// The rest of a long input, and its end, may wait on the client's machine until this one has room.
+/// How long to wait for the rest of a long input, which TCP may hold back on the client's machine.
 const WAIT_FOR_REST: Duration = Duration::from_millis(500);
 
 /// The receiving half of a socket, below TLS.
@@ -28,8 +28,8 @@ impl Input {
         (input.clone(), (Box::new(input), Box::new(writer)))
     }
 
-    /// Whether it has no bytes, and has not ended. It asks the system, because the runtime may not
-    /// have heard of them yet.
+    /// Tells whether the socket is open and has no unread bytes. It asks the system, because the
+    /// runtime may not have heard of them yet.
     fn is_empty(&self) -> io::Result<bool> {
         let half = lock(&self.0);
         let socket: &TcpStream = half.as_ref();
@@ -52,9 +52,9 @@ impl AsyncRead for Input {
 
 #[derive(Clone, Copy)]
 pub struct ReadAhead {
-    /// Of the loop. Each gets an answer.
+    /// How many read-aheads the main loop has requested. Each gets an answer.
     pub requests: u32,
-    /// Then an empty socket is enough, also in the middle of a command.
+    /// From this time on, an empty socket ends the read-ahead, even in the middle of a command.
     pub until: Instant,
     /// Something has changed since [`ReadAhead::is_done`].
     pub must_look: bool,
@@ -69,7 +69,7 @@ impl ReadAhead {
         }
     }
 
-    /// `has_rest`: some of what was read is not passed on.
+    /// Tells whether all input has been read. `has_rest` says that some is not passed on yet.
     pub fn is_done(&mut self, input: &Input, has_rest: bool) -> io::Result<bool> {
         let now = Instant::now();
         let is_over = self.until <= now;

@@ -1,4 +1,4 @@
-//! The options of commands: times, conditions and filters.
+//! Parses the options of the commands of release 0.1.0: times, conditions and filters.
 
 use super::{not_a_number, quoted, syntax_error};
 use crate::clients::resp::{Reply, number};
@@ -18,7 +18,7 @@ pub enum Unit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Clock {
     FromNow,
-    /// 1970.
+    /// The Unix epoch, 1970.
     Calendar,
 }
 
@@ -47,7 +47,7 @@ impl Unit {
 }
 
 impl Clock {
-    /// Microseconds since the time that it counts from.
+    /// Returns the microseconds from this clock's origin to now.
     pub fn now(self) -> u64 {
         match self {
             Clock::FromNow => 0,
@@ -61,7 +61,7 @@ fn invalid_time(command: &[u8]) -> Reply {
     Reply::error(format_args!("invalid expire time in '{command}' command"))
 }
 
-/// Accepts only times after now.
+/// Parses a time to live, which must be positive.
 pub fn time_to_live(word: &[u8], unit: Unit, command: &[u8]) -> Result<TimeToLive, Reply> {
     match micros(word, unit, command)? {
         0 => Err(invalid_time(command)),
@@ -69,7 +69,7 @@ pub fn time_to_live(word: &[u8], unit: Unit, command: &[u8]) -> Result<TimeToLiv
     }
 }
 
-/// 0 for a negative time.
+/// Parses a time into microseconds. A negative time becomes 0.
 fn micros(word: &[u8], unit: Unit, command: &[u8]) -> Result<u64, Reply> {
     let given = number(word).ok_or_else(not_a_number)?;
     let in_ms = given.checked_mul(unit.micros() as i64 / 1_000);
@@ -78,7 +78,7 @@ fn micros(word: &[u8], unit: Unit, command: &[u8]) -> Result<u64, Reply> {
         .ok_or_else(|| invalid_time(command))
 }
 
-/// What gives a key the expiry in `word`. A time in the past deletes the key.
+/// Returns the operation that gives a key the expiry in `word`. A time in the past deletes the key.
 pub fn set_expiry(
     key: &Bytes,
     word: &[u8],
@@ -143,7 +143,7 @@ impl WriteOptions {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Filter {
     pattern: Option<Bytes>,
-    /// It asks for another type than strings.
+    /// TYPE names another type than string, so no key matches.
     none: bool,
 }
 
@@ -154,7 +154,7 @@ impl Filter {
     }
 }
 
-/// Returns also how many keys to look at.
+/// Parses the options of SCAN into a filter and the number of keys to look at.
 pub fn scan_options(words: &[Bytes]) -> Result<(Filter, u32), Reply> {
     let (mut filter, mut limit) = (Filter::default(), 10);
     let (pairs, rest) = words.as_chunks::<2>();
@@ -181,5 +181,5 @@ pub fn scan_options(words: &[Bytes]) -> Result<(Filter, u32), Reply> {
     Ok((filter, limit))
 }
 
-/// `cache.page_keys` is at least this much by default.
+/// The highest COUNT of SCAN. `cache.page_keys` is at least this much by default.
 const MAX_PAGE: i64 = 1_000;

@@ -1,4 +1,4 @@
-//! How the cache's answers become replies of Redis.
+//! Turns the cache's answers into Redis replies, for the commands of release 0.1.0.
 
 use super::options::{Clock, Filter, Unit};
 use super::{Answer, Found, VersionedValue};
@@ -7,6 +7,7 @@ use flotilla_cache::Description;
 use flotilla_client::{CallError, transaction_undone};
 use flotilla_redis::Error;
 
+/// How to turn the answer to a command into its reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Then {
     /// Values as they are, and numbers as integers.
@@ -183,7 +184,7 @@ fn transaction(watched: usize, commands: &[(Part, Then)], answer: Answer) -> Rep
     Reply::Array(replies.collect())
 }
 
-/// The number of the command that an operation belongs to, from 1.
+/// Returns the number of the command that an operation belongs to, from 1.
 fn command_at(commands: &[(Part, Then)], mut operation: usize) -> usize {
     for (number, (part, _)) in (1..).zip(commands) {
         let count = match part {
@@ -199,7 +200,7 @@ fn command_at(commands: &[(Part, Then)], mut operation: usize) -> usize {
     commands.len()
 }
 
-/// The reply if the cluster gave no answer.
+/// Returns the reply if the cluster gave no answer.
 #[must_use]
 pub fn of_error(error: CallError) -> Reply {
     Reply::Error(Error::from(error).0)

@@ -7,7 +7,7 @@ use std::io::Write as _;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
     Status(&'static str),
-    /// Begins with a code in capital letters, like `ERR`.
+    /// An error, which begins with a code in capital letters, like `ERR`.
     Error(String),
     Integer(i64),
     Bulk(Bytes),
@@ -29,7 +29,7 @@ impl Reply {
         Reply::Bulk(text.into().into())
     }
 
-    /// Bytes in memory, roughly.
+    /// Estimates the reply's size in memory, in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
         let content = match self {

@@ -1,4 +1,5 @@
-//! What a connection's requests become at level 1, and the replies to them.
+//! Translates requests for a cluster at level 1, which has only the operations of release 0.1.0,
+//! and translates the answers back.
 
 use super::{Ask, Part, Question, Task, Then};
 use crate::clients::resp::{Reply, Version};
@@ -12,8 +13,8 @@ use std::sync::Arc;
 /// Level 1 does not count the keys that were created.
 const CREATED_UNKNOWN: EntryId = EntryId(u64::MAX);
 
-/// `None` if it needs no translation, or has none. Then the cluster refuses it, and names the
-/// level.
+/// Translates an operation for level 1. Returns `None` if it needs no translation, or has none. In
+/// the second case the cluster refuses it, and names the level.
 pub(in crate::clients) fn translate(original: &Operation, version: Version) -> Option<Translated> {
     let is_batch = matches!(original, Operation::Batch(_));
     let Question { ask, then } = match translated(original)? {
@@ -70,7 +71,7 @@ fn command(command: &RedisCommand) -> Option<Translation> {
     }
 }
 
-/// A batch in the transaction is replaced by its operations.
+/// Translates a transaction into one flat batch.
 fn transaction(all: &[Operation]) -> Option<Translation> {
     let (mut operations, mut commands, mut watched) = (Vec::new(), Vec::new(), 0);
     for one in all {
@@ -118,6 +119,7 @@ fn transaction(all: &[Operation]) -> Option<Translation> {
             },
         });
     }
+
     let then = Then::Transaction { watched, commands };
     Some(match operations.is_empty() {
         true => Translation::Reply(then.reply(Answer::Batch(Vec::new()))),
@@ -128,7 +130,7 @@ fn transaction(all: &[Operation]) -> Option<Translation> {
     })
 }
 
-/// What level 2 would have answered to a batch, or to one command.
+/// Returns what level 2 would have answered to a batch, or to one command.
 fn answer(is_batch: bool, reply: Reply, version: Version) -> Answer {
     let encoded = |reply: Reply| {
         let mut out = Vec::new();

@@ -43,7 +43,7 @@ fn value(text: &'static str) -> Answer {
     })))
 }
 
-/// Of a key with a value of five bytes.
+/// Returns the description of a key with a value of five bytes.
 fn described(left: Option<Option<u64>>) -> Answer {
     let description = left.map(|left| Description {
         version: 7,

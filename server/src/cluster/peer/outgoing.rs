@@ -14,14 +14,14 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::warn;
 
 const RECONNECT_PAUSE: Duration = Duration::from_millis(50);
-/// After the other server has refused the connection. Its address or its certificate may be about
-/// to change.
+/// The pause after the other server has refused the connection. Its address or its certificate may
+/// be about to change.
 const REFUSED_PAUSE: Duration = Duration::from_millis(500);
-/// A server that is gone for good costs one lookup in this time.
+/// The pause after many failures, which limits the lookups for a server that is gone for good.
 const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 /// Servers don't start at the same moment, so a shorter absence is not reported.
 const SHORT_ABSENCE: Duration = Duration::from_secs(1);
-/// Reasons can alternate. One of the latest so many is not logged again.
+/// How many recent reasons for failure are not logged again. One is too few: they can alternate.
 const REMEMBERED_REASONS: usize = 4;
 
 enum Failure {
@@ -35,14 +35,14 @@ enum Failure {
 }
 
 impl Failure {
-    /// Whether the other server is too old for the version that was sent. If it names another one,
-    /// the greeting was damaged, and that is no reason to give up checksums.
+    /// Tells whether the other server is too old for the version that was sent. If it names another
+    /// one, the greeting was damaged, and that is no reason to give up checksums.
     fn refuses_version(&self, sent: u8) -> bool {
         matches!(self, Failure::Refused(why) if why.contains(&too_old_for(sent)))
     }
 }
 
-/// Connects to another server again and again.
+/// Keeps a connection to another server open, and reconnects after every failure.
 pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
     let Hello { to, traffic, .. } = hello;
     let reports = traffic == Traffic::Messages;
@@ -134,6 +134,7 @@ async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Rea
                 ErrorKind::Interrupted => Failure::Interrupted,
                 _ => Failure::Unreachable(error.to_string()),
             })?;
+
     let mut reader = Reader::new(socket, version);
     let mut link = start_writer(writer, version > FIRST_RELEASED, &mut reader);
     link.buffer = greeting(hello, version);
@@ -141,6 +142,7 @@ async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Rea
         link.flush();
         return Ok((link, reader));
     }
+
     link.send(&Frame::Echo);
     link.flush();
     reader.silence = Some(SILENCE_CONNECTED);
@@ -156,6 +158,7 @@ async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Rea
         Err(error) if is_refusal(&error) => Failure::Refused(error.to_string()),
         Err(error) => Failure::Unreachable(error.to_string()),
     };
+
     // A server that is too old gets another greeting, at the same address.
     if !failure.refuses_version(version) {
         network.on_refused(hello.to, address);

@@ -8,24 +8,25 @@ use std::fs::File;
 use std::io;
 use std::thread::{self, JoinHandle};
 
-/// They are part of the server's reserve of open files. Further ones are segments, and are freed at
-/// once.
+/// How many removed files are held open, out of the server's reserve of open files. Further ones
+/// are segments, and are freed at once.
 const MAX_OPEN: usize = if cfg!(unix) { 16 } else { 0 };
 
-/// A sync of the log may wait for one such piece.
+/// A file is truncated in steps of this size, because a sync of the log may wait for one step.
 const PIECE_BYTES: u64 = 16 << 20;
 
 #[derive(Default)]
 pub struct Freeing(Option<JoinHandle<()>>);
 
 impl Freeing {
+    /// Executes `ops`, but holds the removed files open, and frees them in a background thread.
     pub fn execute(&mut self, ops: &[DiskOp], directory: &mut Directory) -> Result<(), DiskError> {
         let mut removed = Vec::new();
         for op in ops {
             if let DiskOp::Remove { file } = op
                 && removed.len() < MAX_OPEN
             {
-                // So that removed files can't pile up.
+                // Wait for the previous batch, so that removed files can't pile up.
                 self.finish();
                 removed.extend(
                     File::options()

@@ -18,7 +18,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// The one file that a server never replaces.
 const LOCK: &str = "LOCK";
 
-/// Its thread ends with it.
+/// A handle to the watching thread, which ends when this is dropped.
 pub struct FolderWatch(Arc<Mutex<Seen>>);
 
 #[derive(Clone, Copy)]
@@ -55,7 +55,7 @@ impl FolderWatch {
     }
 }
 
-/// `None` if it does not exist.
+/// Returns the identity of the folder's lock file, or `None` if that does not exist.
 fn lock_file(dir: &Path) -> io::Result<Option<Handle>> {
     use ErrorKind::{NotADirectory, NotFound, StaleNetworkFileHandle};
     match Handle::from_path(dir.join(LOCK)) {

@@ -20,10 +20,10 @@ use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-/// Of a question or an answer. 4,096 candidates take a quarter of it.
+/// The size limit of a question or an answer. 4,096 candidates take a quarter of it.
 const MAX_BYTES: usize = 4 << 20;
 
-/// The core has given up long before. After this, the connection is replaced.
+/// How long to wait for an answer before the connection is replaced. The core gives up far sooner.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 const JSON: &str = "application/json";
@@ -35,7 +35,7 @@ type Failure = Box<dyn Error + Send + Sync>;
 pub struct ModelUrl(Uri);
 
 impl FromStr for ModelUrl {
-    /// What would be right.
+    /// A description of the accepted values.
     type Err = String;
 
     fn from_str(text: &str) -> Result<ModelUrl, String> {
@@ -69,7 +69,7 @@ impl Service {
         answer.map_err(|why| format!("can't use the model service at {}: {why}", self.url))
     }
 
-    /// Keeps the connection only after a whole answer.
+    /// Sends a question and reads the answer. Keeps the connection only after a whole answer.
     async fn post(&mut self, question: &Question) -> Result<Answer, Failure> {
         let host = self.url.host().unwrap_or_default();
         let address = format!("{host}:{}", self.url.port_u16().unwrap_or(80));

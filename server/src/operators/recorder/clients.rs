@@ -1,4 +1,4 @@
-//! Notes the commands of clients and their replies, without credentials.
+//! Adds the commands of clients and their replies to the flight recording, without credentials.
 
 use crate::clients::registry::Client;
 use bytes::Bytes;
@@ -8,7 +8,7 @@ use flotilla_replica::recording::{Note, encode};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 
-/// More of a command or a reply is left out.
+/// The limits beyond which a recorded command or reply is cut.
 const MAX_WORDS: usize = 256;
 const MAX_WORD_BYTES: usize = 1 << 10;
 const MAX_REPLY_BYTES: usize = 4 << 10;
@@ -17,23 +17,25 @@ const MAX_REPLY_BYTES: usize = 4 << 10;
 pub struct ClientNotes {
     connections: BTreeMap<ConnectionId, Connection>,
     beginning: u64,
-    /// Encoded, and not in a frame yet.
+    /// The encoded notes that are not in a frame yet.
     pub(super) notes: Vec<u8>,
 }
 
 #[derive(Default)]
 struct Connection {
-    /// The beginning since which a note has described it.
+    /// The value of `ClientNotes::beginning` when a note last described this connection.
     described: Option<u64>,
     /// For each command without a reply, whether that is private.
     unanswered: VecDeque<bool>,
-    /// Since its latest MULTI. The reply to EXEC includes those of its commands.
+    /// Whether a private command has come since the latest MULTI. The reply to EXEC includes those
+    /// of its commands.
     had_private: bool,
     /// The first pieces of the next reply or message.
     pieces: Vec<u8>,
 }
 
-/// How many words are kept of a command whose other words, or whose reply, may have a password.
+/// Returns how many words to record of a private command: one whose other words, or whose reply,
+/// may have a password. Returns `None` for other commands.
 fn public_words(words: &[Bytes]) -> Option<usize> {
     let Ok(row) = find(words) else {
         return Some(1);
@@ -63,7 +65,7 @@ fn cut(words: &[Bytes], most: usize) -> Cow<'_, [Bytes]> {
         .collect()
 }
 
-/// An error may quote the command, so only its code stays.
+/// Redacts the reply to a private command. An error may quote the command, so only its code stays.
 fn without_content(reply: &[u8]) -> Bytes {
     match reply {
         b"+OK\r\n" | b"+QUEUED\r\n" => Bytes::copy_from_slice(reply),
@@ -124,7 +126,7 @@ impl ClientNotes {
             match (sent, own.unanswered.front().copied()) {
                 (Sent::Piece(piece), _) => own.add_piece(piece),
                 (Sent::Reply(last), Some(is_private)) => {
-                    // Those that change its name are private.
+                    // A private command may have renamed the connection, so describe it again.
                     own.described.take_if(|_| is_private);
                     own.describe(client, self.beginning, &mut self.notes);
                     own.unanswered.pop_front();
@@ -160,7 +162,7 @@ impl ClientNotes {
         }
     }
 
-    /// After the notes were written, or dropped.
+    /// Clears the notes after they were written or dropped.
     pub(super) fn clear(&mut self, is_written: bool) {
         self.notes.clear();
         self.notes.shrink_to(super::MIN_PART as usize);
@@ -169,7 +171,7 @@ impl ClientNotes {
         }
     }
 
-    /// A reader may lack all notes so far.
+    /// Has every connection described again, because a reader may lack all notes so far.
     pub(super) fn begin_again(&mut self) {
         self.beginning += 1;
     }

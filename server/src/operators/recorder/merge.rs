@@ -16,11 +16,11 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 /// Sender, receiver and [`message_key`].
 type Key = (NodeId, NodeId, u32);
 
-/// In microseconds. A message that a server sends so soon after a checkpoint may repeat one from
-/// before it. Not so one that follows a request or a write to the disk: that says something new.
+/// For this many microseconds after a checkpoint, a message may be a repetition of one from before
+/// it. That excludes messages that follow a request or a disk write, which say something new.
 const EARLY: u64 = 200_000;
 
-/// In microseconds. How long a live recording waits for the step that has sent a message.
+/// How many microseconds a live recording waits for the step that has sent a message.
 const PATIENCE: u64 = 2_000_000;
 
 #[derive(Clone, Default)]
@@ -89,6 +89,7 @@ impl Item {
                 .flat_map(|step| &step.sent)
                 .map(|(to, key)| (node, *to, *key)),
         );
+
         let mut bytes = Vec::new();
         encode(record, &mut bytes);
         Item {
@@ -107,7 +108,7 @@ impl Item {
 }
 
 impl Merger {
-    /// In the order of that server. [`Record::End`] says that it runs on.
+    /// Adds a server's next record. [`Record::End`] says that the server is still running.
     pub fn push(&mut self, node: NodeId, time: CalendarTime, record: &Record) {
         if *record == Record::End {
             self.servers.entry(node).or_default().runs_on = true;
@@ -117,6 +118,7 @@ impl Merger {
             self.servers.entry(node).or_default(),
             Item::new(node, time, record),
         );
+
         if let Record::Begin(begin) = record {
             self.zeros += begin
                 .files
@@ -131,6 +133,7 @@ impl Merger {
                 .fold(self.highest_server, u32::max);
             server.checkpoint = begin.checkpoint.as_ref().map(|_| time.0);
         }
+
         let is_new = |input: &Input| matches!(input, Input::Request(_) | Input::Durable(_));
         let is_awaited = server.checkpoint.is_none_or(|began| time.0 > began + EARLY)
             || matches!(record, Record::Step(step) if step.inputs.iter().any(is_new));
@@ -143,7 +146,7 @@ impl Merger {
         server.items.push_back(item);
     }
 
-    /// In the order of time.
+    /// Adds what a supervisor has seen happen to a server. Calls must be in the order of time.
     pub fn push_outside(&mut self, node: NodeId, time: CalendarTime, record: &Record) {
         self.outside.push_back(Item::new(node, time, record));
     }
@@ -157,8 +160,9 @@ impl Merger {
         }
     }
 
-    /// Time 0 of a recording that should begin at `wanted`, or later: before the first record if
-    /// that is a start, or else when most servers are recorded. Before any record is ordered.
+    /// Chooses time 0 of the recording, no earlier than `wanted`: just before the first record if
+    /// that is a start, or else when most servers are recorded. Call it before any record is
+    /// ordered.
     pub fn time_zero(&self, wanted: CalendarTime) -> CalendarTime {
         let firsts = self.servers.values().filter_map(|server| {
             server
@@ -196,7 +200,8 @@ impl Merger {
                 });
                 Some((waits, item.time + server.forward, *node))
             });
-            // If all wait, two messages look alike, and the earliest goes on.
+            // Prefer a record whose messages have been sent. If there is none, two messages have
+            // the same key, and the earliest record goes first.
             let next = heads.filter(|(_, time, _)| *time <= until.0).min();
             let limit = next.map_or(until.0, |(_, time, _)| time);
             while self.outside.front().is_some_and(|item| item.time < limit) {
@@ -212,6 +217,7 @@ impl Merger {
             let Some(mut item) = server.items.pop_front() else {
                 return;
             };
+
             // Of equal messages, the earlier ones were probably lost.
             let copies = Vec::from_iter(
                 item.received
@@ -236,9 +242,9 @@ impl Merger {
         }
     }
 
-    /// Whether the next record of this server has a message that was sent after its sender was
-    /// read. The sender's last record can't end the recording: it may have been idle since, while
-    /// others went on.
+    /// Tells whether the next record of this server has a message that was sent after its sender
+    /// was read. The sender's last record can't end the recording: it may have been idle since,
+    /// while others went on.
     fn is_past_end(&self, node: NodeId) -> bool {
         let next = self.servers.get(&node).and_then(|own| own.items.front());
         next.iter().flat_map(|item| &item.received).any(|key| {
@@ -288,7 +294,7 @@ impl Merger {
     }
 }
 
-/// What a file has before its records.
+/// Encodes the part of a file before its records.
 pub fn beginning(header: &Header) -> Vec<u8> {
     let mut out = MAGIC.to_vec();
     frame(&mut out, |out| encode(header, out));

@@ -2,9 +2,12 @@
 //!
 //! | name | content |
 //! |---|---|
-//! | `00000017.steps` | frames: a [`Head`], and each `Step`. A kill may leave the last one unfinished |
-//! | `00000017.begin` | one frame: a [`Begin`](flotilla_replica::internal::recording::Begin), whose files have only names and lengths. It may be missing, or damaged by a power failure |
+//! | `00000017.steps` | frames: a [`Head`], and each `Step` |
+//! | `00000017.begin` | one frame: a `Begin`, whose files have only names and lengths |
 //! | `00000017.file.NAME` | each of those files |
+//!
+//! A kill may leave the last step unfinished. The `Begin` may be missing, or damaged by a power
+//! failure.
 
 use crate::cli::files::Unfinished;
 use bytes::Bytes;
@@ -28,7 +31,7 @@ pub struct Head {
     pub format: u8,
     pub cluster: ClusterId,
     pub node: NodeId,
-    /// Differs for each start.
+    /// An identifier that differs for each start of the server.
     pub run: u64,
     pub is_start: bool,
     /// The server's two clocks at the same moment.
@@ -49,7 +52,7 @@ pub fn name(number: u64, ending: &str) -> String {
     format!("{number:08}.{ending}")
 }
 
-/// The number of the part, and the ending.
+/// Splits a file name into the number of its part and its ending.
 pub fn split(name: &str) -> Option<(u64, &str)> {
     let (number, ending) = name.split_once('.')?;
     let is_plain = ending
@@ -59,7 +62,7 @@ pub fn split(name: &str) -> Option<(u64, &str)> {
 }
 
 impl Folder {
-    /// `dir` is a server's folder.
+    /// Returns the recording's folder within the server's folder `dir`.
     pub fn of(dir: &Path) -> Folder {
         Folder(dir.join("recording"))
     }
@@ -68,7 +71,7 @@ impl Folder {
         self.0.is_dir()
     }
 
-    /// Returns the number of the last part.
+    /// Creates the folder if needed, and returns the number of the last part.
     pub(super) fn create(&self) -> io::Result<u64> {
         let mut builder = DirBuilder::new();
         #[cfg(unix)]
@@ -86,7 +89,7 @@ impl Folder {
         self.0.join(name(number, "steps"))
     }
 
-    /// Not every file system has hard links.
+    /// Keeps a data file for a part, as a hard link or, where those are not supported, as a copy.
     pub(super) fn keep(&self, number: u64, path: &Path, file: &str) -> io::Result<()> {
         let kept = self.0.join(name(number, &format!("file.{file}")));
         fs::hard_link(path, &kept).or_else(|_| fs::copy(path, &kept).map(drop))?;
@@ -94,8 +97,8 @@ impl Folder {
         fs::metadata(path).map(drop)
     }
 
-    /// Writes the pieces as one [frame](flotilla_replica::recording::frame). A sync would delay
-    /// those of the log.
+    /// Writes the pieces as one [frame](flotilla_replica::recording::frame). It does not sync,
+    /// because that would delay the log's syncs.
     pub(super) fn write_begin(
         &self,
         number: u64,
@@ -147,7 +150,7 @@ impl Folder {
         }
     }
 
-    /// Names and lengths.
+    /// Lists the names and lengths of the files.
     pub fn list(&self) -> io::Result<Vec<(String, u64)>> {
         let entries = fs::read_dir(&self.0)?.flatten();
         let files = entries.filter_map(|entry| {
@@ -159,7 +162,7 @@ impl Folder {
         Ok(files.filter(|(name, _)| split(name).is_some()).collect())
     }
 
-    /// At most [`PIECE_BYTES`].
+    /// Reads a range of a file, but at most [`PIECE_BYTES`].
     pub fn read(&self, name: &str, offset: u64, len: u64) -> io::Result<Bytes> {
         split(name).ok_or(io::ErrorKind::NotFound)?;
         let (mut file, mut bytes) = (File::open(self.0.join(name))?, Vec::new());

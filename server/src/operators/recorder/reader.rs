@@ -1,4 +1,5 @@
-//! Reads what one server has recorded, also while it goes on.
+//! Reads one server's flight recording, even while it grows. `parts.rs` describes the files. A run
+//! lasts from a start of the server to its end.
 
 use super::merge::Merger;
 use super::parts::{FORMAT, Folder, Head, name, split};
@@ -9,14 +10,14 @@ use flotilla_replica::recording::{File, RecordingError, decode, frame_at};
 use flotilla_types::{CalendarTime, Instant, NodeId};
 use std::collections::BTreeMap;
 
-/// More than a [`Head`] takes.
+/// An upper bound on the size of an encoded [`Head`].
 const HEAD_BYTES: u64 = 128;
 
-/// A folder on this machine, or that of a server which answers.
+/// The files of a recording, in a local folder or at a running server.
 pub trait Source: Send {
     fn list(&mut self) -> Result<Vec<(String, u64)>>;
 
-    /// It may return less than the file has.
+    /// Reads a range of a file. It may return fewer bytes than were asked for and exist.
     fn read(&mut self, name: &str, offset: u64, len: u64) -> Result<Bytes>;
 }
 
@@ -66,7 +67,7 @@ impl Reader {
         Ok(reader)
     }
 
-    /// Learns what is new.
+    /// Lists the files again, to find new parts and new lengths.
     pub fn look(&mut self) -> Result<()> {
         let files = BTreeMap::from_iter(self.source.list()?);
         for file in files.keys() {
@@ -93,7 +94,8 @@ impl Reader {
         Ok(())
     }
 
-    /// `None` if it is not written yet, or was removed just now.
+    /// Reads a part's head and the offset of its first step. Returns `None` if the head is not
+    /// written yet, or was just removed.
     fn head(&mut self, file: &str) -> Result<Option<(Head, u64)>> {
         let bytes = self.source.read(file, 0, HEAD_BYTES).unwrap_or_default();
         let Ok((head, first)) = frame_at(&bytes, 0) else {
@@ -103,7 +105,7 @@ impl Reader {
         Ok(decode(head).map(|head| (head, first as u64)))
     }
 
-    /// Of the newest part.
+    /// Returns the head of the newest part.
     pub fn newest(&self) -> Option<Head> {
         self.parts.values().next_back().map(|part| part.head)
     }
@@ -151,6 +153,7 @@ impl Reader {
             self.next = (number, part.first);
             self.enter(number, part, merger)?;
         }
+
         if self.run.is_some() {
             // The listing may have the length from before the next part began.
             let len = if is_last {
@@ -166,6 +169,7 @@ impl Reader {
                 offset = next;
             }
             self.next.1 += offset as u64;
+
             // After a power failure, the end may be anything.
             if offset < bytes.len()
                 && (!is_last
@@ -188,12 +192,15 @@ impl Reader {
                 );
             }
         }
+
         if !is_last {
             self.next = (number + 1, 0);
         }
         Ok(!is_last)
     }
 
+    /// Moves on to a part. Unless that continues the run, it ends the run and reads the part's
+    /// beginning.
     fn enter(&mut self, number: u64, part: Part, merger: &mut Merger) -> Result<()> {
         match &mut self.run {
             Some((first, latest)) if first.run == part.head.run && *latest + 1 == number => {
@@ -224,7 +231,8 @@ impl Reader {
         Ok(())
     }
 
-    /// Only the first head of a run counts, because the calendar may be set.
+    /// Passes on a record with its calendar time. That is derived from the run's first head,
+    /// because the wall clock may be set later.
     fn push(&mut self, merger: &mut Merger, at: Instant, record: &Record) {
         if let Some((head, _)) = self.run {
             self.latest = CalendarTime(
@@ -237,7 +245,7 @@ impl Reader {
         }
     }
 
-    /// Adds a record right after the latest one.
+    /// Ends the current run with `record`, at the time of the latest one.
     pub fn end_run(&mut self, merger: &mut Merger, record: &Record) {
         if let Some((Head { node, .. }, _)) = self.run.take() {
             merger.push(node, self.latest, record);

@@ -21,7 +21,7 @@ impl WatchedScripts {
         self.0.lock().expect("nothing panics with the lock")
     }
 
-    /// The runs since the last call. Their notes are appended.
+    /// Takes the runs since the last call, and appends their notes to `notes`.
     pub fn take(&self, notes: &mut Vec<u8>) -> Vec<ScriptRun> {
         let mut watched = self.lock();
         notes.append(&mut watched.notes);

@@ -1,4 +1,4 @@
-//! Writes the steps of each part, on a thread of its own.
+//! Writes the flight recorder's steps to the file of the current part, on a thread of its own.
 
 use super::Checkpoint;
 use super::parts::{Folder, Head};
@@ -17,9 +17,9 @@ pub(super) struct Writer {
     pub folder: Folder,
     pub failures: mpsc::Sender<io::Error>,
     pub keeper: mpsc::Sender<Option<Checkpoint>>,
-    /// Of the latest part.
+    /// The number of the latest part.
     pub number: Option<u64>,
-    /// `None` after a failure.
+    /// The latest part's file, or `None` after a failure.
     pub file: Option<File>,
 }
 

@@ -36,7 +36,7 @@ fn copy_folder(from: &Path, to: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Of the names and contents of everything in a folder.
+/// Computes a checksum of the names and contents of everything in a folder.
 fn checksum(path: &Path, mut sum: u32) -> Result<u32> {
     if path.is_file() {
         return Ok(crc32c_append(sum, &fs::read(path)?));

@@ -131,7 +131,7 @@ fn list<T>(all: &[T], text: fn(&T) -> String) -> String {
     Vec::from_iter(all.iter().map(text)).join("; ")
 }
 
-/// Only its name, because a later release may add fields.
+/// Returns only a variant's name, because a later release may add fields.
 fn variant(value: &impl std::fmt::Debug) -> String {
     let text = format!("{value:?}");
     text.chars().take_while(char::is_ascii_alphabetic).collect()

@@ -48,8 +48,8 @@ pub fn pick<T: Copy>(all: &[T], rng: &mut Rng) -> T {
     all[rng.below(all.len() as u64) as usize]
 }
 
-/// No key expires during a test, and no two times to live are near each other: `step` is in all of
-/// them.
+/// Draws a random command. No key expires during a test, and no two times to live are near each
+/// other: `step` is in all of them.
 pub fn draw(row: &Command, step: u64, rng: &mut Rng) -> Vec<Bytes> {
     let seconds = 1_000 * (1 + step * 7_919 % 100_003);
     let mut words = row.random(rng, &mut |name, rng| match name {

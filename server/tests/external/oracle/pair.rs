@@ -31,7 +31,8 @@ impl Pair<'_> {
         })
     }
 
-    /// The two count memory differently, so the limit is none or one byte.
+    /// Makes both caches full, or lifts the limit. They count memory differently, so it is one
+    /// byte.
     pub fn set_full(&mut self, is_full: bool) -> Result<()> {
         self.is_full = is_full;
         self.both(&format!(
@@ -58,7 +59,7 @@ impl Pair<'_> {
         Ok(sum)
     }
 
-    /// `memory` is from before Flotilla has run the command.
+    /// Sends a command to Redis. `memory` is from before Flotilla has run the command.
     fn ask_redis(&mut self, words: &[Bytes], ours: &Value, memory: i64) -> Result<Value> {
         if let [name, key] = words
             && name.eq_ignore_ascii_case(b"PFCOUNT")
@@ -78,7 +79,7 @@ impl Pair<'_> {
         self.with_room(|pair| pair.theirs.ask_words(words))
     }
 
-    /// Lifts the limit of Redis meanwhile.
+    /// Runs `ask` while Redis has no memory limit.
     fn with_room<T>(&mut self, ask: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
         self.theirs.ask("CONFIG SET maxmemory 0")?;
         let (answer, limit) = (ask(self), u8::from(self.is_full));
@@ -103,7 +104,7 @@ impl Pair<'_> {
         self.ours.ask(line).and(self.theirs.ask(line)).map(drop)
     }
 
-    /// Returns Flotilla's reply.
+    /// Sends a command to both, compares the replies, and returns Flotilla's.
     pub fn compare(&mut self, words: &[Bytes]) -> Result<Value> {
         let memory = self.memory(words)?;
         let (row, ours) = (find(words).ok(), self.ours.ask_words(words)?);
@@ -192,8 +193,8 @@ impl Pair<'_> {
         Ok(())
     }
 
-    /// Redis leaves open what a range of names selects if scores differ. So they become equal, if
-    /// there is room.
+    /// Makes a key's scores equal, if there is room. Redis leaves open what a range of names
+    /// selects if scores differ.
     pub fn level_scores(&mut self, key: &Bytes) -> Result<bool> {
         let words = ["ZINTERSTORE", "", "1", "", "WEIGHTS", "0"];
         let words = words.map(|word| {

@@ -43,7 +43,8 @@ fn compared_rows(oracle: &Oracle) -> Result<Vec<&'static Command>> {
     Ok(rows)
 }
 
-/// With equal weights, there would mostly be nothing to look at.
+/// Returns how often a command is drawn. With equal weights, there would mostly be nothing to look
+/// at.
 fn usual_weight(row: &Command) -> usize {
     match row.name {
         "flushall" | "flushdb" | "reset" => 1,
@@ -75,7 +76,7 @@ fn can_compare(pair: &mut Pair<'_>, row: &Command, words: &[Bytes]) -> Result<bo
     Ok(wait.is_none_or(|wait| wait.timeout.is_some_and(|time| time <= Duration::millis(5))))
 }
 
-/// Both clients, before the step with this number.
+/// Prepares both clients, before the step with this number.
 type Prepare = fn(&mut [Pair<'_>; 2], u64) -> Result<()>;
 
 /// Returns the rows that were sent and never succeeded. `FLOTILLA_ORACLE_SEEDS=100` tries more

@@ -15,7 +15,7 @@ pub fn is_declared(reply: &Value) -> bool {
     matches!(reply, Value::Error(text) if declared().any(|words| words.contains(' ') && text.contains(words)))
 }
 
-/// `row` says what may vary.
+/// Tells whether two replies count as the same. `row` says what may vary.
 pub fn are_alike(row: Option<&Command>, ours: &Value, theirs: &Value) -> bool {
     let has = |flag| row.is_some_and(|row| row.flags.contains(&flag));
     let sorted = |all: &[Value]| {
@@ -101,7 +101,7 @@ pub fn float(value: &Value) -> Option<f64> {
     }
 }
 
-/// In their first 15 digits.
+/// Tells whether two numbers agree in their first 15 digits.
 pub fn is_near(row: &Command, ours: &Value, theirs: &Value) -> bool {
     row.name.ends_with("incrbyfloat")
         && float(ours)
@@ -151,8 +151,8 @@ pub fn with_short_floats(reply: &Value) -> Value {
     }
 }
 
-/// Redis loses the sign of 0 in a small set, and its Grisu2 sometimes finds other or more digits
-/// for the same number.
+/// Compares two scores as numbers. Redis loses the sign of 0 in a small set, and its Grisu2
+/// sometimes finds other or more digits for the same number.
 fn is_same_score(ours: &Value, theirs: &Value) -> bool {
     let digits = theirs
         .to_string()

@@ -51,7 +51,7 @@ pub fn strings(reply: &Value) -> Result<Vec<Bytes>> {
     items(reply)?.iter().map(string).collect()
 }
 
-/// A page of SCAN with its cursor, or an entry of a stream with its id.
+/// Parses a head followed by a list: a SCAN page with its cursor, or a stream entry with its id.
 pub fn headed<T>(reply: &Value, head: fn(&Value) -> Result<T>) -> Result<(T, Vec<Bytes>)> {
     match items(reply)? {
         [first, rest] => Ok((head(first)?, strings(rest)?)),

@@ -34,8 +34,8 @@ impl Database<'_> {
         Ok(())
     }
 
-    /// A group's position is read before its pending entries, so an entry that is delivered
-    /// meanwhile is not lost.
+    /// Reads the stream's metadata and groups. A group's position is read before its pending
+    /// entries, so an entry that is delivered meanwhile is not lost.
     fn stream(&mut self, key: &Bytes) -> Result<Stream> {
         let mut groups: Vec<Group> = Vec::new();
         for group in self.list(command("XINFO GROUPS", [key]))? {

@@ -9,7 +9,7 @@ use flotilla_cache::StreamId;
 
 pub const END: u8 = 0xff;
 
-/// In the place of a count that does not fit into two bytes.
+/// The marker for a count that does not fit into two bytes.
 const MANY: u64 = 0xffff;
 
 #[derive(Clone, Copy)]
@@ -20,11 +20,11 @@ pub enum Form {
     Intset,
 }
 
-/// The elements that are not read yet. Integers are given in decimal digits.
+/// A reader of the elements in a packed string. Integers are given in decimal digits.
 pub struct Packed {
     form: Form,
     rest: Bytes,
-    /// Of each integer of an intset, in bytes.
+    /// The width of each integer of an intset, in bytes.
     width: usize,
     /// How many elements the head still promises.
     left: Option<u64>,
@@ -144,7 +144,7 @@ impl Packed {
         (len <= self.rest.len() as u64).then(|| self.rest.split_to(len as usize))
     }
 
-    /// Little-endian.
+    /// Reads a little-endian integer of `len` bytes.
     fn unsigned(&mut self, len: usize) -> Option<u64> {
         let mut bytes = [0; 8];
         bytes[..len].copy_from_slice(&self.take(len as u64)?);
@@ -159,7 +159,7 @@ impl Packed {
         std::str::from_utf8(&self.element()?).ok()?.parse().ok()
     }
 
-    /// A count, and that many times `each` elements.
+    /// Reads a count, and that many times `each` elements.
     fn counted(&mut self, each: i64) -> Option<Vec<Bytes>> {
         let count = self
             .integer()
@@ -168,7 +168,7 @@ impl Packed {
     }
 }
 
-/// The lowest `bits` as a number in two's complement.
+/// Interprets the lowest `bits` as a number in two's complement.
 fn with_sign(number: u64, bits: usize) -> i64 {
     (number << (64 - bits)) as i64 >> (64 - bits)
 }
@@ -185,7 +185,7 @@ pub fn stream_id(big_endian: [u8; 16]) -> StreamId {
     }
 }
 
-/// Of one entry of a stream. It bounds the memory for a damaged one.
+/// The most fields in one entry of a stream. It bounds the memory for a damaged one.
 const MAX_FIELDS: i64 = 1 << 19;
 
 /// The flags of an entry.
@@ -203,7 +203,7 @@ pub struct Node {
 pub struct Entry {
     pub is_deleted: bool,
     pub id: StreamId,
-    /// Each with its value.
+    /// Alternating fields and values.
     pub fields: Vec<Bytes>,
 }
 

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use flotilla_cache::StreamId;
 use std::collections::BTreeMap;
 
-/// Each adds to the one before.
+/// The versions of the stream encoding. Each adds to the one before.
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
 pub enum Format {
     /// Redis 5.
@@ -26,7 +26,8 @@ pub enum Format {
 }
 
 impl Reader<'_> {
-    /// The groups follow the entries, but are reported first. Meanwhile the entries stay packed.
+    /// Reads a stream. The file has the groups after the entries, but they must be reported first,
+    /// so the entries stay packed until then.
     pub(super) fn stream(&mut self, format: Format) -> Result<()> {
         let nodes = self.list(|reader| {
             let id = reader.string()?[..].try_into();
@@ -96,6 +97,7 @@ impl Reader<'_> {
             };
             pending.insert(entry.id, entry);
         }
+
         let consumers = self.list(|reader| {
             let name = reader.string()?;
             reader.pass(if format >= Format::ActiveTime {
@@ -114,6 +116,7 @@ impl Reader<'_> {
         if format >= Format::Released {
             self.counted(|reader| reader.pass("88"))?;
         }
+
         Ok(Group {
             name,
             last_delivered,

@@ -11,6 +11,7 @@ use bytes::Bytes;
 pub(super) const UNPACKING: &str = "its members can't be unpacked";
 
 impl Reader<'_> {
+    /// Reads and reports a value. `kind` is one of the `RDB_TYPE_*` constants in Redis's `rdb.h`.
     pub(super) fn value(&mut self, kind: u8) -> Result<()> {
         match kind {
             0 => {
@@ -74,6 +75,7 @@ impl Reader<'_> {
         )
     }
 
+    /// Skips the items of `layout`, as `pass` does, and reports the key as unusable.
     pub(super) fn leave_out(&mut self, layout: &str, why: &str) -> Result<()> {
         self.pass(layout)?;
         (self.each)(Found::Unusable(why.into()))
@@ -139,7 +141,8 @@ impl Reader<'_> {
         (self.each)(field(pair, expires))
     }
 
-    /// A field has 0, or 1 more than the time from the earliest expiry to its own.
+    /// Reads a hash whose fields may expire. Each stores 0 for never, or else 1 plus the time from
+    /// `earliest` to its expiry.
     fn hash_with_expiries(&mut self, earliest: i64) -> Result<()> {
         self.counted(|reader| {
             let later = reader.length()?.checked_sub(1);
@@ -151,7 +154,8 @@ impl Reader<'_> {
         })
     }
 
-    /// A hash keeps this encoding after its last expiry is removed.
+    /// Reads a listpack of fields, values and expiries, where 0 means never. A hash keeps this
+    /// encoding after its last expiry is removed.
     fn packed_hash_with_expiries(&mut self) -> Result<()> {
         self.unpack(Form::Listpack, |packed| {
             let (pair, expires) = ([packed.element()?, packed.element()?], packed.integer()?);
@@ -182,8 +186,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Of Redis 8.8: a count, perhaps where to insert next, and each element's index, type and
-    /// value.
+    /// Skips an array of Redis 8.8: a count, perhaps where to insert next, and each element's
+    /// index, type and value.
     fn sparse_array(&mut self) -> Result<()> {
         let count = self.length()?;
         if self.length()? != 0 {

@@ -1,13 +1,13 @@
-//! Steps that were still in a recorder's queue. They show where another server has a message that
-//! no record sends.
+//! Detects steps that a recorder had queued but not written. They show where another server has
+//! received a message that no record sends.
 
 use super::{Item, Key, Merger};
 use flotilla_replica::internal::recording::Record;
 use flotilla_types::{CalendarTime, NodeId};
 use std::collections::HashMap;
 
-/// A server has run on if so many such messages arrived over so many microseconds. The time alone
-/// does not show that, because their receiver may have been paused.
+/// A server counts as having run on if this many unrecorded messages arrived over `LONG_TIME`
+/// microseconds. The time alone does not show that, because their receiver may have been paused.
 const MANY_MESSAGES: usize = 8;
 const LONG_TIME: u64 = 250_000;
 
@@ -43,7 +43,7 @@ impl Merger {
         }
     }
 
-    /// The messages that no record sends, each with the time of its first arrival.
+    /// Returns the messages that no record sends, each with the time of its first arrival.
     fn unsent_arrivals(&self) -> HashMap<Key, u64> {
         let mut arrivals = HashMap::new();
         for server in self.servers.values() {
@@ -60,7 +60,8 @@ impl Merger {
         (item.received.iter()).filter(|key| !self.messages.contains_key(key))
     }
 
-    /// Whether the next record of this server has a message from a step that may yet be written.
+    /// Tells whether the next record of this server has a message from a step that may yet be
+    /// written.
     pub(super) fn awaits_unwritten(&self, node: NodeId) -> bool {
         let next = self.servers.get(&node).and_then(|own| own.items.front());
         let mut unsent = next.into_iter().flat_map(|item| self.unsent(item));
