@@ -1,1 +1,1 @@
-//! Cargo needs a target. What is built is the dependency: see Cargo.toml.
+//! An empty library, because Cargo needs a target. Only its dependency matters: see Cargo.toml.

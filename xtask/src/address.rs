@@ -1,6 +1,6 @@
-//! `cargo xtask address`: says where the project is published.
+//! `cargo xtask address`: sets the addresses at which the project is published.
 //!
-//! Packages, programs, the page and the manual read that from the workspace's manifest. Markdown on
+//! Packages, programs, the page and the manual read them from the workspace's manifest. Markdown on
 //! GitHub can't, so its links and commands are rewritten.
 
 use anyhow::{Context, Result, ensure};
@@ -10,10 +10,10 @@ use crate::files;
 
 /// Where `cargo xtask play` serves the site.
 const LOCAL_SITE: &str = "http://localhost:7878/";
-/// In the README, it keeps the place for the links to the site.
+/// The placeholder in the README for the links to the site.
 const MARK: &str = "<!-- address -->";
 
-/// Both are empty until they are set.
+/// The URLs of the repository and the site. Both are empty until they are set.
 #[derive(Default)]
 struct Address {
     repository: String,
@@ -70,7 +70,7 @@ impl Address {
         [
             format!("\nrepository = \"{repository}\""),
             format!("\nhomepage = \"{site}\""),
-            // Before the server, whose name is the beginning of theirs.
+            // The tools come first, because the server's name is a prefix of theirs.
             install("tools", "flotilla-tools"),
             install("server", "flotilla"),
             format!("]({}", if site.is_empty() { LOCAL_SITE } else { site }),
@@ -88,7 +88,8 @@ impl Address {
     }
 }
 
-/// Without a slash at its end. It needs no escaping in TOML, Markdown or a shell.
+/// Returns the address without a trailing slash. Refuses one that would need escaping in TOML,
+/// Markdown or a shell.
 fn checked(address: &str) -> Result<&str> {
     let trimmed = address.trim_end_matches('/');
     let is_plain = |it: char| it.is_ascii_alphanumeric() || "-._~/:".contains(it);

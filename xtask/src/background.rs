@@ -51,7 +51,7 @@ impl Background {
     }
 }
 
-/// It ends with a stage that fails, or it would write the same files as the next attempt.
+/// Kills the process when a stage fails, or it would write the same files as the next attempt.
 impl Drop for Background {
     fn drop(&mut self) {
         let _ = self.child.kill().and_then(|()| self.child.wait());

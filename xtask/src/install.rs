@@ -11,10 +11,11 @@ use crate::{files, system};
 
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
-/// The tests of the server look for Redis and its clients there.
+/// The folder for installed tools. The tests of the server look for Redis and its clients there.
 const TOOLS: &str = "target/tools";
 
-/// For the tools that are compiled here. Clones can share them if `XTASK_TOOLS` names a folder.
+/// Returns the folder for the tools that are compiled here. Clones can share them if `XTASK_TOOLS`
+/// names a folder.
 fn compiled_tools(sh: &Shell) -> PathBuf {
     let named = env::var_os("XTASK_TOOLS");
     sh.current_dir().join(named.unwrap_or(TOOLS.into()))
@@ -99,7 +100,8 @@ pub(crate) fn nextest(sh: &Shell) -> Option<PathBuf> {
     prebuilt(sh, "cargo-nextest", "0.9.132")
 }
 
-/// Each version reads the rustdoc of only a few versions of Rust. This one reads that of 1.95.
+/// Installs `cargo-semver-checks`. Each version reads the rustdoc of only a few versions of Rust.
+/// This one reads that of 1.95.
 pub(crate) fn semver_checks(sh: &Shell) -> Result<PathBuf> {
     compile(sh, "cargo-semver-checks", "0.51.0")
 }
@@ -109,7 +111,8 @@ fn prebuilt(sh: &Shell, name: &str, version: &str) -> Option<PathBuf> {
     on_path(&[name]).or_else(|| from_conda_forge(sh, &format!("{name}={version}"), name))
 }
 
-/// Does nothing if the program is there. It is not optimized, because it runs for seconds.
+/// Installs a program with `cargo install`, unless it is there. It is not optimized, because it
+/// runs only for seconds.
 fn compile(sh: &Shell, name: &str, version: &str) -> Result<PathBuf> {
     let root = compiled_tools(sh);
     cmd!(
@@ -159,7 +162,7 @@ fn conda_create<'a>(sh: &'a Shell, package: &str, folder: &Path) -> Cmd<'a> {
     )
 }
 
-/// Returns the folder of `python.exe`.
+/// Installs a Python for Windows, and returns the folder of `python.exe`.
 pub(crate) fn windows_python(sh: &Shell) -> Result<PathBuf> {
     let folder = sh.current_dir().join(TOOLS).join("windows-python");
     if !folder.join("python.exe").exists() {
@@ -177,7 +180,7 @@ pub(crate) fn cargo_fuzz(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// The Redis clients that the tests of the server use.
+/// Installs the Redis clients that the tests of the server use.
 pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
     let (wanted, folder) = ("server/tests/clients", TOOLS);
     let python = format!("{folder}/python");
@@ -193,7 +196,8 @@ pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
     Ok(cmd!(sh, "{NPM} install --no-audit --no-fund --prefix {node}").run()?)
 }
 
-/// What `tests/own` runs under `test-raft`. It needs the Python of [`redis_clients`].
+/// Installs Go and PySyncObj, which `tests/own` runs under `test-raft`. It needs the Python of
+/// [`redis_clients`].
 pub(crate) fn other_rafts(sh: &Shell) -> Result<()> {
     let has_go = system::has_go(sh) || from_conda_forge(sh, "go=1.26", "go").is_some();
     ensure!(
@@ -214,7 +218,7 @@ pub(crate) fn other_rafts(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// The first of these programs that there is.
+/// Returns the first of these programs that is on the `PATH`.
 pub(crate) fn on_path(names: &[&str]) -> Option<PathBuf> {
     let path = env::var_os("PATH")?;
     let folders: Vec<PathBuf> = env::split_paths(&path).collect();

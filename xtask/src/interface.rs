@@ -39,7 +39,8 @@ const PROGRAMS: [&str; 3] = ["flotilla", "flotilla-tools", "flotilla-web"];
 /// `internal`.
 const RELEASE_OF_PROGRAMS: &Release = &RELEASES[2];
 
-/// Without `only`, it compares with each release whose Rust types are promised: all but the first.
+/// Compares the interface with the release `only`. Without `only`, it compares with each release
+/// whose Rust types are promised: all but the first.
 pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
     let [_, baselines @ ..] = &RELEASES;
     let is_chosen = |release: &&Release| only.is_none_or(|name| name == release.name);
@@ -133,6 +134,7 @@ fn check_programs(sh: &Shell, release: &Release, target: &Path) -> Result<()> {
     let copy = release.unpack_in(sh, "target/interface/programs")?;
     let core = "../../../core";
     copy.remove_path("core")?;
+
     // The members in `xtask` have dependencies that today's lock file lacks.
     let is_left_out = |member: &str| member.starts_with("\"core") || member.starts_with("\"xtask");
     let mut manifest = String::new();
@@ -153,10 +155,11 @@ fn check_programs(sh: &Shell, release: &Release, target: &Path) -> Result<()> {
     )?;
     // Today's core may need newer dependencies.
     sh.copy_file("Cargo.lock", copy.current_dir())?;
+
     let packages = PROGRAMS.iter().flat_map(|name| ["--package", name]);
     cmd!(copy, "cargo check {packages...}")
         .env("CARGO_TARGET_DIR", target)
-        // As for the descriptions, or some dependencies would be compiled again.
+        // Set as in `describe`, or some dependencies would be compiled again.
         .env("RUSTC_BOOTSTRAP", "1")
         .run()
         .with_context(|| format!("programs of release {name} don't compile with today's core"))?;

@@ -144,8 +144,9 @@ fn main() -> ExitCode {
     }
 }
 
-/// `cargo run` describes this package in variables. The build script of `ring` watches them, so the
-/// server would be compiled again whenever `cargo xtask` and a plain `cargo test` take turns.
+/// Removes the environment variables in which `cargo run` describes this package. The build script
+/// of `ring` watches them, so the server would be compiled again whenever `cargo xtask` and a plain
+/// `cargo test` take turns.
 #[allow(unsafe_code, reason = "there is no other way to remove a variable")]
 fn forget_own_package() {
     for (name, _) in env::vars_os() {
@@ -286,6 +287,7 @@ fn run() -> Result<()> {
         "" | "help" => Box::new(help),
         unknown => bail!("there is no command `{unknown}`; `cargo xtask help` lists them"),
     };
+
     let task = if args.contains(["-h", "--help"]) {
         Box::new(help)
     } else {
@@ -324,7 +326,7 @@ fn require_for_server_bench() -> Result<()> {
     install::redis_clients(&in_project()?)
 }
 
-/// For a program that runs it.
+/// Builds the optimized server, for the benchmarks and soak tests that start it.
 fn build_server() -> Result<()> {
     require(&[&C_COMPILER])?;
     let build = ["build", "--release", "--locked", "--package", "flotilla"];
@@ -358,7 +360,7 @@ fn help(_: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Builds everything first, so that the figures follow each other.
+/// Runs the default benchmarks. It builds first, so that the figures follow each other.
 fn bench(sh: &Shell) -> Result<()> {
     require(&[&C_COMPILER, &NODE, &CHROMIUM, &REDIS, &PROTOC])?;
     site::build(sh)?;
@@ -381,6 +383,7 @@ fn bench(sh: &Shell) -> Result<()> {
     Ok(page.args(["--", "--grep=size of the core|seeking"]).run()?)
 }
 
+/// Records the tests' expected results and the generated parts of the manual again.
 fn bless(sh: &Shell) -> Result<()> {
     let tests = ["--test", "all", "--lib"];
     let modules = [

@@ -1,4 +1,4 @@
-//! A clone works on the file systems of macOS and Windows, where case does not count.
+//! Tests that a clone works on the case-insensitive file systems of macOS and Windows.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -20,7 +20,8 @@ const ENDINGS: [&str; 8] = [
     "/index.js",
 ];
 
-/// `files` are names with their texts.
+/// Lists the names and imports that would break on such a file system. `files` are names with their
+/// texts.
 fn faults(files: &[(&str, &str)]) -> Vec<String> {
     let (mut faults, mut known) = (Vec::new(), BTreeMap::new());
     for (file, _) in files {
@@ -59,7 +60,7 @@ fn is_refused_by_windows(name: &str) -> bool {
         || name.ends_with(['.', ' '])
 }
 
-/// What the strings of a script name that begin with `./` or `../`.
+/// Resolves the strings of a script that begin with `./` or `../` to paths from the project's root.
 fn relative_paths(file: &str, text: &str) -> Vec<String> {
     let resolve = |relative: &str| {
         let mut path = Vec::from_iter(file.split('/'));

@@ -11,11 +11,11 @@ use crate::running::{Running, ask, ask_redis, free_port};
 use crate::{files, site};
 
 const SERVER: &str = "flotilla";
-/// On crates.io, `flotilla` and `flotilla-raft` belong to other projects. So all packages begin
-/// with this instead.
+/// The prefix of all published packages. On crates.io, `flotilla` and `flotilla-raft` belong to
+/// other projects.
 const PUBLISHED: &str = "flotilla-server";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// The build script of the server looks for the page there.
+/// The folder in which the server's build script looks for the page.
 const PAGE: &str = "server/page";
 
 pub(crate) fn run(sh: &Shell) -> Result<()> {

@@ -1,4 +1,4 @@
-//! The releases, whose source comes from git.
+//! Lists Flotilla's releases, and unpacks their source from git.
 
 use anyhow::{Context, Result};
 use xshell::{Shell, cmd};
@@ -6,11 +6,11 @@ use xshell::{Shell, cmd};
 pub(crate) struct Release {
     pub(crate) name: &'static str,
     commit: &'static str,
-    /// The highest that it can use.
+    /// The highest feature level that the release supports.
     pub(crate) level: u8,
 }
 
-/// Oldest first.
+/// All releases, oldest first.
 pub(crate) const RELEASES: [Release; 5] = [
     Release {
         name: "0.1.0",

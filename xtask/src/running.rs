@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 /// How long the program may take to start or to answer on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// The servers of `flotilla dev` stop when it ends.
+/// A running `flotilla`, which is killed on drop. The servers of `flotilla dev` stop when it ends.
 pub(crate) struct Running {
     process: Child,
     lines: mpsc::Receiver<String>,
@@ -63,7 +63,8 @@ pub(crate) fn wait_until(what: &str, is_true: impl Fn() -> bool) -> Result<()> {
     Ok(())
 }
 
-/// Three servers use the ports from the first one on, and those 100 above.
+/// Finds a first port for `flotilla dev`. Its three servers use the ports from there on, and those
+/// 100 above.
 pub(crate) fn free_port() -> Result<u16> {
     let is_free = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok();
     let fits = |first: &u16| (0..3).chain(100..103).all(|place| is_free(first + place));

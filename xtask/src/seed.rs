@@ -5,7 +5,8 @@ use std::{fs, io};
 
 use crate::files;
 
-/// Editors and file managers leave files with other endings.
+/// The extensions of the files that are hashed. Editors and file managers leave files with other
+/// endings.
 const ENDINGS: [&str; 3] = [".rs", ".toml", ".txt"];
 
 /// A hash of the files below `folder`. It has 40 bits, since a scenario's seed has at most 53.

@@ -12,8 +12,8 @@ use xshell::{Shell, cmd};
 use crate::files;
 use crate::install::{self, Packages, WASM_TARGET};
 
-/// On Windows, npm is a batch file, and a program is found without its extension only if that is
-/// `.exe`.
+/// The command for npm. On Windows, npm is a batch file, and a program is found without its
+/// extension only if that is `.exe`.
 pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 
 const BINDINGS: &str = "www/src/wasm";
@@ -195,8 +195,8 @@ fn bind(sh: &Shell, core: Core, compiled: &Path, bindgen: &Path) -> Result<PathB
     Ok(folder)
 }
 
-/// Programs for release 0.2.0 import the failure search and the lists from `flotilla_search`. The
-/// site doesn't.
+/// Writes the module `flotilla_search` as an alias, because programs for release 0.2.0 import the
+/// failure search and the lists from it. The site doesn't.
 fn write_released_names(sh: &Shell, folder: &Path) -> Result<()> {
     let exports =
         format!("export * from './{CORE}.js';\nexport {{ default }} from './{CORE}.js';\n");
@@ -207,7 +207,7 @@ fn write_released_names(sh: &Shell, folder: &Path) -> Result<()> {
     Ok(sh.copy_file(wasm, folder.join("flotilla_search_bg.wasm"))?)
 }
 
-/// Of all WebAssembly in the built site, with gzip at level 9.
+/// Prints the size of all WebAssembly in the built site, with gzip at level 9.
 pub(crate) fn print_size(sh: &Shell) -> Result<()> {
     let gzip = "zlib.gzipSync(fs.readFileSync(process.argv[1]), { level: 9 }).length.toString()";
     let mut size = 0;

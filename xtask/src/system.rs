@@ -11,18 +11,19 @@ use xshell::{Shell, cmd};
 use crate::install::on_path;
 use crate::site::NPM;
 
+/// A program that a command needs, with how to find and install it.
 pub(crate) struct Need {
     name: &'static str,
-    /// Those of Debian.
+    /// The Debian packages that provide it.
     packages: &'static [&'static str],
-    /// Ubuntu has its browsers only as snaps.
+    /// Whether Ubuntu has those packages too. It has its browsers only as snaps.
     ubuntu_has_them: bool,
     /// How to get it where there are no such packages.
     elsewhere: &'static str,
     is_there: fn(&Shell) -> bool,
 }
 
-/// For Lua, the allocator and TLS.
+/// The compiler for Lua, the allocator and TLS.
 pub(crate) const C_COMPILER: Need = Need {
     name: "a C compiler",
     packages: &["gcc", "libc6-dev"],
@@ -32,7 +33,7 @@ pub(crate) const C_COMPILER: Need = Need {
     is_there: |_| cfg!(windows) || find("CC", &["cc"]).is_some(),
 };
 
-/// The Node.js of Debian 12 and of Ubuntu 24.04 is too old for Vite.
+/// Node.js has no packages here, because those of Debian 12 and Ubuntu 24.04 are too old for Vite.
 pub(crate) const NODE: Need = Need {
     name: "Node.js 22.12 or later (or 20.19 to 20.x), with npm",
     packages: &[],
@@ -45,7 +46,7 @@ pub(crate) const NODE: Need = Need {
     },
 };
 
-/// For the Python clients of `server/tests/clients`.
+/// Python, for the clients in `server/tests/clients`.
 pub(crate) const PYTHON: Need = Need {
     name: "Python 3.10 or later, with venv",
     packages: &["python3-venv"],
@@ -59,8 +60,8 @@ pub(crate) const PYTHON: Need = Need {
     },
 };
 
-/// For the adapter of `test-raft --new go-6.5840`. The Go of Debian 12 and of Ubuntu 24.04 is too
-/// old.
+/// Go, for the adapter of `test-raft --new go-6.5840`. The Go of Debian 12 and of Ubuntu 24.04 is
+/// too old.
 pub(crate) const GO: Need = Need {
     name: "Go 1.25 or later, or micromamba to install it with",
     packages: &[],
@@ -149,7 +150,7 @@ pub(crate) const WINE: Need = Need {
     is_there: |_| on_path(&["wine"]).is_some(),
 };
 
-/// It installs the releases of Redis that the tests compare with, and a Python for Windows.
+/// micromamba installs the releases of Redis that the tests compare with, and a Python for Windows.
 pub(crate) const MICROMAMBA: Need = Need {
     name: "micromamba",
     packages: &[],
@@ -206,8 +207,8 @@ fn find(variable: &str, names: &[&str]) -> Option<PathBuf> {
     given.or_else(|| on_path(names))
 }
 
-/// Fails with all that is missing, and the one command that installs it. Root gets the packages
-/// installed.
+/// Checks that the needed programs exist. If run as root, installs missing packages. The error
+/// lists all that is still missing, and the command that installs it.
 pub(crate) fn require(sh: &Shell, needs: &[&Need]) -> Result<()> {
     let system = System::here();
     let mut lacking = missing(sh, needs);
@@ -232,7 +233,8 @@ fn missing<'a>(sh: &Shell, needs: &[&'a Need]) -> Vec<&'a Need> {
     needs.filter(|need| !(need.is_there)(sh)).collect()
 }
 
-/// Returns false for another user, or on a system without Debian's packages.
+/// Installs packages with `apt-get`. Returns false if the user is not root, or the system lacks
+/// Debian's packages.
 pub(crate) fn install_as_root(sh: &Shell, packages: &[&str]) -> Result<bool> {
     if System::here() == System::Other || cmd!(sh, "id -u").read()? != "0" {
         return Ok(false);
@@ -244,7 +246,7 @@ pub(crate) fn install_as_root(sh: &Shell, packages: &[&str]) -> Result<bool> {
     Ok(true)
 }
 
-/// Each includes the systems that are derived from it.
+/// A family of operating systems. Each includes the systems that are derived from it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum System {
     Debian,
@@ -299,12 +301,13 @@ impl System {
     }
 }
 
-/// The build loads ES modules with `require`, which Node.js 21 and 22.0 to 22.11 can't.
+/// Tells whether this version of Node.js can build the page. The build loads ES modules with
+/// `require`, which Node.js 21 and 22.0 to 22.11 can't.
 fn builds_the_page(node: &str) -> bool {
     is_at_least(node, [22, 12]) || (is_at_least(node, [20, 19]) && !is_at_least(node, [21, 0]))
 }
 
-/// `version` is like `v20.19.1` or `3.11.2`.
+/// Compares a version like `v20.19.1` or `3.11.2` with a major and a minor number.
 fn is_at_least(version: &str, least: [u32; 2]) -> bool {
     let numbers = version.trim_start_matches('v').split('.');
     numbers.map_while(|it| it.parse::<u32>().ok()).ge(least)

@@ -15,7 +15,7 @@ use crate::site::{self, Core, NPM};
 use crate::system::{self, C_COMPILER, CHROMIUM, FIREFOX, GO, NODE, Need, PROTOC, PYTHON, REDIS};
 use crate::{RAFT_RS, browser, seed};
 
-/// The sweep runs each of its seeds in every mode. The fixed ones begin at 0.
+/// The number of the sweep's fixed seeds, which begin at 0. Each seed runs in every mode.
 const FIXED_SEEDS: u64 = 50;
 const NEW_SEEDS: u64 = 10;
 
@@ -151,8 +151,8 @@ pub(crate) static STAGES: [Stage; 14] = [
     },
 ];
 
-/// These run beside the native stages, much of which leaves a processor idle. Their output follows
-/// in their turn.
+/// The groups of stages that run beside the native stages, which often leave a processor idle.
+/// Their output is printed when their turn comes.
 const BACKGROUND_STAGES: [&[&str]; 2] = [&["wasm-node", "wasm-long"], &["wasm-size", "page-check"]];
 
 pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
@@ -250,8 +250,8 @@ fn print_left_out(plan: &Plan) {
     }
 }
 
-/// The core is checked twice: natively without the feature `typescript`, and for WebAssembly with
-/// it.
+/// Runs Clippy. The core is checked twice: natively without the feature `typescript`, and for
+/// WebAssembly with it.
 fn clippy(sh: &Shell) -> Result<()> {
     install::component(sh, "clippy")?;
     let wasm = format!("--target={WASM_TARGET}");
@@ -293,7 +293,8 @@ fn new_seed(sh: &Shell) -> Result<u64> {
     Ok(seed::of(&sh.current_dir().join("core"))?)
 }
 
-/// The server and the tools, as the native tests use them: with assertions and overflow checks.
+/// Builds the server and the tools, as the native tests use them: with assertions and overflow
+/// checks.
 fn build_programs(sh: &Shell) -> Result<()> {
     Ok(cmd!(sh, "cargo build --locked --test all").run()?)
 }

@@ -7,7 +7,7 @@ use xshell::{Shell, cmd};
 use crate::interface;
 use crate::release::RELEASES;
 
-/// All servers are built with their debug assertions.
+/// Tests a rolling upgrade from each release. All servers are built with their debug assertions.
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     // Each release has a target folder of its own, or cargo would take its crates for those of
     // another.

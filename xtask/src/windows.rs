@@ -23,8 +23,8 @@ unsigned char SystemFunction036(void *bytes, unsigned long count);
 int ProcessPrng(void *bytes, unsigned long long count) { return SystemFunction036(bytes, count); }
 ";
 
-/// Every use of a socket goes through one process of Wine. On a busy machine, that is too slow for
-/// the default timers.
+/// Longer timers for the servers. Every use of a socket goes through one process of Wine. On a busy
+/// machine, that is too slow for the default timers.
 const TIMERS: [&str; 4] = [
     "--set=raft.heartbeat_interval=500ms",
     "--set=raft.election_timeout_min=3s",
@@ -54,7 +54,7 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Returns the folder of the programs.
+/// Builds both programs for Windows, and returns their folder.
 fn build(sh: &Shell, target: &Path) -> Result<PathBuf> {
     if install::on_path(&["rustup"]).is_some() {
         cmd!(sh, "rustup target add {TARGET}").run()?;
@@ -118,13 +118,15 @@ fn kill_dev(sh: &Shell, dev: Running, port: u16) -> Result<()> {
     Ok(cmd!(sh, "wineserver --wait").run()?)
 }
 
-/// It takes a moment until a server that has started knows the leader.
+/// Waits until a server returns the data of `try_dev`. A server that has just started needs a
+/// moment to find the leader.
 fn wait_for_data(port: u16) -> Result<()> {
     let has_data = || ask_redis(port, "MGET color loud", "blue\r\n$4\r\nBLUE").is_ok();
     wait_until(&format!("port {port} answers with the data"), has_data)
 }
 
-/// Writes the data that the later trials look for.
+/// Tries `flotilla dev` with Lua, a killed server and a pause. Writes the data that the later
+/// trials look for.
 fn try_dev(sh: &Shell) -> Result<()> {
     let port = free_port()?;
     // With any page, `dev` takes the requests of the page's buttons.
@@ -151,7 +153,8 @@ fn try_dev(sh: &Shell) -> Result<()> {
     kill_dev(sh, dev, port)
 }
 
-/// Leaves n1 paused. `page` is the end of the page's address, from its port on.
+/// Tries the page's buttons Pause and Resume, and leaves n1 paused. `page` is the end of the page's
+/// address, from its port on.
 fn try_pause(page: &str, port: u16) -> Result<()> {
     let (page, token) = page.split_once("/#live=").context("no token was printed")?;
     let click = |button| {
@@ -178,7 +181,7 @@ fn try_pause(page: &str, port: u16) -> Result<()> {
     pause()
 }
 
-/// Also writes the backup.
+/// Checks that the data survives a restart, and writes the backup for `try_restore`.
 fn try_restart(sh: &Shell) -> Result<()> {
     let port = free_port()?;
     let dev = Running::start(dev_command(sh, port)?)?;
@@ -203,7 +206,7 @@ fn try_restore(sh: &Shell) -> Result<()> {
     wait_for_data(port)
 }
 
-/// Unlike one that was killed, it is not started again.
+/// Checks that `dev` stops if a server can't start, instead of restarting it like a killed one.
 fn try_server_that_cant_run(sh: &Shell) -> Result<()> {
     eprintln!("The folder of n2 now names five servers, so `dev` must stop with an error.");
     sh.write_file("flotilla-data/n2/servers", "5")?;
