@@ -22,7 +22,7 @@ const MOST_BYTES: usize = 4 << 10;
 /// Steps between two looks at the disks.
 const STRIDE: u64 = 97;
 
-/// By target and name.
+/// The seeds, by fuzz target and file name.
 type Seeds = BTreeMap<(&'static str, String), Vec<u8>>;
 
 fn main() -> io::Result<()> {
@@ -43,7 +43,7 @@ fn write(folder: &Path, name: &str, seed: &[u8]) -> io::Result<()> {
     fs::write(PathBuf::from(folder).join(name), seed)
 }
 
-/// The first of a name stays.
+/// Adds a seed, unless it is too long or its name is taken.
 fn keep(seeds: &mut Seeds, target: &'static str, name: String, seed: Vec<u8>) {
     if seed.len() <= MOST_BYTES {
         seeds.entry((target, name)).or_insert(seed);
@@ -94,7 +94,8 @@ fn keep_message(seeds: &mut Seeds, envelope: &Envelope) {
     keep(seeds, "message", name, bytes);
 }
 
-/// A disk for each number of segments and of snapshots that a run shows.
+/// Keeps a disk's records and snapshots as seeds, and one whole disk for each combination of
+/// segment and snapshot counts.
 fn keep_disk(seeds: &mut Seeds, id: &str, disk: &dyn Disk, shapes: &mut BTreeSet<(usize, usize)>) {
     let files = disk.list();
     let of = |is: &dyn Fn(&str) -> bool| files.iter().filter(|info| is(&info.name)).count();

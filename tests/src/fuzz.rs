@@ -59,7 +59,7 @@ pub const TARGETS: &[Target] = &[
     ("script", script),
 ];
 
-/// Writing a decoded record and reading it again gives the same record.
+/// Checks that writing a decoded record and reading it again gives the same record.
 pub fn record(bytes: &[u8]) {
     // The frame is only right if the checksum is, which no fuzzer guesses.
     let body = postcard::from_bytes::<Record>(bytes).ok();
@@ -84,7 +84,7 @@ fn encode(record: &Record) -> Bytes {
     bytes.into()
 }
 
-/// No snapshot makes a reader panic, and saving a restored cache gives the same bytes.
+/// Checks that no snapshot makes a reader panic, and saving a restored cache gives the same bytes.
 pub fn snapshot(bytes: &[u8]) {
     let whole = Bytes::copy_from_slice(bytes);
     let file = open_snapshot("any.snap", &whole);
@@ -113,7 +113,7 @@ pub fn cache_in(snapshot: &[u8]) -> Option<&[u8]> {
     rest.get(u32::from_le_bytes(*len) as usize..)
 }
 
-/// Writing a decoded message and reading it again gives the same message.
+/// Checks that writing a decoded message and reading it again gives the same message.
 pub fn message(bytes: &[u8]) {
     if let Ok(envelope) = postcard::from_bytes::<Envelope>(bytes) {
         let written = postcard::to_allocvec(&envelope).expect("it was read");
@@ -121,8 +121,8 @@ pub fn message(bytes: &[u8]) {
     }
 }
 
-/// Two servers apply the same commands with the same results and without breaking an invariant,
-/// although one restarts from a snapshot halfway.
+/// Checks that two servers apply the same commands with the same results and without breaking an
+/// invariant, although one restarts from a snapshot halfway.
 pub fn commands(bytes: &[u8]) {
     if let Ok(stamped) = StampedCommand::decode(bytes) {
         assert_eq!(StampedCommand::decode(&stamped.encode()), Ok(stamped));
@@ -146,7 +146,7 @@ pub fn commands(bytes: &[u8]) {
     assert_eq!(one.digest(), other.digest());
 }
 
-/// So small that a few commands reach every limit.
+/// Returns settings so small that a few commands reach every limit.
 fn small_cache() -> cache::Config {
     cache::Config {
         capacity_bytes: 1 << 10,
@@ -161,8 +161,8 @@ fn small_cache() -> cache::Config {
     }
 }
 
-/// Writing an accepted scenario and reading it again gives the same scenario. A rejected one gets a
-/// reason.
+/// Checks that writing an accepted scenario and reading it again gives the same scenario. A
+/// rejected one gets a reason.
 pub fn scenario(bytes: &[u8]) {
     let Ok(text) = std::str::from_utf8(bytes) else {
         return;
@@ -177,7 +177,7 @@ pub fn scenario(bytes: &[u8]) {
     }
 }
 
-/// Writing an accepted table of logs and reading it again gives the same answers.
+/// Checks that writing an accepted table of logs and reading it again gives the same answers.
 pub fn logs(bytes: &[u8]) {
     let answers = view::internal::log_answers(&String::from_utf8_lossy(bytes));
     if answers.error.is_none() {
@@ -185,8 +185,8 @@ pub fn logs(bytes: &[u8]) {
     }
 }
 
-/// On any disk, recovery either refuses to start or ends in a log without gaps. It removes nothing,
-/// and the next recovery finds the same state.
+/// Checks that, on any disk, recovery either refuses to start or ends in a log without gaps. It
+/// removes nothing, and the next recovery finds the same state.
 pub fn recovery(bytes: &[u8]) {
     let mut disk = Image::described(bytes);
     let surveyed = survey(&disk).expect("this disk can be read");

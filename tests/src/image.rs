@@ -1,5 +1,6 @@
-//! A disk made of arbitrary bytes, such that small changes of the bytes are small changes of the
-//! disk. Checksums and names are made here: guessing them would be all that a fuzzer does.
+//! Builds a disk from arbitrary bytes, to fuzz recovery. A small change of the bytes is a small
+//! change of the disk. Checksums and file names are computed here, or a fuzzer would spend all its
+//! time guessing them.
 
 use bytes::{Buf, Bytes};
 use flotilla_core::storage::{
@@ -8,20 +9,20 @@ use flotilla_core::storage::{
 use flotilla_core::types::{ClusterId, Incarnation, Index, NodeId, Position, Term};
 use std::collections::BTreeMap;
 
-/// Files by name.
+/// A disk in memory: files by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Image {
     files: BTreeMap<String, Vec<u8>>,
 }
 
-/// What a byte of the description stands for. The description is a row of files, each begun by one
-/// of the first four, and each a row of pieces.
+/// The tag bytes of a description. Each of the first four begins a file, and each of the others
+/// adds a piece to the current file.
 mod tag {
     /// A segment; its number follows.
     pub const SEGMENT: u8 = 0;
     /// A snapshot; the index and the term in its name follow.
     pub const SNAPSHOT: u8 = 1;
-    /// The same, not finished.
+    /// An unfinished snapshot; the index and the term follow.
     pub const UNFINISHED: u8 = 2;
     /// A segment that was set aside; its number follows.
     pub const ASIDE: u8 = 3;
@@ -31,15 +32,15 @@ mod tag {
     pub const RECORD: u8 = 5;
     /// A piece: a whole snapshot; the node, the index and the term that it names come first.
     pub const STATE: u8 = 6;
-    /// How many there are.
+    /// The number of tags.
     pub const COUNT: u8 = 7;
 }
 
-/// The longest content of a file: more says nothing new.
+/// The largest size of a file. Longer ones test nothing new.
 const FILE_BYTES: usize = 1 << 16;
 
 impl Image {
-    /// The disk that the bytes describe; every description is one.
+    /// Builds the disk that the bytes describe. Any bytes are a valid description.
     #[must_use]
     pub fn described(mut bytes: &[u8]) -> Image {
         let mut image = Image::default();
@@ -70,7 +71,7 @@ impl Image {
         image
     }
 
-    /// A description of the disk; of what is no file of a server, nothing.
+    /// Returns a description of the disk's segments and snapshots. Other files are left out.
     #[must_use]
     pub fn describe(disk: &dyn Disk) -> Vec<u8> {
         let mut described = Vec::new();
@@ -146,7 +147,7 @@ fn snapshot(node: NodeId, covers: Position, state: &Bytes) -> Vec<u8> {
     appended.collect::<Vec<_>>().concat()
 }
 
-/// Whose disk it is said to be.
+/// The server to which the disk belongs.
 pub const IDENTITY: Identity = Identity {
     cluster: ClusterId(7),
     node: NodeId(1),

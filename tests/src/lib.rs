@@ -135,6 +135,7 @@ impl Run {
                 watch(&explanation);
             }
         });
+
         let (world, checker) = (timeline.world(), timeline.observer());
         let _ = writeln!(
             text,
@@ -149,6 +150,7 @@ impl Run {
                 let _ = writeln!(text, "broken {rule} step={} nodes={nodes}", first.step);
             }
         }
+
         let unmet = check::expectations(world, checker).into_iter();
         let unmet = unmet.filter(|one| !one.met);
         let unmet = unmet.map(|one| format!("expected {}, found {}", one.what, one.found));

@@ -1,4 +1,5 @@
-//! Flotilla's consensus in the loop.
+//! Flotilla's side of the consensus benchmark: servers in one thread, with messages in memory and
+//! disks without delay.
 
 use bytes::Bytes;
 use flotilla_core::raft::internal::Output;
@@ -14,6 +15,7 @@ struct Cluster {
     now: Instant,
 }
 
+/// Commits `proposals` entries, with `window` of them in flight.
 pub(crate) fn run(level: EventLevel, servers: u64, window: u64, proposals: u64) {
     let ids: Vec<NodeId> = (1..=servers as u32).map(NodeId).collect();
     let config = Arc::new(Config::default());
@@ -38,6 +40,7 @@ pub(crate) fn run(level: EventLevel, servers: u64, window: u64, proposals: u64) 
         now: Instant::ZERO,
     };
     cluster.elect();
+
     let payload = Bytes::from(vec![7; 128]);
     let first = cluster.servers[0].commit().0;
     let (mut proposed, mut committed) = (0, 0);

@@ -50,7 +50,7 @@ const CONTENDERS: &[Contender] = &[
     },
 ];
 
-/// The one of the server.
+/// The same allocator as the server's.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

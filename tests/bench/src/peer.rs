@@ -1,4 +1,5 @@
-//! The crate `raft` (raft-rs) in the loop.
+//! The other side of the consensus benchmark: the crate `raft` (raft-rs), driven like Flotilla in
+//! `flotilla.rs`.
 
 use raft::eraftpb::{ConfState, Message};
 use raft::storage::MemStorage;
@@ -13,12 +14,12 @@ struct Cluster {
     committed: u64,
 }
 
-/// With default options, except for sizes.
+/// Runs raft-rs with default options, except for sizes.
 pub(crate) fn run_defaults(servers: u64, window: u64, proposals: u64) {
     run(servers, window, proposals, false);
 }
 
-/// With every option that helps.
+/// Runs raft-rs with every option that helps.
 pub(crate) fn run_best(servers: u64, window: u64, proposals: u64) {
     run(servers, window, proposals, true);
 }
@@ -49,6 +50,7 @@ fn run(servers: u64, window: u64, proposals: u64, best: bool) {
     cluster.servers[0].campaign().expect("it may");
     cluster.deliver();
     assert_eq!(cluster.servers[0].raft.state, StateRole::Leader);
+
     let mut proposed = 0;
     while cluster.committed < proposals {
         let room = (window - (proposed - cluster.committed)).min(proposals - proposed);

@@ -36,6 +36,7 @@ pub(crate) fn compare(reads: u64, rounds: usize) {
             );
         }
     }
+
     println!();
     println!("processor time per read, {reads} reads in memory, median of {rounds} runs");
     let mut times = vec![Vec::new(); ReadPath::ALL.len()];
@@ -60,9 +61,9 @@ pub(crate) fn compare(reads: u64, rounds: usize) {
 struct Seen {
     /// Messages between servers for each read, without those of an idle cluster.
     messages: f64,
-    /// From the client's request to its answer.
+    /// The mean time from the client's request to its answer.
     client_ms: f64,
-    /// The same without the way between client and server.
+    /// `client_ms` without the round trip between client and server.
     leader_ms: f64,
 }
 
@@ -172,6 +173,7 @@ fn in_memory(path: ReadPath, reads: u64) -> f64 {
             ttl: None,
         },
     ));
+
     let before = cluster.answers;
     let start = std::time::Instant::now();
     for number in 0..reads {
@@ -228,6 +230,7 @@ impl Cluster {
             answers: 0,
         };
         let disk = SimDisk::default();
+
         for node in &voters {
             let member = Member {
                 cluster: ClusterId(1),
@@ -246,6 +249,7 @@ impl Cluster {
             );
             cluster.servers.push(server.expect("an empty disk"));
         }
+
         let deadline = cluster.servers[0].deadline().expect("a voter waits");
         cluster.now = deadline;
         cluster.feed(0, Input::Deadline);

@@ -14,7 +14,7 @@ const WASM: &str = concat!(
     "/../../www/src/wasm/flotilla_web_bg.wasm"
 );
 
-/// Three servers and four busy clients.
+/// Prints the speed of simulating three servers and four busy clients.
 pub(crate) fn compare(seconds: u64, rounds: usize) {
     let text = scenario(seconds);
     let has_wasm = Path::new(WASM).exists();

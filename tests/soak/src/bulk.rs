@@ -28,7 +28,7 @@ pub struct Bulk {
 }
 
 impl Bulk {
-    /// One client for each server.
+    /// Starts one client for each server.
     pub fn start(ports: &[u16]) -> Bulk {
         let shared = Arc::new(Shared::default());
         let start = |&port: &u16| {
@@ -47,7 +47,7 @@ impl Bulk {
         }
     }
 
-    /// Returns the bytes of all values that got a reply.
+    /// Stops the clients, and returns the bytes of all values that got a reply.
     pub fn finish(self) -> u64 {
         self.shared.is_over.store(true, Ordering::Relaxed);
         for client in self.clients {

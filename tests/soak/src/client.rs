@@ -19,7 +19,8 @@ pub enum Reply {
 pub struct Client(BufReader<TcpStream>);
 
 impl Client {
-    /// `patience` limits the wait for the connection and for each reply.
+    /// Connects to a server on this machine. `patience` limits the wait for the connection and for
+    /// each reply.
     pub fn connect(port: u16, patience: Duration) -> io::Result<Client> {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let socket = TcpStream::connect_timeout(&address, patience)?;
@@ -37,7 +38,7 @@ impl Client {
         self.send_all(&[words])
     }
 
-    /// In one write.
+    /// Sends several commands in one write.
     pub fn send_all<W: AsRef<str>>(&mut self, commands: &[impl AsRef<[W]>]) -> io::Result<()> {
         let mut output = Vec::new();
         for words in commands.iter().map(AsRef::as_ref) {

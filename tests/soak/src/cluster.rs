@@ -24,7 +24,7 @@ pub struct Cluster {
     running: Vec<Option<Child>>,
 }
 
-/// The server, for programs that `cargo xtask` starts: it builds both in the same folder.
+/// Returns the path of the server, which `cargo xtask` builds into the same folder as this program.
 pub fn built_server() -> Result<PathBuf> {
     let own = std::env::current_exe()?;
     Ok(own.with_file_name("flotilla").with_extension(EXE_EXTENSION))
@@ -61,13 +61,13 @@ impl Cluster {
         self.running.push(None);
     }
 
-    /// From now on, its commands and servers use this id, and the folders in `dir`.
+    /// Makes all later commands and servers use this cluster id, and the folders in `dir`.
     pub fn rename(&mut self, id: &str, dir: &Path) -> Result<()> {
         (self.id, self.dir) = (id.into(), dir.into());
         Ok(fs::create_dir_all(dir)?)
     }
 
-    /// For the servers that start from now on.
+    /// Sets the program for the servers that start from now on.
     pub fn use_program(&mut self, program: &Path) {
         self.program = program.into();
     }
@@ -202,7 +202,7 @@ impl Cluster {
         send_signal(self.process(node)?, signal)
     }
 
-    /// Shuts a server down in order.
+    /// Shuts a server down gracefully, with SIGTERM.
     pub fn stop(&mut self, node: usize) -> Result<()> {
         self.signal(node, "TERM")?;
         let status = self.process(node)?.wait()?;
@@ -251,7 +251,7 @@ impl Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         for child in self.running.iter_mut().flatten() {
-            // A paused process ends only after this signal too.
+            // SIGKILL also ends a paused process.
             let _ = child.kill();
             let _ = child.wait();
         }

@@ -1,4 +1,4 @@
-//! What happens to servers under load.
+//! The faults of the soak test, and a round that injects one into real servers under load.
 
 use crate::cluster::Cluster;
 use crate::judge::{self, Verdict};
@@ -102,6 +102,7 @@ pub fn round(cluster: &mut Cluster, fault: Fault, name: &str) -> Result<Round> {
     let clock = Clock::start();
     let load = Load::start(cluster.ports(), CLIENTS, name, clock);
     sleep(CALM);
+
     let leader = cluster.wait_for_leader()?;
     let follower = leader % cluster.ports().len() + 1;
     let node = match fault {
@@ -120,6 +121,7 @@ pub fn round(cluster: &mut Cluster, fault: Fault, name: &str) -> Result<Round> {
         }
     }
     sleep(AWAY);
+
     let end = clock.now();
     match fault {
         Fault::KillLeader | Fault::KillFollower | Fault::DeleteFolder => cluster.start(node)?,
@@ -130,6 +132,7 @@ pub fn round(cluster: &mut Cluster, fault: Fault, name: &str) -> Result<Round> {
     let after = || format!("after \"{fault}\" of n{node}");
     cluster.wait_until_whole().with_context(after)?;
     sleep(CALM);
+
     let notes = load.finish();
     let verdict = judge::judge(&notes);
     verdict.ensure_linearizable().with_context(after)?;

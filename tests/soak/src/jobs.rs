@@ -13,11 +13,11 @@ use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
 const PRODUCERS: usize = 8;
-/// So many that some of them wait for a job when the leader fails.
+/// The number of workers: so many that some are blocked when the leader fails.
 const WORKERS: usize = 24;
 const QUEUE: &str = "jobs";
 
-/// Between two jobs of a producer, and before a client connects again.
+/// The pause between two jobs of a producer, and before a client connects again.
 const PAUSE: Duration = Duration::from_millis(2);
 /// How long a client waits for a reply.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -75,7 +75,7 @@ pub enum Failure {
 pub struct Plan {
     /// Producers go on until this many are acknowledged.
     pub jobs: usize,
-    /// Each comes in the middle of an equal share of the jobs.
+    /// The number of leader failures. Each comes in the middle of an equal share of the jobs.
     pub failures: usize,
     pub failure: Failure,
 }
@@ -84,12 +84,12 @@ pub struct Plan {
 pub struct Outcome {
     pub plan: Plan,
     pub acknowledged: usize,
-    /// Acknowledged, and never done.
+    /// The jobs that were acknowledged, and never done.
     pub lost: usize,
     pub done_twice: usize,
     /// Pushes that got an error or no reply.
     pub failed: usize,
-    /// From each failure until another server leads, in ascending order.
+    /// The times from each failure until another server leads, in ascending order.
     pub failovers: Vec<Duration>,
 }
 
@@ -141,6 +141,7 @@ pub fn run(store: &mut dyn Store, plan: Plan) -> Result<Outcome> {
         acknowledged: Mutex::default(),
         done: Mutex::default(),
     };
+
     store.wait_until_whole()?;
     let mut failovers = thread::scope(|scope| {
         for number in 0..PRODUCERS {
@@ -154,6 +155,7 @@ pub fn run(store: &mut dyn Store, plan: Plan) -> Result<Outcome> {
         failovers
     })?;
     failovers.sort_unstable();
+
     let (acknowledged, done) = (locked(&shared.acknowledged), locked(&shared.done));
     Ok(Outcome {
         plan,
@@ -186,6 +188,7 @@ fn direct(store: &mut dyn Store, plan: Plan, shared: &Shared) -> Result<Vec<Dura
         }
         Ok(())
     };
+
     for round in 0..plan.failures {
         let leader = wait_for("a leader", || store.leader(None))?;
         // Waiting workers do a job at once. Only one that is still in the queue can be lost.
@@ -238,7 +241,8 @@ impl Connection<'_> {
         }
     }
 
-    /// `None` after an error or without a reply. The next command then gets a new connection.
+    /// Sends a command and returns its reply, or `None` after an error or without a reply. The next
+    /// command then gets a new connection.
     fn ask(&mut self, words: &[&str]) -> Option<Reply> {
         match self.connected()?.ask(words) {
             Ok(Reply::Error(_)) | Err(_) => self.client = None,
@@ -256,7 +260,8 @@ impl Connection<'_> {
         self.client.as_mut()
     }
 
-    /// A job without an acknowledgement is not pushed again: another one takes its place.
+    /// Pushes jobs until the run is over. A job without an acknowledgement is not pushed again:
+    /// another one takes its place.
     fn produce(mut self) {
         let shared = self.shared;
         while !shared.is_over.load(Relaxed) {

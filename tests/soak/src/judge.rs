@@ -1,4 +1,4 @@
-//! Judges what the clients saw.
+//! Checks that the answers to the soak test's clients are linearizable, and measures outages.
 
 use crate::load::{Noted, What};
 use anyhow::{Result, bail, ensure};

@@ -1,5 +1,5 @@
-//! Faults that last, while the server runs on. A healthy majority must serve, and each server must
-//! say whether it does.
+//! The soak test for lasting faults, under which a server keeps running. A healthy majority must
+//! serve, and each server must say whether it does.
 //!
 //! `case.rs` lists what is combined, and `servers.rs` causes it. `watch.rs` writes at each server
 //! and asks for its health, and `checks.rs` judges that. Start at `round`.
@@ -21,13 +21,14 @@ use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 use watch::{Overload, Watch};
 
-/// Leaves time to see what a server says after [`checks::BOUND`].
+/// The least duration of a fault. It leaves time to see what a server says after [`checks::BOUND`].
 const SHORTEST_FAULT: Duration = Duration::from_secs(12);
-/// A fault can take time to show, so it goes on while an outage has not reached [`checks::BOUND`].
+/// The longest duration of a fault. A fault can take time to show, so it goes on while an outage
+/// has not reached [`checks::BOUND`].
 const LONGEST_FAULT: Duration = Duration::from_secs(24);
 
 pub struct Plan<'a> {
-    /// Every fault has its turn in each role, even if that takes longer.
+    /// How long to go on. Every fault has its turn in each role, even if that takes longer.
     pub time: Duration,
     pub seed: u64,
     /// A round's name must contain one of these, if there are any.
@@ -38,12 +39,12 @@ pub struct Plan<'a> {
 
 #[derive(Default)]
 struct Outcome {
-    /// The longest at a healthy server, if there is one.
+    /// The longest time without a successful write at a healthy server, if there is such a server.
     outage: Option<Duration>,
     failures: Vec<String>,
 }
 
-/// Goes on after a failed check, and fails at the end.
+/// Runs the rounds of the plan. Goes on after a failed check, and fails at the end.
 pub fn run(plan: &Plan) -> Result<()> {
     ensure!(cfg!(target_os = "linux"), "lasting faults need Linux");
     let rows = Case::rows(plan.only);
@@ -89,7 +90,8 @@ fn seconds(time: Option<Duration>) -> String {
     time.map_or("-".into(), |time| format!("{:.1} s", time.as_secs_f64()))
 }
 
-/// Starts a new cluster, so that no round inherits a wait or an alert.
+/// Injects one fault and checks the cluster. Starts a new cluster, so that no round inherits a wait
+/// or an alert.
 fn round(servers: &mut Servers, case: Case) -> Result<Outcome> {
     servers.start(case)?;
     let ports = servers.cluster.ports().to_vec();
@@ -148,7 +150,7 @@ fn goes_on(begin: Instant, watch: &Watch) -> bool {
         || begin.elapsed() < LONGEST_FAULT && last_successes.any(is_undecided)
 }
 
-/// Until each server takes writes, is ready, and has no critical alert.
+/// Waits until each server takes writes, is ready, and has no critical alert.
 fn wait_until_well(watch: &Watch, when: &str) -> Result<()> {
     let begin = Instant::now();
     let are_well = || watch.seen().iter().all(|seen| seen.is_well_since(begin));

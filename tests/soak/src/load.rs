@@ -24,7 +24,7 @@ const PAIRS: u64 = 4;
 /// After this time a client asks the next server.
 const PATIENCE_WITH_SERVER: time::Duration = time::Duration::from_secs(1);
 const RECONNECT_PAUSE: time::Duration = time::Duration::from_millis(20);
-/// Keeps the history small enough to be checked.
+/// The pause between a client's requests. It keeps the history small enough to be checked.
 const PAUSE: time::Duration = time::Duration::from_millis(4);
 /// How many keys to read at once.
 const PIPELINE: usize = 64;
@@ -91,7 +91,8 @@ struct Worker {
 }
 
 impl Load {
-    /// `name` must differ between loads on the same cluster: the history begins without its keys.
+    /// Starts the clients. `name` must differ between loads on the same cluster: the history begins
+    /// without its keys.
     #[must_use]
     pub fn start(ports: &[u16], clients: u32, name: &str, clock: Clock) -> Load {
         let stop = Arc::new(AtomicBool::new(false));
@@ -194,8 +195,8 @@ impl Worker {
         format!("{}-{}", self.id, self.notes.len())
     }
 
-    /// If EXEC succeeds, the key still had the value that was read after WATCH. So it is a batch
-    /// with that read.
+    /// Reads a key under WATCH, and writes it in a transaction. If EXEC succeeds, the key still had
+    /// the value that was read, so the history gets a batch of that read and the write.
     fn watch_and_write(&mut self, key: String, write: Operation) {
         let mut ask =
             |words: [&str; 2]| self.connection().and_then(|client| client.ask(&words)).ok();
@@ -221,6 +222,7 @@ impl Worker {
         let number = format!("{}:number:{place}", self.name);
         let key = format!("{}:text:{place}", self.name);
         let value = self.new_value();
+
         match kind {
             0..10 => {
                 self.own += 1;
@@ -259,7 +261,8 @@ impl Worker {
         self.send(operation, &commands, |reply| reply);
     }
 
-    /// The reply to the last command, after `complete`, is that to the operation.
+    /// Sends the commands of an operation, and records its result: the last reply, mapped by
+    /// `complete`.
     fn send(
         &mut self,
         operation: Operation,
@@ -345,7 +348,8 @@ fn last_reply(client: &mut Client, commands: &[Vec<String>]) -> io::Result<Reply
         .try_fold(Reply::Nil, |_, _| client.receive())
 }
 
-/// A batch of writes is an MSET, and any other batch a transaction.
+/// Translates an operation into Redis commands. A batch of writes is an MSET, and any other batch a
+/// transaction.
 fn commands(operation: &Operation) -> Vec<Vec<String>> {
     let Operation::Batch { operations } = operation else {
         return vec![words(operation)];
@@ -380,7 +384,8 @@ fn words(operation: &Operation) -> Vec<String> {
     words.into_iter().map(str::to_owned).collect()
 }
 
-/// What the checker needs to know. Replies of Redis have no versions, which is version 0.
+/// Translates a reply into a result for the checker. Redis replies have no versions, which version
+/// 0 stands for.
 fn result(operation: &Operation, reply: Option<Reply>) -> OperationResult {
     let version = 0;
     let answer = match (operation, reply) {
@@ -412,7 +417,7 @@ fn result(operation: &Operation, reply: Option<Reply>) -> OperationResult {
             Answer::Batch(replies.into_iter().map(answer_in_batch).collect())
         }
         (_, Some(Reply::Status(status))) if status == "OK" => Answer::Written { version },
-        // Release 0.1.0 says the first for both.
+        // Both errors count as an unknown outcome, because release 0.1.0 says CLUSTERDOWN for both.
         (_, Some(Reply::Error(error)))
             if !error.starts_with("CLUSTERDOWN") && !error.starts_with("UNCERTAIN") =>
         {

@@ -10,12 +10,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-/// The lock has no expiry, so no pause can make two holders. It returns the counter to its holder.
+/// The script that takes the lock, and returns the counter to its holder. The lock has no expiry,
+/// so no pause can make two holders.
 const ACQUIRE: &str = "if redis.call('set', 'lock', ARGV[1], 'NX') or redis.call('get', 'lock') == ARGV[1] then \
     return tonumber(redis.call('get', 'lock:counter')) or 0 end";
 
-/// Writes without looking at the counter, and releases the lock. A copy after a lost answer does
-/// nothing.
+/// The script that writes without looking at the counter, and releases the lock. A copy after a
+/// lost answer does nothing.
 const RELEASE: &str = "if redis.call('get', KEYS[1]) == ARGV[2] then return 1 end \
     if redis.call('get', 'lock') ~= ARGV[1] then return 0 end \
     redis.call('mset', 'lock:counter', ARGV[2], KEYS[1], ARGV[2]) return redis.call('del', 'lock')";
@@ -28,7 +29,7 @@ pub struct Lockers {
 }
 
 impl Lockers {
-    /// One client for each server. The cluster has no such keys yet.
+    /// Starts one client for each server. The cluster must not have the lock's keys yet.
     #[must_use]
     pub fn start(ports: &[u16]) -> Lockers {
         let is_over = Arc::new(AtomicBool::new(false));
@@ -49,7 +50,7 @@ impl Lockers {
         }
     }
 
-    /// Returns how often the lock was held. The cluster must be whole.
+    /// Stops the clients, and returns how often the lock was held. The cluster must be whole.
     ///
     /// # Errors
     /// Two clients held it at once, or an increment was lost.
@@ -85,8 +86,8 @@ struct Locker {
 }
 
 impl Locker {
-    /// Returns the numbers that it wrote. It keeps its name, because a request without an answer
-    /// may still take the lock.
+    /// Increments under the lock until `is_over`, and returns the numbers that it wrote. The client
+    /// keeps one name, because a request without an answer may still take the lock.
     fn run(mut self, number: usize, is_over: &AtomicBool) -> Result<Vec<i64>> {
         let (name, own, mut written) = (
             format!("client{number}"),

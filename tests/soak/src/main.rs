@@ -51,7 +51,7 @@ struct Cli {
     only: Vec<String>,
 }
 
-/// In bytes.
+/// The servers' `maxmemory`, in bytes.
 const MAXMEMORY: u64 = 100 << 20;
 
 /// How often the usage is printed.
@@ -73,12 +73,14 @@ fn main() -> Result<()> {
     if cli.jobs {
         return Ok(());
     }
+
     let maxmemory = format!("maxmemory={MAXMEMORY}");
     let mut set = vec![&*maxmemory, "cache.policy=volatile-ttl"];
     set.extend(cli.set.iter().map(String::as_str));
     let dir = tempfile::tempdir()?;
     let mut cluster = Cluster::new(&built_server()?, dir.path(), cli.servers, &set)?;
     cluster.start_all()?;
+
     let (mut rng, begin) = (Rng::new(cli.seed), Instant::now());
     let (mut rounds, mut answers, mut late) = (0, 0, Vec::new());
     let (mut silence, max_silence) = (Micros::ZERO, max_silence(cli.servers));
@@ -110,6 +112,7 @@ fn main() -> Result<()> {
         }
     }
     periods.extend((usage.files > 0).then_some(usage));
+
     println!("\n{} MB of values filled the cache.", bulk.finish() >> 20);
     println!(
         "A lock guarded {} increments, and none was lost.",
@@ -121,6 +124,7 @@ fn main() -> Result<()> {
          after a kill: {} ms",
         silence.as_micros() / 1_000
     );
+
     let last_term = cluster.info(1, "raft_term");
     ensure!(
         !cli.no_faults || last_term == term,
@@ -160,8 +164,8 @@ fn run_jobs(cli: &Cli) -> Result<()> {
     Ok(())
 }
 
-/// Fails beyond the bounds that `docs/operate/memory.md` states. These clients need almost none of
-/// their own memory.
+/// Prints the usage, and fails beyond the bounds that `docs/operate/memory.md` states. These
+/// clients need almost none of their own memory.
 fn report(periods: &[Usage]) -> Result<()> {
     println!(
         "The most of any server in each {} minutes:",
@@ -187,7 +191,7 @@ fn report(periods: &[Usage]) -> Result<()> {
     Ok(())
 }
 
-/// They have no expiry, so they would fill the cache.
+/// Deletes the keys of earlier rounds. They have no expiry, so they would fill the cache.
 fn delete_checked_keys(cluster: &Cluster) -> Result<()> {
     let (mut client, mut cursor) = (cluster.client(1)?, "0".to_owned());
     let text = |reply: &Reply| match reply {

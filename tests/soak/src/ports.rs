@@ -6,16 +6,16 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use std::{mem, process, thread};
 
-/// The blocks lie below the ports that the system gives to outgoing connections, so that a server
-/// that was killed finds its port free.
+/// The first port of the first block. The blocks lie below the ports that the system gives to
+/// outgoing connections, so that a server that was killed finds its port free.
 const FIRST: u16 = 10_000;
 const BLOCKS: u32 = 55;
-/// Only the first ports of a block are handed out: `flotilla dev` also takes some that are 100 to
-/// 300 higher.
+/// The number of ports in a block. Only the first ports of a block are handed out: `flotilla dev`
+/// also takes some that are 100 to 300 higher.
 const BLOCK: u16 = 400;
 const HANDED_OUT: u16 = 100;
 
-/// Each port is handed out once.
+/// Returns `count` free ports. Each port is handed out once.
 #[must_use]
 pub fn free_ports(count: u16) -> Vec<u16> {
     static LEFT: Mutex<Range<u16>> = Mutex::new(0..0);
@@ -33,8 +33,8 @@ pub fn free_ports(count: u16) -> Vec<u16> {
     ports
 }
 
-/// A process owns a block by holding the UDP port of its first number, until it ends. Waits if all
-/// are taken.
+/// Reserves a block of ports. A process owns a block by holding the UDP port of its first number,
+/// until it ends. Waits if all are taken.
 fn reserve_block() -> Range<u16> {
     loop {
         for block in (0..BLOCKS).map(|offset| (process::id() % BLOCKS + offset) % BLOCKS) {

@@ -13,24 +13,25 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// A connection has the link for so long, before the next one's turn. A late thread may catch up as
+/// How long a connection has the link before the next one's turn. A late thread may catch up by as
 /// much.
 const TURN: Duration = Duration::from_millis(10);
-/// In bytes.
+/// The largest write that `Passes::SmallWrites` lets through, in bytes.
 const SMALL_WRITE: usize = 4_000;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Link {
-    /// For all connections together.
+    /// The bandwidth for all connections together.
     pub bits_per_second: u64,
     pub round_trip: Duration,
 }
 
-/// As in TCP, a write that does not pass holds up all later ones, and nothing is lost.
+/// Which writes a route lets through. As in TCP, a write that does not pass holds up all later
+/// ones, and nothing is lost.
 #[derive(Clone, Copy, Debug)]
 pub enum Passes {
     All,
-    /// As with a wrong MTU.
+    /// Only small writes pass, as with a wrong MTU.
     SmallWrites,
     Nothing,
 }
@@ -43,7 +44,8 @@ pub struct Route {
 }
 
 impl Route {
-    /// Each direction has the whole bandwidth, and half of the round trip.
+    /// Sets the bandwidth and delay. Each direction has the whole bandwidth, and half of the round
+    /// trip.
     pub fn set_link(&self, link: Link) {
         for direction in [&self.there, &self.back] {
             direction.set(link.bits_per_second, link.round_trip / 2);
@@ -133,11 +135,11 @@ impl Direction {
     }
 }
 
-/// It accepts connections until it is dropped.
+/// A TCP proxy in front of one server. It accepts connections until it is dropped.
 pub struct Relay {
     port: u16,
     behind: u16,
-    /// From n1, n2 and so on. The first also serves all callers that have none.
+    /// The routes from n1, n2 and so on. The first also serves all callers that have none.
     routes: Arc<[Route]>,
     is_dropped: Arc<AtomicBool>,
 }
@@ -178,7 +180,7 @@ impl Relay {
         Ok(relay)
     }
 
-    /// What the server behind it must be started with.
+    /// Returns the setting with which the server behind the relay must start.
     #[must_use]
     pub fn setting(&self) -> String {
         format!("peer_listen=127.0.0.1:{}", self.behind)
@@ -189,7 +191,7 @@ impl Relay {
         &self.routes[node - 1]
     }
 
-    /// That it has carried to the server.
+    /// Returns how many bytes the relay has carried to the server.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         let carried = |route: &Route| route.there.bytes.load(Relaxed);
@@ -223,7 +225,7 @@ fn place_of(caller: &TcpStream) -> Option<usize> {
     // Skips the name with the version, the length of the frame, their checksums, and its kind.
     let checksums = if greeting[8] >= 4 { 8 } else { 0 };
     let hello = greeting.get(9 + 4 + checksums + 1..len)?;
-    // Only the last byte of a number lacks the highest bit.
+    // Skip the cluster's id, a varint, of which only the last byte lacks the highest bit.
     let end_of_cluster = hello.iter().position(|byte| *byte < 0x80)?;
     usize::from(*hello.get(end_of_cluster + 1)?).checked_sub(1)
 }

@@ -23,19 +23,20 @@ const NAME: &str = "jobs";
 const SERVER_SETTINGS: &str =
     "appendonly yes\nappendfsync always\nsave \"\"\nrepl-diskless-sync-delay 0\n";
 
-/// In milliseconds. The defaults are 30 and 180 seconds.
+/// The Sentinels' timeouts, this one and the next, in milliseconds. The defaults are 30 and 180
+/// seconds.
 const DOWN_AFTER: u32 = 1_000;
 const FAILOVER_TIMEOUT: u32 = 5_000;
 
 pub struct Sentinel {
     dir: PathBuf,
-    /// Of the servers, then of the Sentinels.
+    /// The ports of the servers, then of the Sentinels.
     ports: Vec<u16>,
     running: Vec<Option<Child>>,
 }
 
 impl Sentinel {
-    /// `set` has further settings of the servers, as `name=value`.
+    /// Starts all six processes. `set` has further settings of the servers, as `name=value`.
     pub fn start(dir: &Path, set: &[&str]) -> Result<Sentinel> {
         let mut all = Sentinel {
             dir: dir.into(),
@@ -130,7 +131,7 @@ impl Store for Sentinel {
         })
     }
 
-    /// All Sentinels must agree.
+    /// Returns the master, if all Sentinels agree on it.
     fn leader(&self, except: Option<usize>) -> Option<usize> {
         let (servers, sentinels) = self.ports.split_at(SERVERS);
         let masters: Vec<_> = sentinels.iter().map(|port| master_of(*port)).collect();

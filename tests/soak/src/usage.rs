@@ -4,16 +4,16 @@ use crate::cluster::Cluster;
 use anyhow::{Context, Result};
 use std::fs;
 
-/// In bytes, except for `files`.
+/// The resources that a server uses, in bytes, except for `files`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Usage {
     pub memory: u64,
-    /// Since the start of the process.
+    /// The highest resident memory since the start of the process.
     pub peak_memory: u64,
-    /// Without files that were set aside.
+    /// The size of the data directory, without files that were set aside.
     pub folder: u64,
     pub largest_snapshot: u64,
-    /// Open ones.
+    /// The number of open files.
     pub files: u64,
 }
 
@@ -46,7 +46,7 @@ impl Usage {
         Ok(usage)
     }
 
-    /// The larger of each.
+    /// Returns the larger value of each field.
     #[must_use]
     pub fn max(self, other: Usage) -> Usage {
         Usage {
@@ -58,7 +58,7 @@ impl Usage {
         }
     }
 
-    /// The largest of all servers.
+    /// Returns the maximum of each field over all servers.
     pub fn of_all(cluster: &mut Cluster) -> Result<Usage> {
         cluster.nodes().try_fold(Usage::default(), |all, node| {
             Ok(all.max(Usage::of(cluster, node)?))

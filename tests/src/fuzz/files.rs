@@ -1,5 +1,5 @@
-//! The files that an operator gives to the program. No fuzzer guesses a checksum, so each target
-//! puts the right ones in.
+//! Fuzz targets for the files that an operator gives to the program. No fuzzer guesses a checksum,
+//! so each target puts the right ones in.
 
 use bytes::Bytes;
 use flotilla::readers;
@@ -8,10 +8,10 @@ use flotilla_core::replica::recording::{MAGIC, Record, Timed, decode, encode, fr
 use flotilla_core::sim::Recording;
 use flotilla_core::types::Level;
 
-/// A recorded file may end with gigabytes of zeros, which only take time.
+/// The most trailing zeros of a recorded file. There could be gigabytes, which only take time.
 const MAX_ZEROS: u64 = 1 << 12;
 
-/// A file that is accepted is refused without its last byte.
+/// Checks that an RDB file that is accepted is refused without its last byte.
 pub fn rdb(bytes: &[u8]) {
     // A checksum of 0 is not compared.
     let file = [&bytes[..bytes.len().saturating_sub(8)], &[0; 8]].concat();
@@ -20,8 +20,8 @@ pub fn rdb(bytes: &[u8]) {
     }
 }
 
-/// A backup that is accepted gives a valid cache, from which a server can start, and whose export
-/// can be read.
+/// Checks that a backup that is accepted gives a valid cache, from which a server can start, and
+/// whose export can be read.
 pub fn backup(bytes: &[u8]) {
     let content = &bytes[..bytes.len().saturating_sub(4)];
     let Ok(saved) = readers::backup(&[content, &crc32c::crc32c(content).to_le_bytes()].concat())
@@ -39,8 +39,8 @@ pub fn backup(bytes: &[u8]) {
     }
 }
 
-/// Opening a recording as the page does, and replaying one of either format as the program does,
-/// ends with a result or an error.
+/// Checks that opening a recording as the page does, and replaying one of either format as the
+/// program does, ends with a result or an error.
 pub fn recording(bytes: &[u8]) {
     let Some(mut frames) = bytes.strip_prefix(MAGIC) else {
         let _ = flotilla::record::replay(bytes, |_| {});
@@ -60,7 +60,7 @@ pub fn recording(bytes: &[u8]) {
     let _ = Recording::open_live(&Bytes::from(file)).map(|recording| recording.scenario());
 }
 
-/// `None` unless it is the beginning of a server.
+/// Limits the trailing zeros of the files in a `Begin` record. Returns `None` for other records.
 fn with_few_zeros(record: &[u8]) -> Option<Timed> {
     let mut timed: Timed = decode(record)?;
     let Record::Begin(begin) = &mut timed.record else {

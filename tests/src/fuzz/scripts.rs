@@ -1,5 +1,5 @@
-//! Lua scripts. Changed text seldom compiles, so bytes also choose a script's way through a
-//! grammar.
+//! The fuzz target for Lua scripts. Mutated text seldom compiles, so the bytes can also choose the
+//! rules of a grammar that generates a script.
 
 use bytes::Bytes;
 use flotilla_core::redis::{
@@ -9,16 +9,16 @@ use flotilla_core::types::Level;
 use flotilla_lua::Lua;
 use std::sync::LazyLock;
 
-/// Enough to reach Lua's limits on nested calls, and little enough that an endless script ends
-/// soon.
+/// A script's budget of work: enough to reach Lua's limits on nested calls, and little enough that
+/// an endless script ends soon.
 const WORK: u64 = 400_000;
 
-/// Below this depth, a symbol takes its first rule.
+/// Beyond this depth, a symbol takes its first rule in place of one with further symbols.
 const MAX_DEPTH: u32 = 7;
 
-/// In a rule, `$` and a letter stand for a symbol: a Statement, an Expression, a Constant, a
-/// Variable, an Operator, Arguments, a Metamethod, a Pattern or format, a Reply, a Function of the
-/// script, or one of the Library.
+/// Returns the grammar's rules for a symbol. In a rule, `$` and a letter stand for a symbol: a
+/// Statement, an Expression, a Constant, a Variable, an Operator, Arguments, a Metamethod, a
+/// Pattern or format, a Reply, a Function of the script, or one of the Library.
 #[rustfmt::skip]
 fn rules(symbol: char) -> &'static [&'static str] {
     match symbol {
@@ -77,8 +77,8 @@ static LIBRARY: LazyLock<Vec<&'static str>> = LazyLock::new(|| {
     names
 });
 
-/// A script has the same result, calls and charges when it runs again, although it is not compiled
-/// again. Bytes that begin with ASCII are the script itself.
+/// Checks that a script has the same result, calls and charges when it runs again, although it is
+/// not compiled again. Bytes that begin with ASCII are the script itself.
 pub fn script(bytes: &[u8]) {
     let source: Vec<u8> = match bytes {
         [0x80..=0xff, choices @ ..] => generated_script(choices).into(),
@@ -88,7 +88,8 @@ pub fn script(bytes: &[u8]) {
     assert_eq!(run(&source), first, "{}", String::from_utf8_lossy(&source));
 }
 
-/// An error ends only its statement.
+/// Generates a script from `choices`. Each statement runs in `pcall`, so an error ends only that
+/// one.
 #[must_use]
 pub fn generated_script(mut choices: &[u8]) -> String {
     let mut source = String::from(
@@ -142,7 +143,7 @@ fn run(source: &[u8]) -> (Result<Value, ScriptError>, Context) {
 #[derive(Debug, Default, PartialEq)]
 struct Context {
     work: u64,
-    /// Each with the work before it.
+    /// The commands that the script has called, each with the work done before it.
     calls: Vec<(u64, Vec<Bytes>)>,
 }
 

@@ -1,4 +1,4 @@
-//! What the native server reads from its connections.
+//! Fuzz targets for what the native server reads from its connections.
 
 use bytes::{Bytes, BytesMut};
 use flotilla::commands::{Task, translate};
@@ -14,8 +14,8 @@ use flotilla_core::types::{CalendarTime, ClusterId, Index, Level, NodeId};
 
 type Command = Vec<Bytes>;
 
-/// A stream of a Redis client has the same commands, however it is cut into pieces. Each command is
-/// run, translated for level 1 or refused, and reads back if it is written.
+/// Checks that a stream of a Redis client has the same commands, however it is cut into pieces.
+/// Each command is run, translated for level 1 or refused, and reads back if it is written.
 pub fn resp(bytes: &[u8]) {
     let (commands, end) = commands(bytes, bytes.len());
     let piece = bytes.first().map_or(1, |first| usize::from(*first));
@@ -34,7 +34,7 @@ pub fn resp(bytes: &[u8]) {
     }
 }
 
-/// Each gets one whole reply, and the cache stays valid.
+/// Applies the commands, and checks that each gets one whole reply, and the cache stays valid.
 fn run(commands: &[Command]) {
     let mut cache = Cache::new(Config::default());
     let mut founding = Founding::new(1, CalendarTime(1 << 50), &Config::default());
@@ -44,6 +44,7 @@ fn run(commands: &[Command]) {
         Index(2),
         &StampedCommand::without_stamp(cache::Command::OpenSession),
     );
+
     for (words, index) in commands.iter().zip(3..) {
         let (sequence, operation) = (
             Sequence(index),
@@ -87,13 +88,13 @@ fn commands(bytes: &[u8], piece: usize) -> (Vec<Command>, Option<ProtocolError>)
     (found, None)
 }
 
-/// A stream of another server has the same frames, however it is cut, and each reads back if it is
-/// written.
+/// Checks that a stream of another server has the same frames, however it is cut, and each reads
+/// back if it is written.
 pub fn frame(bytes: &[u8]) {
     let (frames, end) = frames(bytes, bytes.len());
     let piece = bytes.first().map_or(1, |first| usize::from(*first));
     assert_eq!(self::frames(bytes, piece), (frames.clone(), end));
-    // Few lengths are right by chance.
+    // Also decode the bytes as a bare body, because a frame's length is rarely right by chance.
     let body = postcard::from_bytes::<Frame>(bytes);
     for frame in frames.into_iter().chain(body) {
         let mut written = Vec::new();
@@ -118,7 +119,8 @@ fn frames(bytes: &[u8], piece: usize) -> (Vec<Frame>, Option<FrameError>) {
     (found, None)
 }
 
-/// A connection that carries only this. `None` for what servers don't send each other.
+/// Returns the bytes of a connection that carries only `payload`. `None` for what servers don't
+/// send each other.
 #[must_use]
 pub fn stream(payload: &Payload) -> Option<Vec<u8>> {
     let frame = match payload {

@@ -1,11 +1,11 @@
-//! The trace of a user's own Raft, which the page opens from a link.
+//! The fuzz target for the trace of a user's own Raft, which the page opens from a link.
 
 use flotilla_core::trace::internal::Trace;
 use flotilla_core::view::internal::TraceSession;
 use flotilla_core::view::{Look, WindowQuery};
 
-/// No text makes the reader, the checks, a sentence or a view panic, and a trace reads back what it
-/// writes.
+/// Checks that no text makes the reader, the checks, a sentence or a view panic, and a trace reads
+/// back what it writes.
 pub fn trace(bytes: &[u8]) {
     let Ok(trace) = Trace::read(&String::from_utf8_lossy(bytes)) else {
         return;
@@ -30,7 +30,7 @@ pub fn trace(bytes: &[u8]) {
     look_at_each_step(&trace.to_string());
 }
 
-/// Asks what the page asks.
+/// Steps through a trace, with the queries that the page makes.
 fn look_at_each_step(text: &str) {
     let mut session = TraceSession::read(text).expect("it is a trace");
     let look = Look {

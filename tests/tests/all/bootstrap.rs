@@ -46,7 +46,7 @@ struct Server {
     process: Process,
     disk: SimDisk,
     work: VecDeque<DiskWork>,
-    /// On its disk too.
+    /// The founders that it knows, which are stored on its disk too.
     founders: Option<Founders>,
     /// How many servers its settings list.
     listed: u32,
@@ -57,10 +57,11 @@ enum Frame {
     Message(Envelope),
 }
 
-/// In one direction. Frames keep their order, and may arrive after their sender has stopped.
+/// One direction of a connection. Frames keep their order, and may arrive after their sender has
+/// stopped.
 #[derive(Default)]
 struct Link {
-    /// `None` without a connection.
+    /// When the next report is due. `None` without a connection.
     next_report: Option<Instant>,
     frames: VecDeque<(Instant, Frame)>,
 }
@@ -80,10 +81,10 @@ struct Cluster<'a> {
     config: Arc<Config>,
     now: Instant,
     servers: BTreeMap<NodeId, Server>,
-    /// By sender and receiver.
+    /// The links, by sender and receiver.
     links: BTreeMap<(NodeId, NodeId), Link>,
     slowest_frame: Duration,
-    /// A minority.
+    /// The minority of servers that may lose their disks.
     may_be_wiped: Vec<NodeId>,
     wiped: BTreeSet<NodeId>,
     founding: Option<ClusterId>,
@@ -250,7 +251,8 @@ impl Cluster<'_> {
         }
     }
 
-    /// Connects if need be. A server that bootstraps reports only then.
+    /// Sends a report, and connects first if necessary. A server that bootstraps reports only when
+    /// it connects.
     fn report(&mut self, from: NodeId, to: NodeId) {
         let listens = |id| {
             matches!(

@@ -18,11 +18,11 @@ use flotilla_core::types::{Duration, Instant, Level, NodeId};
 use std::sync::Arc;
 
 struct Run {
-    /// With the time and the client.
+    /// All traffic, with the time and the client.
     traffic: Vec<(Instant, u32, Traffic)>,
     /// How many operations the log has.
     operations: usize,
-    /// Of n1.
+    /// The number of snapshots of n1.
     snapshots: usize,
     /// The leader at the end.
     leader: Option<NodeId>,
@@ -30,7 +30,7 @@ struct Run {
     successes: u64,
 }
 
-/// Client 2 connects to n2.
+/// Returns an action that sends `lines`. Each client connects to the server with its own number.
 fn send(at_ms: u64, (client, connection): (u32, u32), lines: &[&str]) -> String {
     format!(
         "{{ at = '{at_ms}ms', do = 'send', client = {client}, node = {client}, connection = {connection}, lines = {lines:?} }},"
@@ -117,7 +117,7 @@ impl Run {
         )
     }
 
-    /// In milliseconds.
+    /// Returns when the client got its first reply with this ending, in milliseconds.
     fn time_of(&self, client: u32, ending: &str) -> Option<u64> {
         let mut replies = self.timed_replies(client).into_iter();
         replies
@@ -314,7 +314,7 @@ fn a_kept_script_that_only_reads_needs_no_entry() {
         run.replies(3),
         ["*1 $4 blue", "*1 :4", "*1 +PONG", "*1 $-1"]
     );
-    // Those of client 2, whose SET counts as two.
+    // Only the operations of client 2 are logged, and its SET counts as two.
     assert_eq!(run.operations, 5);
 }
 

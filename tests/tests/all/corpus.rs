@@ -1,4 +1,4 @@
-//! Everything that a fuzzer began with or once found is read again, on stable Rust.
+//! Runs the fuzz targets on their stored seeds and findings, on stable Rust.
 
 use bytes::Bytes;
 use flotilla::readers;
@@ -42,7 +42,7 @@ fn the_whole_corpus_is_read_as_promised() {
     }
 }
 
-/// The beginning, the end or a bit of it is missing: what a reader meets first in the field.
+/// Truncated or slightly changed input is the damage that a reader most often meets in practice.
 #[test]
 fn what_is_cut_or_changed_is_read_as_promised() {
     let mut read = 0;
@@ -63,7 +63,7 @@ fn what_is_cut_or_changed_is_read_as_promised() {
     assert!(read > 1_000, "only {read}");
 }
 
-/// The disks of the corpus are disks of servers, not of nothing.
+/// The seeds for recovery must describe disks that have files.
 #[test]
 fn the_disks_of_the_corpus_hold_something() {
     for (name, bytes) in inputs("recovery") {
@@ -86,7 +86,7 @@ fn every_target_has_a_program_and_no_other_corpus_is_there() {
     }
 }
 
-/// Otherwise the fuzzer would test only the compiler.
+/// If generated scripts didn't compile, the fuzzer would test only Lua's compiler.
 #[test]
 fn generated_scripts_compile() {
     struct Unlimited;

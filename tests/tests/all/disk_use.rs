@@ -1,4 +1,5 @@
-//! However many writes there are, a server's disk holds what its configuration says, and no more.
+//! Tests that a server's disk use stays within the bound of its settings, however many writes there
+//! are.
 
 // It uses the libraries as programs do, through their released names.
 #![allow(deprecated)]
@@ -16,14 +17,14 @@ use std::sync::Arc;
 const WRITES: u64 = 1_000_000;
 const KEYS: u64 = 500;
 const VALUE: usize = 64;
-/// The snapshot lane does one operation in so many of the log's: a disk that is slow at it.
+/// The disk does one snapshot operation for this many of the log, so snapshots are slow.
 const LAZINESS: u64 = 50;
 /// Operations of a snapshot: two appends, a sync, a rename, a sync of the directory.
 const SNAPSHOT_OPERATIONS: u64 = 5;
-/// More than a record adds to its command, with the record of the commit index and the mark of the
-/// write that come with it.
+/// An upper bound for the bytes that a record adds to its command, including the commit record and
+/// the write's mark.
 const RECORD: u64 = 64;
-/// More than a snapshot says of a key besides the key and its value, and more than its head.
+/// Upper bounds for a snapshot's overhead in bytes: for each key, and below for its head.
 const ENTRY: u64 = 32;
 const HEAD: u64 = 1_024;
 
@@ -62,7 +63,7 @@ struct Server {
     disk: SimDisk,
     log: VecDeque<Write>,
     snapshots: VecDeque<Write>,
-    /// Operations done of the first of them.
+    /// How many operations of the first write in `snapshots` are done.
     done: usize,
     turns: u64,
     most: u64,
@@ -102,7 +103,7 @@ impl Server {
         self.feed(now, Input::Request(Request { client, id, body }));
     }
 
-    /// Something happens, and the log lane does all that comes of it.
+    /// Gives the server an input, and executes all log writes that follow from it.
     fn feed(&mut self, now: Instant, input: Input) {
         self.step(now, input);
         while let Some(write) = self.log.pop_front() {

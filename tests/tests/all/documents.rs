@@ -1,4 +1,4 @@
-//! What documents say of the code is what the code says.
+//! Tests that the generated parts of the manual agree with the code.
 
 #[path = "../common/generated.rs"]
 mod generated;
@@ -15,7 +15,7 @@ use flotilla_core::types::internal::{Release, units};
 use flotilla_core::types::{KnownBug, Level, RuleKind, Setting, SettingKind, Settings};
 use generated::check;
 
-/// `head` and each row have their cells between ` | `.
+/// Formats a Markdown table. `head` and each row have their cells between ` | `.
 fn table(head: &str, rows: impl IntoIterator<Item = String>) -> String {
     let rows = String::from_iter(rows.into_iter().map(|row| format!("| {row} |\n")));
     assert!(!rows.is_empty(), "the table {head:?} has no rows");
@@ -61,7 +61,7 @@ fn every_action_is_documented() {
     check("reference/actions.md", "the actions", &text);
 }
 
-/// No example of a text suits every field.
+/// Describes the values of a field. Texts get no example, because none suits every field.
 fn value(kind: FieldKind) -> String {
     match kind {
         FieldKind::Text => "a text".into(),
@@ -75,8 +75,8 @@ fn item(name: &str, value: &str, about: &str) -> String {
     format!("- {name}: {value}. {about}").trim_end().to_owned() + "\n"
 }
 
-/// Descriptions in the code also serve older levels, of which only `docs/reference/levels.md`
-/// speaks.
+/// Removes the remarks about older levels from a description. Only `docs/reference/levels.md`
+/// speaks of those.
 fn for_new_cluster(about: &str) -> String {
     let changes = [
         (" Needs level 2.", ""),

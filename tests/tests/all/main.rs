@@ -24,6 +24,6 @@ mod rolling_restart;
 mod saved;
 mod scenario_files;
 
-/// The exploration mostly copies states.
+/// A fast allocator, because the exploration mostly copies states.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

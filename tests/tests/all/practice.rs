@@ -83,7 +83,7 @@ fn without_the_retries_an_overloaded_cluster_fills_its_links_with_useful_work() 
     let with_retries = successes(scenario.clone());
     scenario.mutants = Mutants::default();
     let without = successes(scenario);
-    // The links carry 50.
+    // The links have room for 50 writes.
     assert!(
         with_retries < 25 && without > 40,
         "{with_retries}, {without}"

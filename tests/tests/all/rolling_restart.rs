@@ -16,14 +16,14 @@ const DOWN: Duration = Duration::secs(3);
 
 struct Operator {
     timeline: Timeline<()>,
-    /// By server.
+    /// The readiness of each server.
     readiness: Vec<Readiness>,
     next_report: Instant,
     seed: u64,
 }
 
 impl Operator {
-    /// Small appends make a server take long to catch up.
+    /// Starts a busy cluster. Small appends make a server take long to catch up.
     fn new(seed: u64, nodes: u32) -> Operator {
         let text = format!(
             r#"{HEADER}

@@ -1,4 +1,4 @@
-//! Whatever a scenario file says has an effect, or is named with its line.
+//! Tests that everything in a scenario file has an effect, or is reported with its line.
 
 use expect_test::expect;
 use flotilla_core::sim::ScenarioFile;
@@ -12,7 +12,7 @@ use toml::de::{DeTable, DeValue};
 
 const NEWEST: u8 = Level::NEWEST.number();
 
-/// `rest` begins in line 5. A row stands for a list with that action.
+/// Builds a scenario file. `rest` begins in line 5. A row stands for a list with that action.
 fn text(level: u8, rest: &str) -> String {
     let head = format!("flotilla = {level}\nname = 'x'\nend = '2s'\nnodes = 3\n");
     match rest.strip_prefix('{') {

@@ -1,4 +1,4 @@
-//! Oracles that know the future: no policy can beat them.
+//! Eviction oracles that know all future requests, as a yardstick for the real policies.
 
 use super::simulate::Missed;
 use super::trace::Trace;
@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, HashMap};
 
 /// Stands for "never again": later than any request, yet small enough to be multiplied by a size.
 const NEVER: u64 = 1 << 40;
-/// How many objects the size-aware one compares for each eviction, as in libCacheSim.
+/// How many objects `size_aware` compares for each eviction, as in libCacheSim.
 const COMPARED: usize = 128;
 
 /// Belady's MIN: evicts the object whose next request is furthest away. It misses least when all
@@ -51,6 +51,7 @@ pub(super) fn size_aware(trace: &Trace, capacity: u64) -> Missed {
     let mut objects: Vec<u64> = Vec::new();
     let (mut rng, mut bytes) = (Rng::new(capacity), 0);
     let requests = trace.requests.iter().zip(trace.next_requests());
+
     for (now, (asked, next)) in (0_u64..).zip(requests) {
         let former = held.get_mut(&asked.object);
         missed.count(*asked, former.is_some());

@@ -103,7 +103,7 @@ impl Contender {
         }
     }
 
-    /// The policy learns of one in `reported` hits.
+    /// Replays the trace and counts the misses. The policy learns of one in `reported` hits.
     fn run(self, trace: &Trace, capacity: u64, reported: u64) -> Missed {
         match self {
             Contender::Policy(kind) => {

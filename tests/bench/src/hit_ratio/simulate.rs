@@ -1,4 +1,5 @@
-//! One cache under one trace.
+//! Replays a trace of requests through one cache with Flotilla's eviction policies, and counts the
+//! misses.
 
 use super::trace::{Request, Trace};
 use flotilla_core::cache::eviction::{Entries, Eviction, Feedback, Position};
@@ -37,9 +38,9 @@ impl Missed {
 /// How the model service answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Service {
-    /// This many requests after the question.
+    /// It answers this many requests after the question.
     After(u64),
-    /// Never.
+    /// It never answers.
     Down,
 }
 
@@ -77,7 +78,7 @@ struct Held {
     position: Position,
 }
 
-/// Cloning is cheap: the policy looks ahead in a copy.
+/// The cached objects. Cloning is cheap: the policy looks ahead in a copy.
 #[derive(Clone, Default)]
 struct Objects(Map<EntryId, Held>);
 
@@ -133,7 +134,8 @@ impl Cache {
         }
     }
 
-    /// The policy learns of one in `reported` hits, or of none if it is 0.
+    /// Replays the trace and counts the misses. The policy learns of one in `reported` hits, or of
+    /// none if it is 0.
     pub(super) fn run(mut self, trace: &Trace, reported: u64) -> Missed {
         let mut missed = Missed::default();
         for asked in &trace.requests {
@@ -256,7 +258,7 @@ impl Cache {
     }
 }
 
-/// Any good hash will do.
+/// Hashes an object's number in place of a key. Any good hash will do.
 fn hash(object: u64) -> u64 {
     Rng::new(object).bits()
 }

@@ -66,7 +66,7 @@ fn zipf_with_scans() -> Trace {
     }
 }
 
-/// The popular objects change from time to time.
+/// A Zipf load in which the popular objects change from time to time.
 fn shifting_zipf() -> Trace {
     let (mut rng, popular) = (Rng::new(3), Zipf::new(OBJECTS));
     let draws = (0..REQUESTS).map(|number| {

@@ -46,6 +46,7 @@ impl Table {
                 scope.spawn(work);
             }
         });
+
         let (_, results) = results.into_inner().expect("all runs are over");
         let rows = contenders.iter().zip(results.chunks(columns.len()));
         Table {

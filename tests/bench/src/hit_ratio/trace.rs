@@ -87,7 +87,7 @@ impl Trace {
 
 type Wrong = (Option<String>, String);
 
-/// It has only keys. Each gets a value of 100 bytes.
+/// Parses a trace of cache2k. It has only keys. Each gets a value of 100 bytes.
 fn cache2k(bytes: &[u8]) -> Result<Vec<Request>, Wrong> {
     let (keys, []) = bytes.as_chunks() else {
         return Err((
@@ -113,6 +113,7 @@ fn oracle_general(bytes: &[u8]) -> Result<Vec<Request>, Wrong> {
         );
         return Err((Some(format!("byte {}", bytes.len() - rest.len())), what));
     }
+
     let mut requests = Vec::with_capacity(records.len());
     for (number, record) in records.iter().enumerate() {
         let field = |at: usize, len: usize| {
@@ -143,6 +144,7 @@ fn csv(bytes: &[u8]) -> Result<Vec<Request>, Wrong> {
     })?;
     let mut requests = Vec::new();
     let text = text.trim_start_matches('\u{feff}');
+
     for (number, line) in text.lines().enumerate() {
         let fields: Vec<&str> = line.split(',').map(str::trim).collect();
         let place = || Some(format!("line {}", number + 1));

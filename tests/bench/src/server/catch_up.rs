@@ -1,5 +1,5 @@
-//! A follower with an empty folder catches up behind a slow link, while a client writes. The
-//! simulator runs the same case.
+//! Measures how a follower with an empty folder catches up behind a slow link, while a client
+//! writes. The simulator runs the same case.
 
 mod simulated;
 
@@ -93,7 +93,8 @@ fn measure(options: &Options, link: Link) -> Result<()> {
     Ok(())
 }
 
-/// It votes again, so it has stored all that the leader had when it allowed that.
+/// Tells whether the server has all keys and votes again. Its vote shows that it has stored the
+/// leader's log.
 fn has_caught_up(cluster: &Cluster, node: usize, keys: u32) -> bool {
     cluster.info(node, "cache_keys") == Some(keys.to_string())
         && cluster.info(node, "raft_vote").as_deref() == Some("voter")
@@ -105,7 +106,7 @@ fn set(client: &mut Client, key: u32) -> Result<()> {
     Ok(())
 }
 
-/// Returns how many values it has written.
+/// Overwrites values at a fixed rate until `is_done`, and returns how many it wrote.
 fn overwrite(client: &mut Client, keys: u32, per_second: u32, is_done: &AtomicBool) -> Result<u32> {
     let (begin, mut count) = (Instant::now(), 0);
     while !is_done.load(Relaxed) {

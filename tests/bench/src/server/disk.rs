@@ -13,13 +13,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 const BLOCK: [u8; 4_096] = [1; 4_096];
-/// Of each file. A writer that reaches the end begins again.
+/// The number of blocks in each file. A writer that reaches the end begins again.
 const BLOCKS: usize = 2_000;
 const PAIRS: usize = 8;
 const RUN: Duration = Duration::from_millis(400);
 
-/// Three servers on one disk can't answer a single connection faster than one of three writers
-/// syncs.
+/// Prints the sync rates of one writer and of three. Three servers on one disk can't answer a
+/// single connection faster than one of three writers syncs.
 pub fn compare(place: &Path) -> Result<()> {
     let files = [1, 2, 3].map(|number| prepared(&place.join(format!("writer-{number}"))));
     let files = files.into_iter().collect::<Result<Vec<_>>>()?;
@@ -38,14 +38,14 @@ pub fn compare(place: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Nine of ten syncs of one writer take at most this long.
+/// Measures the 90th percentile of a single writer's sync times.
 pub fn p90(place: &Path) -> Result<Duration> {
     let mut times = syncs(&prepared(&place.join("writer"))?)?;
     times.sort_unstable();
     Ok(times[times.len() * 9 / 10])
 }
 
-/// The file has its blocks already, like a segment of the log.
+/// Creates a file whose blocks are already allocated, like a segment of the log.
 fn prepared(path: &Path) -> Result<File> {
     let mut file = File::create(path)?;
     file.write_all(&BLOCK.repeat(BLOCKS))?;

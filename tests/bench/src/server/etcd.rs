@@ -27,6 +27,7 @@ pub fn start(place: &Path, servers: usize) -> Result<(Vec<Child>, u16)> {
     let cluster: Vec<String> = names
         .map(|(port, node)| format!("n{node}={}", address(port)))
         .collect();
+
     let start = |place_of: usize| {
         let (client, peer) = (address(&clients[place_of]), address(&peers[place_of]));
         let name = format!("n{}", place_of + 1);
@@ -49,6 +50,7 @@ pub fn start(place: &Path, servers: usize) -> Result<(Vec<Child>, u16)> {
         Child::start(&mut command)
     };
     let children = (0..servers).map(start).collect::<Result<_>>()?;
+
     let leader = || {
         clients
             .iter()
@@ -138,8 +140,10 @@ async fn ask(
         .body(())?;
     let (response, mut body) = connection.ready().await?.send_request(request, false)?;
     body.send_data(message, true)?;
+
     let response = response.await?;
-    // Only a refusal has its status before the body. Mostly 5,000 writes wait already.
+    // Only a refusal has its status before the body. Its usual cause is that 5,000 writes are
+    // queued.
     if response.headers().contains_key("grpc-status") {
         return Ok(None);
     }
@@ -147,6 +151,7 @@ async fn ask(
     while let Some(bytes) = answer.data().await {
         answer.flow_control().release_capacity(bytes?.len())?;
     }
+
     let trailers = answer.trailers().await?;
     let trailers = trailers.context("gRPC ends with a status")?;
     let status = trailers.get("grpc-status");

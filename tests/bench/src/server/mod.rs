@@ -30,9 +30,9 @@ const TARGET: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target");
 const VALUE: usize = 100;
 const LARGE_VALUES: [usize; 2] = [10_000, 500_000];
 const KEYS: u32 = 100_000;
-/// Of large values, there are fewer keys.
+/// The most bytes of all values together, so loads with large values have fewer keys.
 const MAX_DATA: usize = 100_000_000;
-/// For each line of the table.
+/// How long each line of the table is measured.
 const SECONDS: f64 = 3.0;
 const CONNECTIONS: [u32; 3] = [1, 50, 500];
 const PIPELINES: [u32; 2] = [1, 16];
@@ -41,7 +41,7 @@ const PIPELINES: [u32; 2] = [1, 16];
 enum Operation {
     Set,
     Get,
-    /// With `reads = "lease"`.
+    /// A GET with `reads = "lease"`.
     LeaseGet,
     /// A rate limit on one key.
     Script,
@@ -68,17 +68,17 @@ impl Load {
 /// What the clients saw.
 #[derive(Clone, Copy, Debug)]
 struct Seen {
-    /// All that were answered, also those of short runs before the one that is measured.
+    /// The number of answered requests, including those of the short runs before the measured one.
     requests: u64,
     refused: u64,
     per_second: f64,
     median_ms: f64,
-    /// 99 of 100 requests were quicker.
+    /// The 99th percentile of the latency.
     slow_ms: f64,
 }
 
 impl Seen {
-    /// `times` has one for each request that was answered.
+    /// Summarizes a run. `times` has the latency of each answered request.
     fn of(mut times: Vec<Duration>, refused: u64, lasted: Duration) -> Result<Seen> {
         ensure!(!times.is_empty(), "no request succeeded in {lasted:?}");
         times.sort_unstable();
@@ -97,9 +97,9 @@ impl Seen {
 #[derive(Clone)]
 struct Subject {
     name: &'static str,
-    /// Of the leader.
+    /// The port that the clients connect to.
     port: u16,
-    /// That of the port is the first.
+    /// The servers' process ids. The server at `port` comes first.
     processes: Vec<u32>,
     run: fn(port: u16, load: Load) -> Result<Seen>,
 }
@@ -144,7 +144,7 @@ fn runtime() -> Result<tokio::runtime::Runtime> {
     Ok(builder.enable_all().build()?)
 }
 
-/// The usual temporary folders may be in memory.
+/// Creates a temporary folder in `target`, because the usual temporary folders may be in memory.
 fn place() -> Result<tempfile::TempDir> {
     Ok(tempfile::tempdir_in(TARGET)?)
 }
@@ -204,8 +204,8 @@ fn subjects_of(cluster: &Cluster) -> Result<[Subject; 2]> {
     ])
 }
 
-/// Reads find what the writes before them have stored. The second value says whether it also runs
-/// at a follower.
+/// Lists the loads, each with whether it also runs at a follower. Their order lets reads find what
+/// earlier writes have stored.
 fn loads() -> Vec<(Load, bool)> {
     let mut loads = Vec::new();
     for value in [VALUE].into_iter().chain(LARGE_VALUES) {
@@ -225,6 +225,7 @@ fn loads() -> Vec<(Load, bool)> {
             }
         }
     }
+
     let more = [
         (Operation::LeaseGet, 1),
         (Operation::Script, 50),
@@ -241,7 +242,7 @@ fn loads() -> Vec<(Load, bool)> {
             false,
         )
     }));
-    // Before large values replace the small ones.
+    // Run all loads with small values before large values replace those.
     loads.sort_by_key(|(load, _)| load.value);
     loads
 }

@@ -1,4 +1,5 @@
-//! Runs each load on this server and on another in turn, so that both meet the same machine.
+//! Runs each load on this build and on another server in turn, so that both see the same noise of
+//! the machine.
 
 use super::process::Usage;
 use super::{
@@ -19,12 +20,12 @@ const LARGE: (usize, f64) = (4, 3.0);
 /// Linux counts processor time in such steps, so a short time can appear as none.
 const TICK: Duration = Duration::from_millis(10);
 
-/// What `flotilla dev` records.
+/// The recorder's setting, as in `flotilla dev`.
 const RECORDED: &str = "record_size=256mb";
 
-/// `other` is a build of Flotilla, or `redis`, or `unrecorded`: this build without the recorder,
-/// which is then on in the first cluster. Beside Redis, a cluster of one server runs too. Only the
-/// rows that contain `only` are measured.
+/// Compares this build with `other`. `other` is a build of Flotilla, or `redis`, or `unrecorded`:
+/// this build without the recorder, which is then on in the first cluster. Beside Redis, a cluster
+/// of one server runs too. Only the rows that contain `only` are measured.
 pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
     let program = built_server()?;
     let set = Vec::from_iter((other == "unrecorded").then_some(RECORDED));
@@ -38,6 +39,7 @@ pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
         path => (Path::new(path), 3),
     };
     let second = Clusters::start(program, &place.join("other"), servers, &[])?;
+
     print_head();
     let loads = loads().into_iter().map(|(load, _)| load);
     for load in loads.filter(|load| is_paired(*load) && cells(*load).contains(only)) {
@@ -89,7 +91,7 @@ pub fn print_head() {
     println!("|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
 }
 
-/// Each side relative to the last one.
+/// Prints a row for each side relative to the last one.
 pub fn print_rows(load: Load, sides: &[Subject], runs: &[Vec<Run>]) {
     let (theirs, ours) = runs.split_last().expect("there are two or three");
     for (side, runs) in sides.iter().zip(ours) {
@@ -106,11 +108,11 @@ fn is_paired(load: Load) -> bool {
 #[derive(Clone, Copy)]
 pub struct Run {
     seen: Seen,
-    /// Of the leader, for each request.
+    /// The leader's processor time per request.
     processor_us: f64,
 }
 
-/// All runs have the same number of requests.
+/// Measures one load on all sides. All runs have the same number of requests.
 fn benchmark(sides: &[Subject], load: Load) -> Result<Vec<Vec<Run>>> {
     let is_short = load.value == VALUE && load.operation != Operation::Job;
     let (pairs, seconds) = if is_short { SMALL } else { LARGE };
@@ -124,14 +126,14 @@ fn benchmark(sides: &[Subject], load: Load) -> Result<Vec<Vec<Run>>> {
     })
 }
 
-/// The runs of each side.
+/// Runs each side `pairs` times, alternating between them, and returns the runs of each side.
 pub fn in_turn(
     sides: &[Subject],
     pairs: usize,
     run: impl Fn(&Subject) -> Result<Seen>,
 ) -> Result<Vec<Vec<Run>>> {
     let mut runs = vec![Vec::new(); sides.len()];
-    // Each is first in turn.
+    // The sides take turns at going first.
     for at in (0..pairs).flat_map(|first| (first..first + sides.len()).map(|at| at % sides.len())) {
         let (side, leader) = (&sides[at], &sides[at].processes[..1]);
         let before = Usage::of(leader)?.processor;
@@ -177,7 +179,8 @@ pub fn quartiles(mut all: Vec<f64>) -> [f64; 3] {
     ]
 }
 
-/// A snapshot that goes on after one side's run would slow the other side.
+/// Waits until a side's servers use no more processor time. A snapshot that goes on after one
+/// side's run would slow the other side.
 fn wait_until_idle(side: &Subject) -> Result<()> {
     let mut before = Usage::of(&side.processes)?.processor;
     loop {

@@ -5,7 +5,7 @@ use std::fs;
 use std::process::{self, Command, Stdio};
 use std::time::Duration;
 
-/// Ends with its owner.
+/// A child process that is killed on drop.
 pub struct Child(process::Child);
 
 impl Child {
@@ -30,7 +30,7 @@ impl Drop for Child {
 /// What some processes use together.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Usage {
-    /// Since their start.
+    /// The processor time since their start.
     pub processor: Duration,
     /// Bytes that are in memory now.
     pub memory: u64,
@@ -41,7 +41,7 @@ impl Usage {
         let mut all = Usage::default();
         for process in processes {
             let stat = fs::read_to_string(format!("/proc/{process}/stat"))?;
-            // The name before them may have spaces. See proc_pid_stat(5).
+            // The process name before the fields may have spaces. See proc_pid_stat(5).
             let (_, fields) = stat.rsplit_once(") ").context("it has a name")?;
             let field = |place: usize| -> Result<u64> {
                 let text = fields.split(' ').nth(place - 3);

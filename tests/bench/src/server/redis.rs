@@ -10,7 +10,7 @@ use std::process::Command;
 
 const SCRIPT: &str = "local n = redis.call('incr', KEYS[1]) if n == 1 then redis.call('expire', KEYS[1], 600) end return n";
 
-/// A server that stores each write on the disk before it answers, as the others do.
+/// Starts a Redis that syncs each write before it answers, as the other contenders do.
 pub fn start(place: &Path) -> Result<(Child, u16)> {
     start_as("redis-server", place, &[])
 }
@@ -39,7 +39,7 @@ pub fn run(port: u16, load: Load) -> Result<Seen> {
     run_for(port, load, SECONDS)
 }
 
-/// As many as take about this long.
+/// Estimates how many requests take `seconds`, in whole pipelines.
 pub fn requests_for(port: u16, load: Load, seconds: f64) -> Result<u64> {
     let batch = u64::from(load.connections * load.pipeline);
     let requests = run_for(port, load, seconds)?.per_second * seconds;
@@ -76,7 +76,7 @@ pub fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
     measure(command.args(what), requests)
 }
 
-/// `program` is `redis-benchmark` or `valkey-benchmark`.
+/// Builds the command line for a load. `program` is `redis-benchmark` or `valkey-benchmark`.
 pub fn command(program: &str, port: u16, load: Load) -> Command {
     let mut command = Command::new(program);
     command.args(["--csv", "-p", &port.to_string()]);
@@ -107,7 +107,7 @@ pub fn measure(command: &mut Command, requests: u64) -> Result<Seen> {
     read(&text, requests).with_context(|| format!("{command:?} printed {text}"))
 }
 
-/// Two lines: names, and values in quotes.
+/// Parses the benchmark's CSV output, which has two lines: names, and values in quotes.
 fn read(table: &str, requests: u64) -> Option<Seen> {
     let mut lines = table
         .lines()

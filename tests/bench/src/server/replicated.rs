@@ -35,7 +35,7 @@ pub fn is_installed() -> bool {
         && help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains("--duration"))
 }
 
-/// Only the rows that contain `only` are measured.
+/// Measures both sides and prints the table. Only the rows that contain `only` are measured.
 pub fn compare(place: &Path, only: &str) -> Result<()> {
     let cluster = new_cluster(&place.join("replicated"))?;
     let servers = start(place)?;
@@ -67,7 +67,8 @@ pub fn compare(place: &Path, only: &str) -> Result<()> {
     Ok(())
 }
 
-/// The primary is the first. Returns when both replicas store its writes.
+/// Starts Valkey's primary and two replicas, in that order. Returns when both replicas store the
+/// primary's writes.
 fn start(place: &Path) -> Result<Vec<(Child, u16)>> {
     let start = |name: &str, flags: &[&str]| {
         std::fs::create_dir(place.join(name))?;
@@ -89,7 +90,8 @@ fn start(place: &Path) -> Result<Vec<(Child, u16)>> {
     Ok(servers)
 }
 
-/// A connection sends the commands of one write together, and waits for all their replies.
+/// Measures one side. A connection sends the commands of one write together, and waits for all
+/// their replies.
 fn run(port: u16, load: Load, write: &[&[&str]]) -> Result<Seen> {
     let mut command = redis::command(BENCHMARK, port, load);
     command.args(["--duration", &SECONDS.to_string(), "--"]);

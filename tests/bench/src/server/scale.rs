@@ -1,5 +1,5 @@
-//! Three servers with a million small keys, and with ten million. One Redis gets the same keys
-//! right afterwards.
+//! Measures three servers with a million small keys, and with ten million. One Redis gets the same
+//! keys right afterwards.
 
 use super::process::Usage;
 use super::{VALUE, redis, work};
@@ -14,7 +14,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 const SIZES: [u32; 2] = [1_000_000, 10_000_000];
-/// Each overwrites random keys, one at a time.
+/// The number of clients under load. Each overwrites random keys, one at a time.
 const WRITERS: u64 = 8;
 const LONGEST: Duration = Duration::from_secs(600);
 
@@ -114,7 +114,7 @@ fn redis(place: &Path, keys: u32) -> Result<()> {
     Ok(())
 }
 
-/// Until it has all keys, has caught up, and votes.
+/// Starts a server, and waits until it has all keys, has caught up, and votes.
 fn start(cluster: &mut Cluster, node: usize, keys: u32) -> Result<()> {
     cluster.start(node)?;
     until(|| cluster.info(node, "cache_keys") == Some(keys.to_string()))?;

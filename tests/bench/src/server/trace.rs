@@ -33,6 +33,7 @@ pub fn run() -> Result<()> {
         .for_each(|request| request.size /= scale);
     let objects = BTreeSet::from_iter(trace.requests.iter().map(|request| request.object));
     let whole = trace.footprint() + KEY_BYTES * objects.len() as u64;
+
     println!("Miss ratios, each with the number of keys at the end.\n");
     println!("| maxmemory | s3-fifo | learned | Redis, LRU | Redis, LFU |\n|--:|--:|--:|--:|--:|");
     for percent in PERCENTS {
@@ -80,6 +81,7 @@ fn replay(mut client: Client, trace: &Trace, memory: u64, policy: &str) -> Resul
         policy,
     ])?;
     ensure!(set == Reply::Status("OK".into()), "{set:?}");
+
     let mut misses = 0;
     for requests in trace.requests.chunks(PIPELINE) {
         let reads = requests
@@ -104,6 +106,7 @@ fn replay(mut client: Client, trace: &Trace, memory: u64, policy: &str) -> Resul
         }
         misses += writes.len();
     }
+
     let Reply::Integer(keys) = client.ask(&["DBSIZE"])? else {
         bail!("DBSIZE gave no number");
     };

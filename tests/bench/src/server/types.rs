@@ -1,5 +1,5 @@
-//! One large value of each type on three Flotilla servers, and on one of Redis: the time of
-//! commands, the memory, and whether a server is busy with it for so long that another one is
+//! Measures one large value of each type on three Flotilla servers, and on one of Redis: the time
+//! of commands, the memory, and whether a server is busy with it for so long that another one is
 //! elected.
 
 use super::process::{self, Usage};
@@ -19,7 +19,7 @@ const KEY: &str = "large";
 
 const CONNECTIONS: usize = 50;
 const PIPELINE: usize = 16;
-/// For each row, and each of the two.
+/// How long each row is measured, on Flotilla and on Redis.
 const MEASURED: Duration = Duration::from_millis(800);
 /// How many members are sent before a reply is read, and how many of them one command adds.
 const FILL: u64 = 10_000;
@@ -27,9 +27,9 @@ const FILL_COMMAND: u64 = 500;
 /// How long the servers are watched while they free a value.
 const FREEING: Duration = Duration::from_millis(500);
 
-/// In commands, `KEY` is the key, `N` a random rank, `N+9` nine more, `ID` the id of that entry,
-/// `MEMBER` that member, and `NEW` a member that is not there. None changes the number of members
-/// for long.
+/// A data type and the commands to measure. In commands, `KEY` is the key, `N` a random rank, `N+9`
+/// nine more, `ID` the id of that entry, `MEMBER` that member, and `NEW` a member that is not
+/// there. None changes the number of members for long.
 struct Type {
     name: &'static str,
     /// The command, and its words for each member.
@@ -90,7 +90,7 @@ struct Words {
 }
 
 impl Words {
-    /// Members have 16 bytes.
+    /// Fills in a command's pattern for the member at `rank`. Members have 16 bytes.
     fn of(&mut self, pattern: &str, rank: u64) -> Vec<String> {
         let word = |word| match word {
             "KEY" => KEY.into(),
@@ -132,6 +132,7 @@ pub fn run() -> Result<()> {
         }
         other => bail!("`bench types` takes only --members N, not {other:?}"),
     };
+
     let mut tables = Tables::default();
     for kind in &TYPES {
         for size in &sizes {
@@ -139,6 +140,7 @@ pub fn run() -> Result<()> {
             measure(kind, *size, super::place()?.path(), &mut tables)?;
         }
     }
+
     println!(
         "{}, {} cores. {}, with `appendfsync always`. Members have 16 bytes, as have the values of a hash.\n\n\
          Commands per second from {CONNECTIONS} connections to the leader, each with {PIPELINE} at a time, for {MEASURED:?}:\n\n\
@@ -198,7 +200,7 @@ fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<
     );
 
     let snapshot = phase("a snapshot", &mut || wait_for_snapshots(&cluster, port))?;
-    // Else the rewriting of its log takes processor time from Flotilla.
+    // Wait for Redis to finish rewriting its log, which would take processor time from Flotilla.
     let redis_is_idle = || {
         wait_for("Redis to rewrite its log", || {
             let mut client = Client::connect(redis_port, PATIENCE).ok()?;
@@ -254,7 +256,7 @@ fn number(cluster: &Cluster, node: usize, name: &str) -> Result<u64> {
     wait_for(name, || cluster.info(node, name)?.parse().ok())
 }
 
-/// The sum over all servers: it grows with every election.
+/// Returns the sum of all servers' terms, which grows with every election.
 fn term(cluster: &Cluster) -> Result<u64> {
     cluster
         .nodes()
@@ -262,7 +264,7 @@ fn term(cluster: &Cluster) -> Result<u64> {
         .sum()
 }
 
-/// Of one server: what is resident on average, and what it counts itself.
+/// Returns the servers' mean resident memory, and the `used_memory` that one reports, in bytes.
 fn memory((port, processes): &(u16, Vec<u32>)) -> Result<[f64; 2]> {
     let resident = Usage::of(processes)?.memory as f64 / processes.len() as f64;
     Ok([
@@ -286,7 +288,8 @@ fn receive(client: &mut Client, replies: usize) -> Result<()> {
     })
 }
 
-/// Of a client that reads another key meanwhile, in milliseconds.
+/// Runs `work`, and returns the longest wait of a client that reads another key meanwhile, in
+/// milliseconds.
 fn longest_wait(port: u16, work: &mut dyn FnMut() -> Result<()>) -> Result<f64> {
     let (mut client, is_over) = (Client::connect(port, PATIENCE)?, AtomicBool::new(false));
     thread::scope(|scope| {
@@ -306,7 +309,7 @@ fn longest_wait(port: u16, work: &mut dyn FnMut() -> Result<()>) -> Result<f64> 
     })
 }
 
-/// Returns members per second.
+/// Adds all members to the value, and returns members per second.
 fn fill(port: u16, kind: &Type, words: &mut Words) -> Result<f64> {
     let (mut client, begin) = (Client::connect(port, PATIENCE)?, Instant::now());
     let together = if kind.add.0 == "XADD" {

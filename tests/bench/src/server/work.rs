@@ -10,7 +10,7 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// In one MSET.
+/// The number of keys in one MSET.
 const BATCH: u32 = 100;
 /// Commands that are sent before their replies are read.
 const PIPELINE: u32 = 100;
@@ -68,6 +68,7 @@ fn under_load(place: &Path) -> Result<()> {
         );
         time_of_write_row(load, after.processor - before.processor, writes);
     }
+
     let leader = cluster.wait_for_leader()?;
     row(
         "90 of 100 writes to the leader's log took at most",

@@ -1,4 +1,4 @@
-//! `flotilla-tools`, because Cargo builds only a package's own programs for its tests.
+//! A copy of `flotilla-tools`, because Cargo builds only a package's own programs for its tests.
 
 use std::process::ExitCode;
 

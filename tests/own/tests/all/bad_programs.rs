@@ -136,7 +136,7 @@ mod processes {
         }
     }
 
-    /// Of the server that hangs, and of its child.
+    /// Returns the process ids of the server that hangs, and of its child.
     fn ids(folder: &Folder) -> Vec<String> {
         let files = fs::read_dir(folder.path("pids"))
             .into_iter()

@@ -28,7 +28,7 @@ fn a_program_is_told_what_is_not_tested() {
     );
 }
 
-/// Its mistake needs a message that overtakes another.
+/// The mistake `always-removes` shows only if one message overtakes another.
 #[test]
 fn an_ordered_network_keeps_the_order() {
     Folder::new().survives(40, &[SERVER, "always-removes", "ordered"]);

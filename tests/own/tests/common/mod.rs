@@ -11,7 +11,7 @@ pub struct Folder(TempDir);
 
 pub struct Ended {
     pub code: i32,
-    /// Both streams.
+    /// The standard output and standard error together.
     pub text: String,
 }
 
@@ -24,7 +24,8 @@ impl Folder {
         self.0.path().join(name)
     }
 
-    /// `options` are separated by spaces. The number of jobs changes no result.
+    /// Builds the command line of `test-raft`. `options` are separated by spaces. The number of
+    /// jobs changes no result.
     pub fn command(&self, options: &str, program: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_own-raft-tools"));
         command
@@ -52,7 +53,7 @@ impl Folder {
         json
     }
 
-    /// With all checks, and the same lines in two runs of one seed.
+    /// Asserts that the program passes all checks, and that two runs of one seed are equal.
     #[track_caller]
     pub fn survives(&self, runs: u32, program: &[&str]) {
         let json = self.json(&format!("--runs {runs}"), program);

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 pub const VERSIONS: [&str; 2] = ["0.4.0", "0.5.0"];
 
-/// Their values may change: they are words for people, a time, and the way in which a trace is
+/// The fields whose values may change: words for people, a time, and the way in which a trace is
 /// packed.
 const FREE: [&str; 8] = [
     "sentence",
@@ -26,7 +26,8 @@ pub fn path(name: &str) -> PathBuf {
         .join(name)
 }
 
-/// `found` must have all that the file has, and may have further fields.
+/// Compares JSON output with a release's file. `found` must have all that the file has, and may
+/// have further fields.
 pub fn compare(name: &str, found: &Value) {
     let text = fs::read_to_string(path(name)).expect(name);
     compare_at(name, &serde_json::from_str(&text).expect(name), found);

@@ -31,13 +31,14 @@ const SERVERS: u16 = 3;
 const CLIENTS: u32 = 12;
 /// The others commit this many entries while a server is away.
 const ENTRIES: u64 = 500;
-/// Far below [`ENTRIES`], so that the server then needs a snapshot.
+/// Settings that keep the log far shorter than [`ENTRIES`], so that a returning server needs a
+/// snapshot.
 const SETTINGS: [&str; 3] = [
     "snapshot.entries=100",
     "raft.trailing_entries=50",
     "storage.segment_bytes=16384",
 ];
-/// A server wins about every second election.
+/// The most elections that are tried to make one server lead. It wins about every second one.
 const ELECTIONS: u32 = 40;
 
 /// Stores what a script sees of the additions of level 3. Servers that disagree about it get other
@@ -73,6 +74,7 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     let load = Load::start(cluster.ports(), CLIENTS, "upgrade", Clock::start());
     wait_for_entries(&cluster)?;
     let last = usize::from(SERVERS);
+
     for node in cluster.nodes() {
         restart(&mut cluster, &load, node, new)?;
         println!("n{node} runs the new program");
@@ -87,10 +89,12 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
             println!("  n{last} (old) was elected, and n{node} (new) caught up from a snapshot");
         }
     }
+
     for node in cluster.nodes() {
         restart(&mut cluster, &load, node, old)?;
         println!("n{node} runs the old program again");
     }
+
     ensure!(
         cluster
             .client(1)?
@@ -108,6 +112,7 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
             println!("n{node} runs the new program, and CONFIG SET level {level} gets {reply:?}");
         }
     }
+
     ensure!(cluster.client(1)?.ask(&["EVAL", NEW_COMMANDS, "0"])? == ok());
     for node in cluster.nodes() {
         restart(&mut cluster, &load, node, new)?;
@@ -124,6 +129,7 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
         "the token has {left:?}"
     );
     println!("each server caught up from a snapshot at level {newest}");
+
     let verdict = judge(&load.finish());
     verdict.ensure_linearizable()?;
     let Verdict {
@@ -138,7 +144,8 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     Ok(())
 }
 
-/// In a cluster of both programs, `node` runs the new one.
+/// Checks that a cluster of both programs stays at the release's feature level. `node` runs the new
+/// program.
 fn stays_at_its_level(cluster: &Cluster, node: usize, level: u8) -> Result<()> {
     let mut client = cluster.client(node)?;
     if level < Level::NEWEST.number() {
@@ -173,6 +180,7 @@ fn go_back_too_late(old: &Path, new: &Path) -> Result<()> {
     };
     count(&mut cluster, old, &[])?;
     cluster.stop(1)?;
+
     let cases = [
         (&[][..], "does not know the command in log entry"),
         (&["--set", "snapshot.entries=1"], "cannot be restored"),

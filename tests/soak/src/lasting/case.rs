@@ -1,4 +1,5 @@
-//! What a round combines: a fault, a role, a distance and a load.
+//! The cases of the soak test for lasting faults. Each combines a fault, a role, a distance and a
+//! load.
 
 use crate::relay::Link;
 use std::fmt;
@@ -6,13 +7,13 @@ use std::time::Duration;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// It runs for 30 ms and stands for 70, as under a CPU limit of 0.3.
+    /// The server runs for 30 ms and is stopped for 70, as under a CPU limit of 0.3.
     Throttled,
     WrongMtu,
     DiskHangs,
     SnapshotHangs,
     LoopBlocked,
-    /// The others can still connect to it.
+    /// The server can't open connections. The others can still connect to it.
     CannotConnect,
     CutOff,
     Paused,
@@ -41,9 +42,9 @@ const OF_ONE_SERVER: [Fault; 9] = [
 ];
 const OF_BOTH_FOLLOWERS: [Fault; 2] = [Fault::Apart, Fault::DiskHangs];
 
-/// Each way, in milliseconds.
+/// The one-way delays between servers, in milliseconds.
 const DISTANCES: [u64; 3] = [0, 20, FAR];
-/// Too far for the default election timeout.
+/// A delay that is too long for the default election timeout.
 const FAR: u64 = 150;
 
 #[derive(Clone, Copy, Debug)]
@@ -123,13 +124,14 @@ impl Case {
         set
     }
 
-    /// Under overload, one write of each large writer takes 1.2 s in all.
+    /// Returns the link between healthy servers. Under overload, one write of each large writer
+    /// takes 1.2 s in all.
     pub fn link(self) -> Link {
         self.link_of(if self.is_overloaded { 40 } else { 10_000 })
     }
 
-    /// It still carries one write of each writer within `request_timeout`. A slower one would owe
-    /// no service.
+    /// Returns the link of the fault `SlowLink`. It still carries one write of each writer within
+    /// `request_timeout`, or no service could be demanded.
     pub fn slow_link(self) -> Link {
         self.link_of(if self.is_overloaded { 20 } else { 1 })
     }

@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 /// Within this time, a server serves or says that it does not.
 pub const BOUND: Duration = Duration::from_secs(10);
 
-/// `seen` ends with the fault.
+/// Checks service, readiness and alerts during a fault. `seen` ends with the fault.
 pub fn judge(case: Case, broken: &[usize], seen: &[Seen], during: &Range<Instant>) -> Outcome {
     let (mut outage, mut failures) = (None, Vec::new());
     for (node, seen) in (1..).zip(seen) {
@@ -51,6 +51,7 @@ pub fn judge(case: Case, broken: &[usize], seen: &[Seen], during: &Range<Instant
             ));
         }
     }
+
     let mut warnings = seen
         .iter()
         .flat_map(Seen::health)
@@ -61,7 +62,8 @@ pub fn judge(case: Case, broken: &[usize], seen: &[Seen], during: &Range<Instant
     Outcome { outage, failures }
 }
 
-/// The plan of `docs/operate/memory.md`, for a server that may install a snapshot.
+/// Checks the peak memory against the plan of `docs/operate/memory.md`, for a server that may
+/// install a snapshot.
 pub fn memory(peak: u64) -> Result<()> {
     let plan = 2 * MAXMEMORY + 200_000_000 + MAXMEMORY_CLIENTS;
     let (used, planned) = (peak >> 20, plan >> 20);

@@ -14,14 +14,16 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 use tempfile::TempDir;
 
-/// In bytes. The plan for memory is only as tight as these.
+/// The servers' memory limit, in bytes. It is low, because the check of memory is only as tight as
+/// the limits.
 pub const MAXMEMORY: u64 = 32 << 20;
 pub const MAXMEMORY_CLIENTS: u64 = 32 << 20;
 
-/// Of each server, after a failed round.
+/// How many lines of each server's log are printed after a failed round.
 const LOG_LINES: usize = 8;
 
-/// All rounds use the same ports, because a process never gives any back.
+/// The cluster and its relays. All rounds use the same ports, because a process never gives any
+/// back.
 pub struct Servers {
     pub cluster: Cluster,
     pub http: Vec<u16>,
@@ -65,17 +67,18 @@ impl Servers {
         self.place.path().join(self.rounds.to_string())
     }
 
-    /// While it exists, no sync of this server returns.
+    /// Returns the path of a marker file. While it exists, no sync of this server returns.
     fn hangs(&self, node: usize) -> PathBuf {
         self.dir().join(format!("hangs{node}"))
     }
 
-    /// A symbolic link, whose text is part of the paths that block this server.
+    /// Returns the path of a symbolic link. The server blocks on every path that contains the
+    /// link's text.
     fn blocked(&self, node: usize) -> PathBuf {
         self.dir().join(format!("blocked{node}"))
     }
 
-    /// Those whose caller and whose server are as wanted.
+    /// Returns the routes for which `wanted(caller, server)` holds.
     fn routes(&self, wanted: impl Fn(usize, usize) -> bool) -> impl Iterator<Item = &Route> {
         let pairs = (1..=3).flat_map(|from| (1..=3).map(move |to| (from, to)));
         let pairs = pairs.filter(move |(from, to)| wanted(*from, *to));
@@ -159,14 +162,14 @@ impl Servers {
         throttle.map_or(Ok(()), Throttle::end)?;
         self.reset_routes(case);
         for node in self.cluster.nodes() {
-            // Most faults have neither.
+            // Most faults create neither file.
             let _ = [self.hangs(node), self.blocked(node)].map(fs::remove_file);
             self.cluster.signal(node, "CONT")?;
         }
         Ok(())
     }
 
-    /// Of any server, in bytes. Fails if one has ended.
+    /// Returns the highest peak memory of any server, in bytes. Fails if one has ended.
     pub fn peak_memory(&mut self) -> Result<u64> {
         Ok(Usage::of_all(&mut self.cluster)?.peak_memory)
     }
@@ -187,7 +190,7 @@ impl Servers {
 
     pub fn kill(&mut self) {
         for node in self.cluster.nodes() {
-            // The round has failed already if it has ended, or never started.
+            // If the server has ended or never started, the round has already failed.
             let _ = self.cluster.kill(node);
         }
         let _ = fs::remove_dir_all(self.dir());

@@ -11,14 +11,14 @@ use std::time::{Duration, Instant};
 
 /// Bytes of the values. Each size has a writer of its own.
 pub const SIZES: [usize; 2] = [10, 10_000];
-/// It is part of each measured outage.
+/// The pause between two writes. It is part of each measured outage.
 const WRITE_PAUSE: Duration = Duration::from_millis(100);
-/// Above `request_timeout`.
+/// How long a writer waits for a reply: longer than `request_timeout`.
 const WRITE_PATIENCE: Duration = Duration::from_secs(5);
 const MONITOR_PAUSE: Duration = Duration::from_millis(400);
 const MONITOR_PATIENCE: Duration = Duration::from_secs(1);
 
-/// At each server.
+/// The number of overloading clients at each server.
 const LARGE_WRITERS: usize = 4;
 const LARGE_BYTES: usize = 500_000;
 
@@ -35,14 +35,15 @@ pub struct Health {
 pub struct Sample {
     pub asked_at: Instant,
     pub answered_at: Instant,
-    /// `None` if the server did not answer, which a monitor takes as not ready and as an alert.
+    /// The server's answer. `None` if the server did not answer, which a monitor takes as not ready
+    /// and as an alert.
     pub health: Option<Health>,
 }
 
-/// Of one server, oldest first.
+/// The observations of one server, oldest first.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
-    /// For each of [`SIZES`].
+    /// The times of successful writes, for each of [`SIZES`].
     pub successes: [Vec<Instant>; 2],
     pub samples: Vec<Sample>,
 }
@@ -83,7 +84,7 @@ pub fn describe(seen: &[Seen]) -> String {
     (1..).zip(seen).map(line).collect()
 }
 
-/// Its threads end soon after it is dropped.
+/// The writers and monitors of all servers. Their threads end soon after it is dropped.
 pub struct Watch(Vec<Arc<Mutex<Seen>>>);
 
 impl Watch {
@@ -104,7 +105,7 @@ impl Watch {
         Watch(ports.iter().zip(http).map(watch).collect())
     }
 
-    /// Of n1 first.
+    /// Returns the observations of each server, n1 first.
     pub fn seen(&self) -> Vec<Seen> {
         self.0.iter().map(|seen| lock(seen).clone()).collect()
     }
@@ -130,7 +131,7 @@ fn lock(seen: &Mutex<Seen>) -> MutexGuard<'_, Seen> {
     seen.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// In a thread, for as long as `owner` exists.
+/// Repeats `work` in a thread for as long as `owner` exists, and passes each result to `note`.
 fn repeat<O: Send + Sync + 'static, T>(
     owner: &Arc<O>,
     pause: Duration,
@@ -166,7 +167,7 @@ impl Writer {
         }
     }
 
-    /// Returns whether it succeeded.
+    /// Writes once, and returns whether that succeeded.
     fn write(&mut self) -> bool {
         let connect = || Client::connect(self.port, WRITE_PATIENCE).ok();
         let Some(mut client) = self.client.take().or_else(connect) else {

@@ -1,4 +1,5 @@
-//! Three servers have six directed links, so there are 64 ways to cut them.
+//! Tests which servers still serve when links are cut. Three servers have six directed links, so
+//! there are 64 ways to cut them.
 
 use super::{run, send};
 

@@ -15,7 +15,7 @@ fn before_and_now(actions: &[String], change: fn(&mut Scenario)) -> [Run; 2] {
     })
 }
 
-/// From 1 s on, a value of 20 kB takes 200 ms on each link.
+/// Returns actions after which, from 1 s on, a value of 20 kB takes 200 ms on each link.
 fn slow_links() -> Vec<String> {
     let slow = |(from, to)| {
         format!(
@@ -25,7 +25,7 @@ fn slow_links() -> Vec<String> {
     [(1, 2), (1, 3), (2, 3)].map(slow).into()
 }
 
-/// From 1 s on, client 1 writes so many values of this size in a second.
+/// Returns an action by which client 1 writes `rate` values of this size per second, from 1 s on.
 fn workload(rate: u32, bytes: u32) -> String {
     let values = format!("reads_percent = 0, value_least = {bytes}, value_most = {bytes}");
     format!("{{ at = '1s', do = 'workload', client = 1, rate = {rate}, keys = 3, {values} }},")
@@ -122,6 +122,6 @@ fn a_workload_that_goes_through_a_server_has_its_window() {
         scenario.clients.deadline = flotilla_core::types::Duration::secs(4);
     })
     .map(|run| run.successes);
-    // The links carry 40.
+    // The links have room for 40 writes.
     assert!(before < 25 && now > 35, "{before}, {now}");
 }

@@ -8,7 +8,7 @@ fn links(limits: &str) -> Vec<String> {
     [2, 3].map(set).into()
 }
 
-/// Together they write 200 values of 1 kB at the leader, from 1.5 s on.
+/// Runs pipelines that together write 200 values of 1 kB at the leader, from 1.5 s on.
 fn load(connections: u32, link: &str) -> Run {
     let set = format!("SET key {}", "x".repeat(1_000));
     let lines = vec![&set[..]; 200 / connections as usize];
@@ -16,7 +16,7 @@ fn load(connections: u32, link: &str) -> Run {
     run(&Vec::from_iter(links(link).into_iter().chain(pipelines)))
 }
 
-/// The links need more than 5 s for them.
+/// The links need more than 5 s for these writes.
 #[test]
 fn pipelines_that_write_more_than_the_links_carry_wait_and_do_not_fail() {
     for connections in [1, 20] {

@@ -19,7 +19,7 @@ fn former(actions: &[String]) -> Run {
     run_changed(actions, |scenario| scenario.release = Release::V0_3)
 }
 
-/// Errors have only their code.
+/// Joins a client's replies, with errors shortened to their code.
 fn replies(run: &Run, client: u32) -> String {
     let short = |reply: &String| match reply.starts_with('-') {
         true => reply.split(' ').take(1).collect(),

@@ -66,7 +66,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// `spares` are machines that belong to no cluster yet.
+    /// Makes a cluster. `spares` are machines that belong to no cluster yet.
     pub fn new(voters: u32, spares: u32, config: Config) -> Cluster {
         let ids: Vec<NodeId> = (1..=voters).map(NodeId).collect();
         let mut cluster = Cluster {

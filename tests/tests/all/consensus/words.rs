@@ -1,4 +1,4 @@
-//! One line for everything that a script can see.
+//! Formats everything that a consensus script can see as lines of its transcript.
 
 use super::cluster::{Cluster, Line, Sent};
 use flotilla_core::raft::{

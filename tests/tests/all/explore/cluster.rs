@@ -39,8 +39,8 @@ pub struct Budget {
     pub changes: u8,
     pub transfers: u8,
     pub disk_losses: u8,
-    /// Of the disk that the prologue has lost. Such a model loses no further disk, because that
-    /// could use an incarnation twice.
+    /// How often the disk that the prologue has lost may come back. Such a model loses no further
+    /// disk, because that could use an incarnation twice.
     pub disk_returns: u8,
 }
 
@@ -92,7 +92,8 @@ impl PartialEq for Parcel {
 pub struct State {
     pub servers: Vec<Arc<Server>>,
     digests: Vec<u64>,
-    /// A sorted set: a message that is sent again while it is in flight is lost.
+    /// The messages in flight, as a sorted set: a message that is sent again while it is in flight
+    /// is lost.
     network: Vec<Parcel>,
     pub history: Arc<History>,
     pub left: Budget,

@@ -100,7 +100,7 @@ fn disk(server: &Server, clocks: Clocks, to: &mut Fingerprint) {
     }
 }
 
-/// Names every field, so that the compiler reports a new one.
+/// Hashes a role. Names every field, so that the compiler reports a new one.
 fn role(role: &Role, clocks: Clocks, to: &mut Fingerprint) {
     let shared = |at: Instant| (clocks == Clocks::Shared).then_some(at);
     std::mem::discriminant(role).hash(to);
@@ -185,7 +185,7 @@ fn progress(progress: &Progress, clocks: Clocks, to: &mut Fingerprint) {
     }
 }
 
-/// The order of the votes decides nothing.
+/// Sorts votes, because their order decides nothing.
 fn sorted<T: Copy + Ord>(votes: &[T]) -> Vec<T> {
     let mut votes = votes.to_vec();
     votes.sort_unstable();

@@ -1,12 +1,12 @@
-//! A disk in memory. What is executed is durable at once: what a crash loses are the writes that
-//! were not executed yet, and these the [`Server`](super::server::Server) keeps.
+//! A disk in memory, on which each executed write is durable at once. A crash loses the writes that
+//! were not executed yet, which the [`Server`](super::server::Server) keeps.
 
 use bytes::Bytes;
 use flotilla_core::storage::{Disk, DiskError, FileInfo};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Files by name, shared between the states that have the same.
+/// Files by name, shared between the states that have the same files.
 #[derive(Clone, Default)]
 pub struct MemoryDisk {
     files: Arc<BTreeMap<String, Bytes>>,

@@ -46,7 +46,7 @@ pub fn paper(name: &'static str) -> Cluster {
     }
 }
 
-/// The same with the settings of real servers, except for the precision of timestamps.
+/// Like `paper`, but with the settings of real servers, except for the precision of timestamps.
 fn real(name: &'static str) -> Cluster {
     with(paper(name), |config| {
         *config = Config {

@@ -7,7 +7,7 @@ use flotilla_core::types::NodeId;
 
 pub fn nothing(_: &Cluster, _: &mut State) {}
 
-/// Also finishes all writes.
+/// Takes an action, and then finishes all disk writes.
 fn act(cluster: &Cluster, state: &mut State, action: Action) {
     *state = cluster.after(state, &action);
     for node in (1..=cluster.nodes).map(NodeId) {
@@ -78,7 +78,7 @@ pub fn led(cluster: &Cluster, state: &mut State) {
     deliver(cluster, state, |_| true);
 }
 
-/// The same, and the followers' responses to the first heartbeat are in flight.
+/// Like `led`, and the followers' responses to the first heartbeat are in flight.
 pub fn confirmed_soon(cluster: &Cluster, state: &mut State) {
     led(cluster, state);
     let heartbeat_at = state.server(N1).replica.deadline();
@@ -128,7 +128,8 @@ pub fn third_is_on_hold(cluster: &Cluster, state: &mut State) {
     deliver_among(cluster, state, &[N1, N3]);
 }
 
-/// That entry is committed. The one that restores the vote is in flight to both followers.
+/// Continues `third_is_on_hold` until the hold is committed. The entry that restores the vote is in
+/// flight to both followers.
 pub fn third_is_restored_soon(cluster: &Cluster, state: &mut State) {
     third_is_on_hold(cluster, state);
     deliver(cluster, state, |envelope| envelope.to == N2);

@@ -371,7 +371,8 @@ fn elected(state: &mut State, node: NodeId, output: &StepOutput) {
     }
 }
 
-/// It holds after an election too: the leader of an earlier term may still commit.
+/// Checks Leader Completeness for every leader, and not only at its election: the leader of an
+/// earlier term may still commit.
 fn leaders_are_complete(state: &mut State) {
     let rafts = state.servers.iter().map(|server| server.replica.raft());
     for leader in rafts.filter(|raft| matches!(raft.role(), Role::Leader(_))) {

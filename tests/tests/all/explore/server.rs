@@ -70,7 +70,7 @@ pub struct StepOutput {
     pub lost_a_write: bool,
 }
 
-/// Clones share logs, caches and files.
+/// A replica with its clock and its disk. Clones share logs, caches and files.
 #[derive(Clone)]
 pub struct Server {
     pub replica: Replica,

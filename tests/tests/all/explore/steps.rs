@@ -49,8 +49,8 @@ struct KnownStep {
 pub struct Steps(Mutex<HashMap<u64, KnownStep>>);
 
 impl Steps {
-    /// `key` has the server's digest, and all that `work` gives to the server. Returns `None` if
-    /// the same key has led to another result before.
+    /// Looks up a step, or computes it with `work`. `key` has the server's digest, and all that
+    /// `work` gives to the server. Returns `None` if the same key has led to another result before.
     pub fn take(
         &self,
         server: &Arc<Server>,

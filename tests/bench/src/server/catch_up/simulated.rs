@@ -1,4 +1,4 @@
-//! The same catch-up in the simulator, with the settings of real servers.
+//! Runs the catch-up benchmark in the simulator, with the settings of real servers.
 
 use super::VALUE;
 use anyhow::{Context, Result, bail};
@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const FOLLOWER: NodeId = NodeId(3);
-/// Values a second, until the cache is full.
+/// How many values are written per second while the cache is filled.
 const FILLING: u32 = 500;
 
 /// Returns the bytes that were sent to the follower, and the time.
@@ -48,6 +48,7 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
         disk = {{ snapshots_in_files = true }}
         clients = {{ window = 16 }}"#
     ))?;
+
     scenario.server = Config::for_servers();
     scenario.server.cache.capacity_bytes = 8 << 30;
     let (begin, end) = (Instant(begin * 1_000 + 10), scenario.end);
@@ -59,6 +60,7 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
                 && follower.raft().standing() == Standing::Voter,
         )
     };
+
     while world.now() < end {
         let step = world.take_step().context("the simulation has ended")?;
         if step.time < begin {

@@ -14,7 +14,8 @@ use std::sync::Arc;
 
 const SNAPSHOT_INTERVAL: u64 = 6;
 
-/// Only records change the log here, so a record that Raft forgets is missing after a crash.
+/// The state that survives a crash. Only records change the log here, so a record that Raft forgets
+/// is missing after a crash.
 #[derive(Default, Serialize, Deserialize)]
 struct Disk {
     term: Term,
@@ -62,7 +63,8 @@ fn command(entry: &Entry) -> Value {
     }
 }
 
-/// The checks follow the state machine, so a snapshot needs no real content.
+/// Makes a snapshot with dummy content. The checks follow the state machine, so it needs no real
+/// one.
 fn snapshot(covers: Position, members: &Arc<Membership>) -> Snapshot {
     Snapshot::new(
         covers,

@@ -70,6 +70,7 @@ fn main() -> io::Result<()> {
             _ => panic!("there is no mistake or quirk {name}"),
         }
     }
+
     let mut server: Option<Box<dyn Server>> = None;
     for line in io::stdin().lines() {
         let mut input: Input = serde_json::from_str(&line?)?;

@@ -39,6 +39,7 @@ fn command(entry: &Entry) -> Value {
     json!((!entry.data.is_empty()).then(|| String::from_utf8_lossy(&entry.data)))
 }
 
+/// Fills the storage with a snapshot up to `base`, the later entries, and the hard state.
 fn fill(
     storage: &MemStorage,
     members: &ConfState,
@@ -89,6 +90,7 @@ impl Host {
                 ..HardState::default()
             },
         )?;
+
         let config = Config {
             id: id(&input.node),
             election_tick: ELECTION_TICKS,
@@ -123,7 +125,8 @@ impl Host {
             self.node.tick();
             self.ticked_at += TICK_MILLIS;
         }
-        // Both are refused if no leader is known.
+        // Errors are ignored: the crate refuses a proposal, also a forwarded one, if it knows no
+        // leader.
         if input.action == Action::Propose {
             drop(self.node.propose(Vec::new(), input.command.clone().into()));
         } else if input.action == Action::Receive {
@@ -152,6 +155,7 @@ impl Host {
             storage.wl().set_hardstate(state.clone());
         }
         messages.extend(ready.take_persisted_messages());
+
         let mut light = self.node.advance(ready);
         if let Some(commit) = light.commit_index() {
             storage.wl().mut_hard_state().commit = commit;
@@ -163,6 +167,7 @@ impl Host {
             self.apply.push(json!([entry.index, command(&entry)]));
         }
         self.node.advance_apply();
+
         for message in messages {
             if message.msg_type == MessageType::MsgSnapshot {
                 self.node

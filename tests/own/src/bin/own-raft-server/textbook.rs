@@ -1,4 +1,5 @@
-//! The Raft of figures 2 and 13. Each planted mistake is one branch.
+//! The Raft of figures 2 and 13 of the paper, as a subject for `test-raft`. Each planted mistake is
+//! one branch.
 
 use crate::mistakes::Mistake;
 use crate::{Action, Input, Server};
@@ -42,7 +43,8 @@ enum Body {
     Snapshot {
         base: (usize, u64),
     },
-    /// With the last index that matches, or else one before which the leader should try.
+    /// On success, `index` is the last index that matches. Otherwise the leader should try before
+    /// it.
     AppendResponse {
         success: bool,
         index: usize,
@@ -145,6 +147,7 @@ impl Raft {
             }
             (self.state.term, self.state.vote, self.role) = (term, None, Role::Follower);
         }
+
         let is_current = term == self.state.term;
         let follows =
             is_current || (self.has(Mistake::FollowsOldLeader) && self.role != Role::Leader);
@@ -268,6 +271,7 @@ impl Raft {
                 index: prev.min(self.last() + 1),
             };
         }
+
         let last_new = prev + entries.len();
         if self.has(Mistake::AlwaysRemoves) {
             self.state.log.truncate(prev.saturating_sub(base));
@@ -280,6 +284,7 @@ impl Raft {
                 _ => drop(self.state.log.splice(place.., [entry])),
             }
         }
+
         let limit = if self.has(Mistake::CommitsBeyondAppend) {
             self.last()
         } else {
@@ -380,7 +385,8 @@ impl Raft {
         }
     }
 
-    /// `None` if the disk has it already.
+    /// Returns the state to store, or `None` if the disk has it already or a mistake skips the
+    /// write.
     fn state_to_store(&mut self) -> Option<&Stored> {
         let mut state = self.state.clone();
         if self.has(Mistake::VoteNotStored) {
@@ -427,6 +433,7 @@ impl Server for Raft {
             }
             (Action::Propose, _) => {}
         }
+
         self.apply_committed();
         let mut answer = json!(self.state);
         if let Some(state) = self.state_to_store() {
