@@ -139,10 +139,10 @@ border! {
         pub end_time: u64,
         /// How far a search backward has come. The moment shown changes only when it has ended.
         pub searched_to: Option<u64>,
-        /// Going to an earlier moment takes longer: to save memory, less is kept of what lies far
-        /// back.
+        /// Seeking to a moment before this time takes longer, because fewer checkpoints are kept
+        /// there to save memory.
         pub thinned_before: Option<u64>,
-        /// Only those that changed. The same holds for clients.
+        /// The servers that changed. Likewise, `clients` has only the clients that changed.
         pub nodes: Vec<NodeView>,
         pub clients: Vec<ClientView>,
         pub service: ServiceView,
@@ -155,16 +155,16 @@ border! {
         pub cuts: Vec<CutView>,
         /// Whether `events` replaces the list of the page. Otherwise it continues it.
         pub events_replaced: bool,
-        /// Oldest first; bounded.
+        /// A limited number of events, oldest first.
         pub events: Vec<EventView>,
         /// Whether `markers` replaces the marks of the page. Otherwise it continues them.
         pub markers_replaced: bool,
         pub markers: Vec<Marker>,
         /// Checks that have failed until now.
         pub violations: Vec<ViolationView>,
-        /// In the order of `checks()`.
+        /// The state of each check, in the order of `checks()`.
         pub checks: Vec<CheckState>,
-        /// Empty until the scenario ends.
+        /// The results of the scenario's `[expect]` table. Empty until the scenario ends.
         pub expectations: Vec<Expectation>,
     }
 
@@ -191,7 +191,7 @@ border! {
         pub paused: bool,
     }
 
-    /// Messages from one server to another are dropped.
+    /// A cut link: messages from one server to another are dropped.
     pub struct CutView {
         pub from: u32,
         pub to: u32,

@@ -1,4 +1,5 @@
-//! A server's cache and the model service.
+//! The page's data about a server's cache, and about the model service, which a leader can ask
+//! which keys to evict.
 
 use super::{KeyName, border};
 use flotilla_cache::PolicyKind;
@@ -8,12 +9,13 @@ use serde::Serialize;
 
 border! {
     pub struct CacheView {
-        /// Keys and values.
+        /// The size of all keys and values.
         pub bytes: u64,
         pub capacity: u64,
-        /// Including expired ones that are not removed yet.
+        /// The number of keys, including expired ones that are not removed yet.
         pub keys: u64,
-        /// [`PolicyView`] also tells `volatile-lru` from `volatile-ttl`.
+        /// The kind of eviction policy. [`PolicyView`] also tells `volatile-lru` from
+        /// `volatile-ttl`.
         pub policy: PolicyKind,
         /// The time of the newest applied entry, by which keys expire.
         pub log_time: u64,
@@ -27,12 +29,12 @@ border! {
     #[non_exhaustive]
     pub struct PolicyView {
         pub used: EvictionPolicy,
-        /// Those that the cluster's level knows.
+        /// The policies that the cluster's feature level supports.
         pub known: Vec<EvictionPolicy>,
     }
 
     pub struct CacheEntryView {
-        /// As text if it is UTF-8. The same holds for the value.
+        /// The key, as text if it is UTF-8. The same holds for the value.
         pub key: String,
         pub value: String,
         /// The log index of its last write.
@@ -41,11 +43,12 @@ border! {
         pub size: u64,
         /// What the eviction policy counts: up to three for S3-FIFO, none for LRU.
         pub uses: u8,
-        /// In the policy's queue; with LRU, higher ones were used later.
+        /// Its position in the policy's queue. With LRU, a higher one means a more recent use.
         pub place: u64,
-        /// 1 is evicted next. Only the first few have one.
+        /// Its rank among the next keys to be evicted, from 1. Only the first few keys have one.
         pub eviction_rank: Option<usize>,
-        /// Microseconds of log time; 0 if it has expired and is not removed yet.
+        /// The time to live, in microseconds of log time; 0 if it has expired and is not removed
+        /// yet.
         pub expires_in: Option<u64>,
     }
 
@@ -55,20 +58,20 @@ border! {
         /// Tells keys apart whose names look the same.
         pub id: u64,
         pub database: u8,
-        /// In full.
+        /// The key's full name.
         pub key: KeyName,
         pub entry: CacheEntryView,
-        /// None for a string.
+        /// The key's members; none for a string.
         pub collection: Option<CollectionView>,
     }
 
     #[non_exhaustive]
     pub struct CollectionView {
-        /// As `TYPE` names it.
+        /// The type, as `TYPE` names it.
         #[cfg_attr(feature = "typescript", tsify(type = "'hash' | 'list' | 'set' | 'zset' | 'stream'"))]
         pub kind: &'static str,
         pub len: u64,
-        /// The first ones.
+        /// The first few members.
         pub items: Vec<ItemView>,
         /// A line for each of a stream's first consumer groups.
         pub groups: Vec<ItemView>,
@@ -94,7 +97,7 @@ border! {
 
     /// What a leader knows of the model service.
     pub struct ModelView {
-        /// Since the server started.
+        /// The number of requests to the service since the server started.
         pub requests: u64,
         pub waiting: bool,
         /// Useless answers in a row.
@@ -103,11 +106,11 @@ border! {
         pub paused_until: Option<u64>,
     }
 
-    /// A shadow cache of the learned policy.
+    /// A shadow cache, in which the learned policy tries out one set of parameters.
     #[non_exhaustive]
     pub struct ShadowView {
         pub parameters: String,
-        /// Of its recent requests.
+        /// The misses, as a percentage of its recent requests.
         pub miss_percent: u32,
         /// Whether the real cache has these parameters.
         pub is_used: bool,
@@ -115,7 +118,7 @@ border! {
 
     pub struct ServiceView {
         pub mode: ServiceMode,
-        /// Follows "the model service".
+        /// The mode in words, to complete a sentence that begins with "the model service".
         pub description: String,
         pub modes: Vec<ServiceModeView>,
         /// Whether any server evicts by its answers.
@@ -136,7 +139,7 @@ border! {
 
     pub struct ServiceModeView {
         pub mode: ServiceMode,
-        /// Follows "the model service".
+        /// The mode in words, to complete a sentence that begins with "the model service".
         pub description: String,
     }
 }

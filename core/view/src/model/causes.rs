@@ -1,4 +1,5 @@
-//! Why an event happened.
+//! The page's data about why an event happened: earlier steps of the simulation, and the links
+//! between them.
 
 use super::{EventView, border};
 use serde::Serialize;
@@ -14,7 +15,7 @@ border! {
         pub reasons: Vec<ReasonView>,
         /// All steps that led to it, newest first.
         pub causes: Vec<CauseView>,
-        /// Whether there are earlier ones.
+        /// Whether there are earlier causes than those listed.
         pub more: bool,
     }
 
@@ -33,11 +34,11 @@ border! {
     pub struct CauseView {
         pub step: u64,
         pub time: u64,
-        /// In a few words: `n3 stored entry 13`.
+        /// The step in a few words: `n3 stored entry 13`.
         pub short: String,
-        /// Never empty.
+        /// The links from this step to later ones. Never empty.
         pub leads_to: Vec<ReasonView>,
-        /// What matters of this step.
+        /// The step's important events.
         pub events: Vec<EventView>,
         /// What started this step, if no earlier step did.
         pub origin: Option<String>,
@@ -71,7 +72,7 @@ border! {
         Quorum,
         /// A server was down, cut off or not heard.
         Silence,
-        /// A client asked for it, or the leader added it to its log.
+        /// A client sent the request, or the leader appended it to its log.
         Request,
         /// A server restarted or resumed.
         Restart,

@@ -15,7 +15,7 @@ border! {
         pub counted: String,
     }
 
-    /// In the order of `checks()`.
+    /// The state of one check. A frame lists them in the order of `checks()`.
     pub struct CheckState {
         pub standing: CheckStanding,
         /// How often the check had something to compare.
@@ -41,7 +41,7 @@ border! {
         pub later: u64,
         /// How many requests are too old to be kept. Going back in time shows them again.
         pub dropped: u64,
-        /// The busiest keys first; bounded.
+        /// A limited number of keys, the busiest first.
         pub keys: Vec<KeyView>,
         pub contradictions: Vec<ContradictionView>,
         /// How often the linearizability check gave up.
@@ -51,15 +51,15 @@ border! {
     #[non_exhaustive]
     pub struct LabeledHistory {
         pub history: HistoryView,
-        /// One for each of its operations.
+        /// A label for each operation of `history`.
         pub labels: Vec<RequestLabel>,
     }
 
     #[non_exhaustive]
     pub struct RequestLabel {
-        /// `SET color red`, `GET color: red`.
+        /// The full label: `SET color red`, `GET color: red`.
         pub full: String,
-        /// `set color`.
+        /// The short label: `set color`.
         pub short: String,
         /// What it has written or read.
         pub value: Option<String>,
@@ -92,7 +92,7 @@ border! {
         /// When it took effect in the order that the check has found.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub point: Option<u64>,
-        /// The end just before which that is, counted like `id`.
+        /// The end of a request that `point` immediately precedes, counted like `id`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub point_id: Option<u64>,
         /// Its place in that order among the listed requests, from 1.
@@ -120,7 +120,7 @@ border! {
     }
 
     pub struct CommandView {
-        /// In which it was sent.
+        /// The step in which the command was sent.
         pub step: u64,
         pub time: u64,
         pub text: String,
@@ -132,11 +132,12 @@ border! {
         pub step: u64,
         pub time: u64,
         pub why: String,
-        /// Their ids.
+        /// The ids of those requests.
         pub operations: Vec<u64>,
     }
 }
 
+/// A filter for the history of requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(default, deny_unknown_fields)]
@@ -147,6 +148,6 @@ pub struct HistoryQuery {
     pub until: Option<u64>,
     /// Only requests of the contradiction at this place.
     pub contradiction: Option<u32>,
-    /// The newest ones are returned.
+    /// The maximum number of requests. The newest ones are returned.
     pub limit: u32,
 }

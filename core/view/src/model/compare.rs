@@ -1,4 +1,5 @@
-//! Two variants side by side: what can be compared, how each run went, and the result.
+//! The page's data for comparing two variants of a scenario, A and B: what can be changed, how each
+//! run went, and the result.
 
 use super::{SettingChange, border};
 use serde::{Deserialize, Serialize};
@@ -7,7 +8,7 @@ border! {
     /// A run or an incident, and the settings that a comparison of it can change.
     #[non_exhaustive]
     pub struct CompareSubject {
-        /// For `Experiment`. Its format is no promise.
+        /// The input for `Experiment::new`. Its format may change between releases.
         pub encoded: String,
         pub fields: Vec<CompareField>,
         /// The paths of the fields that are most likely to matter.
@@ -26,13 +27,13 @@ border! {
 
     #[non_exhaustive]
     pub struct CompareField {
-        /// `raft.heartbeat_interval`, `link.n1-n2.delay`.
+        /// The field's identifier: `raft.heartbeat_interval`, `link.n1-n2.delay`.
         pub path: String,
         pub name: String,
         pub about: String,
-        /// As it is, and as one would type it.
+        /// The current value, as one would type it.
         pub value: String,
-        /// Empty unless it accepts only a few words.
+        /// The accepted values, if they are only a few words. Otherwise empty.
         pub choices: Vec<String>,
         /// The choices in words. Empty if they need none.
         pub labels: Vec<String>,
@@ -65,7 +66,7 @@ border! {
         /// Microseconds, a count, bytes, a share in millionths, or a rate per second in
         /// thousandths.
         pub value: u64,
-        /// When what it measures begins in its run.
+        /// The time in the run at which the measured wait or event begins.
         pub moment: u64,
     }
 
@@ -75,9 +76,9 @@ border! {
         /// 0 for A, 1 for B.
         pub side: usize,
         pub seed: u32,
-        /// In the order of the report's rows.
+        /// The value of each measure, in the order of the report's rows.
         pub measured: Vec<Option<Measured>>,
-        /// What was special about it, each as the end of a sentence.
+        /// What was special about the run, each as the end of a sentence.
         pub remarks: Vec<String>,
     }
 
@@ -101,11 +102,11 @@ border! {
         pub verdict: String,
         /// Whether the runs show a difference.
         pub differs: bool,
-        /// It says too little to be drawn at first.
+        /// Whether the row is hidden at first, because it says little.
         pub is_folded: bool,
         /// The axis goes from 0 to this.
         pub scale: u64,
-        /// At equal distances, from 0 to `scale`.
+        /// The labels of the axis, at equal distances, from 0 to `scale`.
         pub ticks: Vec<String>,
         pub lines: Vec<MeasureLine>,
     }
@@ -114,11 +115,11 @@ border! {
     pub struct MeasureLine {
         /// `Real`, `A` or `B`.
         pub label: String,
-        /// None for the real incident.
+        /// 0 for A, 1 for B, and none for the real incident.
         pub side: Option<usize>,
         /// The mean of counts, and else the median.
         pub typical: String,
-        /// By value.
+        /// One dot for each run, sorted by value.
         pub dots: Vec<RunDot>,
     }
 

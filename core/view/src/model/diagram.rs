@@ -1,4 +1,5 @@
-//! A window of the sequence diagram, in columns of numbers.
+//! A time window of the sequence diagram. Arrows and marks are stored by column: one vector for
+//! each property.
 
 use super::border;
 use serde::Serialize;
@@ -7,10 +8,10 @@ border! {
     pub struct WindowView {
         pub from: u64,
         pub to: u64,
-        /// The part until here is complete. Ask again if the window ends later and the run goes
-        /// further.
+        /// The diagram is complete up to this time. Ask again if the window ends later and the run
+        /// goes further.
         pub read_to: u64,
-        /// Servers, then clients, then the model service.
+        /// The names of the lanes: servers, then clients, then the model service.
         pub lanes: Vec<String>,
         /// How many lanes are servers.
         pub servers: u32,
@@ -36,13 +37,13 @@ border! {
         /// The sender's lane.
         pub from: Vec<u32>,
         pub to: Vec<u32>,
-        /// An index into `kinds`. For a message of a trace that has no kind, it is their number.
+        /// An index into `kinds`, or `kinds.len()` for a message of a trace that has no kind.
         pub kind: Vec<u32>,
         pub sent_at: Vec<u64>,
         /// When it arrived or was lost, or will arrive.
         pub ended_at: Vec<u64>,
         pub sent_step: Vec<u64>,
-        /// 0 while it is in flight.
+        /// The step in which it arrived or was lost; 0 while it is in flight.
         pub ended_step: Vec<u64>,
         /// 0: arrived, 1: lost, 2: in flight.
         pub fate: Vec<u32>,
@@ -57,7 +58,7 @@ border! {
     pub struct MarksView {
         pub id: Vec<u64>,
         pub time: Vec<u64>,
-        /// -1 for the network and for manual faults.
+        /// The event's lane; -1 for the network and for manual faults.
         pub lane: Vec<i32>,
         pub kind: Vec<String>,
         /// 2: story, 1: detail, 0: trace (see `Weight`).
@@ -73,7 +74,7 @@ border! {
         pub from: u64,
         pub to: u64,
         pub role: BandRole,
-        /// 0 while it is down.
+        /// The server's term; 0 while it is down.
         pub term: u64,
     }
 

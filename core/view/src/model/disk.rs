@@ -1,4 +1,5 @@
-//! A server's disk.
+//! The page's data about a server's simulated disk: its files, the data that is not synced yet, and
+//! what the last crash lost.
 
 use super::border;
 use serde::Serialize;
@@ -8,7 +9,7 @@ border! {
         /// Whether the machine is on. A killed server can still lose unsynced data by a crash.
         pub powered: bool,
         pub used: u64,
-        /// None means unlimited.
+        /// The capacity in bytes. None means unlimited.
         pub capacity: Option<u64>,
         /// A sync takes this many times its configured latency.
         pub slowness: u32,
@@ -18,9 +19,9 @@ border! {
         /// None while the server is down.
         pub manifest: Option<ManifestView>,
         pub unsynced_bytes: u64,
-        /// Oldest first; bounded. A crash can be told which of them survive.
+        /// The oldest appends that are not synced yet. A crash can be told which of them survive.
         pub unsynced_appends: Vec<UnsyncedAppendView>,
-        /// How many more there are.
+        /// How many more unsynced appends there are.
         pub unsynced_appends_hidden: u64,
         /// Files created, renamed or removed since the last sync of the directory, oldest first.
         pub unsynced_names: Vec<NameChangeView>,
@@ -50,9 +51,10 @@ border! {
         pub entries: Option<[u64; 2]>,
         /// Whether the running server needs it.
         pub in_use: bool,
-        /// By a fault. The server finds out when it reads the file, at its next start.
+        /// Whether a fault has damaged it. The server finds out when it reads the file, at its next
+        /// start.
         pub damaged: bool,
-        /// `entries 1 to 40`.
+        /// What it holds: `entries 1 to 40`.
         pub content: String,
     }
 
@@ -75,7 +77,7 @@ border! {
     pub enum FileKind {
         Segment,
         Snapshot,
-        /// Not finished.
+        /// A file that is not completely written yet.
         Temporary,
         /// Set aside by recovery.
         Quarantine,
@@ -83,16 +85,16 @@ border! {
     }
 
     pub struct UnsyncedAppendView {
-        /// From 1, the oldest.
+        /// Its position among the unsynced appends. The oldest is 1.
         pub number: u64,
         pub file: String,
         pub bytes: u64,
     }
 
     pub struct NameChangeView {
-        /// From 1, the oldest.
+        /// Its position among the unsynced changes of names. The oldest is 1.
         pub number: u64,
-        /// `a renamed to b`.
+        /// The change in words: `a renamed to b`.
         pub change: String,
         /// Whether it survived the crash; none before one.
         pub kept: Option<bool>,
@@ -100,7 +102,7 @@ border! {
 
     pub struct CrashView {
         pub time: u64,
-        /// In files that still have a name.
+        /// Bytes lost in files that still have a name.
         pub lost_bytes: u64,
         /// Files whose name is lost.
         pub lost_files: u64,

@@ -7,7 +7,7 @@ border! {
     #[non_exhaustive]
     pub struct CheckedText {
         pub error: Option<MarkedText>,
-        /// What has no effect. The text opens all the same.
+        /// The parts that have no effect. They don't keep the text from opening.
         pub warnings: Vec<MarkedText>,
         /// The time and the place of each action, in the order in which they happen. Empty if there
         /// is an error.
@@ -26,7 +26,8 @@ border! {
     pub struct CompletionView {
         pub name: String,
         pub about: String,
-        /// The same part for all completions of one place.
+        /// The text to insert and the range that it replaces. All completions of one place have the
+        /// same range.
         pub replacement: MarkedText,
     }
 }

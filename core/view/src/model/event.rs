@@ -11,7 +11,7 @@ border! {
         pub time: u64,
         /// `n1`, `c1`, or `world` for the network and for manual faults.
         pub place: String,
-        /// For icons and filters: `became-leader`.
+        /// The event's type, for icons and filters: `became-leader`.
         pub kind: String,
         pub weight: Weight,
         pub caption: String,

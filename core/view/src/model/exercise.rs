@@ -1,4 +1,5 @@
-//! Exercises.
+//! The page's data for exercises: the one that a student solves, and the choices and files of a
+//! teacher who makes one.
 
 use super::border;
 use flotilla_sim::Exercise;
@@ -21,7 +22,7 @@ border! {
         /// Its field of `[expect]`.
         pub name: String,
         pub what: String,
-        /// It is also true without the actions of the solution.
+        /// Whether the goal is met even without the actions of the solution.
         pub is_met_anyway: bool,
     }
 
@@ -36,7 +37,7 @@ border! {
     /// The files of a new exercise.
     #[non_exhaustive]
     pub struct ExerciseFiles {
-        /// With the right answers, for grading.
+        /// The teacher's file, with the right answers, for grading.
         pub teachers: String,
         pub students: String,
     }

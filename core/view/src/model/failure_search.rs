@@ -8,7 +8,7 @@ border! {
     pub struct MutantInfo {
         /// Its name in scenario files.
         pub name: String,
-        /// `Elections`.
+        /// The topic that it belongs to: `Elections`.
         pub subject: String,
         pub description: String,
         /// Where it was found, or which text warns of it.
@@ -34,7 +34,7 @@ border! {
         pub coverage: Vec<u64>,
         /// How often the linearizability check gave up.
         pub undecided: u64,
-        /// Of the current run.
+        /// The fault mode of the current run.
         pub mode: String,
         pub seed: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -50,7 +50,7 @@ border! {
         /// ended.
         pub check: String,
         pub description: String,
-        /// None if the whole run is the failure.
+        /// The step in which the check failed; none if the whole run is the failure.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub step: Option<u64>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -84,7 +84,8 @@ border! {
 
     /// The run that shows a known bug.
     pub struct HarmView {
-        /// The run with its harm, or else with its first failed check. A prepared run has no mode.
+        /// The run up to the harm that clients see, or else up to its first failed check. A
+        /// prepared run has no mode.
         pub found: FailureView,
         /// How a random run was shrunk.
         #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -23,9 +23,10 @@ border! {
     #[non_exhaustive]
     pub struct ServerLog {
         pub id: u32,
-        /// Never empty; the first is the server's own.
+        /// At least one row. The first has the kind `Own`.
         pub rows: Vec<LogRow>,
-        /// None after an ordinary start, and once the server has crashed again.
+        /// Its latest recovery; none after an ordinary start, and once the server has crashed
+        /// again.
         pub recovery: Option<RecoveryView>,
     }
 
@@ -34,11 +35,11 @@ border! {
     pub struct LogRow {
         pub kind: LogRowKind,
         pub bars: Vec<BarView>,
-        /// By index. They lie on the bars.
+        /// The entries, sorted by index. They are drawn on top of the bars.
         pub entries: Vec<EntriesView>,
-        /// Where the row's server knows it.
+        /// The commit index, if the row's server knows it.
         pub commit: Option<u64>,
-        /// Only if it is beyond the commit index, or far behind it.
+        /// The applied index, only if it is beyond the commit index, or far behind it.
         pub applied: Option<u64>,
         /// The row in words: `10 committed, 11 stored`.
         pub note: String,
@@ -76,13 +77,13 @@ border! {
         pub last: u64,
         /// `snapshot to 40`.
         pub label: String,
-        /// For a bar without room for its label.
+        /// A shorter text for a bar without room for its label.
         pub short: String,
         pub look: BarLook,
         pub is_snapshot: bool,
         /// How much has arrived of a snapshot in transfer.
         pub percent: Option<u64>,
-        /// It is not what recovery expects.
+        /// Whether it differs from what recovery expects.
         pub differs: bool,
     }
 
@@ -90,7 +91,7 @@ border! {
     #[non_exhaustive]
     pub enum BarLook {
         Intact,
-        /// Of another cluster or another server.
+        /// It belongs to another cluster or another server.
         Foreign,
         /// Damaged, unfinished or missing.
         Unusable,
@@ -98,16 +99,16 @@ border! {
         File,
     }
 
-    /// Entries in a row that look alike.
+    /// Consecutive entries that are drawn alike.
     #[derive(Copy)]
     #[non_exhaustive]
     pub struct EntriesView {
         pub first: u64,
         pub last: u64,
-        /// 0 if it is not known.
+        /// Their term; 0 if it is not known.
         pub term: u64,
         pub look: EntriesLook,
-        /// From the leader's entries, or from what recovery expects.
+        /// Whether they differ from the leader's entries, or from what recovery expects.
         pub differs: bool,
     }
 

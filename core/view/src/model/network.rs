@@ -1,4 +1,5 @@
-//! Sites, links with limits of their own, and what the stage shows of each server's machine.
+//! The page's data about sites, links with limits of their own, and each server's machine. They
+//! appear on the stage, which is the drawing of the cluster.
 
 use super::border;
 use serde::Serialize;
@@ -6,27 +7,27 @@ use serde::Serialize;
 border! {
     #[non_exhaustive]
     pub struct StageNetwork {
-        /// By their first servers.
+        /// The sites, sorted by their first servers.
         pub sites: Vec<StageSite>,
         /// The connection between each two sites, and the links that have limits of their own.
         pub links: Vec<StageLink>,
-        /// What `[network]` says.
+        /// The defaults from the scenario's `[network]`.
         pub usual: LinkValues,
-        /// Of a partition, by their first servers. Empty unless exactly the links between them
-        /// fail.
+        /// The sides of a partition, sorted by their first servers. Empty unless exactly the links
+        /// between them fail.
         pub sides: Vec<StageSide>,
     }
 
     #[non_exhaustive]
     pub struct StageSide {
         pub servers: Vec<u32>,
-        /// It has a leader that can commit, or will elect one.
+        /// Whether it has a leader that can commit, or will elect one.
         pub majority: bool,
-        /// Of the voters: `3 of 5`, `2 of 5 running`.
+        /// Its share of the voters: `3 of 5`, `2 of 5 running`.
         pub share: String,
-        /// `can write`, `no majority`.
+        /// What it can do: `can write`, `no majority`.
         pub can: &'static str,
-        /// None of its servers runs.
+        /// Whether none of its servers runs.
         pub is_down: bool,
     }
 
@@ -43,13 +44,13 @@ border! {
     pub struct StageLink {
         pub ends: LinkEnds,
         pub own: LinkValues,
-        /// The same in words: `45 ms`, `8 Mbit/s`.
+        /// The values of `own` in words: `45 ms`, `8 Mbit/s`.
         pub words: Vec<String>,
-        /// The way back has other values.
+        /// Whether the opposite direction has other values.
         pub is_one_way: bool,
-        /// Of its bandwidth, in the busier direction.
+        /// The used share of its bandwidth, in the busier direction.
         pub busy_percent: u64,
-        /// While it is full: `the snapshot for n5`.
+        /// The traffic that saturates the link, if any: `the snapshot for n5`.
         pub filled_by: Option<String>,
         /// What it has carried lately, in sentences. Empty without a bandwidth.
         pub usage: String,
@@ -58,9 +59,9 @@ border! {
     #[derive(Default)]
     #[non_exhaustive]
     pub struct LinkValues {
-        /// As in a file, with a space before each unit: `2 ms to 8 ms`.
+        /// The latency as in a scenario file, with a space before each unit: `2 ms to 8 ms`.
         pub latency: Option<String>,
-        /// Its median, in microseconds.
+        /// The median latency, in microseconds.
         pub delay: Option<u64>,
         /// In bits per second.
         pub bandwidth: Option<u64>,
@@ -78,20 +79,21 @@ border! {
         pub message_limit: Option<u64>,
         pub is_throttled: bool,
         pub catch_up: Option<CatchUpView>,
-        /// It will time out as soon as it may.
+        /// Whether it was told to time out, which it will do as soon as it may.
         pub is_timeout_ordered: bool,
         /// Whether its log is new enough to win, while an election is to be expected.
         pub is_new_enough: Option<bool>,
     }
 
-    /// Of a server that is far behind.
+    /// The progress of a server that is far behind.
     #[non_exhaustive]
     pub struct CatchUpView {
-        /// `3rd snapshot`; empty while it gets entries, and once it has caught up.
+        /// What it receives: `3rd snapshot`; empty while it gets entries, and once it has caught
+        /// up.
         pub what: String,
         /// `3.8 of 10 MB`, `123 entries behind`, `caught up in 10.6 s`.
         pub text: String,
-        /// None once it has caught up.
+        /// Its progress; none once it has caught up.
         pub percent: Option<u64>,
         pub sentence: String,
     }

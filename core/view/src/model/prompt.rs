@@ -7,9 +7,9 @@ use serde::Serialize;
 border! {
     #[non_exhaustive]
     pub struct PromptView {
-        /// The highest level that a running server knows of; 0 if none runs.
+        /// The highest feature level that a running server knows of; 0 if none runs.
         pub level: u8,
-        /// The newest ones until the moment shown, oldest first.
+        /// The newest commands and replies until the moment shown, oldest first.
         pub exchanges: Vec<ExchangeView>,
     }
 
@@ -18,11 +18,11 @@ border! {
         /// The step of the action.
         pub step: u64,
         pub operation: Operation,
-        /// In RESP2, with one character for each byte. Empty while the client waits.
+        /// The reply in RESP2, with one character for each byte. Empty while the client waits.
         pub reply: String,
         /// The event by which the client got the reply; 0 while it waits.
         pub event: u64,
-        /// From the first attempt to the reply.
+        /// The time from the first attempt to the reply.
         pub took: u64,
         /// After WATCH, what the batch of its transaction begins with.
         pub conditions: Vec<Operation>,

@@ -1,4 +1,5 @@
-//! A recovery in steps. They explain one step of the core, and are none of the run.
+//! A server's recovery from its disk, divided into phases for the reader. In the simulation, the
+//! server reads, compares and decides in a single step.
 
 use super::{DecisionView, LogRow, border};
 use serde::Serialize;
@@ -18,18 +19,18 @@ border! {
         /// Whether the server trusted a snapshot without a check, which is a known bug. None if
         /// there is no snapshot to trust.
         pub trusted: Option<bool>,
-        /// The case of the gravest difference.
+        /// The recovery case that handled the most serious difference.
         pub decision: DecisionView,
     }
 
     #[non_exhaustive]
     pub struct RecoveryPhase {
-        /// `Compare`.
+        /// The phase's name: `Compare`.
         pub title: String,
         pub caption: String,
-        /// Empty except in the comparison.
+        /// What was found and what was expected. Empty except in the comparison.
         pub table: Vec<ComparedView>,
-        /// Paragraphs.
+        /// The explanation, in paragraphs.
         pub text: Vec<String>,
         /// The server's rows. Empty while it catches up: then they are those of the moment shown.
         pub rows: Vec<LogRow>,
@@ -37,7 +38,7 @@ border! {
 
     #[non_exhaustive]
     pub struct ComparedView {
-        /// `cluster`.
+        /// The property that is compared: `cluster`.
         pub what: String,
         pub found: String,
         pub expected: String,

@@ -16,17 +16,17 @@ border! {
         pub words: u32,
     }
 
-    /// Why a text is no rule.
+    /// Why a text is not a valid rule.
     pub struct RuleError {
-        /// From 1, in characters.
+        /// The position of the error, from 1, in characters.
         pub column: u32,
         pub message: String,
     }
 
     pub struct RuleReport {
-        /// If a run failed, up to that one.
+        /// The number of runs, up to the first that failed.
         pub runs: u64,
-        /// In how many the rule decided otherwise than Raft.
+        /// The number of runs in which the rule decided differently from Raft.
         pub runs_that_differ: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub failure: Option<RuleFailureView>,

@@ -23,7 +23,7 @@ border! {
         /// Below 2^53, so that JavaScript can hold it.
         pub seed: u64,
         pub nodes: u32,
-        /// By the scenario and by hand, in the order of time.
+        /// The actions of the scenario and those done by hand, sorted by time.
         pub actions: Vec<ActionView>,
         /// The known bugs that are on.
         pub mutants: Vec<String>,
@@ -36,7 +36,7 @@ border! {
         /// What the calendar showed at time 0, in microseconds since 1970.
         pub began: u64,
         pub release: String,
-        /// It still grows.
+        /// Whether the recording is still growing.
         pub is_live: bool,
         /// When a simulation takes over, on this branch.
         pub simulated_from: Option<u64>,
@@ -44,14 +44,14 @@ border! {
 
     /// An action at its time: a mark on the timeline that can be moved and removed.
     pub struct ActionView {
-        /// Stays the same when the action is moved. What was done later has a higher one.
+        /// An id that stays the same when the action is moved. Actions added later have higher ids.
         pub id: u32,
         pub time: u64,
         /// `n3 crashed`.
         pub label: String,
         /// What it does, if it is possible at that time.
         pub sentence: String,
-        /// It was done by hand since the run was opened.
+        /// Whether it was done by hand since the run was opened.
         pub by_hand: bool,
     }
 
@@ -61,7 +61,7 @@ border! {
         pub id: u32,
         /// The server or client that it is done to, as in events; else `world`.
         pub place: String,
-        /// Of the mark that its event has on the timeline.
+        /// The kind of the mark that its event has on the timeline.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub marker: Option<MarkerKind>,
     }

@@ -18,7 +18,7 @@ pub struct ChartView {
     pub id: String,
     pub name: String,
     pub unit: String,
-    /// What the name doesn't say.
+    /// An explanation beyond the chart's name.
     pub help: String,
     /// For each server a value at the end of each span; none if there is nothing to measure.
     pub servers: Vec<Vec<Option<f64>>>,
@@ -36,7 +36,7 @@ border! {
         pub name: String,
         /// Empty for texts and plain numbers.
         pub unit: String,
-        /// What the name doesn't say.
+        /// An explanation beyond the row's name.
         pub hint: String,
         /// One for each server.
         pub cells: Vec<CellView>,

@@ -6,17 +6,19 @@ use flotilla_replica::{RoleKind, Severity};
 use serde::Serialize;
 
 border! {
-    /// While the server is down, `term`, `voted_for` and the fields of the log are what it has on
-    /// disk for certain: a restart would find it. All other fields say nothing then.
+    /// The state of one server.
+    ///
+    /// While the server is down, `term`, `voted_for` and the fields of the log are what is durable
+    /// on its disk, so a restart would find it. All other fields are meaningless then.
     pub struct NodeView {
         pub id: u32,
         pub status: NodeStatus,
         /// Why it stopped by an error.
         pub failure: Option<String>,
         pub role: RoleKind,
-        /// As its own log says.
+        /// Its standing in the membership, according to its own log.
         pub standing: Standing,
-        /// From 1. It grows when the server may have lost data.
+        /// Its incarnation, which starts at 1 and grows when the server may have lost data.
         pub incarnation: u64,
         /// The newest membership in its log, committed or not.
         pub membership: MembershipView,
@@ -42,7 +44,7 @@ border! {
         pub timer: Option<TimerView>,
         /// Votes or pre-votes for it, while it is a candidate.
         pub votes: Option<VotesView>,
-        /// Valid or ended; only on a leader.
+        /// A leader's lease, whether valid or expired.
         pub lease: Option<LeaseView>,
         /// Until when it elects no other leader; none on a leader.
         pub stickiness: Option<StickinessView>,
@@ -60,7 +62,7 @@ border! {
         pub slowness: u32,
         /// Inputs that wait, because it is paused or slow.
         pub waiting: u64,
-        /// Worst first; empty while it is down.
+        /// Its active alerts, worst first; empty while it is down.
         pub alerts: Vec<AlertView>,
     }
 
@@ -114,7 +116,7 @@ border! {
     }
 
     pub struct LeaseView {
-        /// In the past when it has ended.
+        /// When the lease expires, which may be in the past.
         pub until: u64,
         /// How long a renewed lease lasts.
         pub length: u64,
@@ -156,7 +158,7 @@ border! {
     }
 
     pub struct AlertView {
-        /// For filters: `quorum-at-risk`.
+        /// The alert's identifier, for filters: `quorum-at-risk`.
         pub name: String,
         pub title: String,
         /// The follower that a leader raised it about.
@@ -174,15 +176,15 @@ border! {
         pub log: Vec<EntryView>,
         /// How many older entries are not in `log`.
         pub log_hidden: u64,
-        /// None while it is down.
+        /// Its cache; none while the server is down.
         pub cache: Option<CacheView>,
-        /// Also while it is down.
+        /// Its disk, which is shown even while the server is down.
         pub disk: DiskView,
-        /// Saved copies of all servers.
+        /// The saved disk images of all servers.
         pub saved_disks: Vec<SavedDiskView>,
         /// What its last recovery found and decided, in order.
         pub recovery: Vec<RecoveryStepView>,
-        /// Empty while it is down.
+        /// Its metrics; empty while the server is down.
         pub metrics: Vec<MetricGroup>,
     }
 
@@ -197,7 +199,7 @@ border! {
     }
 
     pub struct RecoveryStepView {
-        /// `torn-tail`.
+        /// The kind of finding: `torn-tail`.
         pub kind: String,
         /// What was found.
         pub caption: String,
@@ -207,7 +209,7 @@ border! {
         pub rule: Option<Rule>,
         /// What recovery does with it: `set aside`.
         pub outcome: String,
-        /// From 0, when all is as it should be.
+        /// How serious the finding is; 0 if all is as it should be.
         pub gravity: u32,
     }
 
@@ -221,7 +223,7 @@ border! {
         pub value: String,
         /// What the value counts; empty for texts and plain numbers.
         pub unit: String,
-        /// What the name does not say.
+        /// An explanation beyond the metric's name.
         pub hint: String,
     }
 }

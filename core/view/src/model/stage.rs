@@ -1,4 +1,5 @@
-//! What caches, entries and clients hold, and the history of one key.
+//! The data of the stage, which is the page's drawing of the cluster: the keys and commands in
+//! caches, log entries and clients, and the history of one key.
 
 use super::{CacheRowView, ShadowView, StageNetwork, StageServer, Tone, border};
 use serde::{Deserialize, Serialize};
@@ -8,15 +9,15 @@ border! {
     #[non_exhaustive]
     pub struct KeyName {
         pub database: u8,
-        /// In quotes and with escapes if it is no UTF-8, or begins with a quote.
+        /// The key as text. It is quoted and escaped if it is not UTF-8, or begins with a quote.
         pub name: String,
     }
 
     #[non_exhaustive]
     pub struct StageView {
-        /// In the order in which they are drawn.
+        /// The keys that are shown, in the order in which they are drawn.
         pub keys: Vec<StageKey>,
-        /// Of the running servers.
+        /// The caches of the running servers.
         pub caches: Vec<StageCache>,
         /// The servers whose process has ended, each with the word for how: `killed`.
         pub down: Vec<(u32, &'static str)>,
@@ -27,9 +28,9 @@ border! {
         /// The last commit before the latest election.
         pub inherited: Option<StageCommit>,
         pub shadows: Vec<ShadowView>,
-        /// In a story, the newest that each server has taken.
+        /// In a story, the newest snapshot that each server has taken.
         pub snapshots: Vec<StageSnapshot>,
-        /// All that there are at this moment.
+        /// All servers that exist at this moment.
         pub servers: Vec<StageServer>,
         pub network: StageNetwork,
         pub are_timers_held: bool,
@@ -51,9 +52,10 @@ border! {
         pub server: u32,
         /// The last index that it covers.
         pub last: u64,
-        /// It was taken in an earlier cluster.
+        /// Whether it was taken in an earlier cluster.
         pub is_foreign: bool,
-        /// One for each key. None if it lacks the key, or the value is not known.
+        /// A value for each key shown. None if the snapshot lacks the key, or the value is not
+        /// known.
         pub values: Vec<Option<String>>,
         /// How many keys it has in all.
         pub keys: usize,
@@ -63,14 +65,14 @@ border! {
     #[non_exhaustive]
     pub struct StageCommit {
         pub index: u64,
-        /// Those that had stored the entry, as its leader knew.
+        /// The servers that had stored the entry, as far as its leader knew.
         pub servers: Vec<u32>,
     }
 
     #[non_exhaustive]
     pub struct StageKey {
         pub key: KeyName,
-        /// From 0. With room for fewer keys, those with the lowest ranks stay.
+        /// The key's priority, from 0. With room for fewer keys, those with the lowest ranks stay.
         pub rank: usize,
     }
 
@@ -79,7 +81,7 @@ border! {
         pub server: u32,
         /// `cache, to entry 13`.
         pub title: String,
-        /// One for each key.
+        /// A value for each key shown.
         pub values: Vec<StageValue>,
     }
 
@@ -89,9 +91,9 @@ border! {
         pub text: String,
         pub exists: bool,
         pub state: ValueState,
-        /// What is left of the time until it expires.
+        /// The remaining share of its time to live.
         pub percent_left: Option<u64>,
-        /// The same as a time: `1.6 s`.
+        /// The remaining time to live in words: `1.6 s`.
         pub time_left: Option<String>,
     }
 
@@ -118,7 +120,7 @@ border! {
         pub key: Option<KeyName>,
         /// Whether it names the key that is followed.
         pub is_followed: bool,
-        /// It is about sessions, settings or time, and has no command of a client.
+        /// Whether it is about sessions, settings or time, and has no command of a client.
         pub is_housekeeping: bool,
     }
 
@@ -126,7 +128,7 @@ border! {
     #[non_exhaustive]
     pub struct StageClient {
         pub id: u32,
-        /// The one that it waits for, or else its last. Empty before the first.
+        /// The command that it waits for, or else its last one. Empty before the first.
         pub command: String,
         /// The open request without its value.
         pub short: String,
@@ -140,9 +142,9 @@ border! {
         pub previous: Option<String>,
         /// What it believes of the story's lock: `holds the lock`.
         pub lock: Option<String>,
-        /// The reply came from a cluster that another has replaced since.
+        /// Whether the reply came from a cluster that another has replaced since.
         pub is_of_old_cluster: bool,
-        /// It has set its requests aside until the action `wake_client`.
+        /// Whether it has set its requests aside until the action `wake_client`.
         pub is_resting: bool,
     }
 
@@ -166,7 +168,7 @@ border! {
     pub struct KeyHistory {
         /// `A string, without an expiry`.
         pub about: String,
-        /// Around the moment shown, oldest first.
+        /// The rows around the moment shown, oldest first.
         pub rows: Vec<KeyHistoryRow>,
         pub has_earlier: bool,
         pub has_later: bool,
@@ -181,14 +183,14 @@ border! {
         /// The event by which it began.
         pub event: u64,
         pub client: Option<u32>,
-        /// In its place, the name or address of a recorded connection.
+        /// The name or address of a recorded connection, which is shown instead of `client`.
         pub sender: Option<String>,
         pub command: String,
         pub reply: String,
         /// `entry 13`, `never applied`.
         pub outcome: String,
         pub tone: Tone,
-        /// Empty without an entry.
+        /// When each server applied the entry. Empty if there is no entry.
         pub servers: Vec<AppliedBy>,
     }
 

@@ -1,4 +1,4 @@
-//! The steps that follow an action.
+//! The page's data for a sequel: the steps that explain what followed from a reader's action.
 
 use super::{StoryStepView, border};
 use serde::Serialize;
@@ -8,7 +8,7 @@ border! {
     pub struct SequelView {
         /// Names the actions: `You crashed n1`.
         pub title: String,
-        /// The last one says how it ended.
+        /// The steps in order. The last one says how it ended.
         pub steps: Vec<StoryStepView>,
         /// The key of the first request, for the caches to show.
         pub key: Option<String>,

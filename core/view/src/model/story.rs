@@ -1,4 +1,5 @@
-//! The story of a scenario, on the branch that is shown.
+//! The story of a scenario: a guided tour in steps, on the branch of the run that is shown. Its
+//! "What if" is an alternative that runs on a branch of its own.
 
 use super::{EventView, Evidence, border};
 use flotilla_sim::StoryStep;
@@ -8,7 +9,7 @@ border! {
     #[non_exhaustive]
     pub struct StoryView {
         pub run: StoryRun,
-        /// On the branch of the "What if", only its step.
+        /// The story's steps. On the branch of the "What if", only its step.
         pub steps: Vec<StoryStepView>,
         /// The title of the "What if".
         pub what_if: Option<String>,
@@ -38,7 +39,7 @@ border! {
     #[derive(Copy)]
     #[non_exhaustive]
     pub enum StoryRun {
-        /// As the file has it.
+        /// The run is as the scenario file has it.
         Told,
         WhatIf,
         /// The reader has changed something.
@@ -48,7 +49,7 @@ border! {
     #[non_exhaustive]
     pub struct StoryStepView {
         pub step: StoryStep,
-        /// None if it never comes in this run.
+        /// When the step happens; none if it never comes in this run.
         pub time: Option<u64>,
         pub event: Option<EventView>,
         /// What a server compared, if the event is a decision.

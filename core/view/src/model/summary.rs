@@ -11,11 +11,11 @@ border! {
         /// What the recording does not have.
         pub lacks: Vec<String>,
         pub end: u64,
-        /// For equal parts of the time until `end`.
+        /// The bars of the chart, for equal parts of the time until `end`.
         pub bars: Vec<SummaryBar>,
-        /// The worst first.
+        /// The incidents, the worst first.
         pub incidents: Vec<IncidentView>,
-        /// How many smaller ones are left out.
+        /// How many smaller incidents are left out.
         pub more: usize,
         /// For the timeline: when commands failed or lost their replies.
         pub failures: Vec<FailureSpan>,
@@ -32,13 +32,13 @@ border! {
     #[derive(Default)]
     #[non_exhaustive]
     pub struct SummaryBar {
-        /// Of the commands that were sent in this part.
+        /// The longest wait of the commands that were sent in this part.
         pub slowest: u64,
-        /// The one for which that command waited.
+        /// The incident that made that command wait.
         pub incident: Option<usize>,
         /// How many commands ended in this part with an error, or lost their reply.
         pub failed: usize,
-        /// The worst one of those commands.
+        /// The worst incident among those that made these commands fail.
         pub failed_by: Option<usize>,
     }
 
@@ -49,7 +49,7 @@ border! {
         pub times: usize,
         pub time: u64,
         pub lines: Vec<Vec<Phrase>>,
-        /// Their times rise.
+        /// The steps of the incident, sorted by time.
         pub steps: Vec<IncidentStep>,
     }
 
@@ -58,7 +58,7 @@ border! {
         pub text: String,
         /// The commands of the incident that it is about.
         pub commands: Option<Affected>,
-        /// It is a client's own text: a command, a reply or a name.
+        /// Whether it is a client's own text: a command, a reply or a name.
         pub is_code: bool,
     }
 
@@ -83,14 +83,16 @@ border! {
     #[derive(Default, Deserialize)]
     #[non_exhaustive]
     pub struct SentQuery {
-        /// Each of its words must be in the arguments, the reply, a script's calls or the
-        /// connection's name.
+        /// The search text. Each of its words must be in the arguments, the reply, a script's calls
+        /// or the connection's name.
         pub text: String,
         pub connection: Option<usize>,
-        /// By its place in the latest summary.
+        /// Selects the commands that an incident affected. The number is the incident's index in
+        /// the latest summary.
         pub incident: Option<(usize, Affected)>,
         pub slowest_first: bool,
-        /// How many to leave out. Without it, those around the moment shown, or the slowest.
+        /// How many rows to skip. Without it, the list has the rows around the moment shown, or the
+        /// slowest.
         pub skip: Option<usize>,
         pub limit: usize,
     }
@@ -116,13 +118,13 @@ border! {
         pub server: Option<u32>,
         pub command: String,
         pub key: Option<KeyName>,
-        /// Of a script.
+        /// The commands that a script has called.
         pub calls: Vec<String>,
         pub reply: String,
         /// `entry 13`, `never applied`.
         pub outcome: String,
         pub tone: Tone,
-        /// Its time includes a wait that its client has asked for.
+        /// Whether its time includes a wait that its client has asked for.
         pub blocks: bool,
     }
 

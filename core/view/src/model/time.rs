@@ -1,4 +1,5 @@
-//! Searches in time, and the branches of a run.
+//! The page's data for searches along the timeline, and for branches: versions of a run that differ
+//! in their actions.
 
 use super::{EventView, NodeStatus, ViolationView, border};
 use flotilla_replica::RoleKind;
@@ -16,9 +17,9 @@ border! {
         pub name: String,
         /// Whether it is the current branch.
         pub shown: bool,
-        /// None for the original run.
+        /// When it left its parent branch; none for the original run.
         pub branched_at: Option<u64>,
-        /// The name that the other branch had then.
+        /// The name that its parent branch had then.
         pub from: Option<String>,
         /// The moment shown when it was left.
         pub left: u64,
@@ -33,7 +34,7 @@ border! {
     pub struct BranchComparison {
         /// The moment of the comparison.
         pub at: u64,
-        /// None if both have the same actions.
+        /// When the branches diverge; none if both have the same actions.
         pub branched_at: Option<u64>,
         /// Whether all events until `at` are the same.
         pub same: bool,

@@ -13,7 +13,7 @@ use serde::Serialize;
 border! {
     /// What holds for the whole trace.
     pub struct TraceView {
-        /// The first is the server `n1` of all addresses. Sentences and lanes have these names.
+        /// The servers' names, for sentences and lanes. In addresses, the first server is `n1`.
         pub names: Vec<String>,
         /// The fields of a server's state that its steps have: `term`, `log`.
         pub fields: Vec<&'static str>,
@@ -21,7 +21,7 @@ border! {
         pub failure: Option<TraceFailure>,
         /// Whether the meaning of a line is in doubt. The checks end there.
         pub in_doubt: bool,
-        /// Each names a line of the text.
+        /// Warnings, each of which names a line of the trace.
         pub warnings: Vec<String>,
         /// What a good verdict does not cover, apart from the checks that are off.
         pub not_covered: Vec<String>,
@@ -51,18 +51,18 @@ border! {
         pub step: u64,
         pub time: u64,
         pub server: u32,
-        /// Bounded.
+        /// The notes, cut to a limited length.
         pub text: String,
     }
 
-    /// Like `PageUpdate`.
+    /// Everything that changed since the last update, like `PageUpdate`.
     pub struct TraceUpdate {
         pub frame: TraceFrame,
         pub details: Vec<TraceNodeDetail>,
         pub message: Option<TraceMessageDetail>,
     }
 
-    /// Like `Frame`.
+    /// What changed on the screen, like `Frame`.
     #[derive(Default)]
     pub struct TraceFrame {
         pub time: u64,
@@ -84,16 +84,16 @@ border! {
         pub expectations: Vec<Expectation>,
     }
 
-    /// Like `NodeDetail`.
+    /// The details of a server, like `NodeDetail`.
     pub struct TraceNodeDetail {
         pub id: u32,
         pub log: Vec<EntryView>,
         pub log_hidden: u64,
     }
 
-    /// Like `MessageView`.
+    /// A message in flight, like `MessageView`.
     pub struct TraceMessage {
-        /// Not that of the trace: each copy of a message has its own.
+        /// An id for each copy of a message, so it is not the id that the trace gives.
         pub id: u64,
         pub from: String,
         pub to: String,
@@ -105,14 +105,14 @@ border! {
         pub arrives_at: u64,
     }
 
-    /// Like `MessageDetail`.
+    /// The details of a message, like `MessageDetail`.
     pub struct TraceMessageDetail {
         pub view: TraceMessage,
         pub sentence: String,
         pub fields: Vec<Field>,
     }
 
-    /// Like `StoryView`.
+    /// The steps that explain a trace, like `StoryView`.
     pub struct TraceStory {
         pub run: StoryRun,
         pub steps: Vec<TraceStoryStep>,

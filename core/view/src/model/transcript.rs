@@ -7,11 +7,11 @@ use serde::Serialize;
 border! {
     #[non_exhaustive]
     pub struct ConnectionsView {
-        /// The highest level that a running server knows of, and at least the scenario's.
+        /// The highest feature level that a running server knows of, and at least the scenario's.
         pub level: u8,
         /// Whether a client has sent a Redis command until the moment shown.
         pub has_redis_commands: bool,
-        /// Of the clients that have connected or sent a command.
+        /// The prompts of the clients that have connected or sent a command.
         pub prompts: Vec<PromptState>,
         pub forwarded: Vec<ForwardedMessage>,
     }
@@ -28,9 +28,10 @@ border! {
     #[non_exhaustive]
     pub struct PromptState {
         pub client: u32,
-        /// What stands before the next line: `c1[2](TX)>`.
+        /// The prompt's text before the next input: `c1[2](TX)>`.
         pub label: String,
-        /// Where its connections end, while the prompt or an application has one.
+        /// The server that the client is connected to, while the prompt or an application has a
+        /// connection.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub server: Option<u32>,
         pub is_subscribed: bool,
@@ -67,16 +68,16 @@ border! {
     #[derive(Default)]
     #[non_exhaustive]
     pub struct TranscriptLine {
-        /// It is there from this step on.
+        /// The step in which the line appears.
         pub step: u64,
-        /// Empty without an input.
+        /// The prompt's text before the input. Empty without an input.
         pub label: String,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub input: Option<String>,
         /// Values in RESP2, with one character for each byte. SUBSCRIBE gets one for each channel.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub output: Option<String>,
-        /// In whole sentences.
+        /// A note about the command or the connection, in whole sentences.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub note: Option<String>,
         /// Whether a reply can still come.
@@ -84,7 +85,7 @@ border! {
         /// The event that brought the output, if that came from the cluster.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub event: Option<u64>,
-        /// From the command to its reply.
+        /// The time from the command to its reply.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub took: Option<u64>,
     }
