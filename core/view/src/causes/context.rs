@@ -13,7 +13,8 @@ use flotilla_types::{Index, Instant, NodeId, SmallMap};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// So many disk writes are remembered, and as many replies. Older ones keep their plain captions.
+/// How many disk writes, and how many replies, are remembered. Older ones keep their plain
+/// captions.
 const KEPT: usize = 64;
 /// The number of a prompt's connection among those of its client.
 pub(crate) const PROMPT: u32 = 1;

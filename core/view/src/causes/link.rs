@@ -136,7 +136,8 @@ pub(crate) enum Hindrance {
 }
 
 impl Reason {
-    /// Where the earlier and the later step happened. `effect` is the place of the later event.
+    /// Returns where the earlier and the later step happened. `effect` is the place of the later
+    /// event.
     pub fn places(&self, effect: Place) -> (Place, Place) {
         match self {
             Reason::Sent(message) => (message.from.into(), message.to.into()),

@@ -31,19 +31,21 @@ use flotilla_sim::{Address, ClientEvent, MessageId, OperationResult, Place, Worl
 use flotilla_types::{Index, SmallMap};
 use std::sync::Arc;
 
-/// Steps that one replay keeps: most causes are near.
+/// How many steps one replay keeps. Most causes are close to their effects.
 const REPLAY_STEPS: u64 = 256;
-/// For one answer. Each replay starts at a checkpoint, which is far away if the step lies far back.
+/// The budget of replayed steps for one answer. Each replay starts at a checkpoint, and old
+/// checkpoints are far apart.
 const MAX_REPLAYED: u64 = 24_000;
-/// Steps in one answer.
+/// The maximum number of steps in one answer.
 const MAX_CAUSES: usize = 400;
-/// Of each step.
+/// The maximum number of events shown for each step.
 const MAX_EVENTS: usize = 5;
 
+/// A replayed step, with the state that is needed to explain it.
 struct Known {
     step: Step,
     links: Vec<Link>,
-    /// What the messages say that were sent.
+    /// The labels of the messages that the step sent.
     sent: SmallMap<MessageId, Arc<str>>,
     commit: Option<CommitView>,
     /// Whether it is an action that was done by hand.
@@ -74,7 +76,8 @@ impl Write {
         None
     }
 
-    /// Whether a cause is another client's request, or a server's work before it had this entry.
+    /// Tells whether a cause is another client's request, or a server's work before it had this
+    /// entry.
     fn leaves_out(self, cause: &Known, reason: &Reason) -> bool {
         let lacks_entry = cause.log_end.is_some_and(|end| end < self.index);
         match reason {
@@ -90,6 +93,7 @@ impl Write {
     }
 }
 
+/// Reads past steps by replaying them, and caches those of the latest replay.
 struct Reader<'a> {
     timeline: &'a Timeline<RunObserver>,
     known: SmallMap<u64, Known>,
@@ -97,7 +101,7 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// None if the step does not exist, or after too many steps were replayed.
+    /// Returns step `number`, or `None` if it does not exist or the replay budget is spent.
     fn read(&mut self, number: u64) -> Option<&Known> {
         if number == 0 || number > self.timeline.head_step() {
             return None;
@@ -129,7 +133,8 @@ impl Reader<'_> {
     }
 }
 
-/// What led to a step. A client knows only when it asked, so that step is found by its time.
+/// Returns the links to the steps that led to `step`. A client knows only when it asked, so that
+/// step is found by its time.
 pub(super) fn links(
     timeline: &Timeline<RunObserver>,
     observer: &RunObserver,
@@ -145,8 +150,8 @@ pub(super) fn links(
     links
 }
 
-/// Why event `place` of step `number` happened, with at most `max` causes. None if there is no such
-/// event.
+/// Explains why event `place` of step `number` happened, with at most `max` causes. Returns `None`
+/// if there is no such event.
 pub(super) fn why(
     timeline: &Timeline<RunObserver>,
     (number, place): (u64, usize),
@@ -157,6 +162,7 @@ pub(super) fn why(
         known: SmallMap::new(),
         replayed: 0,
     };
+
     let known = reader.read(number)?;
     let event = known.context.complete(views(&known.step).nth(place)?);
     let write = known.step.events.get(place).and_then(Write::answered_by);
@@ -206,6 +212,7 @@ pub(super) fn why(
             origin: self::origin(known),
         });
     }
+
     let more = !wanted.is_empty();
     Some(WhyView {
         event,
@@ -238,6 +245,7 @@ fn log_end(world: &World, step: &Step) -> Option<Index> {
     Some(world.node(id).replica()?.raft().log().last().index)
 }
 
+/// Describes which voters had stored the entry, if a leader commits one in this step.
 fn commit(world: &World, step: &Step) -> Option<CommitView> {
     step.events.iter().find_map(|event| {
         let SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::CommitAdvanced {
@@ -263,7 +271,7 @@ fn commit(world: &World, step: &Step) -> Option<CommitView> {
     })
 }
 
-/// The step in a few words: what it is known for, else how it led on.
+/// Describes a step in a few words: by its main event, or else by how it led to a later step.
 fn short(known: &Known, reasons: &[Reason]) -> String {
     let step = &known.step;
     // An alert is noticed in some step, and leads to nothing.
@@ -280,6 +288,7 @@ fn short(known: &Known, reasons: &[Reason]) -> String {
         }
         _ => words::short_message(message, label),
     });
+
     let command = match &step.cause {
         Cause::Action(action) if matches!(**action, Action::Send { .. }) => {
             Some(actions::label(action))
@@ -296,13 +305,14 @@ fn short(known: &Known, reasons: &[Reason]) -> String {
         .unwrap_or_default()
 }
 
+/// Describes what started a step, unless an earlier step did.
 fn origin(known: &Known) -> Option<String> {
     let has_cause = known.links.iter().any(|link| link.event.is_none());
     (!has_cause).then(|| words::origin(&known.step.cause, known.by_hand))
 }
 
-/// A client that asks for something starts a story of its own: what it asked before did not lead to
-/// it.
+/// Tells whether a client begins a request in this step. The chain of causes ends there, because
+/// its earlier requests did not lead to this one.
 fn is_request(step: &Step) -> bool {
     let mut events = step.events.iter();
     events.any(|event| matches!(event.kind, SimEventKind::Client(ClientEvent::Invoked(_))))
@@ -330,7 +340,7 @@ fn reason(timeline: &Timeline<RunObserver>, link: &Link, effect: &Step) -> Reaso
     }
 }
 
-/// The events that are not mere traffic, if there are any.
+/// Returns the step's first few events, without those of weight `Trace` unless there are no others.
 fn important(known: &Known) -> Vec<EventView> {
     let all = Vec::from_iter(views(&known.step).map(|it| known.context.complete(it)));
     let matters = |event: &&EventView| !matches!(event.weight, Weight::Trace);

@@ -1,7 +1,8 @@
-//! What is in progress, and which step started it: messages, writes, timers, elections, requests.
+//! Tracks the messages, writes, timers, elections and requests in progress, each with the step that
+//! started it.
 //!
-//! From that follows what led to each step. It is part of the timeline's checkpoints, so a replay
-//! knows the causes of its first step, however old they are.
+//! This yields the causes of each new step. The state is part of the timeline's checkpoints, so a
+//! replay knows the causes of its first step, however old they are.
 
 use super::context::Context;
 use super::link::{Hindrance, Link, Reason, SentMessage};
@@ -18,7 +19,7 @@ use flotilla_sim::{
 };
 use flotilla_types::{Index, Instant, NodeId, NumberMap, SmallMap};
 
-/// What a run on the page needs besides the simulation.
+/// The state that the page derives from each step, and keeps beside the simulation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RunObserver {
     pub open_causes: OpenCauses,
@@ -36,7 +37,7 @@ impl Observer for RunObserver {
     }
 }
 
-/// What is in progress, and which step started it.
+/// The operations and faults in progress, each with the step that started it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OpenCauses {
     servers: Vec<ServerCauses>,
@@ -57,11 +58,12 @@ pub(crate) struct OpenCauses {
 #[derive(Clone, Debug)]
 pub(crate) struct EndedMessage {
     pub message: SentMessage,
-    /// None if it arrived.
+    /// Why the message was lost; none if it arrived.
     pub lost: Option<LossReason>,
 }
 
-/// A silent model service would fill the memory with questions.
+/// The maximum number of unanswered questions kept. A silent model service would otherwise fill the
+/// memory.
 const MAX_ASKED: usize = 64;
 
 /// A value, and the step since which it has been so.
@@ -71,7 +73,7 @@ struct Since<T> {
     step: u64,
 }
 
-/// Keeps the old step if the value is the same.
+/// Stores `value` with the step in which it changed. An unchanged value keeps its old step.
 fn update<T: PartialEq>(slot: &mut Option<Since<T>>, value: Option<T>, step: u64) {
     if slot.as_ref().map(|known| &known.value) != value.as_ref() {
         *slot = value.map(|value| Since { value, step });
@@ -119,7 +121,7 @@ struct ClientCauses {
 }
 
 impl OpenCauses {
-    /// What led to the latest step: first what started it.
+    /// Returns the causes of the latest step, beginning with its trigger.
     pub fn links(&self) -> &[Link] {
         &self.links
     }
@@ -128,30 +130,32 @@ impl OpenCauses {
         &self.ended
     }
 
-    /// Oldest first.
+    /// Returns the messages in flight, oldest first.
     pub fn in_flight(&self) -> impl Iterator<Item = &SentMessage> {
         self.in_flight.values()
     }
 
-    /// A message that is in flight, or was until the latest step.
+    /// Finds a message that is in flight, or was until the latest step.
     pub fn message(&self, id: MessageId) -> Option<&SentMessage> {
         let ended = self.ended.iter().map(|ended| &ended.message);
         let ended = ended.into_iter().find(|message| message.id == id);
         ended.or_else(|| self.in_flight.get(id.0))
     }
 
-    /// The server that a client asked last.
+    /// Returns the server that a client asked last.
     pub fn asked(&self, client: ClientId) -> Option<NodeId> {
         self.clients.get(client.0 as usize - 1)?.asked
     }
 
-    /// What a message is, also by the request that it answers.
+    /// Returns the kind of a message. Unlike its payload, this tells the response to a heartbeat
+    /// from that to an append.
     pub fn kind(&self, message: &InFlight) -> MessageKind {
         let known = self.in_flight.get(message.id.0);
         known.map_or_else(|| message.payload.kind(), |known| known.kind)
     }
 
-    /// A follower accepts a heartbeat in the step in which it arrives.
+    /// Tells whether `message` accepts a heartbeat. A follower accepts a heartbeat in the step in
+    /// which it arrives.
     fn accepts_heartbeat(&self, message: &InFlight) -> bool {
         let Payload::Peer(envelope) = &message.payload else {
             return false;
@@ -200,7 +204,7 @@ impl OpenCauses {
         });
     }
 
-    /// What started the step, according to what was known before it.
+    /// Links the step to its trigger, using the state from before the step.
     fn trigger(&mut self, world: &World, step: &Step) {
         match &step.cause {
             Cause::Action(_) | Cause::Recorded(_) | Cause::Throttle(_) => {}
@@ -234,7 +238,8 @@ impl OpenCauses {
         }
     }
 
-    /// A server handles an input of an earlier step, perhaps only now because it was paused.
+    /// Links an input to the step that queued it, and to the end of the pause that held it up, if
+    /// any.
     fn queued_input(&mut self, node: NodeId, since: u64) {
         let resumed = self.server(node).resumed;
         if let Some(step) = resumed.filter(|step| since < *step) {
@@ -243,6 +248,7 @@ impl OpenCauses {
         self.link(since, None, Reason::Queued { node });
     }
 
+    /// Links an expired timer to the step that started it.
     fn deadline(&mut self, world: &World, node: NodeId) {
         let causes = self.server(node);
         let due = causes.deadline.map(|deadline| deadline.value);
@@ -268,6 +274,7 @@ impl OpenCauses {
         }
     }
 
+    /// Links an answer of the model service to the step in which it got the question.
     fn advised(&mut self, world: &World, step: &Step) {
         for event in &step.events {
             let SimEventKind::Sent { message, to, .. } = event.kind else {
@@ -284,7 +291,8 @@ impl OpenCauses {
         }
     }
 
-    /// What led to an event besides what started its step.
+    /// Links an event to its causes other than the step's trigger. `at` is the step's number and
+    /// the event's index in it.
     fn explain(&mut self, world: &World, at: (u64, usize), event: &SimEvent) {
         let explains = Some(at.1);
         match (&event.kind, event.place) {
@@ -385,7 +393,7 @@ impl OpenCauses {
         }
     }
 
-    /// The other votes of the majority.
+    /// Links a won election or pre-vote to the earlier votes of its majority.
     fn votes(&mut self, node: NodeId, step: u64, explains: Option<usize>) {
         let votes = self.server(node).votes.clone();
         for (voter, counted) in votes.into_iter().filter(|(_, counted)| *counted < step) {
@@ -393,7 +401,7 @@ impl OpenCauses {
         }
     }
 
-    /// The faults that keep voters from answering a server that asks again.
+    /// Links to the faults that keep voters from answering a server that asks again.
     fn missing_votes(&mut self, world: &World, node: NodeId, explains: Option<usize>) {
         let mut missing = voters(world, node);
         let votes = &self.server(node).votes;
@@ -406,7 +414,8 @@ impl OpenCauses {
         }
     }
 
-    /// Where the entry came from, and how the leader knows that others have stored it.
+    /// Links a commit to the steps in which the leader appended the entry, and learned that each
+    /// server had stored it.
     fn committed(
         &mut self,
         (leader, to): (NodeId, Index),
@@ -420,6 +429,7 @@ impl OpenCauses {
             .rev()
             .find(|(first, last, _)| (*first..=*last).contains(&to))
             .map(|(_, _, step)| *step);
+
         let holders = matched.iter().filter(|(_, upto)| *upto >= to);
         let known = holders.filter_map(|(holder, _)| {
             let stored = causes.stored.iter().find(|(node, _)| node == holder)?;
@@ -434,12 +444,13 @@ impl OpenCauses {
             };
             self.link(since.step, explains, reason);
         }
+
         if let Some(proposed) = proposed.filter(|proposed| *proposed < step) {
             self.link(proposed, explains, Reason::Proposed { leader, index: to });
         }
     }
 
-    /// Why nothing was heard from a server since step `since`.
+    /// Links to the reason why nothing was heard from a server since step `since`.
     fn silence(&mut self, (from, to): (NodeId, Address), since: u64, explains: Option<usize>) {
         let link = (Address::Node(from), to);
         if self.fault((from, to), explains) {
@@ -475,6 +486,7 @@ impl OpenCauses {
         true
     }
 
+    /// Links to the step that cut the network from `from` to `to`. Returns whether it is cut.
     fn cut(&mut self, from: Address, to: Address, explains: Option<usize>) -> bool {
         let (Address::Node(from), Address::Node(to)) = (from, to) else {
             return false;
@@ -486,7 +498,7 @@ impl OpenCauses {
         true
     }
 
-    /// What starts or ends with an event.
+    /// Records the messages, writes and faults that start or end with an event.
     fn record(&mut self, world: &World, step: u64, event: &SimEvent) {
         match (&event.kind, event.place) {
             (SimEventKind::Sent { message, to, .. }, place) => {
@@ -579,7 +591,7 @@ impl OpenCauses {
     }
 }
 
-/// As this server knows them.
+/// Returns the voters as this server knows them.
 fn voters(world: &World, node: NodeId) -> Vec<NodeId> {
     let replica = world.node(node).replica();
     let voters = replica.map(|server| server.raft().membership().voters.clone());
@@ -673,6 +685,7 @@ impl ServerCauses {
         self.changes = node.changes();
         let raft = replica.raft();
         update(&mut self.deadline, node.deadline(), step);
+
         let (timer, heartbeat) = match raft.role() {
             Role::Follower(follower) => (Some(follower.timer), None),
             Role::PreCandidate(asking) => (Some(asking.timer), None),
@@ -682,6 +695,7 @@ impl ServerCauses {
         update(&mut self.election_timer, timer, step);
         update(&mut self.heartbeat, heartbeat, step);
         self.leader = raft.leader().or(self.leader);
+
         let (before, end) = (self.log_end, raft.log().last().index);
         self.log_end = end;
         let Role::Leader(leader) = raft.role() else {
@@ -693,6 +707,7 @@ impl ServerCauses {
         };
         update(&mut self.leads, Some(()), step);
         self.stopped_leading = None;
+
         if end > before {
             self.proposed.push((before.next(), end, step));
         }

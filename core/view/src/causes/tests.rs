@@ -110,7 +110,7 @@ fn says(step: &Step, node: NodeId, what: impl Fn(&flotilla_raft::internal::Event
     )
 }
 
-/// Whether the earlier step is what the link says.
+/// Tells whether the earlier step is what the link says.
 fn is_right(reason: &Reason, cause: &Step, effect: &Step) -> bool {
     match reason {
         Reason::Sent(sent_message) | Reason::InFlight(sent_message) => {
@@ -216,7 +216,7 @@ fn name(reason: &Reason) -> String {
     debug[..end].to_string()
 }
 
-/// The last index of a log after a step.
+/// Returns the last index of a log after a step.
 fn log_end(timeline: &Timeline<RunObserver>, node: NodeId, step: u64) -> Option<Index> {
     let replay = timeline.replay_from(step);
     let replica = replay.world().node(node).replica();
@@ -342,7 +342,7 @@ fn a_manual_delay_or_delivery_is_a_cause_of_the_arrival() {
     }
 }
 
-/// Step and place of the newest event that `wanted` accepts.
+/// Returns the step and place of the newest event that `wanted` accepts.
 fn find(steps: &[(Step, Vec<Link>)], wanted: impl Fn(&SimEvent) -> bool) -> (u64, usize) {
     let found = steps.iter().rev().find_map(|(step, _)| {
         let place = step.events.iter().position(&wanted)?;

@@ -1,4 +1,5 @@
-//! What an action does, in words, before it is done. Whether it is possible turns out at its time.
+//! Describes actions before they are done. Whether an action is possible is known only when its
+//! time comes.
 
 use super::cache::{command_text, key_count};
 use super::{
@@ -11,7 +12,7 @@ use flotilla_sim::internal::{Action, SimEventKind};
 use flotilla_sim::{Application, Place};
 use flotilla_types::{Duration, NodeId};
 
-/// For the timeline: `n3 crashed`.
+/// Returns an action's short label for the timeline: `n3 crashed`.
 pub(crate) fn label(action: &Action) -> String {
     match action {
         Action::Crash { node, .. } => format!("{node} crashed"),
@@ -315,7 +316,7 @@ pub(crate) fn sentence(action: &Action) -> String {
     }
 }
 
-/// Where the timeline shows it, and with which mark.
+/// Returns where the timeline shows an action, and with which mark.
 pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
     match *action {
         Action::Crash { node, .. } | Action::Kill { node, .. } | Action::Pause { node, .. } => {
@@ -421,7 +422,7 @@ fn work(application: Application) -> &'static str {
     }
 }
 
-/// The action as an event.
+/// Explains the action as an event.
 pub(crate) fn explain(action: &Action) -> Explanation {
     let (caption, whole) = quote(sentence(action), super::CAPTION_WORDS);
     match action {
@@ -430,7 +431,7 @@ pub(crate) fn explain(action: &Action) -> Explanation {
     }
 }
 
-/// Of an event that is known before it happens.
+/// Returns the caption of an event that is known before it happens.
 fn caption(node: NodeId, event: &SimEventKind) -> String {
     world::explain(Place::Node(node), event).caption
 }

@@ -24,7 +24,7 @@ pub(super) fn cleared(node: NodeId, alert: AlertKey, lasted: Duration) -> Explan
     by_setting(explanation, alert.kind)
 }
 
-/// The setting that decides when it is raised.
+/// Returns the setting that holds the alert's threshold, if there is one.
 fn setting(kind: AlertKind) -> Option<&'static str> {
     Some(match kind {
         AlertKind::NoLeader => "alerts.leaderless",
@@ -54,7 +54,7 @@ fn by_setting(explanation: Explanation, kind: AlertKind) -> Explanation {
     }
 }
 
-/// What is wrong, for a caption, and the numbers that decided it.
+/// Returns an alert's caption, which says what is wrong, and its reason, which has the numbers.
 pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
     match alert {
         Alert::NoLeader { limit, .. } => (

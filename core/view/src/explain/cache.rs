@@ -1,4 +1,4 @@
-//! Commands, reads and answers of the cache, as labels.
+//! Puts the cache's commands and answers into short texts for captions and labels.
 
 use super::world::result_text;
 use crate::model::Tone;
@@ -41,7 +41,7 @@ pub(crate) fn command_text(command: &LogCommand) -> String {
     }
 }
 
-/// What a read found.
+/// Describes what a read found.
 pub(crate) fn found_text(found: &Found) -> String {
     match found {
         Found::Value(held) => value_answer(held.as_ref().map(|it| &it.value[..])),
@@ -66,12 +66,12 @@ pub(crate) fn found_text(found: &Found) -> String {
     }
 }
 
-/// The answer to GET, as `redis-cli` shows it.
+/// Formats the answer to GET, as `redis-cli` shows it.
 pub(crate) fn value_answer(value: Option<&[u8]>) -> String {
     value.map_or("nil".into(), |it| format!("\"{}\"", text(it)))
 }
 
-/// The reply to any Redis command, or its beginning.
+/// Formats a RESP-encoded reply in one line. A long array is given only by its length.
 pub(crate) fn reply_text(mut reply: &[u8]) -> String {
     match Value::decode(&mut reply) {
         Some(Value::Error(error)) => error,
@@ -81,7 +81,7 @@ pub(crate) fn reply_text(mut reply: &[u8]) -> String {
     }
 }
 
-/// What a client was told, in a word or two.
+/// Returns what a client was told, in a word or two.
 pub(crate) fn told(result: &OperationResult) -> (String, Tone) {
     match result {
         OperationResult::Applied { answer, .. } => told_answer(answer),
@@ -94,7 +94,7 @@ pub(crate) fn told(result: &OperationResult) -> (String, Tone) {
     }
 }
 
-/// What the same request gets from Redis, where that says enough.
+/// Formats a write's answer as Redis would reply to the same request, where that says enough.
 pub(crate) fn told_answer(answer: &Answer) -> (String, Tone) {
     let text = match answer {
         Answer::Reply(reply) => return told_reply(reply),
@@ -132,7 +132,7 @@ fn found_of<T>(keys: &[Option<T>]) -> String {
     format!("{found} of {}", key_count(keys.len()))
 }
 
-/// What a write was answered.
+/// Describes the answer to a write.
 pub(crate) fn answer_text(answer: &Answer) -> String {
     match answer {
         Answer::SessionOpened(session) => format!("session {session} is open"),
@@ -176,7 +176,7 @@ pub(crate) fn answer_text(answer: &Answer) -> String {
     }
 }
 
-/// `1 key`, `2 keys`.
+/// Formats a number of keys: `1 key`, `2 keys`.
 pub(super) fn key_count(count: usize) -> String {
     match count {
         1 => "1 key".into(),

@@ -9,8 +9,8 @@ use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::internal::{Cause, SimEvent, SimEventKind};
 use flotilla_types::{Instant, NodeId};
 
-/// What a reason is called, its message, and its sentence, which stands beside the earlier step.
-/// The two instants are those of the earlier and of the later step.
+/// Returns the kind of a causal link, the id of its message if it has one, and the sentence that is
+/// shown beside the earlier step. `from` and `to` are the times of the two steps.
 pub(crate) fn reason(
     reason: &Reason,
     (from, to): (Instant, Instant),
@@ -134,6 +134,7 @@ pub(crate) fn reason(
             format!("{client} asked for it here, {after} earlier."),
         ),
     };
+
     let message = match reason {
         Reason::Sent(flight) | Reason::InFlight(flight) => Some(flight.id.0),
         Reason::Delayed(message) | Reason::DeliveredNow(message) => Some(message.0),
@@ -142,13 +143,13 @@ pub(crate) fn reason(
     (kind, message, sentence)
 }
 
-/// `n2 sent n1 a vote request`.
+/// Describes the sending of a message: `n2 sent n1 a vote request`.
 fn sent(message: &SentMessage) -> String {
     let (from, to) = (message.from, message.to);
     format!("{from} sent {to} {}", a_message(message.kind))
 }
 
-/// `n3 stored entry 13`, for the message that says so.
+/// Describes a step in a few words by the message that it sent: `n3 stored entry 13`.
 pub(crate) fn short_message(message: &SentMessage, label: &str) -> String {
     let (from, to) = (message.from, message.to);
     let granted = !label.starts_with("no ");
@@ -184,7 +185,7 @@ pub(crate) fn committed_and_answered(answer: &SentMessage, index: u64) -> String
     format!("{leader} committed entry {index} and answered {client}")
 }
 
-/// `n3 received entry 13`, if the event is that.
+/// Describes an append to a log: `n3 received entry 13`. Returns `None` for other events.
 pub(crate) fn received(event: &SimEvent) -> Option<String> {
     let SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::EntriesAppended {
         leader, last, ..
@@ -196,7 +197,7 @@ pub(crate) fn received(event: &SimEvent) -> Option<String> {
     Some(format!("{} {verb} entry {}", event.place, last.index))
 }
 
-/// The earlier step in a few words.
+/// Describes the earlier step of a link in a few words.
 pub(crate) fn short(reason: &Reason) -> String {
     match reason {
         Reason::Sent(message) | Reason::InFlight(message) => short_message(message, ""),
@@ -225,7 +226,8 @@ pub(crate) fn short(reason: &Reason) -> String {
     }
 }
 
-/// What set off a step that nothing before it led to. Actions are done by hand or by the scenario.
+/// Describes the trigger of a step that has no earlier cause. `by_hand` tells a reader's action
+/// from one of the scenario.
 pub(crate) fn origin(cause: &Cause, by_hand: bool) -> String {
     match cause {
         Cause::Action(_) if by_hand => "You did this.".into(),

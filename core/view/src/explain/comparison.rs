@@ -1,4 +1,5 @@
-//! How servers compare what their caches contain.
+//! Captions for the events in which servers compare digests of their caches, to detect that one has
+//! diverged.
 
 use super::{Explanation, detail, list, span, story};
 use flotilla_replica::internal::ComparisonReason;

@@ -1,4 +1,4 @@
-//! What clients send and get on their connections.
+//! Captions for the traffic on clients' Redis connections.
 
 use super::actions::connection_name;
 use super::cache::reply_text;
@@ -17,6 +17,7 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
         )
     };
     let closed = |why: String| (format!("{client} has lost {connection}."), Some(why));
+
     let (caption, reason) = match &event.traffic {
         Traffic::Opened { server, .. } => {
             (format!("{client} opens {connection} to {server}."), None)

@@ -1,4 +1,5 @@
-//! Events of consensus in words.
+//! Captions and reasons for Raft's events. Most also cite the section of the paper or the
+//! dissertation that has their rule.
 
 use super::links;
 use super::{
@@ -370,13 +371,13 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
     }
 }
 
-/// What a snapshot covers, as a sentence.
+/// Says what a snapshot covers, as a sentence.
 pub(super) fn snapshot(covers: Position, bytes: u64) -> String {
     let covers = entry(covers);
     format!("The snapshot has {bytes} bytes and covers everything up to {covers}.")
 }
 
-/// Why a server asks for votes: what follows the colon of a caption.
+/// Says why a server asks for votes, as the clause after the colon of a caption.
 fn campaign(why: &CampaignReason) -> String {
     match why {
         CampaignReason::NoLeader { waited } => {
@@ -397,7 +398,7 @@ fn campaign(why: &CampaignReason) -> String {
     }
 }
 
-/// The same with its numbers.
+/// Says why a server asks for votes, as a sentence with the numbers.
 fn campaign_reason(why: &CampaignReason) -> String {
     match why {
         CampaignReason::NoLeader { waited } => format!(
@@ -424,7 +425,7 @@ fn pre_candidate(node: NodeId, term: Term, why: &CampaignReason) -> Explanation 
         campaign_reason(why)
     );
     match why {
-        // That it asks again and again is no news.
+        // Repeated attempts are only a detail.
         CampaignReason::NoMajority { .. } => detail(
             "pre-candidate",
             format!("{node} asks again: {because}."),
@@ -453,7 +454,7 @@ fn candidate(node: NodeId, term: Term, why: &CampaignReason) -> Explanation {
     story("candidate", caption, Some(campaign_reason(why))).by("Election timeout", &paper("5.2"))
 }
 
-/// What two logs do that end alike.
+/// Completes "Both logs …" for two logs that end at `last`.
 fn both_end(last: Position) -> String {
     match last.index.0 {
         0 => "are empty".into(),
@@ -461,7 +462,7 @@ fn both_end(last: Position) -> String {
     }
 }
 
-/// `has two`, or `still has only one` when the last answer was no.
+/// Returns `has two`, or `still has only one` when the last answer was no.
 fn votes_so_far(granted: bool, votes: u64) -> String {
     match granted {
         true => format!("has {}", number(votes)),
@@ -473,7 +474,8 @@ fn itself(node: NodeId, from: NodeId) -> &'static str {
     if from == node { "itself" } else { "it" }
 }
 
-/// Why there is no vote, for a caption and for a reason, by which rule, and where that is written.
+/// Explains a refused vote. Returns the clause for the caption, the reason, the rule's name and its
+/// source.
 pub(super) fn refusal(
     node: NodeId,
     candidate: NodeId,
@@ -713,7 +715,8 @@ fn committed(node: NodeId, (from, to): (Index, Index), why: &CommitReason) -> Ex
     }
 }
 
-/// How far voters have stored the log, and of which the leader does not know it.
+/// Says how far each voter has stored the log, and for which voters the leader does not know that
+/// yet.
 fn stored_by(leader: NodeId, matched: &[(NodeId, Index)]) -> String {
     let (known, unknown): (Vec<_>, Vec<_>) = matched.iter().partition(|(_, upto)| upto.0 > 0);
     let stored = known.iter().enumerate().map(|(place, (voter, upto))| {

@@ -1,4 +1,5 @@
-//! What leaves the cache by itself, and what the model has to do with it, in words.
+//! Captions for expiry and eviction, including the leader's questions to the model service, which
+//! suggests keys to evict.
 
 use super::{Explanation, count, detail, dissertation, list, ms, number, quote, span, story};
 use flotilla_cache::eviction::Parameters;
@@ -18,6 +19,7 @@ pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explan
     let chosen = of(|why| why == RemovalReason::EvictedByModel);
     let evicted = of(|why| matches!(why, RemovalReason::Evicted(_)));
     let all = keys(removed);
+
     let caption = if expired.len() == removed.len() {
         let they_have = if removed.len() == 1 {
             "it has"
@@ -33,6 +35,7 @@ pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explan
     } else {
         format!("{node} removes {all}: some have expired, others make room.")
     };
+
     let parts = [
         ("Expired", expired),
         ("Suggested by the model", chosen),
@@ -51,6 +54,7 @@ pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explan
         "This is part of applying entry {index}. {}",
         parts.join(" ")
     );
+
     let rule = match removed.first().map(|removed| removed.why) {
         Some(RemovalReason::Expired) => "Keys expire in log time",
         _ => "Eviction depends on the log alone",
@@ -58,7 +62,7 @@ pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explan
     detail("removed", caption, Some(reason)).by(rule, "docs/how/cache.md")
 }
 
-/// `key-7`, or `three keys`.
+/// Names one key, or counts several: `key-7`, or `three keys`.
 fn keys(removed: &[Removed]) -> String {
     match removed {
         [one] => quote(text(&one.key), 5).0,
@@ -66,7 +70,8 @@ fn keys(removed: &[Removed]) -> String {
     }
 }
 
-/// `a, b and c (90 bytes)`, or `a, b, c and nine more (200 bytes)`.
+/// Lists the first keys and the total size: `a, b and c (90 bytes)`, or
+/// `a, b, c and nine more (200 bytes)`.
 fn names(removed: &[&Removed]) -> String {
     const MOST: usize = 3;
     let names = removed.iter().take(MOST).map(|removed| text(&removed.key));
@@ -136,6 +141,7 @@ pub(super) fn model_of_no_use(node: NodeId, request: u64, flaw: AnswerFlaw) -> E
         | AnswerFlaw::Repeated { .. }
         | AnswerFlaw::Unknown { .. } => "can't use the model's answer",
     };
+
     let reason = match flaw {
         AnswerFlaw::Late { waited } => format!("{node} waited {}.", ms(waited.as_micros())),
         AnswerFlaw::Unreachable => "The model service is down.".into(),

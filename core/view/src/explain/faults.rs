@@ -102,7 +102,7 @@ pub(super) fn recreated(cluster: ClusterId, except: &[NodeId]) -> Explanation {
     )
 }
 
-/// `1 byte`, `20 bytes`.
+/// Formats a number of bytes: `1 byte`, `20 bytes`.
 pub(super) fn bytes(bytes: u64) -> String {
     match bytes {
         1 => "1 byte".into(),
@@ -110,12 +110,12 @@ pub(super) fn bytes(bytes: u64) -> String {
     }
 }
 
-/// `two files with 20 bytes`.
+/// Formats a number of files and their size: `two files with 20 bytes`.
 pub(super) fn files(files: u64, size: u64) -> String {
     format!("{} with {}", count(files, "file", "files"), bytes(size))
 }
 
-/// A change of a name.
+/// Describes the creation, renaming or removal of a file.
 pub(crate) fn name_change(change: &NameChange) -> String {
     match change {
         NameChange::Created { file } => format!("{file} created"),

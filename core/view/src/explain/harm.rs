@@ -1,6 +1,7 @@
 //! Says what a check protects, for a run in which it failed without further harm.
 
-/// Takes the name of a check, because those of the failure search have nothing else.
+/// Returns the sentence for a check. It goes by name, because the failure search's own checks have
+/// no other identifier.
 pub(crate) fn protects(check: &str) -> String {
     let what = match check {
         "One vote per term" => "elections: a second vote can give a term two leaders",

@@ -1,4 +1,5 @@
-//! What known bugs do, in words. Only runs with a known bug have these events.
+//! Captions for the effects of known bugs: deliberate mistakes that a scenario can switch on. Other
+//! runs don't have these events.
 
 use super::consensus::refusal;
 use super::{Explanation, count, detail, entries, size, story};
@@ -6,7 +7,7 @@ use flotilla_raft::internal::BugEffect;
 use flotilla_raft::{AppendRefusal, VoteRefusal};
 use flotilla_types::{KnownBug, NodeId};
 
-/// `n1 votes for n3 in term 2, but it has already voted for n2.`
+/// Explains a bug's effect in Raft: `n1 votes for n3 in term 2, but it has already voted for n2.`
 pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> Explanation {
     let caption = match effect {
         BugEffect::PreVoted { candidate, despite } => {
@@ -122,6 +123,7 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
             )
         }
     };
+
     let often = matches!(
         effect,
         BugEffect::AcknowledgedUnstored { .. }
@@ -132,7 +134,7 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
     explain(mutant, caption, often)
 }
 
-/// Those of a replica outside consensus.
+/// Explains a bug's effect in the parts of a replica outside Raft.
 pub(super) fn replica(
     node: NodeId,
     mutant: KnownBug,
@@ -190,6 +192,7 @@ pub(super) fn replica(
             format!("{node} does not wait until its disk has stored the snapshot.")
         }
     };
+
     let often = matches!(
         effect,
         BugEffect::AppliedUncommitted { .. }
@@ -199,7 +202,8 @@ pub(super) fn replica(
     explain(mutant, caption, often)
 }
 
-/// What happens with every write would hide the rest of the story.
+/// Adds the bug's description to a caption. An effect that happens `often` is only a detail, or it
+/// would drown out the other events.
 fn explain(mutant: KnownBug, caption: String, often: bool) -> Explanation {
     let reason = Some(format!("This is the known bug. {}", mutant.description()));
     match often {

@@ -1,4 +1,5 @@
-//! Leases and clocks in words.
+//! Captions for lease reads, which a leader answers without asking a majority, and for jumps of a
+//! server's clock.
 
 use super::{Explanation, detail, dissertation, ms, span, story};
 use flotilla_raft::{ClockJump, LeaseRefusal};

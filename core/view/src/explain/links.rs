@@ -7,7 +7,7 @@ use flotilla_sim::internal::{LinkLimits, Route, STALL_LASTS};
 use flotilla_sim::{Address, MessageId, MessageKind, Place};
 use flotilla_types::{Duration, NodeId, Position};
 
-/// `link between n1 and n2`.
+/// Names a route: `link between n1 and n2`.
 pub(super) fn route_name(route: &Route, is_one_way: bool) -> String {
     let (kind, from, to) = match route {
         Route::Link(from, to) => ("link", from.to_string(), to.to_string()),

@@ -4,7 +4,7 @@ use super::{Explanation, detail, dissertation, list, number, paper, story};
 use flotilla_raft::Membership;
 use flotilla_types::{Index, NodeId};
 
-/// Who votes and who doesn't: `n1, n2 and n3, with n4 as a learner`.
+/// Lists who votes and who doesn't: `n1, n2 and n3, with n4 as a learner`.
 pub(crate) fn members(membership: &Membership) -> String {
     let joint = match &membership.outgoing[..] {
         [] => String::new(),
@@ -53,7 +53,7 @@ pub(super) fn reverted(node: NodeId, index: Index, membership: &Membership) -> E
     .by("Members change with their entry", &dissertation("4.1"))
 }
 
-/// What the leader tells when members are committed.
+/// Explains the commit of a membership entry at the leader.
 pub(super) fn committed(index: Index, membership: &Membership) -> Explanation {
     let caption = match &on_hold(membership)[..] {
         _ if membership.is_joint() => "Old and new voters must now agree on every decision.".into(),
@@ -68,7 +68,7 @@ pub(super) fn committed(index: Index, membership: &Membership) -> Explanation {
     story("membership", caption, Some(reason)).by("Membership change", &paper("6"))
 }
 
-/// What the other servers tell then.
+/// Explains that a server other than the leader has learned of a committed membership entry.
 pub(super) fn learned(node: NodeId, index: Index, membership: &Membership) -> Explanation {
     detail(
         "membership",

@@ -1,5 +1,8 @@
-//! Where events become words: the one place. Each event has a caption, which says what happened,
-//! and mostly a reason with the numbers that decided it; the rule says where that is written.
+//! Turns typed events into words.
+//!
+//! Each event gets a caption, which says what happened. Most also get a reason with the deciding
+//! numbers, and the rule behind it with its source. Start in `world.rs`, which passes the events of
+//! a replica to `server.rs`, and that passes Raft's to `consensus.rs`.
 
 pub(crate) mod actions;
 pub(crate) mod alerts;
@@ -41,13 +44,13 @@ use flotilla_types::words::tenths;
 pub(crate) use flotilla_types::words::{count, ends, entries, entry, list, number, sentence};
 use flotilla_types::{Duration, Index, Instant};
 
-/// The longest caption: it is read at a glance, while the run goes on.
+/// The maximum number of words in a caption, which is read at a glance while the run goes on.
 pub const CAPTION_WORDS: usize = 14;
 
 /// An event in words.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Explanation {
-    /// `vote-granted`, for icons and filters.
+    /// The event's type, such as `vote-granted`, for icons and filters.
     pub kind: &'static str,
     pub weight: Weight,
     /// What happened, in at most [`CAPTION_WORDS`] words.
@@ -63,7 +66,8 @@ pub fn explain(sim_event: &SimEvent) -> Explanation {
     world::explain(sim_event.place, &sim_event.kind)
 }
 
-/// The weight in its explanation. For most events of a busy run it is known without any words.
+/// Returns the weight of an event's explanation. For the most frequent events, it does so without
+/// building any text.
 #[must_use]
 pub(crate) fn weight(event: &SimEvent) -> Weight {
     match &event.kind {
@@ -100,6 +104,7 @@ pub(crate) fn weight(event: &SimEvent) -> Weight {
 }
 
 impl Explanation {
+    /// Adds the rule that decided the event, and where it is written.
     fn by(mut self, name: &str, source: &str) -> Explanation {
         self.rule = Some(Rule {
             name: name.into(),
@@ -108,7 +113,7 @@ impl Explanation {
         self
     }
 
-    /// Caption and reason as one text.
+    /// Returns the caption and reason as one text.
     #[must_use]
     pub fn text(&self) -> String {
         match &self.reason {
@@ -118,6 +123,7 @@ impl Explanation {
     }
 }
 
+/// Makes an explanation of weight `Story`. `detail` and `trace` do the same for the lesser weights.
 fn story(kind: &'static str, caption: String, reason: Option<String>) -> Explanation {
     Explanation {
         kind,
@@ -142,7 +148,7 @@ fn trace(kind: &'static str, caption: String, reason: Option<String>) -> Explana
     }
 }
 
-/// `5.2`, or `5.3 and 5.4.2`.
+/// Cites sections of the Raft paper, given as `5.2`, or `5.3 and 5.4.2`.
 fn paper(section: &str) -> String {
     let sections = match section.contains(" and ") {
         true => "sections",
@@ -155,12 +161,12 @@ fn dissertation(section: &str) -> String {
     format!("Raft dissertation, section {section}")
 }
 
-/// A span for a reason: `12.3 ms`.
+/// Formats a duration for a reason: `12.3 ms`.
 pub(crate) fn ms(us: u64) -> String {
     tenths(us / 100, "ms")
 }
 
-/// A span for a caption: `12 ms`, `2.1 s`.
+/// Formats a duration for a caption: `12 ms`, `2.1 s`.
 pub(crate) fn span(span: Duration) -> String {
     match span.as_micros() {
         us @ ..1_000 => format!("{us} µs"),
@@ -169,12 +175,12 @@ pub(crate) fn span(span: Duration) -> String {
     }
 }
 
-/// A moment for a caption: `1.250 s`.
+/// Formats a moment for a caption: `1.250 s`.
 fn moment(at: Instant) -> String {
     format!("{}.{:03} s", at.0 / 1_000_000, at.0 % 1_000_000 / 1_000)
 }
 
-/// `128 bytes`, `16 MiB`.
+/// Formats a size: `128 bytes`, `16 MiB`.
 pub(crate) fn size(bytes: u64) -> String {
     const KIB: u64 = 1 << 10;
     const MIB: u64 = 1 << 20;
@@ -186,7 +192,7 @@ pub(crate) fn size(bytes: u64) -> String {
     }
 }
 
-/// Of a log: `ends at 3`, `is empty`.
+/// Says where a log ends: `ends at 3`, `is empty`.
 pub(crate) fn ends_at(last: Index) -> String {
     match last {
         Index::ZERO => "is empty".into(),
@@ -194,8 +200,7 @@ pub(crate) fn ends_at(last: Index) -> String {
     }
 }
 
-/// The first words of a text that a client wrote or was told, and the whole text where they are not
-/// all.
+/// Shortens a text to at most `words` words. Also returns the whole text if it was cut.
 fn quote(text: String, words: usize) -> (String, Option<String>) {
     let all: Vec<&str> = text.split_whitespace().collect();
     match all.len() <= words {
@@ -204,7 +209,7 @@ fn quote(text: String, words: usize) -> (String, Option<String>) {
     }
 }
 
-/// Ends a caption, if what it quotes is not cut off.
+/// Adds a period to a caption, unless it ends in an ellipsis.
 fn end(caption: String) -> String {
     match caption.ends_with('…') {
         true => caption,

@@ -1,4 +1,5 @@
-//! What operators do to one machine, and what servers do about it from level 2 on, in words.
+//! Captions for operators' changes to a machine or to the membership, and for how servers compare
+//! their settings, calendars and digests from feature level 2 on.
 
 use super::{Explanation, detail, list, quote, sentence, story};
 use flotilla_replica::{OrderRefusal, StopError};
@@ -52,7 +53,7 @@ pub(super) fn initialized(place: Place) -> Explanation {
     )
 }
 
-/// `add n4 and remove n3`.
+/// Describes a change of members: `add n4 and remove n3`.
 pub(super) fn order(add: &[NodeId], remove: &[NodeId]) -> String {
     let parts = [("add", add), ("remove", remove)].into_iter();
     let parts = parts.filter(|(_, nodes)| !nodes.is_empty());

@@ -1,5 +1,5 @@
-//! What happens at a prompt, as its client sees it. Events tell the server's requests instead:
-//! EXISTS for a BLPOP.
+//! Captions for a client's command prompt, as the client sees it. The simulator's events show the
+//! server's requests instead, such as EXISTS for a BLPOP.
 
 use super::cache::reply_text;
 use super::{CAPTION_WORDS, end, quote};

@@ -9,7 +9,8 @@ use flotilla_replica::internal::Event as Replica;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
 use flotilla_sim::{ClientEvent, OperationResult};
 
-/// `Why did n2 commit entry 13?` None for a rare event, and for one that no server or client did.
+/// Returns a question such as `Why did n2 commit entry 13?`, or `None` for a rare event and for one
+/// that no server or client did.
 pub(crate) fn question(event: &SimEvent) -> Option<String> {
     let what = match &event.kind {
         SimEventKind::Replica(Replica::Raft(event)) => of_raft(event)?,

@@ -1,11 +1,12 @@
-//! How much a finding of recovery matters to the reader. Its words are those of `inspect`.
+//! Gives each finding of a recovery its weight for the reader. The words come from the storage
+//! crate, and are the same as in `inspect`.
 
 use super::{Explanation, detail, story};
 use flotilla_storage::Finding;
 use flotilla_storage::cases::Outcome;
 use flotilla_types::NodeId;
 
-/// Tells one finding of the recovery of `node`.
+/// Explains one finding of the recovery of `node`.
 pub(crate) fn explain(node: NodeId, finding: &Finding) -> Explanation {
     let row = finding.case().row();
     let told = finding.in_words(node);
@@ -15,7 +16,8 @@ pub(crate) fn explain(node: NodeId, finding: &Finding) -> Explanation {
         Finding::Ready { last, .. } if last.0 > 0 => story("recovered", caption, reason),
         Finding::SetAside { .. } => detail("set-aside", caption, reason),
         _ if as_it_should_be => detail("recovery", caption, reason),
-        // What the server repairs by itself follows from this, or from the crash.
+        // A repair that keeps the vote is a detail: it follows from the crash or from a graver
+        // finding.
         _ if row.outcome < Outcome::VoteOnHold => detail(row.id, caption, reason),
         _ => story(row.id, caption, reason),
     };

@@ -1,4 +1,5 @@
-//! Votes on hold in words: what happens to servers that may have lost data.
+//! Captions for servers that may have lost data. Such a server returns as a new incarnation, whose
+//! vote is on hold until it has caught up.
 
 use super::{Explanation, count, detail, list, number, story};
 use flotilla_types::{Address, Incarnation, Index, NodeId};
@@ -6,7 +7,7 @@ use flotilla_types::{Address, Incarnation, Index, NodeId};
 pub(super) const RULE: &str = "A vote belongs to one incarnation";
 pub(super) const SOURCE: &str = "docs/how/snapshots.md";
 
-/// Why no leader can be elected, and what to do, in one wording for events and alerts.
+/// Says why no leader can be elected, and what to do, in one wording for events and alerts.
 pub(super) fn stuck(on_hold: &[NodeId], needed: u64) -> String {
     format!(
         "{} may have lost data, and fewer than {} are left. A new leader could lack committed writes. \

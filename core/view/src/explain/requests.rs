@@ -6,7 +6,7 @@ use flotilla_cache::text;
 use flotilla_sim::internal::AsCommand;
 use flotilla_sim::{Operation as Request, OperationResult};
 
-/// `SET color`: without a value, a server or the kind of read.
+/// Formats a request without its value, server or kind of read: `SET color`.
 pub(crate) fn short(request: &Request) -> String {
     match request {
         Request::Put { key, .. }

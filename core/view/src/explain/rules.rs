@@ -1,10 +1,10 @@
-//! What a reader's rule decided, in words.
+//! Captions for a rule that the reader has written to replace one of Raft's.
 
 use super::{Explanation, paper, story};
 use flotilla_raft::{RuleAnswer, RuleDecision, RuleQuestion};
 use flotilla_types::NodeId;
 
-/// `n1 votes for n3 by your rule. Raft would refuse.`
+/// Explains a decision in which the reader's rule differs from Raft's.
 pub(crate) fn decision(node: NodeId, decision: &RuleDecision) -> Explanation {
     let says_yes = decision.answer != RuleAnswer::No;
     let (yes, no, section) = match decision.question {
@@ -23,6 +23,7 @@ pub(crate) fn decision(node: NodeId, decision: &RuleDecision) -> Explanation {
         | RuleQuestion::Append { leader: other } => other.to_string(),
         RuleQuestion::Commit { index } => index.to_string(),
     };
+
     let caption = match decision.answer {
         RuleAnswer::Yes => format!("{node} {yes} {object}: your rule says yes, Raft says no."),
         RuleAnswer::No => format!("{node} {no} {object}: your rule says no, Raft says yes."),
@@ -37,6 +38,7 @@ pub(crate) fn decision(node: NodeId, decision: &RuleDecision) -> Explanation {
             )
         }
     };
+
     let mut reason = format!(
         "Your rule is {} for",
         if says_yes { "true" } else { "false" }
@@ -49,7 +51,7 @@ pub(crate) fn decision(node: NodeId, decision: &RuleDecision) -> Explanation {
     story("own-rule", caption, Some(reason)).by("Your rule", &paper(section))
 }
 
-/// The name of each value that the rule saw, and the value as the page shows it.
+/// Returns the name of each value that the rule saw, and the value as the page shows it.
 pub(crate) fn values(decision: &RuleDecision) -> impl Iterator<Item = (&'static str, String)> {
     let names = decision.question.kind().values().iter();
     names.zip(&decision.values).map(|((name, _), value)| {

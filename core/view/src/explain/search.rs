@@ -1,4 +1,5 @@
-//! What a search came to, in words.
+//! Sentences for the results of searching the timeline for an event, and of running until the
+//! cluster is idle.
 
 use super::{count, list, number, sentence, span};
 use crate::session::EventFilter;

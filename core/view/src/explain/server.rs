@@ -277,6 +277,7 @@ fn applied(node: NodeId, index: Index, command: &LogCommand, taken: Execution) -
         let parts: Vec<String> = request.into_iter().chain(number).collect();
         (!parts.is_empty()).then(|| parts.join(" "))
     };
+
     match taken {
         Execution::Done => {
             let (short, whole) = quote(what, 10);
@@ -300,7 +301,7 @@ fn applied(node: NodeId, index: Index, command: &LogCommand, taken: Execution) -
     }
 }
 
-/// Why a client has to wait.
+/// Says why a client has to wait.
 pub(crate) fn busy_text(busy: Busy) -> String {
     match busy {
         Busy::Uncommitted { bytes, .. } => format!("{} are not committed yet", size(bytes)),
@@ -308,7 +309,8 @@ pub(crate) fn busy_text(busy: Busy) -> String {
     }
 }
 
-/// How outdated an answer may be: which entries the server lacks, and since when it may lack more.
+/// Says how outdated an answer may be: which entries the server lacks, and since when it may lack
+/// more.
 pub(crate) fn staleness_text(staleness: Staleness) -> String {
     let missing = match staleness.entries {
         0 => "no entry that it knows to be committed".into(),

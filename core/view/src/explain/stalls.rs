@@ -1,4 +1,5 @@
-//! What a leader does when its work stalls, in words. Release 0.4.0 judged only its disk.
+//! Captions for a leader that gives up leadership because work has stalled. Release 0.4.0 did so
+//! only for a stalled disk, which `probed` and `stalled` explain.
 
 use super::{Explanation, ms, span, story};
 use flotilla_replica::internal::Work;

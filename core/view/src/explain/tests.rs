@@ -1,4 +1,4 @@
-//! What captions and reasons claim about what is not known.
+//! Tests that captions and reasons claim no more than is known.
 
 use super::explain;
 use super::server::staleness_text;

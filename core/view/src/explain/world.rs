@@ -380,7 +380,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
     }
 }
 
-/// Who sends or receives, in a sentence.
+/// Names a sender or receiver for use in a sentence.
 pub(super) fn name(place: Place) -> String {
     match place {
         Place::Model => "the model".into(),
@@ -395,7 +395,7 @@ fn node_of(place: Place) -> NodeId {
     }
 }
 
-/// A part in a million is a microsecond in a second.
+/// Describes a clock's drift. One part per million is one microsecond per second.
 fn drift(place: Place, ppm: i64) -> String {
     let in_a_second = span(Duration::micros(ppm.unsigned_abs()));
     match ppm {
@@ -445,6 +445,7 @@ fn lost(
             return story("dropped", caption, Some(sentence(reason)));
         }
     };
+
     let lost = format!("{} from {from} to {to} is lost: {why}", a_message(kind));
     trace(
         "lost",
@@ -453,7 +454,7 @@ fn lost(
     )
 }
 
-/// `a vote request`.
+/// Names a kind of message with its article: `a vote request`.
 pub(super) fn a_message(kind: MessageKind) -> &'static str {
     match kind {
         MessageKind::PreVoteRequest => "a pre-vote request",
@@ -514,7 +515,7 @@ fn cut(cuts: &[(NodeId, NodeId)]) -> Explanation {
     story("cut", caption, reason)
 }
 
-/// The two sides between which every link is cut in both directions; none where it is not so.
+/// Returns the two sides if `cuts` are exactly the links between two groups, in both directions.
 fn sides(cuts: &[(NodeId, NodeId)]) -> Option<(Vec<NodeId>, Vec<NodeId>)> {
     let nodes: SmallSet<NodeId> = cuts.iter().flat_map(|(from, to)| [*from, *to]).collect();
     let first = *nodes.first()?;
@@ -671,6 +672,7 @@ fn answered(place: Place, answered: &Answered) -> Explanation {
             (end(caption), whole)
         }
     };
+
     let whole = whole.map(|whole| format!("The answer: {whole}."));
     let staleness = staleness.map(|it| sentence(server::staleness_text(it)));
     let reason = [
@@ -682,7 +684,7 @@ fn answered(place: Place, answered: &Answered) -> Explanation {
     detail("answered", caption, Some(reason.join(" ")))
 }
 
-/// What a client learned.
+/// Describes the result of a client's request, and how stale it may be.
 pub(crate) fn result_text(of: &OperationResult) -> String {
     match result(of) {
         (what, Some(staleness)) => format!("{what}; {}", server::staleness_text(staleness)),
@@ -731,7 +733,7 @@ fn result(of: &OperationResult) -> (String, Option<Staleness>) {
     }
 }
 
-/// The first keys or values of an answer, in brackets.
+/// Lists the first keys or values of an answer, in brackets.
 fn some(all: impl ExactSizeIterator<Item = String>) -> String {
     const SOME: usize = 5;
     let more = if all.len() > SOME { ", …" } else { "" };
