@@ -1,4 +1,4 @@
-//! Common faults, which a comparison can have in the place of the scenario's own.
+//! Common faults that a comparison can inject instead of the scenario's own.
 
 use super::fields::{NONE, SCENARIO};
 use super::plan::{Plan, is_load, is_of_client};
@@ -8,7 +8,7 @@ use flotilla_sim::internal::Action;
 use flotilla_types::{ConfigError, Duration, NodeId};
 
 pub(super) const FAULT: &str = "fault";
-/// After the first request.
+/// When the fault begins, after the first request.
 const BEGINS: Duration = Duration::millis(500);
 const LASTS: Duration = Duration::millis(2_500);
 const LEADER: NodeId = NodeId(1);
@@ -38,7 +38,7 @@ const FAULTS: [(&str, &str, &[NodeId], Ends); 10] = [
     ("slow-follower-disk", "a slow disk on a follower", &[FOLLOWER], SLOW_DISK),
 ];
 
-/// All but requests, and what lays out the cluster.
+/// Tells whether an action is a fault: anything but a client's action or the setup of the cluster.
 pub(super) fn is_fault(action: &Action) -> bool {
     !is_of_client(action)
         && !matches!(
@@ -70,7 +70,8 @@ pub(super) fn note(plan: &Plan) -> Option<String> {
         .then(|| format!("The fault begins {begins} after the first request, and lasts {lasts}."))
 }
 
-/// `voters` is their number at the start.
+/// Replaces the plan's faults with the one named `typed`. `voters` is the number of voters at the
+/// start.
 pub(super) fn replace(plan: &mut Plan, typed: &str, voters: u32) -> Result<(), ConfigError> {
     let Some((name, _, servers, ends)) = FAULTS.into_iter().find(|it| it.0 == typed) else {
         let names = FAULTS.map(|it| it.0).join(", ");
@@ -87,11 +88,13 @@ pub(super) fn replace(plan: &mut Plan, typed: &str, voters: u32) -> Result<(), C
             "one of the leader, because a single server has no follower",
         ));
     }
+
     if name == NONE && !plan.actions().any(is_fault) {
         return Ok(());
     }
     plan.fault = Some(name);
     plan.retain(|action| !is_fault(action));
+
     let first = plan.later.iter().find(|it| is_load(&it.action));
     let begins = first.map_or(Duration::ZERO, |it| it.after) + BEGINS;
     for node in servers {

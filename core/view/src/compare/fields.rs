@@ -1,4 +1,5 @@
-//! What a comparison can change, each with its name, its value and the words for it.
+//! The fields of a comparison's form: everything that it can change, with a name, the current value
+//! and a description.
 
 use super::plan::Plan;
 use super::{faults, links, load};
@@ -13,10 +14,12 @@ use flotilla_types::{KnownBug, SettingKind};
 pub(crate) const ELECTION_TIMEOUT: &str = "raft.election_timeout";
 pub(super) const NODES: &str = "nodes";
 pub(super) const BUGS: &str = "mutants";
-/// As a path, its value is the text of a scenario file. As a value, it means what the scenario has.
+/// A word with two uses. As a path, its value is the text of a scenario file. As a value, it means
+/// "as in the scenario".
 pub(super) const SCENARIO: &str = "scenario";
 pub(super) const NONE: &str = "none";
-/// The simulation of an incident takes all else from the recording, or does not use it.
+/// The prefixes of the settings that can be changed for a recorded incident. Its simulation takes
+/// all others from the recording, or does not use them.
 const OPEN_IN_INCIDENTS: [&str; 8] = [
     "raft.",
     "storage.",
@@ -45,7 +48,7 @@ impl CompareField {
         }
     }
 
-    /// Each choice comes with its label.
+    /// Sets the accepted values from pairs of a value and its label.
     pub(super) fn with_choices(
         mut self,
         all: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
@@ -57,7 +60,7 @@ impl CompareField {
         self
     }
 
-    /// To follow "with": `5 servers`, `pre-vote off`.
+    /// Describes the field's value in words to follow "with": `5 servers`, `pre-vote off`.
     pub(super) fn phrase(&self) -> String {
         let mut labeled = self.choices.iter().zip(&self.labels);
         if let Some((_, label)) = labeled.find(|(choice, _)| **choice == self.value) {
@@ -83,6 +86,7 @@ fn of_settings(scenario: &Scenario) -> impl Iterator<Item = CompareField> + use<
             raft.election_timeout_min, raft.election_timeout_max
         ),
     );
+
     let others = settings::all(scenario).filter(|it| !it.path.starts_with(ELECTION_TIMEOUT));
     let others = others.map(|it| {
         let value = units::typed(it.setting.kind, &it.setting.given);
@@ -131,7 +135,7 @@ pub(super) fn is_open_in_incidents(path: &str) -> bool {
     OPEN_IN_INCIDENTS.iter().any(|it| path.starts_with(it))
 }
 
-/// An incident has no plan.
+/// Lists all fields that can be changed. `plan` is `None` for a recorded incident.
 pub(super) fn all(scenario: &Scenario, plan: Option<&Plan>) -> Vec<CompareField> {
     let settings = of_settings(scenario);
     let Some(plan) = plan else {
@@ -147,7 +151,7 @@ pub(super) fn all(scenario: &Scenario, plan: Option<&Plan>) -> Vec<CompareField>
     all
 }
 
-/// What makes the settings of `from` those of `to`.
+/// Returns the changes that turn the settings of `from` into those of `to`.
 pub(crate) fn differences(from: &Scenario, to: &Scenario) -> Vec<SettingChange> {
     let pairs = of_settings(from).zip(of_settings(to));
     let differing = pairs.filter(|(from, to)| from.value != to.value);
@@ -155,7 +159,7 @@ pub(crate) fn differences(from: &Scenario, to: &Scenario) -> Vec<SettingChange> 
     differing.map(change).collect()
 }
 
-/// With a small first letter.
+/// Makes the first letter lowercase.
 pub(super) fn lower(text: &str) -> String {
     let mut letters = text.chars();
     let first = letters.next().map(|first| first.to_ascii_lowercase());

@@ -1,4 +1,5 @@
-//! The delay, bandwidth and loss of a link, or of the connection between two sites.
+//! Lets a comparison change the delay, bandwidth and loss of a route: a link between two servers,
+//! or the connection between two sites.
 
 use super::plan::Plan;
 use crate::model::CompareField;
@@ -22,15 +23,16 @@ enum Quality {
 pub(super) struct LinkChange {
     pub route: Route,
     quality: Quality,
-    /// Has only that quality.
+    /// Limits in which only `quality` is set.
     pub limits: LinkLimits,
 }
 
-/// What the simulator has made of a scenario's sites and links.
+/// The sites and link limits that were seen in the scenario's own run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Network {
     pub sites: Sites,
-    /// Each pair once, the lower one first. Limits that end during the run stay here.
+    /// The limits of each route, listed once with its lower end first. Limits that end during the
+    /// run stay here.
     pub limits: SmallMap<Route, LinkLimits>,
     /// The routes that have had limits of their own.
     limited: SmallSet<Route>,
@@ -80,7 +82,8 @@ impl Quality {
         CompareField::new(&path, &name, about, value)
     }
 
-    /// A number without a unit is in milliseconds, Mbit/s or percent.
+    /// Parses a value of this quality. A number without a unit is in milliseconds, Mbit/s or
+    /// percent.
     fn read(self, path: &str, typed: &str) -> Result<LinkLimits, ConfigError> {
         let (unit, accepted) = match self {
             Quality::Bandwidth if typed.trim() == UNLIMITED => return Ok(LinkLimits::default()),
@@ -104,8 +107,8 @@ impl Quality {
     }
 }
 
-/// What the action gives this route in either direction. `None` also if it makes it a usual one
-/// again.
+/// Returns the limits that the action sets on this route in either direction, or `None` if it sets
+/// none or restores the defaults.
 fn own_limits(action: &Action, route: &Route) -> Option<LinkLimits> {
     let change = action.link_change()?;
     let is_own = change.route == *route || change.route.reversed() == *route;
@@ -113,7 +116,8 @@ fn own_limits(action: &Action, route: &Route) -> Option<LinkLimits> {
 }
 
 impl LinkChange {
-    /// Returns whether the action gives the route limits of its own. Then these have the new value.
+    /// Writes the new value into `action` if that sets limits on this route. Returns whether it
+    /// does.
     pub fn alter(&self, action: &mut Action) -> bool {
         let is_own = own_limits(action, &self.route).is_some();
         if let Action::SetLink {
@@ -141,11 +145,13 @@ impl LinkChange {
 }
 
 impl Network {
-    /// At the start of the scenario's own run, and after each action.
+    /// Records the current sites and limits. It is called at the start of the scenario's own run,
+    /// and after each action.
     pub fn observe(&mut self, world: &World) {
         let network = world.network();
         let sites = network.sites();
         self.sites.clone_from(sites);
+
         let connections = sites.keys().flat_map(|from| {
             let later = sites.keys().filter(move |to| from < *to);
             later.map(move |to| Route::Connection(from.clone(), to.clone()))
@@ -154,6 +160,7 @@ impl Network {
         let links = (1..=last).flat_map(|from| {
             (from + 1..=last).map(move |to| Route::Link(NodeId(from), NodeId(to)))
         });
+
         for route in connections.chain(links) {
             let mut directions = [route.clone(), route.reversed()].into_iter();
             let own = directions.find(|it| network.limited_routes().contains_key(it));
@@ -175,6 +182,7 @@ impl Network {
         }
     }
 
+    /// Tells whether a link runs between two sites whose connection has a limited bandwidth.
     fn shares_bandwidth(&self, route: &Route) -> bool {
         let has = |site: &String, node| self.sites.get(site).is_some_and(|it| it.contains(node));
         self.limits
@@ -199,6 +207,7 @@ pub(super) fn fields(scenario: &Scenario, network: &Network) -> Vec<CompareField
         .collect()
 }
 
+/// Applies a change such as `link.n1-n2.delay` to the plan.
 pub(super) fn set(
     plan: &mut Plan,
     scenario: &Scenario,
@@ -212,6 +221,7 @@ pub(super) fn set(
     let accepted = "the delay, bandwidth or loss between two servers or sites of the scenario, such as link.n1-n2.delay or connection.east-west.loss";
     let (route, quality) =
         named.ok_or_else(|| ConfigError::unread("the setting", path, accepted))?;
+
     let mut limits = quality.read(path, value)?;
     let known = plan.network.limits.get_or_default(route.clone());
     if quality.field(&route, known, scenario) == quality.field(&route, &limits, scenario) {
@@ -222,6 +232,7 @@ pub(super) fn set(
         Quality::Bandwidth => known.bandwidth = limits.bandwidth,
         Quality::Loss => known.loss_ppm = limits.loss_ppm,
     }
+
     // Only a bandwidth of its own frees a link from that of its sites.
     if quality == Quality::Bandwidth && plan.network.shares_bandwidth(&route) {
         limits.bandwidth.get_or_insert(Bandwidth::MAX);

@@ -1,5 +1,5 @@
-//! Changes of what clients send: a steady workload, the numbers of a workload, and the kind of
-//! read.
+//! Lets a comparison change what clients send: a steady workload instead of the scenario's
+//! requests, a workload's parameters, and the kind of read.
 
 use super::fields::{NONE, SCENARIO};
 use super::plan::{Plan, is_of_client};
@@ -16,9 +16,9 @@ pub(super) const LOAD: &str = "load";
 pub(super) const STEADY: &str = "steady";
 pub(super) const READS: &str = "reads";
 pub(super) const WORKLOAD: &str = "workload.";
-/// Stands for `value_least` and `value_most`.
+/// One field that sets both `value_least` and `value_most`.
 const VALUE_BYTES: &str = "value_bytes";
-/// A steady workload lasts at least so long.
+/// The minimum duration of a steady workload.
 const STEADY_FOR: Duration = Duration::secs(5);
 
 pub(super) fn workload(plan: &Plan) -> Option<&Workload> {
@@ -28,7 +28,8 @@ pub(super) fn workload(plan: &Plan) -> Option<&Workload> {
     })
 }
 
-/// The plan's first workload without an end, or else that of a cache in front of a database.
+/// Returns an endless workload for all clients: the plan's first one, or else that of a cache in
+/// front of a database.
 fn steady(plan: &Plan) -> Workload {
     let usual = || Workload {
         reads_percent: 80,
@@ -42,7 +43,7 @@ fn steady(plan: &Plan) -> Workload {
     }
 }
 
-/// `None` unless the action reads.
+/// Returns the action's kind of read, or `None` if it doesn't read.
 fn read_path(action: &mut Action) -> Option<&mut ReadPath> {
     match action {
         Action::Ask { operation, .. } if operation.writes() => None,
@@ -197,6 +198,7 @@ fn configures(request: &Operation) -> bool {
     }
 }
 
+/// Replaces the plan's requests with a steady workload. Requests that configure the cluster stay.
 pub(super) fn replace(plan: &mut Plan, typed: &str) -> Result<(), ConfigError> {
     if typed != STEADY {
         return Err(ConfigError::unread(
@@ -234,7 +236,8 @@ pub(super) fn set_reads(plan: &mut Plan, typed: &str) -> Result<(), ConfigError>
     Ok(())
 }
 
-/// Changes a field of each workload. The action knows how its values are written, and their limits.
+/// Changes a field of each workload. It goes through JSON to reuse the action's own parsing and
+/// limits.
 pub(super) fn set_in_workloads(
     plan: &mut Plan,
     name: &str,
@@ -248,6 +251,7 @@ pub(super) fn set_in_workloads(
             &known.each_ref().map(String::as_str),
         ));
     }
+
     let (least, most) = typed.split_once(" to ").unwrap_or((typed, typed));
     let texts = match name {
         VALUE_BYTES => vec![("value_least", least.into()), ("value_most", most.into())],
@@ -255,6 +259,7 @@ pub(super) fn set_in_workloads(
         "ttl" => vec![(name, units::with_unit(typed, "ms"))],
         _ => vec![(name, typed.into())],
     };
+
     for action in plan
         .actions_mut()
         .filter(|it| matches!(it, Action::Workload(_)))

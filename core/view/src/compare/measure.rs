@@ -5,7 +5,7 @@ pub(super) enum Unit {
     Micros,
     Count,
     Ppm,
-    /// In thousandths.
+    /// A rate per second, in thousandths.
     PerSecond,
     Bytes,
 }
@@ -29,7 +29,7 @@ macro_rules! measures {
     };
 }
 
-// Programs find a measure by its place, so a new one goes to the end.
+// Programs find a measure by its index, so a new one goes to the end.
 measures! {
     LongestWait Micros "Longest wait of a client" "From sending a command to its answer, for the slowest command of a run.";
     UsualWait Micros "Usual time to answer" "The median: half of a run's commands, reads and writes together, were answered within this time.";
@@ -48,7 +48,7 @@ measures! {
     SlowWait Micros "99th percentile" "Of a run's commands, 99% were answered within this time.";
 }
 
-/// With at most one decimal, and none from 10 on.
+/// Formats a number with at most one decimal, and none from 10 on.
 fn number(value: f64) -> String {
     let rounded = match value < 10.0 {
         true => (value * 10.0).round() / 10.0,
@@ -71,7 +71,8 @@ impl Measure {
         }
     }
 
-    /// `the longest wait is 1 s instead of 520 ms`, for the typical values of A and B.
+    /// Describes the difference between the typical values of A and B:
+    /// `the longest wait is 1 s instead of 520 ms`.
     pub fn claim(self, [a, b]: [f64; 2]) -> String {
         let values = format!("{} instead of {}", self.text(b), self.text(a));
         let amount = match b {

@@ -1,4 +1,4 @@
-//! The measures of one run.
+//! Measures one run of a comparison: its clients' waits and failures, elections and catch-ups.
 
 use super::tally::Tally;
 use crate::catch_up::CatchUps;
@@ -36,7 +36,7 @@ pub(crate) struct Measures {
 }
 
 impl Measures {
-    /// As [`Measure::ALL`](super::measure::Measure::ALL).
+    /// Returns the values in the same order as [`Measure::ALL`](super::measure::Measure::ALL).
     pub fn in_order(&self) -> Vec<Option<Measured>> {
         vec![
             self.longest_wait,
@@ -64,14 +64,15 @@ impl Measured {
         Measured { value, moment }
     }
 
-    /// Per second, in thousandths.
+    /// Returns `count` as a rate per second, in thousandths.
     pub(super) fn rate(count: u64, from: Instant, until: Instant) -> Option<Measured> {
         let rate = (count * 1_000_000_000).checked_div(until.0.saturating_sub(from.0))?;
         Some(Measured::at(from, rate))
     }
 }
 
-/// A transaction is one command, and what a server answers by itself is none.
+/// Tells whether a command counts as a request to the cluster. A transaction counts once, and a
+/// command that a server answers by itself doesn't count.
 fn reaches_cluster(command: &Command) -> bool {
     let is_own =
         |row: &flotilla_redis::Command| matches!(row.run, Run::Server(_)) && row.name != "exec";
@@ -83,7 +84,8 @@ fn has_failed(command: &Command) -> bool {
     summary::has_failed(command) || (is_lost && reaches_cluster(command))
 }
 
-/// The waits and failures of recorded or simulated commands. `now` ends the wait of an open one.
+/// Measures the waits and failures of recorded or simulated commands. `now` ends the wait of an
+/// open one.
 pub(crate) fn of_commands<'a>(
     commands: impl Iterator<Item = &'a Command>,
     now: Instant,
@@ -94,6 +96,7 @@ pub(crate) fn of_commands<'a>(
         .filter(|it| !it.blocks && reaches_cluster(it));
     let mut timed = Vec::from_iter(timed.copied());
     timed.sort_by_key(|it| it.took(now));
+
     let wait = |it: &&Command| Measured::at(it.sent, it.took(now).0);
     let median = |all: &[&Command]| all.get(all.len() / 2).map(wait);
     let (writes, reads): (Vec<&Command>, Vec<&Command>) = timed.iter().partition(|it| it.writes);
@@ -103,6 +106,7 @@ pub(crate) fn of_commands<'a>(
         .count();
     let from = timed.iter().map(|it| it.sent).min();
     let until = timed.iter().map(|it| it.ended.unwrap_or(now)).max();
+
     let failed = Vec::from_iter(counted.iter().filter(|it| has_failed(it)));
     let first = failed.first().copied().or(counted.first());
     Measures {
@@ -123,9 +127,9 @@ pub(crate) fn of_commands<'a>(
 pub(super) struct Meter {
     commands: Commands,
     tally: Tally,
-    /// An incident has none, because its first steps are not observed.
+    /// The safety checks. An incident has none, because its first steps are not observed.
     checker: Option<Checker>,
-    /// The first step that it saw, and the elections until then.
+    /// The time of the first observed step, and the number of elections until then.
     began: Option<(Instant, u64)>,
     elections: Option<Measured>,
     catch_ups: CatchUps,
@@ -136,7 +140,7 @@ pub(super) struct Meter {
 }
 
 impl Meter {
-    /// `world` is the state after the step.
+    /// Measures a step. `world` is the state after the step.
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.follow_commands(world, step);
         self.tally.observe(world, step);
@@ -144,6 +148,7 @@ impl Meter {
             open.retain(|id| self.commands.all[*id].ended.is_none());
             return;
         }
+
         let (_, before) = *self.began.get_or_insert((step.time, world.elections()));
         let elections = world.elections() - before;
         match &mut self.elections {
@@ -191,7 +196,8 @@ impl Meter {
         self.commands.on_step(step);
     }
 
-    /// For every step of the run, also those that are not measured.
+    /// Runs the safety checks. It must be called for every step of the run, also those that are not
+    /// measured.
     pub fn check(&mut self, world: &World, step: &Step) {
         self.checker.get_or_insert_default().observe(world, step);
     }
@@ -214,7 +220,7 @@ impl Meter {
         self.remarks.insert(remark);
     }
 
-    /// From now on, only the answers to earlier commands count.
+    /// Ends the measured period. From now on, only the answers to earlier commands count.
     pub fn close(&mut self) {
         let all = self.commands.all.iter().enumerate();
         let open = all.filter(|(_, it)| it.ended.is_none() && !it.blocks);
@@ -226,7 +232,7 @@ impl Meter {
         self.closed.as_ref().is_some_and(|it| !it.1.is_empty())
     }
 
-    /// With the remarks. A command that is still open has failed.
+    /// Returns the measures and the remarks. A command that is still open counts as failed.
     pub fn finish(mut self, world: &World) -> (Measures, Vec<String>) {
         let now = world.now();
         let counted = self.closed.as_ref().map_or(usize::MAX, |it| it.0);
@@ -237,6 +243,7 @@ impl Meter {
         if self.catch_ups.all().any(|(_, it)| it.ended.is_none()) {
             self.remark(STILL_BEHIND.into());
         }
+
         let none = self.began.map(|(time, _)| Measured::at(time, 0));
         let mut measures = Measures {
             elections: self.elections,

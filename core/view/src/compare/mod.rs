@@ -49,7 +49,8 @@ pub(crate) const OFFERED: [&str; 5] = [
     ELECTION_TIMEOUT,
 ];
 
-/// A scenario that may be larger than a file can be.
+/// A scenario packed for a worker. Its actions are stored apart, because there may be more than a
+/// file allows.
 #[derive(Debug, Serialize, Deserialize)]
 struct Packed {
     without_actions: String,
@@ -62,6 +63,7 @@ struct Subject {
     incident: Option<Incident>,
 }
 
+/// A part of a recording to simulate again, with its real measures.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Incident {
     pub title: String,
@@ -75,7 +77,7 @@ pub(crate) struct Incident {
 /// The runs of one comparison.
 #[derive(Debug)]
 pub struct Experiment {
-    /// Of A and B.
+    /// The variants A and B.
     variants: [Variant; 2],
     incident: Option<Box<Incident>>,
     setup: CompareSetup,
@@ -116,7 +118,8 @@ impl Packed {
     }
 }
 
-/// `offered` are the paths of the fields to show first.
+/// Prepares a scenario or an incident for comparison. `offered` are the paths of the fields to show
+/// first.
 pub(crate) fn subject(
     scenario: &Scenario,
     incident: Option<Incident>,
@@ -137,8 +140,8 @@ pub(crate) fn subject(
     }
 }
 
-/// What makes `from` the scenario `to`, which is called `name`: its settings if nothing else
-/// differs, or else its text.
+/// Returns the changes that turn `from` into `to`: settings if nothing else differs, or else the
+/// whole text of `to` under `name`.
 pub(crate) fn changes_to(from: &Scenario, to: &Scenario, name: &str) -> Vec<SettingChange> {
     let settings = differences(from, to);
     if crate::settings::changed(from, &settings).is_ok_and(|it| it == *to) {
@@ -157,9 +160,10 @@ pub(crate) fn decoded_run(encoded: &str) -> Result<Scenario, ConfigError> {
 }
 
 impl Experiment {
-    /// `subject` is [`CompareSubject::encoded`]. B has all `changes`, and A those whose path begins
-    /// with `both.`. A path is that of a [`CompareField`](crate::CompareField), or `scenario` with
-    /// the text of another file for B. Each scenario is simulated once for this.
+    /// Prepares the variants A and B. `subject` is [`CompareSubject::encoded`]. B has all
+    /// `changes`, and A those whose path begins with `both.`. A path is that of a
+    /// [`CompareField`](crate::CompareField), or `scenario` with the text of another file for B.
+    /// Each scenario is simulated once for this.
     ///
     /// # Errors
     /// A setting is unknown or out of its range.
@@ -173,6 +177,7 @@ impl Experiment {
             warnings,
             length_note,
         } = Pair::new(&base, changes)?;
+
         let mut setup = CompareSetup {
             sides,
             shared,
@@ -187,6 +192,7 @@ impl Experiment {
             setup.incident = Some(incident.title.clone());
             (setup.real, setup.notes) = (incident.real.clone(), incident.limits.clone());
         }
+
         if variants.iter().any(|it| it.scenario.network.loss_ppm > 0) {
             setup.notes.push(LOSS.into());
         }
@@ -214,7 +220,7 @@ impl Experiment {
         &self.setup
     }
 
-    /// `side` is 0 for A, and 1 for B. Seeds count from 1.
+    /// Simulates and measures one run. `side` is 0 for A, and 1 for B. Seeds count from 1.
     #[must_use]
     pub fn run(&self, side: usize, seed: u32) -> RunOutcome {
         let (world, meter) = self.play(side, seed);
@@ -227,7 +233,8 @@ impl Experiment {
         }
     }
 
-    /// The same run for [`Session::open_compared_run`](crate::Session::open_compared_run).
+    /// Encodes the scenario of one run for
+    /// [`Session::open_compared_run`](crate::Session::open_compared_run).
     #[must_use]
     pub fn encoded_run(&self, side: usize, seed: u32) -> String {
         let (world, _) = self.play(side, seed);

@@ -13,38 +13,39 @@ use flotilla_sim::{Workload, World, bounds};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
 
-/// Of the scenario's own run. What comes later is not compared.
+/// The step limit of the scenario's own run. Anything later is not compared.
 const MAX_OWN_STEPS: u64 = 150_000;
-/// Of each compared run, which other settings can make much busier.
+/// The step limit of each compared run, which other settings can make much busier.
 const MAX_STEPS: u64 = 1_500_000;
-/// A run goes on after its last action for at least the first, and at most the second.
+/// The minimum and maximum time for which a run continues after its last action.
 const AFTER_LAST_ACTION: [Duration; 2] = [Duration::secs(2), Duration::secs(60)];
-/// At the end, open commands get so long to be answered.
+/// How long open commands may take to be answered after the end.
 const LAST_ANSWERS: Duration = Duration::secs(5);
-/// An action waits for a leader for so many of the longest election timeouts.
+/// How long an action waits for a leader, in maximum election timeouts.
 const PATIENCE: u64 = 20;
 /// The servers of a site that fail within this time fail as a site.
 const TOGETHER: Duration = Duration::millis(100);
 /// Requests per second, for a scenario without any.
 const ADDED_RATE: u64 = 50;
-/// Of the actions that are left out.
+/// How many omitted actions a note names.
 const MAX_NAMED: usize = 5;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Plan {
     /// Faults from before the first election. They keep their times and their servers.
     pub early: Vec<TimedAction>,
-    /// `None` if the scenario's own run never has a leader.
+    /// The time and the winner of the first election; `None` if the scenario's own run never has a
+    /// leader.
     pub elected: Option<(Instant, NodeId)>,
     pub later: Vec<Planned>,
-    /// From the first election to the end.
+    /// The time from the first election to the end.
     pub length: Duration,
     pub network: Network,
-    /// At the start.
+    /// The number of servers at the start.
     pub nodes: u32,
     /// The name of the fault that has replaced those of the scenario.
     pub fault: Option<&'static str>,
-    /// A workload has replaced the scenario's requests.
+    /// Whether a workload has replaced the scenario's requests.
     pub is_steady: bool,
     /// Sentences about the actions that are left out.
     notes: Vec<String>,
@@ -54,13 +55,13 @@ pub(super) struct Plan {
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Planned {
-    /// Since the first election.
+    /// The time since the first election.
     pub after: Duration,
     pub action: Action,
-    /// In the scenario's own run.
+    /// The leader at that time in the scenario's own run.
     pub leader: Option<NodeId>,
     pub was_refused: bool,
-    /// It is about a site, so it keeps its servers.
+    /// Whether the action concerns a site. Its servers are then not remapped by role.
     pub is_of_site: bool,
 }
 
@@ -104,7 +105,8 @@ fn names_a_message(action: &Action) -> bool {
     )
 }
 
-/// A link between sites, a partition along them, or the same fault for all servers of one.
+/// Tells whether an action concerns a site: a link between sites, a partition along them, or the
+/// same fault for all servers of one.
 fn is_of_site(timed: &TimedAction, all: &[TimedAction], sites: &Sites) -> bool {
     let named = servers(&timed.action);
     match &timed.action {
@@ -139,6 +141,7 @@ impl OwnRun {
             end: scenario.end.clamp(soonest, latest),
             network: Network::default(),
         };
+
         let mut world = World::of(Arc::new(scenario.clone()));
         run.network.observe(&world);
         while let Some(time) = world.next_time().filter(|time| *time <= run.end) {
@@ -171,6 +174,7 @@ impl Plan {
             node.0 <= scenario.nodes || all.any(|it| matches!(&it.action, Action::SetSite { nodes, .. } if nodes.contains(node)))
         };
         sites.values_mut().for_each(|site| site.retain(is_placed));
+
         let zero = own.elected.map_or(Instant::ZERO, |(time, _)| time);
         let mut plan = Plan {
             early: Vec::new(),
@@ -184,6 +188,7 @@ impl Plan {
             notes: Vec::new(),
             load_notes: Vec::new(),
         };
+
         let mut left_out = Vec::new();
         for (timed, (leader, was_refused)) in scenario.actions.iter().zip(own.actions) {
             if names_a_message(&timed.action) {
@@ -201,12 +206,14 @@ impl Plan {
             }
         }
         plan.note_left_out("each run has other messages", &left_out);
+
         if !plan.later.iter().any(|it| is_load(&it.action)) {
             plan.add_load();
             plan.load_notes.push(format!(
                 "The scenario has no requests, so c1 sends {ADDED_RATE} a second in each run, half of them writes."
             ));
         }
+
         let last = scenario.actions.last().map_or(Instant::ZERO, |it| it.at);
         if own.end < scenario.end.max(last) {
             let compared = span(own.end.since(Instant::ZERO));
@@ -227,7 +234,7 @@ impl Plan {
         }
     }
 
-    /// Sentences about what differs from the scenario.
+    /// Returns sentences about what differs from the scenario.
     pub fn notes(&self) -> impl Iterator<Item = &String> {
         self.notes
             .iter()
@@ -249,7 +256,8 @@ impl Plan {
         self.later.retain(|it| stays(&it.action));
     }
 
-    /// In `action`, the server `leader` stands for the one that leads then.
+    /// Inserts an action at `after`, and lengthens the run if needed. In `action`, the server
+    /// `leader` stands for the one that leads then.
     pub fn add(&mut self, after: Duration, action: Action, leader: Option<NodeId>) {
         let place = self.later.partition_point(|it| it.after <= after);
         self.later.insert(
@@ -283,7 +291,8 @@ impl Plan {
         self.later.insert(0, first);
     }
 
-    /// A route that no action changes gets the new value as soon as it exists.
+    /// Applies `change` to the actions that limit its route. A route that no action changes gets
+    /// the new value as soon as it exists.
     pub fn change_link(&mut self, change: &LinkChange) {
         let mut is_altered = false;
         for action in self.actions_mut() {
@@ -295,6 +304,7 @@ impl Plan {
         }
     }
 
+    /// Inserts an action that limits `route`, as soon as both of its ends exist.
     fn add_link(&mut self, route: &Route, action: Action) {
         let has_sites = !self.network.sites.is_empty();
         let is_site = |action: &Action| matches!(action, Action::SetSite { .. });
@@ -311,6 +321,7 @@ impl Plan {
                 self.later.iter().rposition(|it| is_site(&it.action)),
             ),
         };
+
         if let Some(place) = later {
             let planned = Planned {
                 action,
@@ -327,7 +338,8 @@ impl Plan {
         }
     }
 
-    /// `scenario` has the settings and the seed. That of the world that it returns repeats the run.
+    /// Runs the plan with the settings and the seed of `scenario`. The scenario of the returned
+    /// world reproduces the run.
     pub fn play(&self, mut scenario: Scenario, meter: &mut Meter) -> World {
         let mut roles = Roles::default();
         scenario.actions.clone_from(&self.early);
@@ -340,12 +352,15 @@ impl Plan {
             meter,
             is_measured: false,
         };
+
         let mut zero = Instant::ZERO;
         if let Some((elected, _)) = self.elected {
             run.until(elected, |_| false);
             zero = run.wait(elected, |world| world.leader().is_some());
         }
         run.is_measured = true;
+
+        // A wait for a leader postpones all later actions by the same time.
         for planned in &self.later {
             let due = zero + planned.after;
             run.until(due, |_| false);
@@ -360,6 +375,8 @@ impl Plan {
             }
             run.act(zero + planned.after, roles.carry(&planned.action), planned);
         }
+
+        // Run to the end, and then let the open commands finish.
         let end = zero + self.length;
         run.until(end, |_| false);
         let Run {
@@ -399,7 +416,7 @@ impl Planned {
 struct Run<'a> {
     world: World,
     meter: &'a mut Meter,
-    /// From the first election on.
+    /// Whether steps are measured, which they are from the first election on.
     is_measured: bool,
     patience: Duration,
 }
@@ -424,7 +441,8 @@ impl Run<'_> {
         while !is_done(&self.world) && self.step(time).is_some() {}
     }
 
-    /// Returns when the wait has ended.
+    /// Runs until `is_done` holds, for at most `patience`. Returns the time at which the wait
+    /// ended.
     fn wait(&mut self, from: Instant, is_done: impl Fn(&World) -> bool) -> Instant {
         if is_done(&self.world) {
             return from;

@@ -1,5 +1,5 @@
-//! The named questions. Each brings the load and the fault without which its runs would show
-//! nothing.
+//! Ready-made comparisons, each phrased as a question. Each sets the load and the fault that it
+//! needs to show a difference.
 
 use super::variant::{BOTH, Pair, Variant, change};
 use crate::model::{CompareField, CompareQuestion, SettingChange};
@@ -22,7 +22,7 @@ fn changes(text: &str) -> impl Iterator<Item = SettingChange> {
     pairs.map(|(path, value)| change(path, value))
 }
 
-/// Those that can be asked of this scenario.
+/// Returns the questions that apply to this scenario.
 pub(super) fn of(base: &Variant, fields: &[CompareField]) -> Vec<CompareQuestion> {
     let is_new = |it: &SettingChange| {
         !fields

@@ -8,11 +8,11 @@ use flotilla_types::SmallMap;
 use std::cmp::Ordering;
 
 const LABELS: [&str; 2] = ["A", "B"];
-/// A longer description of B does not stand in the headline. In characters.
+/// The maximum length of B's description in the headline, in characters.
 const MAX_IN_HEADLINE: usize = 44;
-/// An axis has so many equal parts.
+/// The number of equal parts of an axis.
 const PARTS: u64 = 4;
-/// What clients notice. The headline prefers the earlier ones.
+/// The measures that clients notice. The headline prefers the earlier ones.
 const BY_WEIGHT: [Measure; 10] = [
     Measure::FailedChecks,
     Measure::Failed,
@@ -25,14 +25,15 @@ const BY_WEIGHT: [Measure; 10] = [
     Measure::Elections,
     Measure::Answers,
 ];
-/// The headline names one of these only if clients see no clear difference.
+/// The measures that the headline names only if clients see no clear difference.
 const LESSER: [Measure; 4] = [
     Measure::CatchUp,
     Measure::UsualWait,
     Measure::Messages,
     Measure::Cached,
 ];
-/// The other measures depend on the machines, and say little about an incident.
+/// The measures in which a simulation must match a recorded incident. The others depend on the
+/// machines.
 const OF_INCIDENTS: [Measure; 4] = [
     Measure::Failed,
     Measure::LongestWait,
@@ -41,7 +42,7 @@ const OF_INCIDENTS: [Measure; 4] = [
 ];
 
 impl Measure {
-    /// Whether a difference still shows after rounding.
+    /// Tells whether a difference still shows after rounding.
     fn is_visible(self, verdict: Verdict) -> bool {
         let [a, b] = verdict.typical.map(|value| self.text(value));
         verdict.difference().is_ne() && a != b
@@ -67,7 +68,7 @@ impl Measure {
         )
     }
 
-    /// The least round length of one part of an axis that has room for `most`.
+    /// Returns the smallest round distance between ticks with which the axis reaches `most`.
     fn tick(self, most: u64) -> u64 {
         let least = match self.unit() {
             Unit::Ppm => return 1_000_000 / PARTS,
@@ -88,7 +89,8 @@ struct Comparison<'a> {
     outcomes: &'a [RunOutcome],
 }
 
-/// `outcomes` are the runs that are done, in any order. Nothing is claimed before all are.
+/// Builds the report from the finished runs, in any order. It claims no difference until all runs
+/// are done.
 #[must_use]
 pub fn compare_report(setup: &CompareSetup, outcomes: &[RunOutcome]) -> CompareReport {
     let comparison = Comparison { setup, outcomes };
@@ -120,7 +122,7 @@ impl Comparison<'_> {
         runs.count() >= self.setup.seeds as usize
     }
 
-    /// The real value and the typical simulated one, if they are not alike.
+    /// Returns the real value and the typical simulated one, if they are not alike.
     fn unlike(&self, measure: Measure) -> Option<[f64; 2]> {
         let real = measure.of(&self.setup.real).filter(|_| self.is_done(0))?;
         let runs = measure.runs(self.outcomes, 0);
@@ -132,13 +134,14 @@ impl Comparison<'_> {
         OF_INCIDENTS.iter().any(|it| self.unlike(*it).is_some())
     }
 
-    /// Whether each seed has given A and B the same values.
+    /// Tells whether each seed has given A and B the same values.
     fn is_same(&self) -> bool {
         let is_same = |it: &Measure| it.runs(self.outcomes, 0) == it.runs(self.outcomes, 1);
         self.is_done(0) && self.is_done(1) && Measure::ALL.iter().all(is_same)
     }
 
-    /// Whether the side with the higher hit rate has also had many more requests to fill its cache.
+    /// Tells whether the side with the higher hit rate has also had many more requests to fill its
+    /// cache.
     fn is_one_warmer(&self) -> bool {
         let both = self
             .verdict(Measure::HitRate)
@@ -194,7 +197,7 @@ impl Comparison<'_> {
         }
     }
 
-    /// The most important gain and loss, or else a lesser difference.
+    /// Describes the most important gain and loss, or else a lesser difference.
     fn claims(&self) -> Option<String> {
         let differing = |measure| {
             Some((
@@ -205,6 +208,7 @@ impl Comparison<'_> {
         let claim = |(measure, verdict): (Measure, Verdict)| measure.claim(verdict.typical);
         let mut noticed = Vec::from_iter(BY_WEIGHT.into_iter().filter_map(differing));
         noticed.retain(|(measure, _)| *measure != Measure::HitRate || !self.is_one_warmer());
+
         // In a short run, most commands may fall into one election. Their wait is not a usual one.
         if let Some(outage) = self.verdict(Measure::Leaderless).filter(Verdict::is_large) {
             let longer = |it: &Verdict| it.typical[0].max(it.typical[1]);
@@ -213,6 +217,7 @@ impl Comparison<'_> {
                     || 2.0 * longer(it) < longer(&outage)
             });
         }
+
         // A wait that doubles says more than one that grows by a tenth, and less than one that
         // grows tenfold.
         let ratio = |Verdict {
@@ -223,6 +228,7 @@ impl Comparison<'_> {
             *measure == Measure::Answers
                 || (it.unit == Unit::Micros && ratio(it) < (longest / 5.0).max(1.5))
         });
+
         let [better, worse] = [true, false].map(|is_better| {
             let found = noticed.iter().find(|(measure, verdict)| {
                 let is_more_better = matches!(measure, Measure::HitRate | Measure::Answers);
@@ -254,8 +260,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// The longest wait always shows, so that there are runs to open. So does a failure, even one
-    /// of both sides.
+    /// Tells whether a measure's row is shown unfolded. The longest wait always is, so that there
+    /// are runs to open. So are failures, even if both sides have them.
     fn says_something(&self, measure: Measure, most: u64) -> bool {
         let verdict = self.verdict(measure);
         match measure {
@@ -287,12 +293,14 @@ impl Comparison<'_> {
             })),
         };
         let lines = Vec::from_iter(real.into_iter().chain(sides).map(line));
+
         let most = lines
             .iter()
             .flat_map(|line| &line.dots)
             .map(|dot| dot.value);
         let most = most.max().unwrap_or(0);
         let tick = measure.tick(most);
+
         let (name, about) = measure.name_and_meaning();
         let verdict = self.verdict(measure).filter(|_| !self.misses_incident());
         let runs_with_any = |side| {

@@ -1,4 +1,4 @@
-//! Which server of a run stands for which server of the scenario.
+//! Maps a scenario's servers to those of a compared run, in which another server may lead.
 //!
 //! Whenever an action comes, the server that leads in this run takes the place of the one that led
 //! in the scenario's own run. An action that changes or ends a lasting fault goes to the servers
@@ -9,7 +9,7 @@ use flotilla_sim::internal::{Action, LinkLimits};
 use flotilla_sim::{World, bounds};
 use flotilla_types::NodeId;
 
-/// For each server of the scenario, in the order of their ids.
+/// The server of this run for each server of the scenario, in the order of their ids.
 type Places = [NodeId; bounds::NODES as usize];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +33,7 @@ enum Kind {
 #[derive(Debug)]
 struct Fault {
     kind: Kind,
-    /// As the scenario names them.
+    /// The affected servers, as the scenario names them.
     servers: Vec<NodeId>,
     places: Places,
     is_over: bool,
@@ -45,7 +45,7 @@ pub(super) struct Roles {
     faults: Vec<Fault>,
 }
 
-/// The kind of lasting fault that the action concerns, and whether it ends it.
+/// Returns the kind of lasting fault that the action concerns, and whether it ends it.
 fn lasting(action: &Action) -> Option<(Kind, bool)> {
     Some(match action {
         Action::Crash { .. } | Action::Kill { .. } | Action::ShutDown { .. } => (Kind::Down, false),
@@ -87,7 +87,7 @@ pub(super) fn servers(action: &Action) -> Vec<NodeId> {
     action.servers_mut().into_iter().map(|it| *it).collect()
 }
 
-/// The leader, unless it is paused or reaches no majority. Then it is about to be replaced.
+/// Returns the leader, unless it is paused or reaches no majority, and so is about to be replaced.
 ///
 /// It differs from `reach::has_leader`, because the runs of released comparisons depend on it.
 pub(super) fn working_leader(world: &World) -> Option<NodeId> {
@@ -116,19 +116,19 @@ impl Default for Roles {
 }
 
 impl Roles {
-    /// `leads` takes the place of `led`, and leaves its own place to the server that had that.
+    /// Maps `led`, the scenario's leader, to `leads`, this run's leader, by swapping two servers.
     pub fn follow_leader(&mut self, led: NodeId, leads: NodeId) {
         if let Some(place) = self.places.iter().position(|node| *node == leads) {
             self.places.swap(place, led.0 as usize - 1);
         }
     }
 
-    /// Each server stands for itself again.
+    /// Maps each server to itself again.
     pub fn reset(&mut self) {
         self.places = unchanged();
     }
 
-    /// The action with the servers of this run.
+    /// Translates an action to the servers of this run, and remembers any lasting fault.
     pub fn carry(&mut self, action: &Action) -> Action {
         let (named, mut places) = (servers(action), self.places);
         if let Some((kind, ends)) = lasting(action) {
@@ -151,6 +151,7 @@ impl Roles {
                 is_over: ends,
             });
         }
+
         let mut action = action.clone();
         for node in action.servers_mut() {
             *node = places[node.0 as usize - 1];

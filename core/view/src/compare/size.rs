@@ -1,4 +1,4 @@
-//! The same plan with another number of servers.
+//! Adapts the plan of a comparison (its actions and links) to another number of servers.
 //!
 //! The sites, or else the sides of the first partition, grow and shrink evenly, so the largest
 //! stays the largest. Within each, the servers that actions name least often are doubled or
@@ -15,7 +15,8 @@ use std::cmp::Reverse;
 struct Origins {
     /// For each server of the new cluster, the one of the scenario that it stands for.
     all: Vec<NodeId>,
-    /// The last server of each is the one that is doubled.
+    /// The sites, or the sides of the partition. The last server of each is the one that is
+    /// duplicated.
     groups: Vec<Vec<NodeId>>,
 }
 
@@ -40,6 +41,7 @@ impl Origins {
         );
         groups.retain(|group| !group.is_empty());
         groups.sort_by_key(|group| Reverse(group.len()));
+
         let named = Vec::from_iter(plan.actions().flat_map(servers));
         for group in &mut groups {
             group.sort_by_cached_key(|node| {
@@ -47,6 +49,7 @@ impl Origins {
                 Reverse((named.iter().filter(|it| *it == node).count(), leads))
             });
         }
+
         let doubled = groups.iter().filter_map(|group| group.last()).cycle();
         all.extend(doubled.take(count.saturating_sub(plan.nodes) as usize));
         for _ in count..plan.nodes {
@@ -59,6 +62,7 @@ impl Origins {
         Origins { all, groups }
     }
 
+    /// Returns the servers of the new cluster that stand for any of `origins`.
     fn standing_for(&self, origins: &[NodeId]) -> Vec<NodeId> {
         let all = self.all.iter().zip(1..);
         all.filter(|(it, _)| origins.contains(it))
@@ -70,8 +74,8 @@ impl Origins {
         self.standing_for(&[origin]).first().copied()
     }
 
-    /// The links that stand for one of the scenario. Doubles of one server are linked as it is to
-    /// the next of its group.
+    /// Returns the new links that stand for a link of the scenario. Copies of one server are linked
+    /// to each other as that server is to its neighbor in the group.
     fn links(&self, from: NodeId, to: NodeId) -> Vec<[NodeId; 2]> {
         let pairs = |from, to| {
             let ends = self.standing_for(&[to]);
@@ -87,7 +91,8 @@ impl Origins {
         links
     }
 
-    /// Empty if its server is gone. The fault of a site also hits the site's new servers.
+    /// Translates an action to the new cluster. The result is empty if its server was removed. The
+    /// fault of a site also hits the site's new servers.
     fn carry(&self, former: &Action, is_of_site: bool) -> Vec<Action> {
         let mut action = former.clone();
         let with = |nodes: &[NodeId]| {
@@ -144,12 +149,14 @@ pub(super) fn resize(
         );
         return Err(ConfigError::new(NODES, count, accepted));
     }
+
     let origins = Origins::of(plan, count);
     let lost = plan
         .actions()
         .filter(|it| origins.carry(it, false).is_empty());
     let lost = Vec::from_iter(lost.map(label));
     plan.note_left_out("the smaller cluster lacks that server", &lost);
+
     for TimedAction { at, action } in std::mem::take(&mut plan.early) {
         let carried = origins.carry(&action, false).into_iter();
         plan.early
@@ -168,6 +175,7 @@ pub(super) fn resize(
             });
         }
     }
+
     for sites in [&mut scenario.sites, &mut plan.network.sites] {
         sites
             .values_mut()

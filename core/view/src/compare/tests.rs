@@ -15,7 +15,7 @@ use std::sync::Arc;
 const LONGER: (&str, &str) = ("raft.election_timeout", "500");
 const LOAD: &str = r#"{ at = "400ms", do = "workload", rate = 20, keys = 5, reads_percent = 0 }"#;
 
-/// With this seed, n1 is the first leader of three.
+/// Returns a scenario file. With this seed, n1 is the first leader of three.
 fn file(nodes: u32, actions: &str) -> String {
     format!(
         "{HEADER}\nname = \"x\"\nseed = 11\nend = \"2s\"\nnodes = {nodes}\nactions = [{actions}]\n"
@@ -35,7 +35,7 @@ fn experiment(file: &str, changes: &[(&str, &str)]) -> Experiment {
     try_experiment(file, changes).expect("possible")
 }
 
-/// With the first `seeds` seeds.
+/// Runs the experiment with the first `seeds` seeds.
 fn runs(experiment: &Experiment, seeds: u32) -> (CompareSetup, Vec<RunOutcome>) {
     let setup = experiment.setup().clone();
     let runs = (0..2).flat_map(|side| (1..=seeds).map(move |seed| experiment.run(side, seed)));
@@ -48,7 +48,8 @@ fn crash() -> String {
     file(3, &format!("{LOAD}, {faults}"))
 }
 
-/// The actions of a run of B, each with the server that led before it. None of them is refused.
+/// Returns the actions of a run of B, each with the server that led before it. None of them is
+/// refused.
 fn actions_of(experiment: &Experiment, seed: u32) -> Vec<(Action, Option<NodeId>)> {
     let scenario = decoded_run(&experiment.encoded_run(1, seed)).expect("just made");
     let (count, mut found) = (scenario.actions.len(), Vec::new());

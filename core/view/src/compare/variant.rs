@@ -13,25 +13,26 @@ use flotilla_sim::internal::Scenario;
 use flotilla_sim::{Expect, bounds};
 use flotilla_types::{ConfigError, Mutants, SettingValue, check_range};
 
-/// Before a path, it changes A, and B too unless that has a value of its own.
+/// The prefix of a path that changes A, and B too unless B has a value of its own.
 pub(super) const BOTH: &str = "both.";
-/// Of the differences that describe a side.
+/// How many differences the description of a side names.
 const MAX_NAMED: usize = 6;
-/// More than there are fields. The work grows with the square of their number.
+/// The maximum number of changes, which is more than there are fields. The work grows with its
+/// square.
 const MAX_CHANGES: usize = 400;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Variant {
     pub scenario: Scenario,
-    /// An incident has none.
+    /// The actions to run. A recorded incident has no plan.
     pub plan: Option<Plan>,
 }
 
-/// A and B.
+/// The variants A and B, with their descriptions.
 pub(super) struct Pair {
     pub variants: [Variant; 2],
     pub sides: [String; 2],
-    /// What both have, unlike the scenario.
+    /// The changes to the scenario that both sides share, in words.
     pub shared: String,
     pub warnings: Vec<String>,
     /// Says that one side runs longer than it would alone.
@@ -45,6 +46,7 @@ pub(super) fn change(path: &str, value: &str) -> SettingChange {
     }
 }
 
+/// Returns the last value given for `path`, unless that asks for the scenario's own.
 fn given<'a>(changes: &'a [SettingChange], path: &str) -> Option<&'a str> {
     let last = changes.iter().rfind(|it| it.path == path);
     last.map(|it| it.value.trim()).filter(|it| *it != SCENARIO)
@@ -65,7 +67,8 @@ impl Variant {
         fields::all(&self.scenario, self.plan.as_ref())
     }
 
-    /// If the text has the faults of this scenario, they keep the meaning that they have here.
+    /// Makes a variant from the text of another scenario. If the text has the faults of this
+    /// scenario, they keep the meaning that they have here.
     fn of_text(&self, text: &str) -> Result<Variant, ConfigError> {
         let scenario = Scenario::parse(text).map_err(|error| {
             ConfigError::new(
@@ -102,7 +105,7 @@ impl Variant {
         Ok(Variant::new(scenario, false))
     }
 
-    /// Of two changes with one path, the later one counts.
+    /// Returns a copy with `changes` applied. Of two changes with one path, the later one counts.
     fn with(&self, changes: &[SettingChange]) -> Result<Variant, ConfigError> {
         let (of_settings, others): (Vec<_>, Vec<_>) =
             changes.iter().cloned().partition(|it| is_setting(&it.path));
@@ -114,6 +117,7 @@ impl Variant {
                 plan: None,
             });
         };
+
         if let Some(typed) = given(changes, LOAD) {
             load::replace(&mut plan, typed)?;
         }
@@ -163,7 +167,7 @@ impl Variant {
         Ok(())
     }
 
-    /// Whether the change is about requests that the scenario doesn't have.
+    /// Tells whether the change is about requests that the scenario doesn't have.
     fn lacks_load_for(&self, change: &SettingChange) -> bool {
         let plan = self
             .plan
@@ -175,7 +179,7 @@ impl Variant {
         })
     }
 
-    /// Its fields whose values `other` doesn't have.
+    /// Returns the fields whose values differ in `other`.
     fn unlike(&self, other: &Variant) -> Vec<CompareField> {
         // A link without limits of its own would repeat each change of `[network]`.
         let same_network = Scenario {
@@ -212,7 +216,8 @@ fn described(fields: &[CompareField]) -> String {
     }
 }
 
-/// Names each change from `first` on that `result` would be the same without.
+/// Returns a warning for each change from index `first` on that is overridden or has no effect on
+/// `result`.
 fn idle_changes(
     base: &Variant,
     changes: &[SettingChange],
@@ -274,6 +279,7 @@ impl Pair {
             of_a.retain(|it| it.path != LOAD);
             of_a.push(change(LOAD, STEADY));
         }
+
         let of_b = [&of_a[..], &own].concat();
         let other = given(&own, SCENARIO)
             .map(|text| base.of_text(text))
@@ -283,6 +289,7 @@ impl Pair {
         let mut warnings = idle_changes(base, &of_a, 0, &a);
         warnings.extend(idle_changes(base_of_b, &of_b, of_a.len(), &b));
         let length_note = equalize_length(&mut a, &mut b);
+
         let differing = a.unlike(&b);
         let mut shared = a.unlike(base);
         let is_as_it_is = shared.is_empty();

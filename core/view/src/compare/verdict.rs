@@ -1,4 +1,4 @@
-//! Whether the runs of A and B show a difference, and whether those of A are like the real
+//! Decides whether the runs of A and B show a difference, and whether those of A are like the real
 //! incident.
 //!
 //! The two runs with one seed are a pair. They show a difference if a two-sided sign test over the
@@ -22,7 +22,7 @@ pub(super) struct Verdict {
     pub more: u32,
     pub less: u32,
     pub pairs: u32,
-    /// Of A and B.
+    /// The typical values of A and B.
     pub typical: [f64; 2],
     pub unit: Unit,
 }
@@ -32,7 +32,7 @@ impl Measure {
         *measured.get(self as usize)?
     }
 
-    /// The seeds of one side with their values, the least first.
+    /// Returns the seeds of one side with their values, the smallest value first.
     pub fn runs(self, outcomes: &[RunOutcome], side: usize) -> Vec<(u32, Measured)> {
         let own = outcomes.iter().filter(|run| run.side == side);
         let mut runs =
@@ -41,7 +41,8 @@ impl Measure {
         runs
     }
 
-    /// The median. Of counts it is the mean, because most of them are often 0.
+    /// Returns the median of the sorted `runs`. For counts, which are often mostly 0, it returns
+    /// the mean.
     pub fn typical(self, runs: &[(u32, Measured)]) -> Option<f64> {
         let middle = runs.len().checked_sub(1)? / 2..=runs.len() / 2;
         let runs = if self.unit() == Unit::Count {
@@ -72,7 +73,8 @@ impl Measure {
         Some(verdict)
     }
 
-    /// `runs` are those with the recorded settings.
+    /// Tells whether the `real` value is close to those of `runs`, which used the recorded
+    /// settings.
     pub fn is_like(self, real: u64, runs: &[(u32, Measured)]) -> bool {
         let (Some(typical), [(_, least), ..], [.., (_, most)]) = (self.typical(runs), runs, runs)
         else {
@@ -93,7 +95,7 @@ impl Measure {
     }
 }
 
-/// The chance that fair coins fall at least so unevenly.
+/// Returns the probability that fair coins fall at least this unevenly.
 fn sign_test(heads: u32, tails: u32) -> f64 {
     let throws = heads + tails;
     let (mut ways, mut sum) = (1.0, 1.0);
@@ -105,7 +107,7 @@ fn sign_test(heads: u32, tails: u32) -> f64 {
 }
 
 impl Verdict {
-    /// How B is compared with A. `Equal` if the runs show no difference.
+    /// Tells whether B is greater or less than A, or `Equal` if the runs show no difference.
     pub fn difference(&self) -> Ordering {
         let [a, b] = self.typical;
         let direction = self.more.cmp(&self.less);

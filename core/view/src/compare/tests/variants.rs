@@ -8,7 +8,7 @@ use flotilla_types::{Instant, NodeId, SmallSet};
 const SITES: &str = "[sites]\neast = [1, 2]\nwest = [3]\n";
 const ONE_WRITE: &str = r#"{ at = "500ms", do = "put", client = 1, key = "a", value = "b" }"#;
 
-/// Of A and B.
+/// Returns the values of A and B.
 fn measured(experiment: &Experiment, measure: Measure) -> [u64; 2] {
     [0, 1].map(|side| {
         measure
