@@ -1,14 +1,18 @@
 //! One run that a page plays, steps through and changes.
 //!
-//! [`Session`] owns the timeline. Each subject has a file of its own: `page.rs` sends what changed
-//! on the screen, `event_log.rs` keeps events and marks, `search.rs` goes to the next event of a
-//! kind, `actions.rs` takes actions back, `branches.rs` keeps other histories of the run,
-//! `comparison.rs` compares two of them, `compared.rs` two settings, `recovery.rs` has logs and
-//! recoveries, `exercise.rs` a student's task, `connections.rs` the clients' connections,
-//! `transcript.rs` a client's prompt, `stage.rs` the keys on the stage, `key_history.rs` what
-//! happened to one of them, `story.rs` the steps of a story, `summary.rs` its incidents, `steps.rs`
-//! the steps of any run, `decision.rs` the rule behind an event, and `checks.rs` has checks,
-//! clients' requests and known bugs.
+//! [`Session`] owns the timeline. The "moment shown" is its cursor, which may lie before the latest
+//! simulated step. Each subject has a file of its own:
+//!
+//! - `page.rs` sends what changed on the screen, and `event_log.rs` keeps events and marks.
+//! - `search.rs` goes to the next event of a kind.
+//! - `actions.rs` removes and moves actions, and `branches.rs` keeps other histories of the run.
+//! - `comparison.rs` compares two branches, and `compared.rs` two sets of settings.
+//! - `recovery.rs` has logs and recoveries, and `decision.rs` the rule behind an event.
+//! - `connections.rs` has the clients' connections, and `transcript.rs` a client's prompt.
+//! - `stage.rs` has the keys in the drawing, and `key_history.rs` what happened to one of them.
+//! - `story.rs` has the steps of a scenario's story, and `steps.rs` those of any run.
+//! - `summary.rs` has the run's incidents, and `exercise.rs` a student's task.
+//! - `checks.rs` has checks, clients' requests and known bugs.
 
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
@@ -72,6 +76,7 @@ use steps::{KnownSteps, StepSearch};
 use story::OpenStory;
 pub(crate) use story::evidence_at;
 
+/// A simulated or recorded run that can be played, rewound and changed.
 #[derive(Debug)]
 pub struct Session {
     timeline: Timeline<RunObserver>,
@@ -103,7 +108,7 @@ impl Session {
         Session::of_world(World::of(Arc::new(scenario)))
     }
 
-    /// Begins again. A recording, an exercise or a story stays.
+    /// Restarts the run with `scenario`, and keeps an open recording, exercise or story.
     fn restart(&mut self, scenario: Scenario) {
         let (story, keys) = (self.story.take(), std::mem::take(&mut self.keys));
         let (comments, changes) = (Arc::clone(&self.comments), self.changes + 1);
@@ -143,6 +148,8 @@ impl Session {
         }
     }
 
+    /// Opens the text of a scenario file.
+    ///
     /// # Errors
     /// What is wrong in the text, where, and what would be right.
     pub fn parse(text: &str) -> Result<Session, ScenarioError> {
@@ -209,7 +216,7 @@ impl Session {
             })
     }
 
-    /// Returns false if no event is left.
+    /// Takes one step. Returns false if no event is left.
     pub fn step_forward(&mut self) -> bool {
         self.next_step().is_some()
     }
@@ -243,7 +250,7 @@ impl Session {
             .go_towards(time, max_steps, &mut |world, step| log.record(world, step))
     }
 
-    /// Keeps less of what lies far back: going there takes longer, and leads to the same moments.
+    /// Thins out old checkpoints. Seeking far back then takes longer, but gives the same results.
     /// Returns false if nothing is left to save.
     pub fn save_memory(&mut self) -> bool {
         self.timeline.save_memory() | self.log.checks.save_memory()
@@ -299,7 +306,7 @@ impl Session {
         &self.log.journal
     }
 
-    /// Metrics over time, until the moment shown.
+    /// Returns the metrics over time, until the moment shown.
     #[must_use]
     pub fn series(&self) -> SeriesView {
         let (world, now) = (self.timeline.world(), self.timeline.cursor());
@@ -308,8 +315,8 @@ impl Session {
         series
     }
 
-    /// The newest faults of servers, disks, clocks and links in all that was played, at most `max`,
-    /// oldest first.
+    /// Returns the newest faults of servers, disks, clocks and links in all that was played, at
+    /// most `max`, oldest first.
     #[must_use]
     pub fn faults(&self, max: usize) -> Vec<EventView> {
         let all = &self.log.faults;
@@ -319,21 +326,21 @@ impl Session {
             .collect()
     }
 
-    /// All servers side by side.
+    /// Returns the metrics of all servers side by side.
     #[must_use]
     pub fn comparison(&self) -> ComparisonView {
         let (world, now) = (self.timeline.world(), self.timeline.cursor());
         series::compare(&self.timeline.observer().series, world, now)
     }
 
-    /// The first keys of a server in their order; none while it is down. They would be half of an
-    /// update, so the page asks only while it shows them.
+    /// Returns the first keys of a server's cache, or none while it is down. They would be half of
+    /// an update, so the page asks only while it shows them.
     #[must_use]
     pub fn cache_rows(&self, server: u32) -> Vec<CacheRowView> {
         self.cache_of(server).map_or(Vec::new(), cache::rows)
     }
 
-    /// The eviction policy of a server; `None` while it is down.
+    /// Returns the eviction policy of a server; `None` while it is down.
     #[must_use]
     pub fn policy(&self, server: u32) -> Option<PolicyView> {
         self.cache_of(server).map(cache::policy)
@@ -344,7 +351,7 @@ impl Session {
         Some(nodes.find(|node| node.id().0 == server)?.replica()?.cache())
     }
 
-    /// None if the message is not in flight.
+    /// Returns the details of a message, or `None` if it is not in flight.
     #[must_use]
     pub fn message(&self, id: u64) -> Option<MessageDetail> {
         let message = self.timeline.world().network().get(MessageId(id))?;
@@ -356,15 +363,15 @@ impl Session {
         ))
     }
 
-    /// Why an event happened, with at most `max_causes` steps that led to it. None if no such event
-    /// exists.
+    /// Explains why an event happened, with at most `max_causes` steps that led to it. None if no
+    /// such event exists.
     #[must_use]
     pub fn why(&self, event: u64, max_causes: usize) -> Option<WhyView> {
         causes::why(&self.timeline, event_log::event_place(event)?, max_causes)
     }
 
-    /// What [`Session::why`] answers: `Why did n2 commit entry 13?` Not every event has such a
-    /// question.
+    /// Returns the question that [`Session::why`] answers: `Why did n2 commit entry 13?` Not every
+    /// event has one.
     #[must_use]
     pub fn question(&self, event: u64) -> Option<String> {
         let (number, place) = event_log::event_place(event)?;
@@ -376,26 +383,27 @@ impl Session {
         found
     }
 
-    /// The event by which a leader committed an entry, as of the moment shown. None also if that is
-    /// too long ago.
+    /// Returns the event in which a leader committed an entry, as of the moment shown. Returns
+    /// `None` if there is none, or it is too long ago.
     #[must_use]
     pub fn commit_of(&self, entry: u64) -> Option<u64> {
         let shown = self.timeline.world().steps();
         self.log.commit_of(Index(entry), shown)
     }
 
-    /// A window of the sequence diagram.
+    /// Returns a window of the sequence diagram.
     pub fn window(&mut self, query: &WindowQuery) -> WindowView {
         self.diagram.window(&self.timeline, query)
     }
 
-    /// The events of the steps after `after`, up to `upto`, with a line of JSON for each; in parts.
+    /// Exports the events of the steps after `after`, up to `upto`, as lines of JSON. A long range
+    /// takes several calls.
     #[must_use]
     pub fn trace_json_lines(&self, after: u64, upto: u64) -> ExportView {
         export::json_lines(&self.timeline, (after, upto))
     }
 
-    /// Empty for a step that was not simulated yet.
+    /// Returns the events of a step, or none if it was not simulated yet.
     #[must_use]
     pub fn step_events(&self, step: u64) -> Vec<EventView> {
         let mut events = Vec::new();
@@ -405,21 +413,22 @@ impl Session {
         events
     }
 
-    /// Rises whenever [`Session::toml`] may have changed.
+    /// Returns a counter that rises whenever [`Session::toml`] may have changed.
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.changes
     }
 
-    /// The run as a scenario file, with everything that was done by hand, and the comments of the
-    /// file that was opened.
+    /// Returns the run as a scenario file, with everything that was done by hand, and the comments
+    /// of the file that was opened.
     #[must_use]
     pub fn toml(&self) -> String {
         let exercise = self.exercise_file().map(|file| file.to_toml());
         self.written_with(&exercise.unwrap_or_else(|| self.story_toml()))
     }
 
-    /// The same for an editor: a story tells this run, also if it was written for another.
+    /// Returns the run as a scenario file for the editor. Its story tells this run, even if it was
+    /// written for another.
     #[doc(hidden)]
     #[must_use]
     pub fn text(&self) -> String {
@@ -431,7 +440,7 @@ impl Session {
         self.comments.added_to(&written)
     }
 
-    /// The run as a scenario that expects what is true at its end.
+    /// Returns the run as a scenario that expects what is true at its end.
     ///
     /// # Errors
     /// The end is too far away for a test.
@@ -461,7 +470,7 @@ impl Session {
         }
     }
 
-    /// The digest of all events until the moment shown.
+    /// Returns the digest of all events until the moment shown.
     #[must_use]
     pub fn fingerprint(&self) -> u64 {
         self.timeline.world().fingerprint()

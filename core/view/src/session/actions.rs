@@ -22,7 +22,7 @@ impl Session {
         views.collect()
     }
 
-    /// For each action of [`Session::scenario`].
+    /// Returns the place and the timeline mark for each action of [`Session::scenario`].
     #[must_use]
     pub fn action_facts(&self) -> Vec<ActionFacts> {
         let branch = self.timeline.branch();
@@ -37,8 +37,8 @@ impl Session {
         facts.collect()
     }
 
-    /// Continues without an action, by hand or of the scenario; all others stay. The former history
-    /// is kept as a branch, and its name is returned.
+    /// Removes an action, whether it was done by hand or by the scenario. The former history is
+    /// kept as a branch, and its name is returned.
     ///
     /// Nothing is simulated here. If the moment shown is after the change, it becomes the last one
     /// before it. To see the former moment as it is now, call [`Session::run_until`] with its time.
@@ -74,6 +74,7 @@ impl Session {
     }
 }
 
+/// Fails if an action names a server before that server is added.
 fn check_servers(branch: &Branch) -> Result<(), ConfigError> {
     branch
         .scenario()

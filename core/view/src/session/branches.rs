@@ -1,6 +1,6 @@
 //! Branches of a run: after an action in the past, the former history can still be opened.
 //!
-//! A branch keeps the scenario that makes its history again, not the history itself. Other settings
+//! A branch stores the scenario that reproduces its history, not the history itself. Other settings
 //! or another scenario give a branch with an [`Origin`] of its own. Another seed or known bug
 //! starts a run without branches. A saved file has only the current branch.
 
@@ -14,9 +14,9 @@ use flotilla_sim::{Place, Recording, ScenarioError, World};
 use flotilla_types::{ConfigError, Instant};
 use std::sync::{Arc, OnceLock};
 
-/// Besides the current one. The oldest is deleted first.
+/// How many branches are kept besides the current one. The oldest is deleted first.
 const MAX_KEPT: usize = 32;
-/// In characters.
+/// The maximum length of a branch's name, in characters.
 const MAX_NAME: usize = 40;
 const ORIGINAL: &str = "Original";
 
@@ -31,7 +31,7 @@ pub(super) struct KeptBranch {
     left: (Instant, u64),
     /// The latest moment simulated on it, and its step.
     head: (Instant, u64),
-    /// At its head.
+    /// The digest of all events up to `head`.
     fingerprint: u64,
 }
 
@@ -41,7 +41,8 @@ impl KeptBranch {
     }
 }
 
-/// Branches share one if a timeline can switch between them. Otherwise the session begins again.
+/// The start that a group of branches shares. A timeline can switch between branches with the same
+/// origin. For any other branch, the session restarts.
 #[derive(Debug, PartialEq)]
 struct Origin {
     story: Option<Story>,
@@ -62,9 +63,9 @@ pub(super) struct Branches {
     kept: Vec<KeptBranch>,
     /// The highest id so far.
     newest: u32,
-    /// Of the current branch. Empty until it is first kept.
+    /// The origin of the current branch. Empty until it is first kept.
     origin: OnceLock<Arc<Origin>>,
-    /// While a branch without it is shown.
+    /// The recording, kept here while a branch without it is shown.
     pub(super) recording: Option<Arc<Recording>>,
 }
 
@@ -116,7 +117,7 @@ impl Branches {
             .ok_or_else(|| ConfigError::new("branch", id, "another branch than the current one"))
     }
 
-    /// The id of the kept branch that is the same run.
+    /// Returns the id of the kept branch that is the same run.
     fn same_run(&self, branch: &Branch) -> Option<u32> {
         let mut kept = self.kept.iter().filter(|kept| self.shares_origin(kept));
         let same = kept.find(|kept| kept.branch.scenario() == branch.scenario());
@@ -134,7 +135,7 @@ impl Branches {
         all.map(|label| (label.id, label.name.as_str()))
     }
 
-    /// The name, followed by a number if it is taken.
+    /// Returns the name, followed by a number if it is taken.
     fn unused(&self, name: &str) -> String {
         let is_used = |name: &str| self.names().any(|(_, used)| used == name);
         let numbered = (2..).map(|number| format!("{name} ({number})"));
@@ -144,7 +145,7 @@ impl Branches {
     }
 }
 
-/// `n2 crash at 1204.0 ms`
+/// Names a branch after the action that starts it: `n2 crash at 1204.0 ms`
 pub(super) fn name_for(step: &Step) -> String {
     let at = ms(step.time.0);
     let Cause::Action(action) = &step.cause else {
@@ -159,7 +160,7 @@ pub(super) fn name_for(step: &Step) -> String {
 }
 
 impl Session {
-    /// All branches by age, with the current one.
+    /// Lists all branches, including the current one, oldest first.
     #[must_use]
     pub fn branches(&self) -> Vec<BranchView> {
         let kept = self.branches.kept.iter();
@@ -169,7 +170,7 @@ impl Session {
         all
     }
 
-    /// The current branch as it would be kept.
+    /// Returns the current branch as it would be kept.
     pub(super) fn current_branch(&self) -> KeptBranch {
         let timeline = &self.timeline;
         let head = timeline.replay_from(timeline.head_step());
@@ -205,8 +206,8 @@ impl Session {
         Ok(view(&wanted, true))
     }
 
-    /// Whether the session begins again for this branch, as after [`Session::configure`]: its next
-    /// update has everything.
+    /// Tells whether the session begins again for this branch, as after [`Session::configure`]: its
+    /// next update has everything.
     #[must_use]
     pub fn begins_again_for(&self, id: u32) -> bool {
         let kept = self.branches.get(id);
@@ -234,12 +235,13 @@ impl Session {
         Ok(former)
     }
 
-    /// The same for other settings, with which a story or a recording stays.
+    /// Restarts on a branch with other settings, and keeps the story or the recording.
     pub(super) fn branch_with_settings(&mut self, scenario: Scenario, name: &str) {
         self.branch_off(scenario, self.origin(), name);
     }
 
-    /// The same for a simulation without a story.
+    /// Restarts on a branch that simulates `scenario` without a story. Returns the former branch's
+    /// name.
     pub(super) fn branch_with_scenario(&mut self, scenario: Scenario, name: &str) -> String {
         let origin = Origin {
             story: None,
@@ -255,6 +257,8 @@ impl Session {
         }
     }
 
+    /// Restarts with `scenario`, on an equal branch if there is one, or else on a new one. Returns
+    /// the former branch's name.
     fn branch_off(&mut self, scenario: Scenario, origin: Origin, name: &str) -> String {
         let former = self.current_branch();
         let former_name = former.label.name.clone();
@@ -312,7 +316,7 @@ impl Session {
         }
     }
 
-    /// Before its first step.
+    /// Returns a kept branch's world before its first step.
     pub(super) fn world_of(&self, kept: &KeptBranch) -> World {
         self.first_world(Arc::clone(kept.branch.scenario()), &kept.origin)
     }
@@ -332,7 +336,8 @@ impl Session {
         former_name
     }
 
-    /// Only what both branches share is left. Running on simulates the rest.
+    /// Switches the timeline to `branch`. Only the shared history remains, and running on simulates
+    /// the rest.
     fn show(&mut self, branch: &Branch) {
         self.timeline.switch_to(branch);
         self.forget_after(self.timeline.head_step());

@@ -1,7 +1,7 @@
 //! The checks of a run: what they found at each step, and what the checker knew then.
 //!
-//! Only new steps are checked. So going to another moment needs no checks, and takes half the time.
-//! For more of a past moment than is kept here, a replay makes the checker of that moment.
+//! Only new steps are checked, so seeking runs no checks and takes half the time. If the whole
+//! checker of a past moment is needed, a replay rebuilds it from a checkpoint.
 
 use crate::causes::RunObserver;
 use flotilla_check::Checker;
@@ -12,7 +12,7 @@ use flotilla_sim::{Checkpoints, StepTimes, World};
 #[derive(Debug)]
 pub(super) struct CheckedRun {
     latest: Checker,
-    /// The latest step explored.
+    /// The latest step that was checked.
     checked: u64,
     checkpoints: Checkpoints<Checker>,
     /// The checker of a past step that was needed last: the next one is often near.
@@ -52,7 +52,7 @@ impl CheckedRun {
             .add(step.number, step.number, || latest.clone());
     }
 
-    /// The checker as it was after the latest step explored.
+    /// Returns the checker as it was after the latest checked step.
     pub fn latest(&self) -> &Checker {
         &self.latest
     }
@@ -62,13 +62,13 @@ impl CheckedRun {
         all.filter(move |violation| violation.step == step)
     }
 
-    /// The checks that had failed after this step, in order of time.
+    /// Returns the checks that had failed after this step, in order of time.
     pub fn violations(&self, step: u64) -> impl Iterator<Item = &Violation> {
         let all = self.latest.failed().iter();
         all.take_while(move |violation| violation.step <= step)
     }
 
-    /// How often each check had compared something after the last step of `world`.
+    /// Returns how often each check had compared something after the last step of `world`.
     pub fn compared(&self, world: &World) -> impl Iterator<Item = (Check, u64)> {
         let now = world.now();
         let counts = self
@@ -78,7 +78,7 @@ impl CheckedRun {
         Check::ALL.into_iter().zip(counts)
     }
 
-    /// The checker as it was after an explored step.
+    /// Returns the checker as it was after `step`, which must have been checked.
     pub fn checker_at(&mut self, timeline: &Timeline<RunObserver>, step: u64) -> Checker {
         if step == self.checked {
             return self.latest.clone();
@@ -108,7 +108,7 @@ impl CheckedRun {
         }
     }
 
-    /// Returns false if nothing is left to save.
+    /// Thins out the checkpoints. Returns false if nothing is left to save.
     pub fn save_memory(&mut self) -> bool {
         self.checkpoints.spread(self.checked)
     }

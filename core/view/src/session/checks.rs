@@ -1,4 +1,5 @@
-//! Checks at the moment shown, the clients' requests, and known bugs.
+//! The session's methods for the checks at the moment shown, for the history of clients' requests,
+//! and for switching on known bugs and readers' rules.
 
 use super::commands::redis_keys;
 use super::{CheckedRun, Session};
@@ -14,9 +15,9 @@ use flotilla_sim::internal::Scenario;
 use flotilla_sim::{OperationResult, ReadPath, World};
 use flotilla_types::{ConfigError, Mutants, RuleKind, SmallMap, SmallSet};
 
-/// Of one query.
+/// The maximum number of requests that one query returns.
 const MAX_OPERATIONS: usize = 500;
-/// The busiest keys, to choose from.
+/// How many of the busiest keys are offered as filters.
 const MAX_KEYS: usize = 100;
 
 #[must_use]
@@ -84,8 +85,8 @@ impl Session {
         Ok(())
     }
 
-    /// The expression of each rule, in the order of [`rule_infos`](crate::rule_infos); empty where
-    /// Raft decides.
+    /// Returns the expression of each rule, in the order of [`rule_infos`](crate::rule_infos);
+    /// empty where Raft decides.
     #[must_use]
     pub fn rules(&self) -> Vec<String> {
         let rules = self.timeline.world().current_scenario().mutants.rules();
@@ -98,13 +99,13 @@ impl Session {
         RuleKind::ALL.iter().map(text).collect()
     }
 
-    /// The clients' requests until the moment shown.
+    /// Returns the clients' requests until the moment shown.
     #[must_use]
     pub fn history(&mut self, query: &HistoryQuery) -> HistoryView {
         self.labeled_history(query).history
     }
 
-    /// The same with labels for a chart.
+    /// Returns the clients' requests until the moment shown, with labels for a chart.
     #[must_use]
     pub fn labeled_history(&mut self, query: &HistoryQuery) -> LabeledHistory {
         let shown = self.timeline.world().steps();
@@ -124,6 +125,7 @@ impl Session {
                             .any(|named| named == key)
                 })
         };
+
         let fitting: Vec<&Recorded> = checker.record().iter().filter(wanted).collect();
         let until = fitting.partition_point(|one| {
             let began = one.call.began.time.0;
@@ -131,6 +133,7 @@ impl Session {
         });
         let limit = (query.limit as usize).min(MAX_OPERATIONS);
         let from = until.saturating_sub(limit);
+
         let mut operations: Vec<OperationView> = fitting[from..until]
             .iter()
             .map(|one| self.operation(one))
@@ -143,6 +146,7 @@ impl Session {
             )
         };
         let labels = fitting[from..until].iter().map(label).collect();
+
         let history = HistoryView {
             operations,
             earlier: from as u64,
@@ -218,8 +222,8 @@ fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
     calls.any(|one| one.began == call.began)
 }
 
-/// Of typed requests and of Redis commands, each with the step in which its check failed, in order
-/// of time.
+/// Returns the contradictions of typed requests and of Redis commands, each with the step in which
+/// its check failed, in order of time.
 fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
     // Each was found together with a violation, and both lists have the same order.
     let violations = checker.failed().iter();
@@ -259,6 +263,7 @@ fn keys(checker: &Checker) -> Vec<KeyView> {
     {
         *many.get_or_default(key) += 1;
     }
+
     let mut busiest: Vec<(&str, u64)> = many.into_iter().collect();
     busiest.sort_by_key(|(key, operations)| (core::cmp::Reverse(*operations), *key));
     // A key without which a contradiction cannot be seen is always offered.

@@ -6,7 +6,7 @@ use flotilla_redis::keys_of;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{ClientEvent, Operation};
 
-/// Whether a client sends a Redis command to the cluster in this step.
+/// Tells whether a client sends a Redis command to the cluster in this step.
 #[must_use]
 pub fn sends_command(step: &Step) -> bool {
     step.events.iter().any(|event| {
@@ -14,7 +14,7 @@ pub fn sends_command(step: &Step) -> bool {
     })
 }
 
-/// The keys of a Redis command, or of those in a batch.
+/// Returns the keys of a Redis command, or of those in a batch.
 pub(crate) fn redis_keys(operation: &Operation) -> Vec<String> {
     match operation {
         Operation::Batch { operations } => operations.iter().flat_map(redis_keys).collect(),

@@ -1,4 +1,5 @@
-//! The run as the subject of a comparison, and a run of a comparison as a branch.
+//! Connects a session with `compare/`, which runs two variants, A and B, on many seeds. It supplies
+//! the subject to compare, and opens a compared run as a branch.
 
 use super::Session;
 use crate::compare;
@@ -6,8 +7,8 @@ use crate::model::{CompareSubject, SettingChange};
 use flotilla_types::ConfigError;
 
 impl Session {
-    /// For an [`Experiment`](crate::Experiment): the current branch, or of a recording the incident
-    /// with this place in the latest summary.
+    /// Returns the subject for an [`Experiment`](crate::Experiment): the current branch, or for a
+    /// recording the incident with this index in the latest summary.
     ///
     /// # Errors
     /// The run is an exercise.
@@ -20,8 +21,8 @@ impl Session {
         }))
     }
 
-    /// What makes the settings of the current branch those of a kept one, by the paths of
-    /// [`CompareField`](crate::CompareField).
+    /// Returns the changes that turn the current branch's settings into those of a kept one. Their
+    /// paths are those of [`CompareField`](crate::CompareField).
     ///
     /// # Errors
     /// The branch does not exist, or is the current one.
@@ -31,7 +32,8 @@ impl Session {
         Ok(compare::differences(own, other))
     }
 
-    /// The changes with which B of an [`Experiment`](crate::Experiment) is a kept branch.
+    /// Returns the changes that make variant B of an [`Experiment`](crate::Experiment) equal to a
+    /// kept branch.
     ///
     /// # Errors
     /// The branch does not exist, or is the current one.

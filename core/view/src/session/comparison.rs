@@ -14,9 +14,9 @@ use flotilla_sim::internal::{Branch, Observer, Replay, Step, Timeline, branch_po
 use flotilla_types::{ConfigError, Instant, SmallMap};
 use std::sync::Arc;
 
-/// Events of each branch that the page gets.
+/// How many events of each branch the page gets.
 const MAX_EVENTS: usize = 24;
-/// Events of each branch that are compared, from the branch point on.
+/// How many events of each branch are compared, from the branch point on.
 const MAX_COMPARED: usize = 2_000;
 
 #[derive(Debug)]
@@ -24,7 +24,7 @@ pub(super) struct Comparison {
     other: Label,
     branches: [Branch; 2],
     at: Instant,
-    /// None if both are the same.
+    /// When the branches diverge; none if both are the same.
     branch_point: Option<Instant>,
     /// The current branch and the other.
     sides: [Side; 2],
@@ -36,17 +36,17 @@ pub(super) struct Comparison {
 struct Side {
     replay: Replay<RunObserver>,
     checker: Checker,
-    /// Only this branch has them.
+    /// The actions and settings that only this branch has.
     actions: Vec<OwnAction>,
-    /// Without messages, disk writes and the like.
+    /// Its events, without messages, disk writes and the like.
     events: Vec<EventView>,
-    /// Checks that had failed before the branch point.
+    /// The number of checks that had failed before the branch point.
     violations: usize,
-    /// Whether a client has sent a Redis command since.
+    /// Whether a client has sent a Redis command since the branch point.
     has_commands: bool,
 }
 
-/// The settings and the actions that the other branch does not have.
+/// Returns the settings and the actions that the other branch does not have.
 fn own_changes(own: &Branch, other: &Branch) -> Vec<OwnAction> {
     let changes = settings::differences(other.scenario(), own.scenario());
     let changes = changes.into_iter().map(|change| OwnAction {
@@ -92,14 +92,14 @@ impl Side {
         }
     }
 
-    /// All events until then are in `events`.
+    /// Returns the time up to which `events` is complete.
     fn complete_until(&self) -> u64 {
         let full = self.events.len() >= MAX_COMPARED;
         let last = self.events.last().filter(|_| full);
         last.map_or(u64::MAX, |event| event.time)
     }
 
-    /// Events that the other branch does not have at any time.
+    /// Returns the first events that the other branch does not have at any time.
     fn only_here(&self, other: &Side) -> Vec<EventView> {
         let until = self.complete_until().min(other.complete_until());
         let mut same = SmallMap::<_, usize>::new();
@@ -144,7 +144,7 @@ impl Side {
 }
 
 impl Session {
-    /// Whether either of the compared branches has Redis commands after the branch point.
+    /// Tells whether either of the compared branches has Redis commands after the branch point.
     #[must_use]
     pub fn compares_redis_commands(&self) -> bool {
         let mut sides = self.comparison.iter().flat_map(|it| &it.sides);
@@ -176,6 +176,7 @@ impl Session {
                 self.begin_comparison(label, [ours, theirs], apart, simulated)
             }
         };
+
         let at = comparison.at;
         comparison.done = true;
         for side in &mut comparison.sides {
@@ -186,7 +187,8 @@ impl Session {
         Ok(done)
     }
 
-    /// `apart` is the first world of the other branch, if this timeline can't switch to it.
+    /// Sets up a replay of each branch from their last common step. `apart` is the first world of
+    /// the other branch, if this timeline can't switch to it.
     fn begin_comparison(
         &mut self,
         other: Label,
@@ -210,6 +212,7 @@ impl Session {
             Some(time) if timeline.cursor().0 <= time.0 + 1 => simulated.max(time),
             _ => timeline.cursor(),
         };
+
         let checker = self.log.checks.checker_at(timeline, common);
         let our_replay = timeline.replay_from(common);
         let sides = [
@@ -226,7 +229,7 @@ impl Session {
         }
     }
 
-    /// None while the comparison is in progress.
+    /// Returns the result of `compare`, or `None` while it is in progress.
     #[must_use]
     pub fn branch_comparison(&self) -> Option<BranchComparison> {
         let known = self.comparison.as_ref().filter(|known| known.done)?;

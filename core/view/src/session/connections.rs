@@ -6,7 +6,7 @@ use flotilla_sim::internal::Action;
 use flotilla_sim::{Address, InFlight, Payload, World};
 
 impl Session {
-    /// At the moment shown.
+    /// Describes the clients' connections at the moment shown.
     #[must_use]
     pub fn connections(&self) -> ConnectionsView {
         let world = self.timeline.world();
@@ -24,8 +24,8 @@ impl Session {
         }
     }
 
-    /// Whether the scenario starts an application at any time. Only the failure search judges how
-    /// long that waits.
+    /// Tells whether the scenario starts a simulated application at any time. Only the failure
+    /// search judges how long applications wait.
     #[must_use]
     pub fn has_applications(&self) -> bool {
         let mut actions = self.timeline.world().current_scenario().actions.iter();
@@ -33,6 +33,7 @@ impl Session {
     }
 }
 
+/// Returns the true ends of a client's message that its server exchanges with another server.
 fn forwarded(world: &World, message: &InFlight) -> Option<ForwardedMessage> {
     let server = |client, id| world.server_of_request(client, id).map(Address::Node);
     let (from, to) = match &message.payload {

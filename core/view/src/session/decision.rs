@@ -1,4 +1,4 @@
-//! The rule that decided an event, and a branch on which a known bug skips it.
+//! Finds the rule that decided an event, and opens a branch on which a known bug skips that rule.
 
 use super::{Session, event_log, views};
 use crate::decision;
@@ -7,13 +7,13 @@ use flotilla_replica::internal::{BugEffect, Event};
 use flotilla_sim::internal::SimEventKind;
 use flotilla_types::{ConfigError, Instant, Mutants};
 
-/// The page waits while the effect of a known bug is searched, so the search goes back only so many
-/// steps.
+/// How many steps the search for a known bug's effect goes back. It is limited because the page
+/// waits for it.
 const MAX_STEPS_BACK: u64 = 20_000;
 
 impl Session {
-    /// `None` if no rule decided the event, or if the rule would give away the answer to an
-    /// exercise.
+    /// Returns the rule that decided an event. Returns `None` if no rule decided the event, or if
+    /// the rule would give away the answer to an exercise.
     #[must_use]
     pub fn decision(&self, event: u64) -> Option<DecisionView> {
         if self.hides_rules() {
@@ -28,7 +28,8 @@ impl Session {
         found
     }
 
-    /// What the server compared. `None` if it compared nothing, and in the same exercises.
+    /// Returns what the server compared for an event, or `None` if it compared nothing or an
+    /// exercise hides the rules.
     #[must_use]
     pub fn evidence(&self, event: u64) -> Option<Evidence> {
         let (number, at) = event_log::event_place(event).filter(|_| !self.hides_rules())?;
@@ -67,7 +68,7 @@ impl Session {
         Ok(self.change_to(&branch, Instant::ZERO, name))
     }
 
-    /// The last event up to the moment shown in which this known bug ignored a rule.
+    /// Finds the last event up to the moment shown in which this known bug ignored a rule.
     #[must_use]
     pub fn last_ignored(&self, bug: &str) -> Option<EventView> {
         let shown = self.timeline.world().steps();

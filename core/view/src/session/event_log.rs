@@ -1,5 +1,5 @@
 //! The important events of a run and the marks on its timeline, kept so that the page has them at
-//! once after a jump. Words are found only for events that are sent to the page.
+//! once after a jump in time. Captions are built only for the events that are sent to the page.
 
 use super::CheckedRun;
 use super::commands::sends_command;
@@ -20,12 +20,12 @@ use flotilla_sim::{Place, World};
 use flotilla_types::{Index, Instant};
 
 const MAX_EVENTS: usize = 4_000;
-/// An event's number is its step times this, plus its place in the step.
+/// An event's id is its step times this, plus its index in the step.
 const EVENTS_PER_STEP: u64 = 1_000;
 
 #[derive(Debug, Default)]
 pub(super) struct EventLog {
-    /// Without messages, disk writes and the like.
+    /// The important events, without messages, disk writes and the like.
     pub(super) events: Vec<Recorded>,
     pub(super) markers: Vec<Marker>,
     pub(super) key_recoveries: Vec<KeyRecovery>,
@@ -36,18 +36,18 @@ pub(super) struct EventLog {
     pub(super) summary: Summary,
     pub(super) exchanges: Exchanges,
     pub(super) transcripts: Transcripts,
-    /// Without those of single messages.
+    /// The faults, without those of single messages.
     pub(super) faults: Vec<Recorded>,
     /// The newest step whose events are here.
     recorded: u64,
 }
 
-/// An event as it happened.
+/// An event in its typed form, before it is put into words.
 #[derive(Clone, Debug)]
 pub(super) struct Recorded {
     pub step: u64,
     pub time: Instant,
-    /// In the step.
+    /// Its index in the step.
     place: usize,
     event: Happened,
 }
@@ -55,14 +55,15 @@ pub(super) struct Recorded {
 #[derive(Clone, Debug)]
 enum Happened {
     Event(SimEvent),
-    /// See [`Step::is_of_throttle`]. There are too many of these to tell each.
+    /// An event of a throttled server's regular pauses, which are too frequent to list. See
+    /// [`Step::is_of_throttle`].
     OfThrottle(SimEvent),
-    /// See [`untold`].
+    /// An action that stands in for an event. See [`untold`].
     Action(ClientId, Box<Action>),
 }
 
-/// An action of a connection has only the events of its traffic, and of the requests that it leads
-/// to. So the action itself is told, as the last event of its step.
+/// Returns an action on a connection as an extra, last event of its step. Such an action has no
+/// event of its own, only those of its traffic and of the requests that it leads to.
 fn untold(step: &Step) -> Option<Recorded> {
     let Cause::Action(action) = &step.cause else {
         return None;
@@ -118,8 +119,8 @@ impl Recorded {
 }
 
 impl EventLog {
-    /// `world` is the state after the step. Steps that were recorded before are ignored: the page
-    /// can play them again.
+    /// Records a step; `world` is the state after it. A step that the page plays a second time is
+    /// ignored.
     pub(super) fn record(&mut self, world: &World, step: &Step) {
         if step.number <= self.recorded {
             return;
@@ -132,6 +133,7 @@ impl EventLog {
         if self.events.len() > 2 * MAX_EVENTS {
             self.events.drain(..self.events.len() - MAX_EVENTS);
         }
+
         let markers = step.events.iter().filter_map(|event| marker(step, event));
         self.markers.extend(markers);
         if let Some(node) = recovery::key_server(world, step) {
@@ -160,6 +162,7 @@ impl EventLog {
                 term: None,
             });
         }
+
         if self.first_command.is_none() && sends_command(step) {
             self.first_command = Some(step.number);
         }
@@ -169,6 +172,7 @@ impl EventLog {
         }
         self.exchanges.observe(step);
         self.transcripts.observe(world, step);
+
         let is_marked = |event: &SimEvent| {
             event.kind.is_fault() && !is_about_message(&event.kind) && !step.is_of_throttle(event)
         };
@@ -191,7 +195,7 @@ impl EventLog {
         }));
     }
 
-    /// The newest event up to `step` by which a leader committed the entry.
+    /// Returns the id of the newest event up to `step` in which a leader committed the entry.
     pub(super) fn commit_of(&self, entry: Index, step: u64) -> Option<u64> {
         let by_majority = |recorded: &&Recorded| match &recorded.event {
             Happened::Event(SimEvent {
@@ -246,7 +250,7 @@ pub(crate) fn event_step(id: u64) -> u64 {
     id / EVENTS_PER_STEP
 }
 
-/// The step of an event, and its place in the step.
+/// Splits an event's id into its step and its index in that step.
 pub(super) fn event_place(id: u64) -> Option<(u64, usize)> {
     let place = usize::try_from(id % EVENTS_PER_STEP).ok()?;
     Some((event_step(id), place))
@@ -283,6 +287,7 @@ fn told(
     }
 }
 
+/// Returns the timeline's mark for an event, if it gets one.
 pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
     let place = event.place;
     let mut elected = None;
@@ -300,7 +305,7 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
             (MarkerKind::Alert, format!("{place}: {title}"))
         }
         SimEventKind::Crashed { .. } => (MarkerKind::Crash, format!("{place} crashed")),
-        // They would fill the timeline.
+        // A throttled server's pauses would fill the timeline.
         _ if step.is_of_throttle(event) => return None,
         SimEventKind::DiskHangs | SimEventKind::DiskPartHangs { .. } => {
             (MarkerKind::Disk, format!("{place}'s disk hung"))

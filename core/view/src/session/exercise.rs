@@ -38,14 +38,14 @@ impl OpenExercise {
         !self.file.exercise.bugs.is_empty()
     }
 
-    /// Whether the student must find a broken rule, or write one.
+    /// Tells whether the student must find a broken rule, or write one.
     pub(super) fn hides_rules(&self) -> bool {
         self.hides_bug() || self.file.exercise.rule.is_some()
     }
 }
 
-/// The goals of an exercise at this moment of its run, to which a student has added `own` actions.
-/// The checker may have seen later steps.
+/// Evaluates the goals of an exercise at this moment of its run, to which a student has added `own`
+/// actions. The checker may have seen later steps.
 #[must_use]
 pub fn goals(task: &Task, own: usize, world: &World, checker: &Checker) -> Vec<Expectation> {
     let mut goals = flotilla_check::expectations(world, checker);
@@ -79,7 +79,7 @@ impl Session {
         session
     }
 
-    /// With the student's actions as they are on this branch.
+    /// Returns the exercise, with the student's actions as they are on this branch.
     pub(super) fn exercise_file(&self) -> Option<Exercise> {
         let open = self.exercise.as_ref()?;
         let mut file = open.file.clone();
@@ -101,7 +101,8 @@ impl Session {
         })
     }
 
-    /// The goals of the exercise at the moment shown. Those at the scenario's end count.
+    /// Evaluates the exercise's goals at the moment shown. Only their state at the scenario's end
+    /// counts.
     #[must_use]
     pub fn goals(&self) -> Vec<Expectation> {
         self.exercise_file().map_or(Vec::new(), |file| {
@@ -110,7 +111,8 @@ impl Session {
         })
     }
 
-    /// Takes the answer from `answered`, and nothing else. Predictions that were made stay.
+    /// Stores the student's answer from `answered`, and ignores its other fields. Predictions can't
+    /// be changed once all are made.
     ///
     /// # Errors
     /// A text is too long.
@@ -166,8 +168,8 @@ impl Session {
         }
     }
 
-    /// What is true at the end of this run, and whether it needs the actions with the ids in
-    /// `solution`.
+    /// Lists the possible goals: what is true at the end of this run, and whether that needs the
+    /// actions with the ids in `solution`.
     ///
     /// # Errors
     /// The end is too far away, or an id is unknown.
@@ -200,7 +202,7 @@ impl Session {
         Ok(ExerciseChoices { goals, verbs })
     }
 
-    /// This run as an exercise: without the actions in `solution`, and with the named
+    /// Saves this run as an exercise: without the actions in `solution`, and with the named
     /// [`GoalChoice`]s.
     ///
     /// # Errors
@@ -214,7 +216,7 @@ impl Session {
     ) -> Result<ExerciseFiles, ConfigError> {
         let mut scenario = self.without(solution)?;
         scenario.name = name.into();
-        // The story of a scenario tells how it ends.
+        // The description would give away how the run ends.
         scenario.about.clear();
         scenario.expect = Expect::default();
         if !goals.is_empty() {
@@ -228,8 +230,8 @@ impl Session {
         Ok(ExerciseFiles { teachers, students })
     }
 
-    /// All that `[expect]` can say of the end of this run. Unlike a saved test, it has counts of
-    /// zero.
+    /// Returns everything that `[expect]` can say about the end of this run. Unlike a saved test,
+    /// it includes counts of zero.
     fn achieved(&self) -> Result<Expect, ConfigError> {
         let (world, checker) = saved::run(self.timeline.world().current_scenario())?;
         let mut all = observed_expectations(&world);

@@ -1,4 +1,4 @@
-//! What still happens in a cluster that should become idle.
+//! Finds the reasons why a cluster is not idle yet, for `Session::run_until_idle`.
 
 use crate::model::MessageKind;
 use flotilla_raft::Role;
@@ -25,7 +25,7 @@ pub(crate) enum Busy {
     Waiting(ClientId),
 }
 
-/// Empty when the cluster is idle.
+/// Lists the work that is still in progress. The list is empty when the cluster is idle.
 pub(super) fn reasons(world: &World) -> Vec<Busy> {
     let running = || world.nodes().iter().filter_map(|node| node.replica());
     let mut all = behind(running().collect());
@@ -53,7 +53,8 @@ pub(super) fn reasons(world: &World) -> Vec<Busy> {
     all
 }
 
-/// Members that have not caught up with the leader.
+/// Lists the members that have not caught up with the leader, or reports that there is no single
+/// leader.
 fn behind(running: Vec<&Replica>) -> Vec<Busy> {
     let leads = |replica: &&&Replica| matches!(replica.raft().role(), Role::Leader(_));
     let leaders: Vec<&Replica> = running.iter().filter(leads).copied().collect();

@@ -17,11 +17,12 @@ use flotilla_cache::Operation;
 use flotilla_sim::{Answered, Node};
 use flotilla_types::Instant;
 
-/// Before the moment shown, and again after it.
+/// How many rows are shown before the moment shown, and again after it.
 const ROWS: usize = 12;
-/// The same for the records from which they are made. Many requests can be open at once.
+/// How many journal records are read on each side of the moment shown. It far exceeds `ROWS`,
+/// because many requests can be open at once.
 const RECORDS: usize = 600;
-/// The size of a smaller value is not worth telling.
+/// The size in bytes from which a value's size is mentioned.
 const LARGE_VALUE: u64 = 1 << 10;
 
 /// A request with the number of its command, or an entry that no known client asked for.
@@ -31,7 +32,8 @@ struct Row<'a> {
     answer: Option<&'a Answered>,
 }
 
-/// Leaves out the entries of requests from before `since`, which would go to later ones.
+/// Joins requests with their answers and entries. It skips the entries of requests from before
+/// `since`, which would otherwise be matched with later requests.
 fn join<'a>(records: &[&'a Record], since: Instant) -> (Vec<Row<'a>>, Commands) {
     let (mut rows, mut commands) = (Vec::<Row<'a>>::new(), Commands::default());
     for &first in records {
@@ -69,6 +71,7 @@ impl Session {
         if let Some(history) = self.recorded_key_history(&key) {
             return history;
         }
+
         let all = &self.log.journal.records;
         let (past, future) = all.split_at(all.partition_point(|it| it.time <= now));
         let mut records = Vec::from_iter(
@@ -84,6 +87,7 @@ impl Session {
             Instant::ZERO
         };
         records.extend(future.iter().filter(|it| it.is_about(&key)).take(RECORDS));
+
         let (rows, mut commands) = join(&records, since);
         commands.settle(self.timeline.world(), self.log.summary.overtaken().min(now));
         let begun = rows.partition_point(|it| it.first.time <= now);
@@ -135,6 +139,7 @@ impl Session {
             },
             ..KeyHistoryRow::default()
         };
+
         if let Some(entry) = entry {
             view.servers = self.servers_of(entry, first.time);
             view.outcome = format!("entry {}", entry.0);

@@ -13,25 +13,27 @@ use serde::Serialize;
 const EVENTS_AFTER_JUMP: usize = 300;
 /// Messages, disk writes and the like are sent for this many steps before the moment shown.
 const TRACE_STEPS: u64 = 40;
-/// With more new events than this, the list is replaced, as after a jump. While time goes on, a
-/// glance brings only the newest events, and the others come when it stands still.
+/// With more new events than this, the page's list is replaced, as after a jump.
 const MAX_NEW_EVENTS: usize = 600;
+/// How many of the newest events replace the list during playback. The others follow when playback
+/// stops.
 const EVENTS_AT_A_GLANCE: usize = 40;
 
 /// What the page wants to know besides the frame.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Look {
-    /// How many changed servers come with their details; those that waited longest first.
+    /// How many changed servers get their details sent. Those that have waited longest come first.
     pub servers: usize,
-    /// An open server, whose details always belong to the moment shown.
+    /// The server whose panel is open. Its details are always kept up to date.
     pub server: Option<u32>,
-    /// An open message.
+    /// The message that the reader has opened.
     pub message: Option<u64>,
-    /// Time goes on at once: a list of events is replaced only in part.
+    /// Whether playback continues at once. A replaced list of events then gets only the newest
+    /// ones.
     pub glance: bool,
 }
 
-/// What the page has.
+/// What has been sent to the page so far.
 #[derive(Debug)]
 pub(super) struct PageState {
     nodes: SentViews,
@@ -42,9 +44,9 @@ pub(super) struct PageState {
     /// Messages in flight, oldest first.
     messages: Vec<MessageView>,
     events: NewEvents,
-    /// After a glance, the page lacks older events.
+    /// Whether the page lacks older events, after an update with `Look::glance`.
     partial_events: bool,
-    /// How many marks are sent; none if they must be replaced.
+    /// How many marks have been sent; none if they must be replaced.
     sent_markers: Option<usize>,
     logs: Option<LogsView>,
     /// The changes, the step shown and the last known step, when the logs were read.
@@ -53,10 +55,10 @@ pub(super) struct PageState {
 
 #[derive(Debug)]
 enum NewEvents {
-    /// They continue the list of the page.
+    /// Events to append to the page's list.
     Following(Vec<Recorded>),
     /// The list must be replaced, because time went back or jumped, or because too much has
-    /// happened. So many events happened since then, or since the last frame.
+    /// happened. The number counts the events since then, or since the last frame.
     Replacing(usize),
 }
 
@@ -92,7 +94,7 @@ impl PageState {
         self.events = NewEvents::Replacing(0);
     }
 
-    /// Like `replace_events`, while time still goes on.
+    /// Like `replace_events`, but for a jump that is still in progress.
     pub(super) fn overrun(&mut self) {
         self.events = NewEvents::Replacing(MAX_NEW_EVENTS);
     }
@@ -103,7 +105,7 @@ impl PageState {
 }
 
 impl Session {
-    /// Everything that changed since the last update, with what else the page wants to know.
+    /// Returns everything that changed since the last update, and the details that `look` asks for.
     pub fn update(&mut self, look: &Look) -> PageUpdate {
         // The page forgets the servers that are not added yet.
         let servers = self.timeline.world().nodes().len() as u32;
@@ -120,7 +122,7 @@ impl Session {
         }
     }
 
-    /// [`Session::logs`], unless the last call has returned the same.
+    /// Returns [`Session::logs`], unless the last call has returned the same.
     pub fn changed_logs(&mut self) -> Option<&LogsView> {
         let now = [
             self.changes,
@@ -142,6 +144,7 @@ impl Session {
         let (events_replaced, events) = self.new_events(glance);
         let markers = &self.log.markers;
         let sent = self.page.sent_markers.replace(markers.len());
+
         let world = self.timeline.world();
         let nodes = world.nodes().iter().map(|node| screen::node(world, node));
         let nodes = nodes.filter(|view| self.page.nodes.update(view.id, view));
@@ -153,6 +156,7 @@ impl Session {
         let clients = clients.collect();
         let (messages, messages_gone) =
             changed_messages(&mut self.page.messages, screen::messages(world, causes));
+
         let end = world
             .recording()
             .map_or(world.current_scenario().end, |recording| recording.end());
@@ -191,7 +195,7 @@ impl Session {
         }
     }
 
-    /// Whether they replace the list of the page, and the events.
+    /// Returns whether the page must replace its list of events, and the events to send.
     fn new_events(&mut self, glance: bool) -> (bool, Vec<EventView>) {
         let known = &self.log.events;
         let context = &self.timeline.observer().context;
@@ -214,6 +218,7 @@ impl Session {
             NewEvents::Following(_) | NewEvents::Replacing(_) => {}
         }
         self.page.partial_events = false;
+
         let recent = shown.saturating_sub(TRACE_STEPS);
         let past = known.partition_point(|event| event.step <= recent);
         let past = &known[past.saturating_sub(EVENTS_AFTER_JUMP)..past];
@@ -224,8 +229,8 @@ impl Session {
         (true, events)
     }
 
-    /// Details of at most `max` servers that changed. Servers take turns, so that none waits
-    /// forever.
+    /// Returns the details of at most `max` servers that changed. Servers take turns, so that none
+    /// waits forever.
     pub fn details(&mut self, max: usize) -> Vec<NodeDetail> {
         let servers = self.timeline.world().nodes().len();
         let mut new = Vec::new();
@@ -240,7 +245,8 @@ impl Session {
         new
     }
 
-    /// None if there is no such server, or if the page has its details.
+    /// Returns a server's details, or `None` if there is no such server or the page has them
+    /// already.
     fn detail(&mut self, place: usize) -> Option<NodeDetail> {
         let (world, now) = (self.timeline.world(), self.timeline.cursor());
         let detail = screen::node_detail(world, world.nodes().get(place)?, now);
@@ -254,15 +260,15 @@ impl Session {
 struct SentViews(SmallMap<u32, u64>);
 
 impl SentViews {
-    /// Returns false if the page has this view already.
+    /// Remembers a view as sent. Returns false if the page has this view already.
     fn update(&mut self, id: u32, view: &impl Serialize) -> bool {
         let digest = Fingerprint::of(&serde_json::to_string(view).expect("views are JSON"));
         self.0.insert(id, digest) != Some(digest)
     }
 }
 
-/// Messages that are new or changed, and the numbers of those that are gone. Both lists are sorted
-/// by number.
+/// Returns the messages that are new or changed, and the numbers of those that are gone. Both lists
+/// are sorted by number.
 fn changed_messages(
     sent: &mut Vec<MessageView>,
     now: Vec<MessageView>,

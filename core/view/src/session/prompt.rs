@@ -1,4 +1,5 @@
-//! The Redis commands that a client was told to send without a connection, with their replies.
+//! The Redis commands that a client was told to send without a connection, with their replies. A
+//! command and its reply are called an exchange.
 //!
 //! `transcript.rs` shows them in the client's prompt, between those on its connection.
 
@@ -11,10 +12,10 @@ use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step};
 use flotilla_sim::{Answered, ClientEvent, Node, Operation, OperationResult, Place};
 use std::sync::Arc;
 
-/// Of one client, so many exchanges are shown.
+/// How many exchanges of one client are shown.
 const SHOWN: usize = 100;
 
-/// In order. The limit on a scenario's actions bounds it.
+/// All exchanges, oldest first. The limit on a scenario's actions bounds their number.
 #[derive(Debug, Default)]
 pub(super) struct Exchanges(Vec<Exchange>);
 
@@ -23,7 +24,7 @@ struct Exchange {
     step: u64,
     client: ClientId,
     operation: Operation,
-    /// With its step and its place in the step.
+    /// The answer, after the step and the index of its event.
     answered: Option<(u64, usize, Arc<Answered>)>,
 }
 
@@ -40,6 +41,7 @@ impl Exchanges {
                 answered: None,
             });
         }
+
         // A recording has many commands, and no action for them.
         if self.0.is_empty() {
             return;
@@ -59,8 +61,8 @@ impl Exchanges {
         }
     }
 
-    /// The latest step up to `step` in which the client sent a command or got its reply; 0 if there
-    /// is none.
+    /// Returns the latest step up to `step` in which the client sent a command or got its reply; 0
+    /// if there is none.
     pub(super) fn changed_at(&self, client: ClientId, step: u64) -> u64 {
         let latest = |one: &Exchange| one.answered_by(step).unwrap_or(one.step);
         self.until(client, step).map(latest).max().unwrap_or(0)
@@ -92,7 +94,7 @@ fn is_command(operation: &Operation) -> bool {
     }
 }
 
-/// If a client gets the reply to a command by this event.
+/// Returns the client and its answer, if this event is the reply to a Redis command.
 fn reply_in(event: &SimEvent) -> Option<(ClientId, &Arc<Answered>)> {
     match (event.place, &event.kind) {
         (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
@@ -103,7 +105,7 @@ fn reply_in(event: &SimEvent) -> Option<(ClientId, &Arc<Answered>)> {
 }
 
 impl Session {
-    /// The commands of a client, and the replies that it has at the moment shown.
+    /// Returns the commands of a client, and the replies that it has at the moment shown.
     #[must_use]
     pub fn prompt(&self, client: u32) -> PromptView {
         let world = self.timeline.world();
@@ -122,15 +124,15 @@ impl Session {
         }
     }
 
-    /// The highest level that a running server knows of; 0 if none runs.
+    /// Returns the highest feature level that a running server knows of, or 0 if none runs.
     pub(super) fn level(&self) -> u8 {
         let nodes = self.timeline.world().nodes().iter();
         let levels = nodes.filter_map(|node| Some(Node::replica(node)?.level().number()));
         levels.max().unwrap_or(0)
     }
 
-    /// Whether the client gets a reply or a message in the step shown, begins to wait, or loses its
-    /// connection.
+    /// Tells whether the client gets a reply or a message in the step shown, begins to wait, or
+    /// loses its connection.
     pub(super) fn is_reply(&self, client: ClientId, step: &Step) -> bool {
         let is_answered = || {
             step.events
@@ -178,6 +180,7 @@ impl Exchange {
     }
 }
 
+/// Turns the answer to WATCH into the conditions with which its transaction begins.
 fn conditions(answered: &Answered) -> Vec<Operation> {
     let mut conditions = Vec::new();
     if let Operation::Watch { of, database } = &*answered.operation
@@ -204,7 +207,7 @@ fn conditions(answered: &Answered) -> Vec<Operation> {
     conditions
 }
 
-/// What the server sends for the same result.
+/// Writes a result in RESP2, as a real server would send it.
 fn write_result(answered: &Answered, out: &mut Vec<u8>) {
     let text: &[u8] = match &answered.result {
         OperationResult::Applied { answer, .. } => {
@@ -216,7 +219,7 @@ fn write_result(answered: &Answered, out: &mut Vec<u8>) {
         } if answered.operation.writes() => {
             b"-UNCERTAIN no answer came in time, and the write may have been applied\r\n"
         }
-        // No command finds keys in the form of the other reads.
+        // Only `GivenUp` occurs here. The others are results of reads that are not Redis commands.
         OperationResult::GivenUp { .. }
         | OperationResult::Found { .. }
         | OperationResult::FoundMany { .. }
@@ -235,6 +238,7 @@ fn write_answer(operation: &Operation, answer: &Answer, out: &mut Vec<u8>) {
             .count(),
         _ => 0,
     };
+
     match answer {
         Answer::Reply(reply) => out.extend_from_slice(reply),
         Answer::Refused(refusal) => write_error(Error::from(refusal.clone()), out),
@@ -258,7 +262,7 @@ fn write_answer(operation: &Operation, answer: &Answer, out: &mut Vec<u8>) {
             out.extend_from_slice(why.get(1..).unwrap_or_default());
         }
         Answer::AsExpected => {}
-        // Of WATCH, and of raising the level.
+        // WATCH and raising the level reply OK.
         _ => out.extend_from_slice(b"+OK\r\n"),
     }
 }
@@ -267,7 +271,7 @@ fn write_error(error: Error, out: &mut Vec<u8>) {
     out.extend_from_slice(&Value::from(error).encoded(Version::Resp2));
 }
 
-/// The table of commands, for completion and help.
+/// Returns the table of commands, for completion and help.
 #[must_use]
 pub fn redis_commands() -> Vec<RedisCommandInfo> {
     let info = |row: &flotilla_redis::Command| RedisCommandInfo {
@@ -284,7 +288,7 @@ pub fn redis_commands() -> Vec<RedisCommandInfo> {
     COMMANDS.iter().map(info).collect()
 }
 
-/// The words of a typed line, as `redis-cli` splits it. Bytes that are no UTF-8 become U+FFFD.
+/// Splits a typed line into words, as `redis-cli` does. Invalid UTF-8 becomes U+FFFD.
 ///
 /// # Errors
 /// What `redis-cli` prints for an open quote, an unknown command or a wrong number of arguments.

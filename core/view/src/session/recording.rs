@@ -1,4 +1,4 @@
-//! The recording of a real cluster as a run.
+//! Opens the recording of a real cluster as a session, and extends it while it is live.
 
 use super::Session;
 use crate::model::RecordingView;
@@ -31,7 +31,7 @@ impl Session {
         Ok(())
     }
 
-    /// `None` in a simulation that began as one.
+    /// Describes the recording, or returns `None` if the run is a pure simulation.
     #[must_use]
     pub fn recording(&self) -> Option<RecordingView> {
         let world = self.timeline.world();

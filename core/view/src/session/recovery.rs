@@ -1,4 +1,5 @@
-//! What the page needs to show disks and recoveries.
+//! The session's methods for showing logs and recoveries, and for playing until a recovery, a
+//! message or a reply.
 
 use super::Session;
 use crate::model::LogsView;
@@ -7,7 +8,7 @@ use flotilla_replica::ClientId;
 use flotilla_types::{ConfigError, Instant, KnownBug};
 use serde::Deserialize;
 
-/// What ends a run early.
+/// The conditions on which playback stops early.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(rename_all = "camelCase")]
@@ -26,7 +27,7 @@ pub struct Stops {
 }
 
 impl Session {
-    /// The rows of the log strip and the recoveries, at the moment shown.
+    /// Returns the rows of the log strip and the recoveries, at the moment shown.
     pub fn logs(&mut self) -> LogsView {
         LogsView {
             key_recoveries: self.log.key_recoveries.clone(),
@@ -34,7 +35,7 @@ impl Session {
         }
     }
 
-    /// Like [`Session::run_until`], but also done right after a step that `stops` names.
+    /// Like [`Session::run_until`], but also stops, and returns true, once one of `stops` is met.
     pub fn run_until_stop(&mut self, time: Instant, stops: Stops, max_steps: u64) -> bool {
         if stops == Stops::default() {
             return self.run_until(time, max_steps);
@@ -67,8 +68,9 @@ impl Session {
         node.and_then(|node| Some(self.logs.recovery(node)?.is_over(node))) != Some(false)
     }
 
-    /// Continues on a branch on which servers trust a snapshot without a check, or no longer do. It
-    /// differs from the start; otherwise this is like [`Session::remove_action`].
+    /// Switches to a branch with or without the known bug by which servers trust a snapshot
+    /// unchecked. The branch differs from time 0 on; otherwise this is like
+    /// [`Session::remove_action`].
     ///
     /// # Errors
     /// This build has no known bugs.

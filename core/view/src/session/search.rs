@@ -17,7 +17,7 @@ use flotilla_sim::internal::{Cause, Replay, SimEventKind, Step};
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::Deserialize;
 
-/// A run never ends by itself. After its scenario's end, a search stops after this time.
+/// How long a search runs when no scenario's end lies ahead to stop it. A run never ends by itself.
 const MAX_WAIT: Duration = Duration::secs(60);
 
 /// The kind of events to search for.
@@ -99,7 +99,7 @@ fn describe_raft(step: &Step, matches: impl Fn(&RaftEvent) -> bool) -> Option<St
     )
 }
 
-/// A leader commits first; followers learn it from the leader.
+/// Tells whether a leader commits by majority. A follower that learns of a commit doesn't count.
 fn is_commit(event: &RaftEvent) -> bool {
     let RaftEvent::CommitAdvanced { why, .. } = event else {
         return false;
@@ -221,19 +221,19 @@ impl Session {
         self.pause_search()
     }
 
-    /// Until when a search backward has read. The moment shown changes only at its end.
+    /// Returns how far back a backward search has read. The moment shown changes only at its end.
     pub(super) fn searched_to(&self) -> Option<Instant> {
         let scan = self.search.as_ref()?.scan.as_ref()?;
         Some(self.timeline.time_of(scan.from))
     }
 
-    /// None while the search is in progress.
+    /// Returns the result of the latest search, or `None` while it is in progress.
     #[must_use]
     pub fn search_result(&self) -> Option<SearchResult> {
         self.search.as_ref()?.outcome.clone()
     }
 
-    /// The search in progress if it has this goal, else a new one that starts here.
+    /// Returns the search in progress if it has this goal, else a new one that starts here.
     fn continue_search(&mut self, goal: Goal) -> &mut Search {
         let (step, began) = (self.timeline.world().steps(), self.timeline.cursor());
         let in_progress = |search: &Search| {
@@ -254,7 +254,7 @@ impl Session {
         }))
     }
 
-    /// The time at which a search forward gives up.
+    /// Returns the time at which a search forward gives up.
     pub(super) fn search_end(&self, began: Instant) -> Instant {
         let end = self.timeline.world().current_scenario().end;
         if began < end { end } else { began + MAX_WAIT }

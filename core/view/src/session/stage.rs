@@ -1,4 +1,5 @@
-//! Which keys the stage shows, and the search for keys.
+//! Assembles the stage, which is the page's drawing of the cluster, and searches the caches for
+//! keys to show on it.
 
 use super::Session;
 use crate::key::{Key, requests};
@@ -8,7 +9,7 @@ use crate::{cache, stage};
 use flotilla_sim::{Client, Node};
 use flotilla_types::Index;
 
-/// Of more clients, the stage shows only the names.
+/// How many clients are shown with their commands. The others have only their names.
 const MAX_CLIENTS: usize = 5;
 const MAX_ENTRY_KEYS: usize = 8;
 
@@ -19,7 +20,7 @@ pub(super) struct WantedKeys {
 }
 
 impl Session {
-    /// These keys stay on the stage. The entries of the followed one are marked.
+    /// Pins these keys on the stage. The entries of the followed one are marked.
     pub fn show_keys(&mut self, followed: Option<&KeyName>, of_lesson: Option<&str>) {
         self.keys = WantedKeys {
             followed: followed.map(Key::named),
@@ -27,7 +28,7 @@ impl Session {
         };
     }
 
-    /// At the moment shown.
+    /// Returns the stage at the moment shown.
     #[must_use]
     pub fn stage(&self) -> StageView {
         let (world, recent) = (self.timeline.world(), &self.timeline.observer().recent);
@@ -38,6 +39,7 @@ impl Session {
         let of_story = self.story.iter().flat_map(|it| &it.file.stage.keys);
         let wanted = followed.iter().chain(of_lesson).cloned();
         let keys = recent.shown_keys(wanted.chain(of_story.map(|it| Key::plain(it))));
+
         let now = self.timeline.cursor();
         let caches = newest(world).map(|newest| Caches {
             recent,
@@ -46,6 +48,7 @@ impl Session {
             has_failed_check: self.log.checks.violations(world.steps()).next().is_some(),
         });
         let cache = |node| caches.as_ref()?.view(node, keys.iter().map(|it| &it.0));
+
         let clients = world.clients().iter().take(MAX_CLIENTS);
         let hides_answers = self.exercise.is_some();
         let server = |node: &Node| StageServer {
@@ -116,7 +119,8 @@ impl Session {
         }
     }
 
-    /// The first keys that an entry in a server's log names. None while it is down.
+    /// Returns the first keys that an entry in a server's log names, or none while the server is
+    /// down.
     #[must_use]
     pub fn entry_keys(&self, server: u32, index: u64) -> Vec<KeyName> {
         let node = self
@@ -141,8 +145,8 @@ impl Session {
         names
     }
 
-    /// The first keys that contain a text: of this server, or else of the one that has applied
-    /// most.
+    /// Finds the first keys that contain `text`, in the cache of `server` or else in the most
+    /// up-to-date one.
     #[must_use]
     pub fn find_keys(&self, server: Option<u32>, text: &str, max: usize) -> FoundKeys {
         let world = self.timeline.world();

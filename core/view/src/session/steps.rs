@@ -1,6 +1,8 @@
 //! Lists the steps that follow an action, and goes to the next or previous step of a run.
 //!
-//! Both work in parts, as a search does. `steps/` has the rule that chooses the steps.
+//! A step here is a notable moment that is explained to the reader, and `steps/` has the rule that
+//! chooses them. The simulator's steps are far more numerous. Both tasks are spread over several
+//! calls, so that the page can draw in between.
 
 use super::Session;
 use crate::model::{SequelView, StoryStepView};
@@ -9,10 +11,10 @@ use flotilla_sim::World;
 use flotilla_types::Instant;
 use serde::Deserialize;
 
-/// To know what repeats and what is open at a moment, the run is read for a reaction time around
-/// it. In a busy run, it is read for only so many of the simulator's steps.
+/// The maximum number of simulator steps that are read as context. To know what repeats and what is
+/// open at a moment, the run is otherwise read for one `reaction_time` around it.
 const MAX_CONTEXT: u64 = 4_000;
-/// The steps that were found are dropped after so many of the simulator's, to bound their memory.
+/// After this many simulator steps, the known steps are dropped to bound their memory.
 const MAX_KEPT: u64 = 100_000;
 
 /// Which step to go to.
@@ -43,7 +45,8 @@ pub(super) struct StepSearch {
     query: StepQuery,
     /// The step must come after this time, or before it.
     beyond: Instant,
-    /// The step that leads so far, and how much of the run had been read when it took the lead.
+    /// The time of the best candidate so far, and how many simulator steps had been read when it
+    /// was found.
     best: Option<(Instant, u64)>,
     found: Option<Instant>,
 }
@@ -81,7 +84,8 @@ impl Session {
         sequel.is_none_or(|it| it.look_ahead(max_steps))
     }
 
-    /// The steps that follow those actions. `None` until looking ahead is done.
+    /// Returns the steps that follow the actions of `follow_actions`, or `None` until `look_ahead`
+    /// is done.
     #[doc(hidden)]
     #[must_use]
     pub fn sequel(&self) -> Option<SequelView> {
@@ -97,7 +101,8 @@ impl Session {
         file.is_some_and(|it| it.answer.predictions.len() < it.questions.len())
     }
 
-    /// The simulator's step from which the run is read, in order to know the steps after `step`.
+    /// Returns the simulator's step from which the run is read, in order to know the steps after
+    /// `step`.
     fn context_before(&self, step: u64) -> u64 {
         let reaction = reaction_time(self.timeline.world());
         let time = Instant(self.timeline.time_of(step).0.saturating_sub(reaction.0));
@@ -163,7 +168,7 @@ impl Session {
         is_done
     }
 
-    /// Returns false if there is no such step.
+    /// Reads more of the run, or sets `search.found`. Returns false if there is no such step.
     fn continue_step_search(&mut self, search: &mut StepSearch, max_steps: u64) -> bool {
         let StepQuery {
             forward,
@@ -209,7 +214,7 @@ impl Session {
         true
     }
 
-    /// The step to which the last search has gone.
+    /// Returns the step to which the last search has gone.
     #[doc(hidden)]
     #[must_use]
     pub fn found_step(&self) -> Option<StoryStepView> {

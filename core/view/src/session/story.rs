@@ -1,4 +1,5 @@
-//! Finds the moments of a story's steps, and switches between its run and that of its "What if".
+//! Plays a scenario's story, which is a guided tour in steps. It finds the moment of each step, and
+//! switches between the story's run and its alternative, the "What if".
 
 mod lag;
 
@@ -10,8 +11,8 @@ use flotilla_sim::{StoryStep, World};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
 
-/// The page waits while the moments are found, so an event that takes more steps counts as one that
-/// never comes.
+/// The limit of simulator steps for finding a story's moments, because the page waits meanwhile. A
+/// later event counts as one that never comes.
 const MAX_STEPS: u64 = 100_000;
 
 #[derive(Debug)]
@@ -24,7 +25,7 @@ pub(super) struct OpenStory {
 
 impl OpenStory {
     pub fn new(file: Story, shown: &Scenario) -> OpenStory {
-        // Branches can differ only in these.
+        // Switching branches can change only these fields.
         let mut branch = file.told.clone();
         branch.actions.clone_from(&shown.actions);
         branch.mutants = shown.mutants;
@@ -45,8 +46,8 @@ impl OpenStory {
 }
 
 impl Session {
-    /// None if the scenario has no story. It simulates the run up to the last step, apart from the
-    /// timeline.
+    /// Returns the story with the moment of each step, or `None` if the scenario has none. It
+    /// simulates a separate copy of the run up to the last step.
     #[must_use]
     pub fn story(&self) -> Option<StoryView> {
         let (open, scenario) = (
@@ -58,6 +59,7 @@ impl Session {
             Some(it) if run == StoryRun::WhatIf => core::slice::from_ref(&it.step),
             _ => &open.file.steps,
         };
+
         let mut world = World::of(Arc::clone(scenario));
         let mut time = Some(Instant::ZERO);
         let steps = Vec::from_iter(steps.iter().map(|step| {
@@ -73,6 +75,7 @@ impl Session {
                 event,
             }
         }));
+
         let lag = open.file.stage.lag.as_ref().and_then(|name| {
             let server = NodeId(name.strip_prefix('n')?.parse().ok()?);
             let moments = steps.iter().filter_map(|it| it.time).collect();
@@ -100,7 +103,7 @@ impl Session {
         other.is_some_and(|it| self.continue_with(it.scenario, "What if"))
     }
 
-    /// The same for the run that the story tells.
+    /// Switches back to the run that the story tells. Returns whether the session had to restart.
     pub fn return_to_story(&mut self) -> bool {
         let told = self.story.as_ref().map(|it| it.file.told.clone());
         told.is_some_and(|it| self.continue_with(it, "Story"))
@@ -144,7 +147,8 @@ impl Session {
     }
 }
 
-/// `before` is the moment of the step before, which `world` has not passed.
+/// Finds the time and the event of a story's step. `before` is the moment of the step before, which
+/// `world` has not passed.
 fn moment(
     world: &mut World,
     step: &StoryStep,

@@ -1,5 +1,5 @@
-//! The summary of all that was played. A recording is followed as it is replayed; a simulation only
-//! when asked.
+//! The session's methods for the summary of incidents and the list of clients' commands. A
+//! recording is summarized while it is replayed, and a simulation only on request.
 
 use super::Session;
 use crate::model::{
@@ -28,7 +28,7 @@ impl Session {
             .view(self.timeline.world(), self.timeline.head())
     }
 
-    /// The commands that clients sent.
+    /// Searches the commands that clients sent.
     pub fn sent(&mut self, query: &SentQuery) -> SentList {
         self.summarize(u64::MAX);
         let (summary, head) = (&mut self.log.summary, self.timeline.head_step());
@@ -42,13 +42,13 @@ impl Session {
         summary.list(query, self.timeline.cursor())
     }
 
-    /// Of a recording.
+    /// Returns the most recently applied write of a recording.
     #[must_use]
     pub fn latest_write(&self) -> Option<LatestWrite> {
         self.log.summary.latest_write()
     }
 
-    /// What [`Session::estimate`] plays for an incident of the latest summary.
+    /// Describes what [`Session::estimate`] plays for an incident of the latest summary.
     #[must_use]
     pub fn estimate_plan(&self, incident: usize) -> EstimatePlan {
         self.log.summary.plan(incident)

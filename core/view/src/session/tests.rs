@@ -108,7 +108,7 @@ fn frames_put_together_are_all_messages_in_flight() {
     );
 }
 
-/// The same holds for servers, although idle ones are not sent.
+/// A page that gets only changes knows all servers, although idle ones are not sent.
 #[test]
 fn details_put_together_are_all_servers() {
     let mut session = session();

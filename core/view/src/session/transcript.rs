@@ -1,6 +1,7 @@
-//! What a client's prompt shows: the traffic on its first connection, as of the moment shown.
+//! The transcript of a client's prompt, which works like `redis-cli`: the traffic on the client's
+//! first connection, as of the moment shown.
 //!
-//! It knows no rule of a connection; the simulated server has them. `exchanges.rs` adds the
+//! It only observes; the simulated server decides how a connection behaves. `exchanges.rs` adds the
 //! commands that a client was told to send without a connection.
 
 mod exchanges;
@@ -22,20 +23,20 @@ use flotilla_sim::{ClientEvent, ClosedBy, Node, Operation, Place, Traffic, World
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::collections::BTreeMap;
 
-/// Of one client, so many lines are shown.
+/// How many lines of one client are shown.
 const SHOWN: usize = 100;
-/// Of its newest lines, at least so many are kept. Nothing else bounds the messages of a
-/// subscriber.
+/// The minimum number of a client's newest lines that are kept. Older ones are dropped, because
+/// nothing else bounds a subscriber's messages.
 const KEPT: usize = 20_000;
-/// After another prompt's reply, a client that listens may get something within this time,
+/// How long after another prompt's reply a blocked or subscribed client may still get something.
 const SOON: Duration = Duration::millis(50);
-/// or within this, if its server has not applied that entry yet.
+/// The time that replaces `SOON` while the client's server has not applied that reply's entry.
 const LATE: Duration = Duration::millis(1_000);
 
 #[derive(Debug, Default)]
 pub(super) struct Transcripts(BTreeMap<ClientId, Transcript>);
 
-/// In the order of their steps.
+/// One client's lines, in the order of their steps.
 #[derive(Debug, Default)]
 struct Transcript(Vec<Line>);
 
@@ -59,9 +60,10 @@ enum What {
 struct Command {
     input: String,
     sent: Instant,
-    /// Of the connection, when it was sent.
+    /// The connection's state when the command was sent.
     state: ConnectionState,
-    /// Of a blocking command: from which step on how many of its requests to the cluster are open.
+    /// For a blocking command, each step that changed the number of its open requests to the
+    /// cluster, with the new number.
     requests: Vec<(u64, u32)>,
     /// The step in which a blocking command first found nothing.
     slept: Option<u64>,
@@ -73,7 +75,7 @@ struct Command {
 struct Reply {
     output: Output,
     time: Instant,
-    /// Of the connection, after the reply.
+    /// The connection's state after the reply.
     state: ConnectionState,
     /// The newest entry that any server had applied.
     applied: Index,
@@ -86,7 +88,7 @@ struct Output {
 }
 
 impl Transcripts {
-    /// `world` is the state after the step.
+    /// Adds a step's traffic. `world` is the state after the step.
     pub(super) fn observe(&mut self, world: &World, step: &Step) {
         let mut inputs = Vec::new().into_iter();
         let mut sender = None;
@@ -100,6 +102,7 @@ impl Transcripts {
         {
             (sender, inputs) = (Some(*client), lines.clone().into_iter());
         }
+
         for event in step.traffic() {
             if event.connection == PROMPT {
                 let transcript = self.0.entry(event.client).or_default();
@@ -129,7 +132,7 @@ impl Transcripts {
         }
     }
 
-    /// Whether a line of this client changes in this step.
+    /// Tells whether a line of this client changes in this step.
     pub(super) fn changes_in(&self, client: ClientId, step: u64) -> bool {
         changed_at(self.until(client, step), step) == step
     }
@@ -139,8 +142,8 @@ impl Transcripts {
         &lines[..lines.partition_point(|line| line.step <= step)]
     }
 
-    /// Whether a reply at another prompt may still lead to something for a client that listens at
-    /// `server`.
+    /// Tells whether a reply at another prompt may still lead to something for a client that
+    /// listens at `server`.
     fn may_reach(&self, (client, server): (ClientId, &Node), step: u64, now: Instant) -> bool {
         let applied = server.replica().map(|replica| replica.applied().index);
         let others = self.0.keys().filter(|other| **other != client);
@@ -196,6 +199,7 @@ impl Transcript {
             }
             _ => return,
         };
+
         let step = step.number;
         self.0.push(Line { step, what });
         if self.0.len() > 2 * KEPT {
@@ -203,13 +207,13 @@ impl Transcript {
         }
     }
 
-    /// Those without a reply, newest first.
+    /// Returns the commands without a reply, newest first.
     fn open_commands(&mut self) -> impl Iterator<Item = &mut Command> {
         let all = self.0.iter_mut().rev().filter_map(Line::command_mut);
         all.take_while(|command| command.ended.is_none())
     }
 
-    /// Of the connection, after its latest reply.
+    /// Returns the connection's state after its latest reply.
     fn state(&self) -> ConnectionState {
         let mut lines = self.0.iter().rev();
         let state = lines.find_map(|line| match &line.what {
@@ -239,8 +243,8 @@ impl Transcript {
         format!("{what}{doubt} The next command connects again.")
     }
 
-    /// A connection is also blocked while its server tries to take an element. It sleeps once that
-    /// has failed.
+    /// Tracks a blocking command's requests. The connection is also blocked while its server tries
+    /// to pop an element, so the command sleeps only once that attempt has failed.
     fn follow_wait(&mut self, world: &World, step: &Step, client: ClientId) {
         let state = world.connection(client, PROMPT);
         if !state.is_some_and(|state| state.is_blocked) {
@@ -276,7 +280,7 @@ fn is_redis(operation: &Operation) -> bool {
     matches!(operation, Operation::Redis { .. })
 }
 
-/// Newest first.
+/// Returns the commands among `lines`, newest first.
 fn commands(lines: &[Line]) -> impl Iterator<Item = &Command> {
     lines.iter().rev().filter_map(|line| match &line.what {
         What::Command(command) => Some(command),
@@ -284,11 +288,12 @@ fn commands(lines: &[Line]) -> impl Iterator<Item = &Command> {
     })
 }
 
-/// The oldest command that has no reply after this step.
+/// Returns the oldest command that has no reply after this step.
 fn waiting(lines: &[Line], step: u64) -> Option<&Command> {
     commands(lines).take_while(|it| it.waits(step)).last()
 }
 
+/// Returns the latest step up to `step` that changed the lines, or 0.
 fn changed_at(lines: &[Line], step: u64) -> u64 {
     let mut ends = commands(lines).filter_map(|command| Some(command.ended.as_ref()?.0));
     let slept = waiting(lines, step).and_then(|command| command.slept);
@@ -300,7 +305,7 @@ fn changed_at(lines: &[Line], step: u64) -> u64 {
     changes.into_iter().flatten().max().unwrap_or(0)
 }
 
-/// What the client sends or gets in this step.
+/// Says what the client sends or gets in this step.
 fn caption(client: ClientId, lines: &[Line], step: u64) -> Option<String> {
     lines
         .iter()
@@ -371,7 +376,8 @@ impl Command {
 }
 
 impl Output {
-    /// A reply comes with the cluster's answer, and a message with the entry that has published it.
+    /// Pairs an output with the event that caused it: the cluster's answer for a reply, or the
+    /// applied entry for a published message.
     fn new(encoded: &Bytes, step: &Step, client: ClientId) -> Output {
         let is_answer =
             |it: &SimEvent| matches!(client_event(it, client), Some(ClientEvent::Answered(_)));
@@ -426,7 +432,7 @@ impl Line {
 }
 
 impl Session {
-    /// The newest lines of a client's prompt until the moment shown, oldest first.
+    /// Returns the newest lines of a client's prompt until the moment shown, oldest first.
     #[must_use]
     pub fn transcript(&self, client: u32) -> Vec<TranscriptLine> {
         let (step, id) = (self.timeline.world().steps(), ClientId(client));
@@ -472,14 +478,15 @@ impl Session {
     }
 }
 
-/// Whether a line has words, and all its quotes are closed. A server replies to every such line.
+/// Tells whether a line has words, and all its quotes are closed. A server replies to every such
+/// line.
 #[must_use]
 pub fn can_send(line: &str) -> bool {
     split_line(line.as_bytes()).is_some_and(|words| !words.is_empty())
 }
 
-/// The names of the commands that a simulated server refuses, because they need Lua or are about a
-/// real server.
+/// Returns the names of the commands that a simulated server refuses, because they need Lua or are
+/// about a real server.
 #[must_use]
 pub fn real_server_commands() -> Vec<&'static str> {
     use ServerCommand::{Auth, Client, Flotilla, Hello, Info, Monitor, Slowlog};

@@ -13,7 +13,7 @@ const SCENARIO: &str = with_header!(
 );
 const END: Instant = Instant(6_000_000);
 
-/// The scenario at its end, with a crash of n3 by hand at 5 s.
+/// Returns the scenario at its end, with a crash of n3 by hand at 5 s.
 fn session() -> Session {
     let mut session = Session::parse(SCENARIO).expect("a scenario");
     session.run_until(Instant(5_000_000), u64::MAX);
@@ -24,7 +24,7 @@ fn session() -> Session {
     session
 }
 
-/// When servers crashed, or an action was refused.
+/// Returns when servers crashed, or an action was refused.
 fn faults(session: &Session) -> Vec<(u64, String)> {
     let mut faults = Vec::new();
     let head = session.timeline.head_step();
@@ -50,13 +50,13 @@ fn labels(session: &Session) -> Vec<(u32, u64, String)> {
     actions.map(|one| (one.id, one.time, one.label)).collect()
 }
 
-/// The action that was done last.
+/// Returns the action that was done last.
 fn last_by_hand(session: &Session) -> Option<u32> {
     let actions = session.scenario().actions.into_iter();
     actions.filter(|one| one.by_hand).map(|one| one.id).max()
 }
 
-/// The saved file makes the same run.
+/// Asserts that the saved file makes the same run.
 fn assert_saved(session: &Session) {
     let mut again = Session::parse(&session.toml()).expect("it was written just now");
     again.run_until(session.timeline.cursor(), u64::MAX);

@@ -12,7 +12,8 @@ const SCENARIO: &str = with_header!(
 const FORK: Instant = Instant(2_000_000);
 const HEAD: Instant = Instant(5_000_000);
 
-/// A run until 5 s in which n1 is crashed by hand at 2 s, and the name of the former branch.
+/// Returns a run until 5 s in which n1 is crashed by hand at 2 s, and the name of the former
+/// branch.
 fn branched() -> (Session, String) {
     let mut session = Session::parse(SCENARIO).expect("a scenario");
     session.run_until(HEAD, u64::MAX);

@@ -38,7 +38,7 @@ fn own_actions(side: &SideView) -> Vec<(u64, &str)> {
     actions.map(|own| (own.time, &*own.sentence)).collect()
 }
 
-/// Works in parts, as the page does.
+/// Compares the branches in several calls, as the page does.
 fn compare(session: &mut Session) -> BranchComparison {
     while !session.compare(1, 100).expect("it is kept") {
         assert!(session.branch_comparison().is_none(), "in progress");

@@ -7,18 +7,20 @@ use crate::model::{KeyHistory, KeyHistoryRow};
 use crate::session::{Session, event_id};
 use flotilla_types::{Index, Instant};
 
-/// The items before the moment shown and after it, with one more than is shown on each side.
+/// Returns the items before the moment shown and after it, with one more than is shown on each
+/// side.
 fn around<T>(all: &[T], past: usize) -> &[T] {
     &all[past.saturating_sub(ROWS + 1)..all.len().min(past + ROWS + 1)]
 }
 
-/// How many items there are up to the last one that has happened. The log's order is not quite that
-/// of their times.
+/// Counts the items up to the last one that has happened. They are in log order, which is not quite
+/// the order of their times.
 fn past<T>(all: &[T], has_happened: impl Fn(&T) -> bool) -> usize {
     all.iter().rposition(has_happened).map_or(0, |at| at + 1)
 }
 
 impl Session {
+    /// Returns a key's history from the recorded commands, or `None` if those are not available.
     /// Unlike in a simulation, each row tells how its command ended, whatever moment is shown.
     pub(super) fn recorded_key_history(&self, key: &Key) -> Option<KeyHistory> {
         let (summary, now) = (&self.log.summary, self.timeline.cursor());
@@ -26,8 +28,9 @@ impl Session {
         if summary.commands.noted.is_empty() || summary.steps < self.timeline.head_step() {
             return None;
         }
+
         let ids = summary.in_log_order((0..all.len()).filter(|id| all[*id].is_about(key)));
-        // A command that blocks has waited for those above it.
+        // A blocking command is listed when it took effect, after the commands that it waited for.
         let time = |id: usize| match all[id].blocks {
             true => summary.commands.place_in_log(id).0,
             false => all[id].sent,
@@ -44,6 +47,7 @@ impl Session {
                 ..self.recorded_row(time(id), all[all[id].exec.unwrap_or(id)].entry)
             });
         }
+
         let removals = Vec::from_iter(
             summary
                 .commands
@@ -60,6 +64,7 @@ impl Session {
             };
             rows.insert(past(&rows, |it| it.time <= time.0), row);
         }
+
         let past = past(&rows, |it| it.time <= now.0);
         Some(KeyHistory {
             about: self.about(key),

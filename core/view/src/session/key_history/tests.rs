@@ -111,8 +111,8 @@ fn an_eviction_is_listed_with_the_servers_that_applied_it() {
     assert_eq!(rows[1].servers.iter().filter_map(|it| it.time).count(), 3);
 }
 
-/// The outcomes of the commands on `a` as they were sent, on which the history of the key and the
-/// list of commands must agree.
+/// Returns the outcomes of the commands on `a` as they were sent, on which the history of the key
+/// and the list of commands must agree.
 fn outcomes(session: &mut Session) -> Vec<String> {
     let query = SentQuery {
         text: "a".into(),

@@ -16,7 +16,7 @@ fn session(text: &str) -> Session {
     Session::parse(text).expect("a scenario")
 }
 
-/// Works in parts, as the page does.
+/// Searches forward in several calls, as the page does.
 fn next(session: &mut Session, filter: EventFilter) -> (u64, bool) {
     while !session.seek_next(filter, 100) {}
     at(session)
@@ -54,7 +54,7 @@ fn has_kind(kinds: &[&str], step: &Step) -> bool {
     kinds_of_step.any(|kind| kinds.contains(&kind))
 }
 
-/// Forward and backward, a search stops at exactly these steps.
+/// Asserts that, forward and backward, a search stops at exactly these steps.
 fn check(text: &str, filter: EventFilter, wanted: &[u64]) {
     assert!(!wanted.is_empty(), "{filter:?} does happen");
     let mut session = session(text);

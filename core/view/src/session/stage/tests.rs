@@ -3,8 +3,8 @@ use crate::{KeyName, Look, Session, ValueState, Weight, WindowQuery};
 use flotilla_types::Instant;
 use flotilla_types::internal::with_header;
 
-/// With this seed, n1 leads first. Each action is a time in milliseconds, and a command of c1 or
-/// other fields.
+/// Opens a test run. With this seed, n1 leads first. Each action is a time in milliseconds, and a
+/// command of c1 or other fields.
 pub(crate) fn run(actions: &[(u64, &str)], tables: &str) -> Session {
     let row = |(ms, what): &(u64, &str)| match what.starts_with("do =") {
         true => format!("{{ at = '{ms}ms', {what} }}"),
@@ -20,8 +20,8 @@ pub(crate) fn at(session: &mut Session, ms: u64) -> &Session {
     session
 }
 
-/// `n1 red 1`, with values that are behind in parentheses. `!` follows wrong ones, and `?`
-/// uncommitted ones.
+/// Formats the caches as `n1 red 1`, with values that are behind in parentheses. `!` follows wrong
+/// ones, and `?` uncommitted ones.
 pub(crate) fn caches(session: &Session) -> String {
     let lines = session.stage().caches.into_iter().map(|cache| {
         let values = cache.values.into_iter().map(|it| match it.state {
@@ -35,7 +35,7 @@ pub(crate) fn caches(session: &Session) -> String {
     Vec::from_iter(lines).join("; ")
 }
 
-/// The words at each pipe, and at each server whose disk hangs or that catches up.
+/// Returns the words at each pipe, and at each server whose disk hangs or that catches up.
 pub(crate) fn network(session: &Session) -> Vec<String> {
     let stage = session.stage();
     let links = stage.network.links.into_iter().map(|it| {

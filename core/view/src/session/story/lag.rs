@@ -1,4 +1,4 @@
-//! How far one server's log is behind, over time.
+//! Measures how far one server's log lags behind the commit index over time, for a story's chart.
 
 use super::MAX_STEPS;
 use crate::model::{LagPoint, LagView};
@@ -6,7 +6,7 @@ use crate::screen::stored_last;
 use flotilla_sim::{Node, World};
 use flotilla_types::{Instant, NodeId};
 
-/// Enough for a smooth line in a small chart.
+/// The number of samples: enough for a smooth line in a small chart.
 const POINTS: u64 = 100;
 
 /// Runs a new `world` up to the last of `moments`, each of which gets a point.

@@ -35,7 +35,7 @@ fn open(text: &str) -> Session {
     Session::parse(text).expect("a scenario")
 }
 
-/// An entry is written as `index/term`.
+/// Formats evidence in one line. An entry is written as `index/term`.
 fn in_a_line(evidence: &Evidence) -> String {
     let rows = evidence.rows.iter().map(|row| {
         let cells = row.cells.iter().map(|it| match it.look {

@@ -1,5 +1,5 @@
-//! The actions `redis`, `watch` and `batch` as lines of a prompt. The prompt of release 0.2.0 made
-//! them.
+//! Shows the actions `redis`, `watch` and `batch` as lines of a client's prompt. They send commands
+//! without a connection, as the prompt of release 0.2.0 did.
 
 use super::label;
 use crate::model::{ExchangeView, TranscriptLine};
@@ -7,7 +7,7 @@ use flotilla_redis::join_line;
 use flotilla_replica::ClientId;
 use flotilla_sim::Operation;
 
-/// A batch is shown as the transaction that makes it.
+/// Returns the lines for a command and its reply. A batch is shown as MULTI, its commands and EXEC.
 pub(super) fn lines(client: ClientId, exchange: ExchangeView) -> Vec<TranscriptLine> {
     let database = database(&exchange.operation);
     let line = |mode: &str, input: String, output: &str| TranscriptLine {

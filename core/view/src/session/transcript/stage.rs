@@ -1,5 +1,5 @@
-//! A prompt's last command, as the stage shows it. The requests that its server makes for it would
-//! say less.
+//! Shows the last command of a client's prompt in the drawing of the cluster. The typed command
+//! tells the reader more than the requests that its server makes for it.
 
 use super::{What, commands, waiting};
 use crate::Session;
@@ -11,7 +11,8 @@ use flotilla_redis::split_line;
 use flotilla_sim::Client;
 
 impl Session {
-    /// None if the client has sent something else since.
+    /// Describes the prompt's open or last command. Returns `None` if there is none, or the client
+    /// has sent another request since.
     pub(crate) fn prompt_on_stage(&self, client: &Client) -> Option<StageClient> {
         let step = self.timeline.world().steps();
         let lines = self.log.transcripts.until(client.id(), step);

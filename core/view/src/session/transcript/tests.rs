@@ -35,7 +35,7 @@ fn send(session: &mut Session, client: u32, line: &str) {
     session.carry_out(action).expect("possible");
 }
 
-/// As the page does: it plays while a prompt expects more.
+/// Sends lines, and plays on while a prompt expects more, as the page does.
 fn type_lines(session: &mut Session, client: u32, lines: &[&str]) {
     for line in lines {
         send(session, client, line);
