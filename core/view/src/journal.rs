@@ -16,7 +16,7 @@ use flotilla_sim::{Place, World};
 use flotilla_types::{Index, Instant, NodeId, SmallMap};
 pub(crate) use records::{Reader, Record, What};
 
-/// Of the newest records, and of each server's progress, at least so many are kept.
+/// The minimum number of recent records that are kept, and of items in each server's progress.
 const KEPT: usize = 100_000;
 
 #[derive(Debug, Default)]
@@ -49,7 +49,7 @@ impl End {
         }
     }
 
-    /// The same in the drawing, on the timeline and in the summary.
+    /// Returns the word that the drawing, the timeline and the summary all use.
     pub fn word(self) -> &'static str {
         match self {
             End::Crashed => "crashed",
@@ -63,17 +63,19 @@ impl End {
 /// An index, and when a server first applied its entry.
 pub(crate) type AppliedEntry = (Index, Instant);
 
+/// A moment at which a server's applied index advanced.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Progress {
     pub time: Instant,
     index: Index,
     pub by_snapshot: bool,
-    /// With a known bug, servers can apply different entries at one index.
+    /// The request in the entry. With a known bug, servers can apply different entries at one
+    /// index.
     request: Option<(SessionId, Sequence)>,
 }
 
 impl Journal {
-    /// `world` is the state after the step.
+    /// Records a step. `world` is the state after the step.
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.reader
             .read(world, step, |record| push(&mut self.records, record));
@@ -109,7 +111,7 @@ impl Journal {
         }
     }
 
-    /// `time` is that of the step.
+    /// Forgets everything after `step`, which happened at `time`.
     pub fn forget_after(&mut self, step: u64, time: Instant) {
         self.records.retain(|it| it.step() <= step);
         self.recreated.retain(|at| *at <= time);
@@ -124,7 +126,7 @@ impl Journal {
             .forget_after(step, newest.unwrap_or(Index::ZERO));
     }
 
-    /// The servers that are down in this state, each with the word for how it last ended.
+    /// Returns the servers that are down in this state, each with the word for how it last ended.
     pub fn down(&self, world: &World) -> Vec<(u32, &'static str)> {
         let past = &self.ends[..self.ends.partition_point(|it| it.0 <= world.now())];
         let down = world.nodes().iter().filter(|it| it.replica().is_none());
@@ -133,7 +135,7 @@ impl Journal {
             .collect()
     }
 
-    /// When a server first had an entry in its cache.
+    /// Returns when a server first had an entry in its cache.
     pub fn reached(&self, node: NodeId, entry: AppliedEntry) -> Option<Progress> {
         let own = self.reached_index(node, entry)?;
         let all = self
@@ -154,6 +156,7 @@ impl Journal {
     }
 }
 
+/// Appends an item, and first drops the older half of a full list.
 fn push<T>(list: &mut Vec<T>, item: T) {
     if list.len() >= 2 * KEPT {
         list.drain(..KEPT);

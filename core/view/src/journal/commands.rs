@@ -1,7 +1,8 @@
-//! The commands that clients sent, each with its reply and its entry.
+//! Reconstructs the commands that clients sent, each with its reply and its log entry.
 //!
-//! They come from a recording's notes, from simulated connections, or else from the requests of
-//! clients.
+//! They come from the notes about connections that a real server adds to its recording, from
+//! simulated connections, or else from the direct requests of simulated clients. A command's id is
+//! its index in `Commands::all`. Commands and entries are matched by a digest of their words.
 
 mod entries;
 mod sizes;
@@ -24,15 +25,15 @@ use flotilla_types::{Duration, Fingerprint, Index, Instant, Level, NodeId, Small
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-/// The connection that stands for the requests of a client.
+/// The number of the pseudo-connection that holds a client's direct requests.
 const REQUESTS: u64 = u64::MAX;
 
 #[derive(Debug, Default)]
 pub(crate) struct Commands {
-    /// In the order in which they were sent.
+    /// All commands, in the order in which they were sent.
     pub all: Vec<Command>,
     pub connections: Vec<Connection>,
-    /// Of a recording with notes: the keys that expired or were evicted.
+    /// The keys that expired or were evicted. Kept only for a recording with notes.
     pub removals: Vec<(Instant, Index, Removed)>,
     /// The servers whose recording has notes.
     pub noted: Vec<NodeId>,
@@ -40,21 +41,22 @@ pub(crate) struct Commands {
     pub latest_write: Option<(usize, Instant)>,
     /// The commands that have an entry.
     pub in_log_order: Vec<usize>,
-    /// By client and number. In a recording, a server is the client with its number.
+    /// The open connections, by client and connection number. In a recording, server N counts as
+    /// client N.
     open: SmallMap<(u32, u64), usize>,
-    /// Commands that may still get an entry, after their digests.
+    /// The digest and id of each command that may still get an entry.
     unapplied: BTreeSet<(u64, usize)>,
-    /// Commands with an entry and without a reply, likewise.
+    /// The digest and id of each command that has an entry but no reply.
     unconfirmed: BTreeSet<(u64, usize)>,
-    /// Writes that ended without a reply, and are not settled.
+    /// Writes that ended without a reply, and may still get an entry.
     unsettled: Vec<usize>,
-    /// By client: the steps in which its server has ended.
+    /// For each client, the steps in which its server's process ended.
     ends: SmallMap<u32, Vec<u64>>,
-    /// Scripts that this server has applied, and not noted yet.
+    /// Scripts that a server has applied, and whose note has not come yet.
     scripts: VecDeque<(NodeId, usize)>,
 }
 
-/// A client, and the run of its server.
+/// A client, and how often its server's process had ended before.
 type Sender = (u32, usize);
 
 #[derive(Debug, Default)]
@@ -63,11 +65,12 @@ pub(crate) struct Connection {
     pub address: String,
     pub server: Option<NodeId>,
     pub closed_at: Option<Instant>,
-    /// It stands for the requests of a client, whose answers come in any order.
+    /// Whether this is the pseudo-connection for a client's direct requests, whose answers come in
+    /// any order.
     pub is_client: bool,
     sender: Sender,
     database: u8,
-    /// Commands from before the recording, whose replies come first.
+    /// The number of commands from before the recording, whose replies come first.
     unknown: u64,
     unanswered: VecDeque<usize>,
     transaction: Option<Vec<usize>>,
@@ -77,26 +80,26 @@ pub(crate) struct Connection {
 pub(crate) struct Command {
     pub connection: usize,
     pub database: u8,
-    /// Empty if it was sent before the recording.
+    /// The name and the arguments. Empty if it was sent before the recording.
     pub words: Vec<Bytes>,
     /// The bytes of all its words, or of its transaction. Without an entry, only of what a
     /// recording has of them.
     pub size: u64,
-    /// Of each word as it was sent, if one is long.
+    /// The length of each word as it was sent, if one is long.
     pub lengths: Vec<usize>,
     pub sent: Instant,
-    /// With its reply, or with its connection.
+    /// When its reply came or its connection closed.
     pub ended: Option<Instant>,
     pub reply: Option<Bytes>,
     pub writes: bool,
-    /// It may wait because its client wants that, or stands behind such a command.
+    /// Whether it is a blocking command, or is queued behind one.
     pub blocks: bool,
     pub entry: Option<AppliedEntry>,
     /// With an entry, its place in [`Commands::in_log_order`].
     order: usize,
-    /// It ended without a reply, and gets no entry any more.
+    /// Whether it ended without a reply, and can no longer get an entry.
     pub is_settled: bool,
-    /// What the entry answered, as long as the client has not got that.
+    /// The result of applying its entry, kept until the client gets a reply.
     pub result: Option<Bytes>,
     pub script: Option<(Arc<ScriptRun>, Duration)>,
     /// The EXEC of a queued command, and the queued commands of an EXEC.
@@ -113,7 +116,8 @@ fn writes(words: &[Bytes]) -> bool {
     row(words).is_some_and(|row| matches!(row.run, Run::Write(_) | Run::Script(_)))
 }
 
-/// A transaction has that of its first write.
+/// Returns the digest that matches an operation with a command. A transaction has that of its first
+/// write.
 fn digest(operation: &Operation) -> u64 {
     let first = match operation {
         Operation::Batch(all) => all
@@ -140,7 +144,7 @@ impl Command {
         self.ended.unwrap_or(now).max(self.sent).since(self.sent)
     }
 
-    /// Its client will never learn what became of it.
+    /// Tells whether the command ended without its client learning the outcome.
     pub fn is_uncertain(&self) -> bool {
         self.ended.is_some()
             && self
@@ -149,7 +153,7 @@ impl Command {
                 .is_none_or(|it| it.starts_with(b"-UNCERTAIN"))
     }
 
-    /// Its reply if that is an error, or the first error in the reply to a transaction.
+    /// Returns its reply if that is an error, or the first error in the reply to a transaction.
     pub fn error(&self) -> Option<&[u8]> {
         let mut rest = &self.reply.as_ref()?[..];
         loop {
@@ -166,7 +170,7 @@ impl Command {
         }
     }
 
-    /// Of its error: `OOM`.
+    /// Returns the first word of its error: `OOM`.
     pub fn code(&self) -> Option<&[u8]> {
         self.error()?.split(|byte| *byte == b' ').next()
     }
@@ -175,7 +179,7 @@ impl Command {
         self.code() == Some(b"OOM")
     }
 
-    /// Of a script, those that it declares.
+    /// Returns the command's keys. For a script, these are the keys that it declares.
     pub fn keys(&self) -> Vec<Key> {
         let keys = self.row().into_iter().flat_map(|row| row.keys(&self.words));
         keys.map(|key| Key {
@@ -185,14 +189,14 @@ impl Command {
         .collect()
     }
 
-    /// Of a script.
+    /// Returns the commands that a script has called.
     pub fn calls(&self) -> impl Iterator<Item = &[Bytes]> {
         self.script.iter().flat_map(|(run, _)| run.calls())
     }
 }
 
 impl Commands {
-    /// The name of a command's connection, or else its address.
+    /// Returns the name of a command's connection, or else its address.
     pub fn sender_of(&self, id: usize) -> &str {
         let Connection { name, address, .. } = &self.connections[self.all[id].connection];
         if name.is_empty() { address } else { name }
@@ -283,7 +287,8 @@ impl Commands {
         }
     }
 
-    /// After the records of the step.
+    /// Follows a step's applied entries and connection traffic. Call it after `on_record` for that
+    /// step.
     pub fn on_step(&mut self, step: &Step) {
         if let Some((id, at)) = &mut self.latest_write {
             for event in &step.events {
@@ -327,6 +332,7 @@ impl Commands {
         )
     }
 
+    /// Returns the index of an open connection, and adds it if it is new.
     fn connection(&mut self, client: u32, number: u64) -> usize {
         let sender = self.sender(client, u64::MAX);
         *self.open.get_or_insert_with((client, number), || {
@@ -350,6 +356,7 @@ impl Commands {
             own.unknown += 1;
             return;
         }
+
         let mut command = Command {
             connection,
             database: own.database,
@@ -366,6 +373,7 @@ impl Commands {
             words,
             ..Command::default()
         };
+
         match (name, &mut own.transaction) {
             ("multi", None) => own.transaction = Some(Vec::new()),
             ("discard" | "reset", _) => own.transaction = None,
@@ -455,9 +463,10 @@ impl Commands {
         if is_of_connection {
             return;
         }
-        // Of level 1, a recording shows only descriptions, which no entry equals.
+        // At feature level 1, a recording has only descriptions of requests, which match no entry.
         let mut replicas = world.nodes().iter().filter_map(|it| it.replica());
         let is_whole = server.is_none() || replicas.any(|it| it.level() > Level::ONE);
+
         let id = self.ask(world.now(), client, request);
         let command = &mut self.all[id];
         command.writes &= is_whole;
@@ -471,7 +480,7 @@ impl Commands {
         );
     }
 
-    /// Returns the number of the request's command.
+    /// Adds a client's direct request as a command, and returns its id.
     pub fn ask(&mut self, sent: Instant, client: ClientId, request: &Request) -> usize {
         let (connection, operation) = (
             self.connection(client.0, REQUESTS),
@@ -489,6 +498,7 @@ impl Commands {
                     .collect(),
             ),
         };
+
         self.add(Command {
             connection,
             database,
@@ -502,7 +512,7 @@ impl Commands {
         self.all.len() - 1
     }
 
-    /// Returns the number of the command that it ends.
+    /// Ends the command that `answer` belongs to, and returns its id.
     pub fn answer(&mut self, client: ClientId, answer: &Answered) -> Option<usize> {
         let at = *self.open.get(&(client.0, REQUESTS))?;
         let (open, wanted) = (
@@ -512,6 +522,7 @@ impl Commands {
         let place = open
             .iter()
             .position(|id| (self.all[*id].sent, self.all[*id].digest) == wanted);
+
         let reply = match &answer.result {
             OperationResult::GivenUp { .. } => None,
             OperationResult::Applied {
@@ -525,6 +536,7 @@ impl Commands {
             } => Some(format!("-{}\r\n", Error::from(refusal.clone()).0).into()),
             other => Some(format!("+{}\r\n", told(other).0).into()),
         };
+
         let id = open.remove(place?)?;
         if let Some(reply) = &reply {
             self.correct_entry(id, |it| {
@@ -544,10 +556,11 @@ impl Commands {
         Some(id)
     }
 
-    /// The open commands that may have made a step take so long: a script that did, or one of each
-    /// name whose time grows with the data.
+    /// Returns the open commands that may explain a slow step: a script that ran for at least half
+    /// of `took`, or else one command of each name whose cost grows with the data.
     pub fn suspects(&self, took: Duration) -> Vec<usize> {
         let mut found: Vec<usize> = Vec::new();
+
         for &id in self
             .unanswered()
             .flat_map(|id| self.all[*id].queued.iter().chain([id]))

@@ -1,5 +1,5 @@
-//! Reads from a step what happens to requests and entries. It parses no command, because it runs in
-//! every step.
+//! Extracts records of requests, answers and applied entries from each step of a run. It parses no
+//! command, because it runs in every step.
 
 use crate::key::{Key, requests};
 use crate::session::{event_id, event_step};
@@ -14,7 +14,7 @@ use flotilla_types::{Index, Instant, NodeId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Of about so many of the newest requests, the origin is kept.
+/// Roughly how many of the newest requests have their origin remembered.
 const ORIGINS: usize = 10_000;
 
 #[derive(Debug)]
@@ -28,7 +28,8 @@ pub(crate) struct Record {
 pub(crate) enum What {
     Asked(ClientId, Arc<Request>),
     Answered(ClientId, Arc<Answered>),
-    /// By the first server that did so. The same holds for `Removed`.
+    /// The first server applied this operation. `Removed` is also recorded only for the first
+    /// server.
     Applied(Index, Box<Applied>),
     Removed(Index, Box<Removed>),
     /// The connections of a recorded server have ended.
@@ -40,15 +41,15 @@ pub(crate) enum What {
 pub(crate) struct Applied {
     pub server: NodeId,
     pub operation: Operation,
-    /// None if the request was sent before the recording, or by a server that is not recorded.
+    /// Who sent the request. None if the request was sent before the recording, or by a server that
+    /// is not recorded.
     pub origin: Option<Origin>,
     pub reply: Option<Bytes>,
     pub is_refused: bool,
     pub has_met_full_cache: bool,
 }
 
-/// Who sent a request, and when for the first time. In a recording, a server is the client with its
-/// number.
+/// Who sent a request, and when for the first time. In a recording, server N counts as client N.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Origin {
     pub client: ClientId,
@@ -64,7 +65,7 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    /// `world` is the state after the step.
+    /// Passes each record of a step to `take`. `world` is the state after the step.
     pub fn read(&mut self, world: &World, step: &Step, mut take: impl FnMut(Record)) {
         let (known, time) = (self.newest, step.time);
         for (place, one) in step.events.iter().enumerate() {
@@ -127,7 +128,7 @@ impl Reader {
         }
     }
 
-    /// `newest` is the newest entry that was read until this step.
+    /// Forgets everything after `step`. `newest` is the newest entry that was read until this step.
     pub fn forget_after(&mut self, step: u64, newest: Index) {
         self.newest = newest;
         self.origins.retain(|_, it| it.step <= step);
@@ -166,6 +167,7 @@ impl Reader {
                 Answer::Series(all) => &all[..],
                 one => core::slice::from_ref(one),
             });
+
         // Operations behind the last answer did not run.
         let count = answers.map_or(usize::MAX, <[Answer]>::len);
         for (place, operation) in requests(entry).iter().enumerate().take(count) {

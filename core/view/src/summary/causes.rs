@@ -1,4 +1,5 @@
-//! What began an incident and what ended it, in words. They claim only what the run shows.
+//! Describes the cause and the end of an incident, which is a fault together with its effects on
+//! clients. The sentences claim only what the run shows.
 
 use super::faults::{Fault, Kind};
 use super::full_cache::{Change, Filling, Relief};
@@ -15,15 +16,15 @@ use flotilla_sim::World;
 use flotilla_sim::internal::Bandwidth;
 use flotilla_types::{Duration, NodeId};
 
-/// Of an error in a sentence.
+/// How many characters of an error a sentence quotes.
 const ERROR_LETTERS: usize = 120;
-/// A cache that has refused a write so shortly before the end is still full.
+/// A cache counts as still full if it refused a write within this time before the end.
 const STILL_FULL: Duration = Duration::secs(1);
 
 /// A title, and the sentences below it.
 type Cause = (String, String);
 
-/// `n1 and n3`.
+/// Lists servers in order, each once: `n1 and n3`.
 pub(super) fn names(servers: impl IntoIterator<Item = NodeId>) -> String {
     let mut all = ranked(
         servers
@@ -61,7 +62,8 @@ fn carried(transfer: Transfer) -> String {
 }
 
 impl Summary {
-    /// The title names the servers of the repeats too. The sentences are about this incident alone.
+    /// Describes an incident's cause. The title names the servers of the repeats too. The sentences
+    /// are about this incident alone.
     pub(super) fn cause(&self, incident: &Incident, world: &World) -> Cause {
         let fault = &incident.fault;
         let name = names(incident.servers());
@@ -82,6 +84,7 @@ impl Summary {
             .map_or(format!("{name} did not start again."), |it| {
                 format!("{name} started again after {it}.")
             });
+
         match fault.kind {
             Kind::Stopped | Kind::ShutDown => (format!("{who} {}", ended(fault.end)), back),
             Kind::RecordingEnds => (
@@ -190,7 +193,7 @@ impl Summary {
         }
     }
 
-    /// The times are rounded as in the events of the syncs.
+    /// Describes a slow or hung disk. The times are rounded as in the events of the syncs.
     fn syncs(
         &self,
         incident: &Incident,
@@ -237,6 +240,7 @@ impl Summary {
             Some(_) => format!("It caught up after {}.", rounded_span(length)),
             None => "It is still behind at the end.".into(),
         };
+
         let limit = world
             .current_scenario()
             .server
@@ -276,6 +280,7 @@ impl Summary {
         };
         let bytes = rounded_size(command.largest_size());
         let title = format!("A large {what} of {bytes} delayed the cluster");
+
         let largest = command
             .queued
             .iter()
@@ -300,6 +305,7 @@ impl Summary {
                 carried(it.0)
             );
         }
+
         let lasted = incident.fault.shared_time(incident.fault.from, self.now);
         text += &match command.ended {
             Some(_) => format!(
@@ -352,6 +358,7 @@ impl Summary {
             code(filling.limit.0),
             code(filling.policy.name()),
         );
+
         let first = incident.own(Affected::Failed).next();
         if let Some(id) = first.filter(|_| filling.had_room) {
             let held = rounded_size(filling.held);
@@ -360,6 +367,7 @@ impl Summary {
                 self.with_sender(id)
             );
         }
+
         let end = match (fault.until, self.relief(filling)) {
             (Some(until), Some(how)) => format!(
                 "That ended after {}, when {how}.",
@@ -373,12 +381,13 @@ impl Summary {
         format!("{limit} {} {end}", self.filler(filling))
     }
 
-    /// ` by admin`, if that is known.
+    /// Names who made a change, such as ` by admin`. Returns an empty text if that is unknown.
     fn by(&self, change: Change) -> String {
         let sender = change.command.map(|id| format!(" by {}", self.sender(id)));
         sender.unwrap_or_default()
     }
 
+    /// Says who wrote the data that filled the cache.
     fn filler(&self, filling: &Filling) -> String {
         let held = rounded_size(filling.held);
         match filling.writer {
@@ -402,6 +411,7 @@ impl Summary {
         }
     }
 
+    /// Says what made room in a full cache.
     pub(super) fn relief(&self, filling: &Filling) -> Option<String> {
         Some(match filling.relief.as_ref()? {
             Relief::Command(id) => format!("{} made room", self.with_sender(*id)),
@@ -446,8 +456,8 @@ impl Summary {
         }
     }
 
-    /// A leader that has stopped does not lead when it returns, so the next election replaces it,
-    /// however late that is.
+    /// Tells whether an election has replaced the faulty leader. A leader that has stopped does not
+    /// lead when it returns, so the next election replaces it, however late that is.
     fn is_replaced(&self, fault: &Fault) -> bool {
         let until = match (fault.kind, fault.until) {
             (Kind::Stopped | Kind::ShutDown, _) | (_, None) => self.now,

@@ -14,6 +14,8 @@ impl Summary {
         self.commands.all[id].ended.unwrap_or(self.now)
     }
 
+    /// Divides the time until `end` into bars, each with its longest wait and its number of
+    /// failures.
     pub(super) fn bars(&self, end: Instant) -> Vec<SummaryBar> {
         let mut bars = vec![SummaryBar::default(); BARS as usize];
         let place = |time: Instant| (time.0 * BARS / (end.0 + 1)).min(BARS - 1) as usize;

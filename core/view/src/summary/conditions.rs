@@ -1,4 +1,5 @@
-//! The faults with which a server goes on running, and which only a simulation announces.
+//! Faults under which a server keeps running, such as a wrong clock. Only a simulation has events
+//! for them.
 
 use crate::explain::span;
 use flotilla_sim::internal::SimEventKind;
@@ -7,15 +8,15 @@ use std::mem::discriminant;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Condition {
-    /// Ahead by so many microseconds.
+    /// The calendar clock is ahead by this many microseconds.
     Calendar(i64),
-    /// Fast by so many parts per million.
+    /// The clock runs fast by this many parts per million.
     Drift(i64),
-    /// Forward by so many microseconds.
+    /// The clock jumped forward by this many microseconds.
     Jump(i64),
-    /// It stands still for so long each time.
+    /// The server pauses regularly, for this long each time.
     Throttled(Duration),
-    /// The link to this server, or each link, stalls above so many bytes.
+    /// Messages above this size stall the link to the given server, or every link if none is given.
     MessageLimit(Option<NodeId>, Option<u64>),
 }
 
@@ -51,12 +52,12 @@ impl Condition {
         }
     }
 
-    /// Whether it can explain a wait or an election.
+    /// Tells whether the condition can explain a wait or an election.
     pub fn delays(self) -> bool {
         matches!(self, Condition::Throttled(_) | Condition::MessageLimit(..))
     }
 
-    /// A title, and the sentences below it. `during` is like "For 2 s".
+    /// Returns a title, and the sentences below it. `during` is like "For 2 s".
     pub fn words(self, servers: &str, is_one: bool, during: &str) -> (String, String) {
         let (clock, it, was) = if is_one {
             ("clock", "it", "was")

@@ -1,4 +1,5 @@
-//! An election, and what the former leader did to cause it.
+//! Records an election for the summary of a run, with the reason why the former leader's term
+//! ended.
 
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{CampaignReason, FollowReason};
@@ -11,8 +12,8 @@ pub(super) struct Election {
     pub leader: NodeId,
     pub term: Term,
     pub former: Option<NodeId>,
-    /// When the winner's timer ran out, and after how long. Without a wait, the former leader asked
-    /// it.
+    /// When the winner began to campaign, and how long its election timer had run. There is no such
+    /// duration if the former leader asked it to take over.
     pub campaign: Option<(Instant, Option<Duration>)>,
     pub term_end: Option<TermEnd>,
 }
@@ -22,14 +23,14 @@ pub(super) struct Election {
 pub(super) enum TermEnd {
     /// This server was asked to take over.
     Asked(NodeId),
-    /// It followed that request after the leader had given up.
+    /// This server followed a request to take over after the leader had given up on it.
     AskedTooLate(NodeId),
     NoProgress,
     MajoritySilent,
     Removed,
 }
 
-/// Follows one leadership.
+/// Watches one leader's term to learn why it ends.
 #[derive(Debug, Default)]
 pub(super) struct Leadership {
     gave_up_on: Option<NodeId>,
@@ -73,7 +74,8 @@ impl Election {
         matches!(self.campaign, Some((_, None)))
     }
 
-    /// Empty for a hand-over that went as ordered.
+    /// Says why the leader `former` was replaced. The text is empty for a hand-over that went as
+    /// ordered.
     pub fn reason(&self, former: &str) -> String {
         match self.term_end {
             None | Some(TermEnd::Asked(_)) if self.is_handover() => String::new(),

@@ -1,4 +1,5 @@
-//! What if: the commands and faults around one incident, as a [`Rerun`].
+//! Estimates how a recorded incident would have gone with other settings. It turns the commands and
+//! faults around the incident into a [`Rerun`] for the simulator.
 //!
 //! Syncs take their recorded average. A connection sends its recorded commands whatever the replies
 //! are, but waits for a reply where the real one did. A script is sent as a transaction of its
@@ -17,26 +18,29 @@ use flotilla_sim::internal::{Action, Scenario};
 use flotilla_sim::{Latency, Rerun, World, bounds};
 use flotilla_types::{Duration, Instant, NodeId};
 
-/// What is played before an incident, and after its longest wait.
+/// How much time is simulated before an incident, and after its end.
 const MARGIN: Duration = Duration::millis(500);
 const MAX_LENGTH: Duration = Duration::secs(30);
-/// Commands before and after its beginning. The page waits for each run.
+/// How many commands are simulated before an incident begins; `MAX_AFTER` limits those after that.
+/// The page waits for each run.
 const MAX_BEFORE: usize = 500;
 const MAX_AFTER: usize = 10_000;
-/// Requests without a known connection are spread over so many.
+/// The number of simulated connections for requests whose real connection is unknown.
 const LANES: usize = 64;
-/// It goes through the log, and changes nothing.
+/// A stand-in command that goes through the log and changes nothing.
 const EMPTY_WRITE: &str = "DEL \"\"";
 
+/// The part of a recording that is simulated.
 pub(super) struct Part<'a> {
     pub from: Instant,
     pub until: Instant,
-    /// The incident goes on after it.
+    /// Whether the incident continues after `until`.
     is_cut: bool,
     pub commands: Vec<&'a Command>,
 }
 
-/// Commands about a connection or a server don't reach the cluster.
+/// Tells whether a command is simulated. Commands about a connection or a server don't reach the
+/// cluster.
 fn is_played(command: &Command) -> bool {
     command.row().map_or(command.writes, |row| {
         !matches!(row.run, Run::Server(_))
@@ -45,12 +49,13 @@ fn is_played(command: &Command) -> bool {
     })
 }
 
-/// A short command that takes as much memory as a `SET` of that many bytes.
+/// Returns a short command that takes as much memory as a `SET` of `length` bytes.
 pub(super) fn string_of_length(key: &[u8], length: u64) -> String {
     let last = length.saturating_sub(1).to_string();
     join_line([&b"SETRANGE"[..], key, last.as_bytes(), b"x"].into_iter())
 }
 
+/// Returns the lines that the simulation sends for a recorded command.
 fn lines(command: &Command) -> Vec<String> {
     let line = |words: &[Bytes]| {
         let line = join_line(words.iter().map(|it| &it[..]));
@@ -59,6 +64,7 @@ fn lines(command: &Command) -> Vec<String> {
             _ => EMPTY_WRITE.into(),
         }
     };
+
     if let ([_, key, ..], [_, _, length, ..]) = (&command.words[..], &command.lengths[..])
         && command.row().is_some_and(|row| row.name == "set")
     {
@@ -70,6 +76,7 @@ fn lines(command: &Command) -> Vec<String> {
     {
         return vec![line(&command.words)];
     }
+
     let mut lines = Vec::from_iter(
         command
             .calls()
@@ -86,7 +93,7 @@ fn lines(command: &Command) -> Vec<String> {
 }
 
 impl Summary {
-    /// Without such an incident, the first commands.
+    /// Chooses the part around an incident, or the first commands if there is no such incident.
     pub(super) fn part(&self, incident: usize) -> Part<'_> {
         let all = &self.commands.all;
         let (began, ended) = match self.incidents.get(incident) {
@@ -102,6 +109,7 @@ impl Summary {
             }
             None => (all.first().map_or(Instant::ZERO, |it| it.sent), self.now),
         };
+
         let at = all.partition_point(|it| it.sent < began);
         let from = Instant(began.0.saturating_sub(MARGIN.0)).max(
             at.checked_sub(MAX_BEFORE)
@@ -144,7 +152,7 @@ impl Summary {
         }
     }
 
-    /// How the simulation differs from the real cluster.
+    /// Says how the simulation differs from the real cluster.
     pub(super) fn limits(&self, part: &Part<'_>, is_filled: bool) -> Vec<String> {
         let commands = counted(part.commands.len(), "command", "commands");
         let length = span(part.until.max(part.from).since(part.from));
@@ -158,6 +166,7 @@ impl Summary {
             true => "a cache as full as the real one",
             false => "an empty cache",
         };
+
         let mut limits = vec![
             format!("All rows count the {commands} of {length} {which}."),
             format!(
@@ -178,7 +187,7 @@ impl Summary {
         limits
     }
 
-    /// The recorded settings, with disks like the recorded ones.
+    /// Returns the recorded settings, with disks like the recorded ones.
     pub fn recorded_scenario(&self, world: &World) -> Option<Scenario> {
         let (mut scenario, sync) = (world.recording()?.to_scenario(), self.faults.usual_sync().0);
         scenario.disk.sync_latency =
@@ -193,7 +202,7 @@ impl Summary {
         Some(self.waits_of(&result.waits, result.elections))
     }
 
-    /// With the server that leads at its beginning.
+    /// Builds the simulation of `part`, and returns it with the server that leads at its beginning.
     pub(super) fn rerun(&self, world: &World, part: &Part<'_>, nodes: u32) -> (Rerun, NodeId) {
         let mut rerun = Rerun::default();
         let mut replied_at = vec![Instant::ZERO; self.commands.connections.len()];
@@ -242,6 +251,7 @@ impl Summary {
                 })
                 .cloned(),
         );
+
         let slow = |node, took: u64| {
             let factor = (took / self.faults.usual_sync().0).clamp(1, 1_000_000) as u32;
             [
@@ -249,6 +259,7 @@ impl Summary {
                 Action::SlowDisk { node, factor: 1 },
             ]
         };
+
         for fault in faults
             .iter()
             .filter(|it| it.from <= part.until && it.until.is_none_or(|end| end > part.from))

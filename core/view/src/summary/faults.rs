@@ -22,12 +22,12 @@ use list::FaultList;
 pub(super) use list::{Fault, Kind};
 use std::sync::Arc;
 
-/// A real server whose timer is so late has not run.
+/// A real server whose timer is this late counts as having stood still.
 const LATE: Duration = Duration::millis(80);
 const SLOW_SYNC: Duration = Duration::millis(50);
-/// A disk that needs so long for one sync hangs.
+/// A disk counts as hung once a sync takes this long.
 const HUNG_SYNC: Duration = Duration::secs(1);
-/// Slow syncs and long steps that are closer together are one fault.
+/// Slow syncs, or long steps, that are at most this far apart count as one fault.
 const GAP: Duration = Duration::secs(1);
 
 #[derive(Debug, Default)]
@@ -36,7 +36,7 @@ pub(super) struct Faults {
     pub elections: Vec<Election>,
     pub leader: Option<NodeId>,
     leadership: Leadership,
-    /// As the latest leader has them.
+    /// The membership according to the latest leader.
     members: Arc<Membership>,
     catch_ups: CatchUps,
     /// The highest entry that a server has applied, and when one first did.
@@ -44,7 +44,7 @@ pub(super) struct Faults {
     term: Term,
     servers: Vec<Server>,
     links: Links,
-    /// The number of those that were not slow, and their microseconds.
+    /// The number of syncs that were not slow, and their total time in microseconds.
     syncs: (u64, u64),
 }
 
@@ -52,7 +52,7 @@ pub(super) struct Faults {
 struct Server {
     changes: u64,
     active_at: Instant,
-    /// Of its timer.
+    /// When its next timer is due.
     due: Option<Instant>,
     leads: bool,
     /// When it last began to run, after a time in which it could not.
@@ -69,12 +69,13 @@ struct Server {
 }
 
 impl Server {
-    /// What it has waited for until then is not the fault of its disk or its links.
+    /// Notes that the server runs again at `time`. Earlier waits are not blamed on its disk or its
+    /// links.
     fn continues_at(&mut self, time: Instant) {
         (self.active_at, self.runs_since, self.unheard_since) = (time, time, None);
     }
 
-    /// When it began to wait for its present sync while it ran.
+    /// Returns since when the server has been running and waiting for its current sync.
     fn waits_since(&self) -> Option<Instant> {
         self.syncs_since.map(|since| since.max(self.runs_since))
     }
@@ -109,7 +110,7 @@ impl Faults {
         }
     }
 
-    /// For the fault at this place.
+    /// Captures the members, outages and cuts for the fault at index `at`.
     fn cluster(&self, world: &World, at: usize) -> Cluster {
         // A simulation knows each cut, and a recording only that a server heard nothing.
         let is_out = |node: &NodeId| {
@@ -138,6 +139,8 @@ impl Faults {
             .is_some_and(|it| it.active_at > Instant::ZERO)
     }
 
+    /// Returns the mean time of the syncs that were not slow: at least 0.1 ms, and 1 ms if there
+    /// were none.
     pub fn usual_sync(&self) -> Duration {
         Duration(
             self.syncs
@@ -159,7 +162,7 @@ impl Faults {
             .map_or(self.leader, |next| next.former)
     }
 
-    /// After a step of this server.
+    /// Updates a server's state after it took a step, and records a new leader.
     fn follow(&mut self, node: &Node, step: &Step) {
         let (id, now) = (node.id(), step.time);
         let due = node.deadline().filter(|_| !node.input_queue().is_paused());
@@ -172,6 +175,7 @@ impl Faults {
             replica.term(),
             replica.applied().index,
         );
+
         let server = self.server(id);
         (server.active_at, server.leads) = (now, leader == Some(id));
         let campaign = server
@@ -179,6 +183,7 @@ impl Faults {
             .take_if(|_| leader.is_some())
             .filter(|_| leader == Some(id));
         self.find_hung_disk(id, now);
+
         if let Some(leader) = leader
             && (term > self.term || self.leader.is_none())
         {
@@ -195,6 +200,7 @@ impl Faults {
             (self.leader, self.term) = (Some(leader), term);
             self.all.end(&[Kind::NoWinner], None, now);
         }
+
         if leader.is_some() && applied > self.applied.0 {
             self.applied = (applied, now);
         }
@@ -204,7 +210,7 @@ impl Faults {
         }
     }
 
-    /// After a step of this server.
+    /// Begins a `HungDisk` fault if the server's current sync has taken too long.
     fn find_hung_disk(&mut self, node: NodeId, now: Instant) {
         let server = self.server(node);
         let is_long = server.waits_since().is_some_and(|it| it + HUNG_SYNC <= now);
@@ -243,6 +249,7 @@ impl Faults {
         if let Some(condition) = Condition::of(event) {
             self.set_condition(node, condition, now);
         }
+
         match event {
             SimEventKind::Killed { .. }
             | SimEventKind::Crashed { .. }
@@ -354,6 +361,7 @@ impl Faults {
                 .filter(|other| is_cut(node, *other) || is_cut(*other, node))
                 .count()
         };
+
         match event {
             SimEventKind::NetworkCut { .. } => {
                 let server = nodes.clone().find(|node| cuts(*node) + 1 == nodes.len());
@@ -374,7 +382,8 @@ impl Faults {
         }
     }
 
-    /// Each server applies the same command, so their long steps are one fault.
+    /// Records a step that kept a real server busy for long. Each server applies the same command,
+    /// so their long steps are one fault.
     pub fn on_long_step(
         &mut self,
         time: Instant,
@@ -410,7 +419,7 @@ impl Faults {
         }
     }
 
-    /// When a server asks for votes.
+    /// Begins or ends a `NoWinner` fault. It is called when a server asks for votes.
     fn find_no_winner(&mut self, world: &World) {
         match NoWinner::find(world) {
             None => self.all.end(&[Kind::NoWinner], None, world.now()),

@@ -1,4 +1,5 @@
-//! The times in which the cache was full: its limit, who filled it, and what made room.
+//! Finds the periods in which the cache was full, for the summary of a run: its limit, who filled
+//! it, and what made room.
 
 use super::faults::{Fault, Kind};
 use super::words::rounded_size;
@@ -12,9 +13,10 @@ use flotilla_sim::World;
 use flotilla_types::Instant;
 use std::collections::BTreeMap;
 
-/// A cache that has lost this part of its bytes is no longer full.
+/// A cache is no longer full once it has shrunk by more than `1 / FREED_PART` of its bytes.
 const FREED_PART: u64 = 10;
 
+/// One period in which the cache was full.
 #[derive(Clone, Debug)]
 pub(crate) struct Filling {
     /// The name of the setting in `[cache]`, and its bytes.
@@ -23,26 +25,26 @@ pub(crate) struct Filling {
     pub limit_set: Option<Change>,
     /// The bytes of all keys and values when it became full.
     pub held: u64,
-    /// It used less than half of its limit, so a command was too large for it.
+    /// Whether less than half of the limit was used, which means that a command was too large.
     pub had_room: bool,
-    /// The one that has written most of `held`.
+    /// The sender that has written the largest part of `held`.
     pub writer: Option<Writer>,
     /// How much of `held` known commands have written.
     pub explained: u64,
     pub evicted: u64,
-    /// Of the last refusal or eviction.
+    /// The time of the last refusal or eviction.
     pub last: Instant,
     pub relief: Option<Relief>,
 }
 
-/// Of the limits or the policy.
+/// A change of the limits or the policy.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Change {
     pub time: Instant,
     pub command: Option<usize>,
 }
 
-/// All connections with one name.
+/// The writes of all connections with one name.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Writer {
     pub bytes: u64,
@@ -52,11 +54,12 @@ pub(crate) struct Writer {
     pub largest: usize,
 }
 
+/// What made room in a full cache.
 #[derive(Clone, Debug)]
 pub(crate) enum Relief {
     Command(usize),
     Expiry,
-    /// With its words: `maxmemory was set to 8 MiB`.
+    /// A setting changed. The text says how: `maxmemory was set to 8 MiB`.
     Setting(Change, String),
     Unknown,
 }
@@ -73,13 +76,13 @@ pub(super) struct FullCaches {
     pub all: Vec<Fault>,
     limits: Option<Limits>,
     limit_set: Option<Change>,
-    /// At the latest refusal or eviction.
+    /// The cache's size at the latest refusal or eviction.
     bytes_when_full: u64,
-    /// Places in the log order of the commands: where the present step begins, and where the cache
-    /// last had room.
+    /// The index in `Commands::in_log_order` at which the current step begins. `filling_begins` is
+    /// the index at which the cache last had room.
     step_begins: usize,
     filling_begins: usize,
-    /// In the present step.
+    /// The number of keys evicted in the present step.
     evicted: u64,
     has_refused: bool,
     has_expired: bool,
@@ -94,7 +97,8 @@ impl Limits {
         }
     }
 
-    /// The one that the cache is closer to, and how much of it is used.
+    /// Returns the name and the size of the limit that the cache is closer to, and the bytes used
+    /// of it.
     fn nearest(self, cache: &Cache) -> ((&'static str, u64), u64) {
         let left = |limit: u64, used: u64| limit.saturating_sub(used);
         match self.maxmemory > 0
@@ -129,7 +133,8 @@ impl FullCaches {
         }
     }
 
-    /// After a step that has applied a new entry, and its records.
+    /// Begins or ends a period of being full. Call it after `on_record`, for each step that applied
+    /// a new entry.
     pub fn after_entries(&mut self, world: &World, commands: &Commands) {
         let (now, evicted) = (world.now(), std::mem::take(&mut self.evicted));
         let is_full = std::mem::take(&mut self.has_refused) || evicted > 0;
@@ -138,6 +143,7 @@ impl FullCaches {
         let Some(cache) = newest(world).map(|it| it.cache()) else {
             return;
         };
+
         let limits = Limits::of(cache);
         if let Some(former) = self.limits.replace(limits).filter(|it| *it != limits) {
             let change = Change {
@@ -149,6 +155,7 @@ impl FullCaches {
             }
             self.end(now, Relief::Setting(change, limits.change_since(former)));
         }
+
         if is_full {
             if self.all.last().is_none_or(|it| it.until.is_some()) {
                 self.begin(now, cache, commands, evicted);
@@ -224,10 +231,12 @@ fn writers(cache: &Cache, commands: &Commands, since: usize) -> Vec<Writer> {
         let bytes = all[id].size / keys.len().max(1) as u64;
         keys.into_iter().map(move |key| (id, key, bytes))
     }));
+
     let mut sent = BTreeMap::new();
     for (_, key, bytes) in &parts {
         *sent.entry(key).or_insert(0) += bytes;
     }
+
     let mut found = BTreeMap::new();
     for (id, key, bytes) in &parts {
         let Some(held) = key.get(cache).map(Entry::size) else {

@@ -1,4 +1,5 @@
-//! Joins faults, elections and the commands that waited, failed or lost their replies.
+//! Builds the incidents of a run. An incident is a fault together with the election that it caused,
+//! and the commands that waited, failed or lost their replies because of it.
 
 use super::elections::Election;
 use super::faults::{Fault, Kind};
@@ -9,10 +10,11 @@ use flotilla_redis::Family;
 use flotilla_sim::World;
 use flotilla_types::{Duration, Instant, NodeId};
 
-/// A command has waited if it took this long, and so many times the median.
+/// The lowest threshold above which a command counts as having waited. The threshold is
+/// `TIMES_MEDIAN` times the median, kept between this and three times this.
 const LEAST_PATIENCE: Duration = Duration::millis(50);
 const TIMES_MEDIAN: u64 = 5;
-/// An election or a wait that comes so soon after the end of something still belongs to it.
+/// An election or a wait within this time after the end of a fault still belongs to it.
 pub(super) const AFTERMATH: Duration = Duration::millis(500);
 pub(super) const MAX_INCIDENTS: usize = 20;
 pub(super) const FAILED: [Affected; 3] = [
@@ -20,8 +22,7 @@ pub(super) const FAILED: [Affected; 3] = [
     Affected::NotApplied,
     Affected::Failed,
 ];
-/// A fault that leaves the cluster without its reserve ranks like a wait of this part of its
-/// length.
+/// A fault that only costs redundancy ranks like a wait of its length divided by this.
 const RESERVE_PART: u64 = 10;
 
 #[derive(Clone, Debug)]
@@ -56,7 +57,7 @@ impl Incident {
         [self].into_iter().chain(&self.repeats)
     }
 
-    /// Without those of its repeats.
+    /// Returns the commands that were affected in this way, without those of the repeats.
     pub fn own(&self, how: Affected) -> impl Iterator<Item = usize> {
         let own = self.commands.iter().filter(move |it| it.0 == how);
         own.map(|it| it.1)
@@ -96,8 +97,8 @@ impl Incident {
         }
     }
 
-    /// Lost replies count most, then the errors of a fault, then other errors, and then the longest
-    /// wait.
+    /// Packs how bad the incident is into one number for sorting. Lost replies count most, then the
+    /// errors of a fault, then other errors, and then the longest wait.
     fn severity(&self, now: Instant) -> u64 {
         let [applied, not_applied, failed] = FAILED.map(|how| self.affected(how).count() as u64);
         let Fault {
@@ -125,13 +126,14 @@ impl Incident {
     }
 }
 
-/// Whether its error tells of a fault of the cluster, and not of the command.
+/// Tells whether a command's error is the cluster's fault, and not its own.
 fn is_refused_by_cluster(command: &Command) -> bool {
     matches!(command.code(), Some(b"CLUSTERDOWN" | b"UNCERTAIN"))
 }
 
-/// Libraries try commands about a connection or a server, load a script when it is missing, and
-/// create a group that may exist.
+/// Tells whether a command got an error that matters. Client libraries expect some errors: they
+/// probe commands about a connection or a server, load a script when it is missing, and create a
+/// group that may exist.
 pub(crate) fn has_failed(command: &Command) -> bool {
     let is_tried = |family| matches!(family, Family::Connection | Family::Server);
     match command.code() {
@@ -144,7 +146,7 @@ pub(crate) fn has_failed(command: &Command) -> bool {
 }
 
 impl Summary {
-    /// `end` is the latest moment that was played.
+    /// Finds the incidents and builds the summary. `end` is the latest moment that was played.
     pub fn view(&mut self, world: &World, end: Instant) -> SummaryView {
         let timed = self
             .commands
@@ -161,6 +163,7 @@ impl Summary {
             (TIMES_MEDIAN * median.map_or(0, |it| it.0))
                 .clamp(LEAST_PATIENCE.0, 3 * LEAST_PATIENCE.0),
         );
+
         let mut faults = self.faults.found(world, self.now);
         faults.extend(self.full_caches.all.iter().cloned());
         let mut all = self.with_elections(self.merged(faults));
@@ -191,6 +194,8 @@ impl Summary {
         order.into_iter().filter_map(|at| all[at].take()).collect()
     }
 
+    /// Attaches each election to the incident that may have caused it, or makes it an incident of
+    /// its own.
     fn with_elections(&self, mut all: Vec<Incident>) -> Vec<Incident> {
         let mut earlier = Instant::ZERO;
         for election in &self.faults.elections {
@@ -243,6 +248,8 @@ impl Summary {
         all
     }
 
+    /// Assigns each command that waited, failed or lost its reply to the incident that explains it
+    /// best.
     fn add_commands(&self, all: &mut Vec<Incident>) {
         for (id, command) in self.commands.all.iter().enumerate() {
             let took = command.took(self.now);
@@ -283,8 +290,8 @@ impl Summary {
         }
     }
 
-    /// Returns the place of the incident for an error that the command has got for itself, or from
-    /// a full cache.
+    /// Finds or adds the incident for an error that a full cache or the command itself has caused,
+    /// and returns its index.
     fn cause_of_error(&self, all: &mut Vec<Incident>, id: usize) -> usize {
         let (command, ended) = (&self.commands.all[id], self.ended(id));
         let is_full = |it: &Incident| it.fault.kind == Kind::FullCache && it.fault.from <= ended;
@@ -311,8 +318,8 @@ impl Summary {
         at
     }
 
-    /// How well an incident explains what happened to a command: the time that they share,
-    /// weighted.
+    /// Scores how well an incident explains what happened to a command: their overlap in time,
+    /// weighted by the kind of fault.
     fn blame(&self, incident: &Incident, command: &Command) -> u64 {
         let (fault, ended) = (&incident.fault, command.ended.unwrap_or(self.now));
         let is_own = fault.server.is_some()
@@ -321,6 +328,7 @@ impl Summary {
             fault.until.unwrap_or(self.now),
             incident.election.map(|it| it.time),
         );
+
         let (weight, until) = match fault.kind {
             Kind::Stopped | Kind::RecordingEnds if is_own && ended == fault.from => {
                 return u64::MAX;
@@ -345,6 +353,7 @@ impl Summary {
             }
             _ => return 0,
         };
+
         // Clients pause between their attempts.
         let until = if elected.is_some() {
             until + LEAST_PATIENCE
@@ -362,7 +371,7 @@ impl Summary {
     }
 }
 
-/// Returns the place of the incident for a wait without a cause.
+/// Finds or adds the incident for a wait without a known cause, and returns its index.
 fn unexplained(all: &mut Vec<Incident>, from: Instant, until: Instant) -> usize {
     let last = all.iter().rposition(|it| it.fault.kind == Kind::Waits);
     let is_recent = |at: &usize| {

@@ -1,20 +1,20 @@
-//! Finds the times in which a link between two servers carried all that it could.
+//! Finds the periods in which a link between two servers was saturated.
 //!
-//! A simulation knows each bandwidth. In a recording, the time that a message spends on a full link
-//! is what it takes longer than the fastest message of that link.
+//! A simulation knows each bandwidth. In a recording, a message's time on a full link is estimated
+//! as its delay minus that of the link's fastest message.
 
 use super::faults::{Fault, Kind};
 use flotilla_sim::internal::{Bandwidth, SimEventKind, Step};
 use flotilla_sim::{Address, InFlight, MessageKind, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 
-/// A message that needs so long finds its link full, or fills it.
+/// A message that takes this long has found its link full, or fills it.
 const SLOW_MESSAGE: Duration = Duration::millis(20);
 /// Besides a round trip, a sender that fills a link pauses for at most this time.
 const GAP: Duration = Duration::millis(100);
 const LEAST_TIME: Duration = Duration::millis(500);
-/// In a recording, messages that are late and smaller on average tell of a delay, and not of a
-/// bandwidth.
+/// The average message size, in bytes, below which late messages in a recording indicate latency
+/// and not a lack of bandwidth.
 const LEAST_AVERAGE: u64 = 1 << 10;
 
 /// What a full link carried.
@@ -27,14 +27,14 @@ pub(crate) struct Transfer {
 
 #[derive(Debug, Default)]
 pub(super) struct Links {
-    /// By sender and receiver.
+    /// The links, by sender and receiver.
     all: SmallMap<(NodeId, NodeId), Link>,
 }
 
 #[derive(Debug, Default)]
 struct Link {
     fastest: Option<Duration>,
-    /// Only the last one may be too short to tell.
+    /// The link's busy periods. All but the last one count as full.
     periods: Vec<Period>,
 }
 
@@ -43,7 +43,7 @@ struct Link {
 struct Period {
     from: Instant,
     until: Instant,
-    /// The part of it in which a slow message was on the link.
+    /// How much of the period a slow message was on the link.
     busy: Duration,
     bytes: u64,
     slow_messages: u64,
@@ -51,7 +51,7 @@ struct Period {
 }
 
 impl Transfer {
-    /// With two digits.
+    /// Returns the transfer's rate, rounded to two significant digits.
     pub fn rate(self) -> Bandwidth {
         let exact = (self.bytes * 8_000_000 / self.took.0.max(1)).max(100);
         let unit = 10_u64.pow(exact.ilog10() - 1);
@@ -100,7 +100,7 @@ impl Link {
 }
 
 impl Links {
-    /// `world` is the state after the step.
+    /// Accounts for the messages that a step has sent. `world` is the state after the step.
     pub fn observe(&mut self, world: &World, step: &Step) {
         for (at, event) in step.events.iter().enumerate() {
             if let SimEventKind::Sent { message, .. } = event.kind
@@ -138,12 +138,13 @@ impl Links {
         }
     }
 
-    /// A recorded message is late too if one of its servers stalls, which `known` has.
+    /// Returns a fault for each period in which a link was full. In a recording, it skips periods
+    /// that a stalled server in `known` explains.
     pub fn found(&self, known: &[Fault], now: Instant) -> Vec<Fault> {
         let mut found = Vec::new();
         for (&(sender, receiver), link) in self.all.iter() {
             for period in link.periods.iter().filter(|it| it.is_full()) {
-                // A simulation knows when messages will arrive.
+                // The period may reach into the future, so count only the part until now.
                 let took = period.until.min(now).since(period.from);
                 let part = u128::from(period.bytes) * u128::from(took.0);
                 let bytes = (part / u128::from(period.until.since(period.from).0)) as u64;

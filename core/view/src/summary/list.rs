@@ -1,4 +1,5 @@
-//! Searches the commands, and shows each in a row.
+//! Searches the commands that clients sent during a run, and builds a row of the page's list for
+//! each.
 
 use super::text::{line, reply_text, values};
 use super::{Summary, ranked};
@@ -11,7 +12,7 @@ use flotilla_types::Instant;
 const LETTERS: usize = 300;
 const MAX_CALLS: usize = 40;
 
-/// `job:17` is a part of `job:170`, and whole in `{"id":"job:17"}`.
+/// How well a search word matches. `job:17` is a part of `job:170`, and whole in `{"id":"job:17"}`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Match {
     None,
@@ -39,7 +40,8 @@ pub(super) fn find_in(text: &[u8], wanted: &[u8]) -> Match {
 }
 
 impl Command {
-    /// Also in a lost one. The lengths in a reply are none of its values.
+    /// Searches the values of the command's reply, even a lost one. RESP's length prefixes don't
+    /// match.
     pub(super) fn find_in_reply(&self, wanted: &[u8]) -> Match {
         let replies = self.reply.iter().chain(&self.result);
         let likely = replies.filter(|it| find_in(it, wanted) > Match::None);
@@ -49,7 +51,7 @@ impl Command {
         found.max().unwrap_or(Match::None)
     }
 
-    /// Also if only a call of its script names the key.
+    /// Tells whether the command, or a call of its script, names the key or flushes it.
     pub(crate) fn is_about(&self, key: &Key) -> bool {
         self.calls().chain([&self.words[..]]).any(|words| {
             let may_flush = words
@@ -66,8 +68,8 @@ impl Command {
 }
 
 impl Summary {
-    /// Parts of words count only if no command has the whole ones, and a part of a number never
-    /// does.
+    /// Returns a page of the commands that match a query. Parts of words count only if no command
+    /// has the whole ones, and a part of a number never does.
     pub fn list(&self, query: &SentQuery, shown: Instant) -> SentList {
         let all = &self.commands.all;
         let mut ids = match query.incident {
@@ -77,6 +79,7 @@ impl Summary {
             None => Vec::from_iter(0..all.len()),
         };
         ids.retain(|id| query.connection.is_none_or(|it| it == all[*id].connection));
+
         for wanted in query.text.split_whitespace() {
             let matches =
                 Vec::from_iter(ids.iter().map(|id| self.find(&all[*id], wanted.as_bytes())));
@@ -93,6 +96,7 @@ impl Summary {
                 .map(|it| it.0)
                 .collect();
         }
+
         let past = ids.partition_point(|id| all[*id].sent <= shown);
         let mut around = past.saturating_sub(query.limit / 2);
         let mut whereabouts = Vec::new();
@@ -107,6 +111,7 @@ impl Summary {
                 0,
             );
         }
+
         let skipped = query
             .skip
             .unwrap_or(around)
@@ -145,8 +150,8 @@ impl Summary {
         )
     }
 
-    /// The events of a recording time a request only from when a replica gets it. Its notes have
-    /// the whole wait.
+    /// Adds the recorded commands' waits to the chart "Time to answer". A recording's events time a
+    /// request only from when a replica gets it, but its notes have the whole wait.
     pub fn add_waits(&self, series: &mut SeriesView) {
         let chart = series.charts.iter_mut().find(|it| it.id == "answer");
         let Some(chart) = chart.filter(|_| !self.commands.noted.is_empty()) else {
@@ -193,6 +198,7 @@ impl Summary {
         if let more @ 1.. = command.calls().count() - calls.len() {
             calls.push(format!("and {more} more"));
         }
+
         let has_failed = write.is_uncertain() || command.error().is_some();
         SentRow {
             id,

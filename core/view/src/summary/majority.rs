@@ -1,4 +1,4 @@
-//! Whether a fault has left a majority.
+//! Decides whether any server could still reach a majority during a fault.
 
 use flotilla_raft::Membership;
 use flotilla_types::NodeId;
@@ -10,12 +10,12 @@ pub(super) struct Cluster {
     pub members: Arc<Membership>,
     /// The voters that take no part.
     pub out: Vec<NodeId>,
-    /// Each from one server to another.
+    /// The cut links, each from one server to another.
     pub cuts: Vec<(NodeId, NodeId)>,
 }
 
 impl Cluster {
-    /// Whether no server reaches a majority if `also_out` take no part either.
+    /// Tells whether no server reaches a majority if `also_out` take no part either.
     pub fn lacks_majority(&self, also_out: &[NodeId]) -> bool {
         let works = |node: &NodeId| !self.out.contains(node) && !also_out.contains(node);
         let is_cut =
@@ -25,7 +25,7 @@ impl Cluster {
         !voters.is_empty() && !voters.into_iter().filter(works).any(could_lead)
     }
 
-    /// Whether there is a majority, but none without these servers.
+    /// Tells whether there is a majority, but none without these servers.
     pub fn needs(&self, servers: &[NodeId]) -> bool {
         self.lacks_majority(servers) && !self.lacks_majority(&[])
     }
@@ -40,7 +40,7 @@ mod tests {
     use flotilla_sim::{FaultyRun, RunMode};
     use flotilla_types::{Mutants, NodeId};
 
-    /// Counts heads, from the simulator's servers and links.
+    /// Counts a majority naively, from the simulator's servers and links.
     fn has_majority(world: &World, members: &Membership, works: impl Fn(&Node) -> bool) -> bool {
         let runs = |id: NodeId| {
             let node = world.node(id);

@@ -1,5 +1,5 @@
-//! Makes one incident of the faults that have one cause, and one card of the incidents whose cause
-//! repeats.
+//! Merges faults with one cause into one incident, and groups the incidents whose cause repeats, so
+//! that the summary shows them on one card.
 
 use super::Summary;
 use super::faults::{Fault, Kind};
@@ -7,8 +7,9 @@ use super::incidents::{AFTERMATH, Incident};
 use crate::journal::commands::Command;
 use flotilla_types::{Duration, Instant};
 
-/// A command or a reply of so many bytes can delay a server, and one of so many can fill a link.
+/// The size in bytes from which a command or a reply can delay a server.
 const LARGE: u64 = 1 << 20;
+/// The size in bytes from which a command or a reply can fill a link.
 const LARGE_FOR_LINK: u64 = 16 << 10;
 /// A large command does not explain more time than it needs at 5 MB/s.
 const BYTES_PER_MICROSECOND: u64 = 5;
@@ -31,7 +32,8 @@ impl Summary {
         all
     }
 
-    /// Takes the stalls, slow syncs and full links that follow the command out of `faults`.
+    /// Makes an incident of a large command, and moves the stalls, slow syncs and full links that
+    /// follow it there from `faults`.
     fn large_command(&self, id: usize, faults: &mut Vec<Fault>) -> Option<Incident> {
         let command = &self.commands.all[id];
         let (sent, size) = (command.sent, command.largest_size());
@@ -42,6 +44,7 @@ impl Summary {
             suspects: vec![id],
             ..Fault::new(Kind::LargeCommand, None, sent)
         });
+
         while let Some(at) = faults.iter().position(|it| {
             let end = it.until.unwrap_or(self.now);
             let is_script = |id: &usize| self.commands.all[*id].script.is_some();
@@ -70,7 +73,7 @@ impl Summary {
         (size >= LARGE || !incident.effects.is_empty()).then_some(incident)
     }
 
-    /// Incidents that give the same result have the same cause.
+    /// Returns a key that is equal for incidents with the same cause.
     fn cause_of(&self, incident: &Incident) -> impl PartialEq + use<'_> {
         let fault = &incident.fault;
         let server = match fault.kind {
@@ -94,7 +97,8 @@ impl Summary {
         (fault.kind, server, fault.end, command, is_handover)
     }
 
-    /// `all` has the worst first, and so has the result.
+    /// Folds incidents with the same cause into the worst of them. `all` and the result have the
+    /// worst first.
     pub(super) fn with_repeats(&self, all: Vec<Incident>) -> Vec<Incident> {
         let mut cards: Vec<(_, Incident)> = Vec::new();
         for incident in all {
@@ -108,7 +112,8 @@ impl Summary {
     }
 }
 
-/// A link that is full for much of a catch-up is the reason why that takes long.
+/// Merges a full link into the catch-up that it largely overlaps, as the reason why that takes
+/// long.
 fn add_links_to_catch_ups(faults: &mut Vec<Fault>, now: Instant) {
     let links = Vec::from_iter(faults.extract_if(.., |it| it.kind == Kind::FullLink));
     for link in links {
@@ -133,7 +138,8 @@ fn add_links_to_catch_ups(faults: &mut Vec<Fault>, now: Instant) {
     }
 }
 
-/// Servers that share a machine or a disk have their faults together.
+/// Makes incidents of faults, and merges similar ones that overlap in time. Servers that share a
+/// machine or a disk have their faults together.
 fn simultaneous(faults: Vec<Fault>, now: Instant) -> Vec<Incident> {
     let mut all: Vec<Incident> = Vec::new();
     for fault in faults {

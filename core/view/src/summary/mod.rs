@@ -1,4 +1,5 @@
-//! What happened to the clients of a whole run, recorded or simulated.
+//! Summarizes what happened to the clients of a whole run, recorded or simulated, as a list of
+//! incidents. An incident is a fault together with its effects on commands.
 //!
 //! `journal/` follows the commands of the steps, and `faults.rs`, `links.rs` and `full_cache.rs`
 //! their faults. `merging.rs` makes one incident of faults with one cause, and `incidents.rs` finds
@@ -44,38 +45,39 @@ use incidents::Incident;
 pub(crate) use incidents::has_failed;
 pub(crate) use words::rounded_size;
 
-/// A request of a real cluster is not in the network for longer.
+/// The longest time that a real cluster's request is assumed to stay in the network.
 const IN_FLIGHT: Duration = Duration::secs(1);
 
 #[derive(Debug, Default)]
 pub(crate) struct Summary {
-    /// How many it has followed, and the time of the last one.
+    /// The number of steps observed. `now` is the time of the last one.
     pub steps: u64,
     now: Instant,
     notes_read: usize,
-    /// The replay has stopped at a difference.
+    /// Whether the replay has stopped because it differs from the recording.
     has_diverged: bool,
     reader: Reader,
     pub commands: Commands,
     faults: Faults,
     full_caches: FullCaches,
-    /// The newest one after so many steps, if a search has needed it.
+    /// A step, and the most up-to-date cache after it. It is filled only when a search needs it.
     pub last_cache: (u64, Option<Cache>),
     /// At the end of a recording: the first scripts in the log that no server has applied.
     unapplied_scripts: Vec<String>,
-    /// As of the latest view, the worst first.
+    /// The incidents as of the latest view, the worst first.
     incidents: Vec<Incident>,
-    /// A command that takes longer has waited.
+    /// The threshold above which a command counts as having waited.
     patience: Duration,
 }
 
 impl Summary {
-    /// Ignores all but the next step. `world` is the state after it.
+    /// Adds a step, unless it is not the next one in order. `world` is the state after it.
     pub fn observe(&mut self, world: &World, step: &Step) {
         if step.number != self.steps + 1 {
             return;
         }
         (self.steps, self.now) = (step.number, step.time);
+
         while let Some((time, node, notes)) = world.recorded_notes(self.notes_read) {
             self.notes_read += 1;
             for note in Note::decode_all(notes) {
@@ -93,6 +95,7 @@ impl Summary {
             .events
             .iter()
             .any(|it| matches!(it.kind, SimEventKind::ReplayDiffers { .. }));
+
         let applied = self.faults.applied;
         self.reader.read(world, step, |record| {
             self.full_caches.on_record(&record);
@@ -104,6 +107,7 @@ impl Summary {
         }
         self.commands.on_step(step);
         self.commands.settle(world, self.overtaken());
+
         if step
             .events
             .iter()
@@ -113,8 +117,8 @@ impl Summary {
         }
     }
 
-    /// A recorded cluster has moved on so far since this time that no earlier request can get an
-    /// entry.
+    /// Returns a time before which no request of a recorded cluster can still get an entry, because
+    /// the cluster has moved on.
     pub fn overtaken(&self) -> Instant {
         let applied = self.faults.applied.1;
         let elected = self
@@ -129,7 +133,7 @@ impl Summary {
     }
 }
 
-/// The numbers, by rising rank.
+/// Sorts pairs of a rank and a number by rank, and returns the numbers.
 fn ranked(mut all: Vec<(u64, usize)>) -> Vec<usize> {
     all.sort_unstable();
     all.into_iter().map(|(_, number)| number).collect()

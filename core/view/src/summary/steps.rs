@@ -1,4 +1,5 @@
-//! An incident as a story, whose steps each have a moment to look at.
+//! Tells an incident (a fault and its effects on clients) as a series of steps, each with a moment
+//! of the run to look at.
 
 use super::causes::names;
 use super::faults::{Fault, Kind};
@@ -24,7 +25,7 @@ impl Steps {
         });
     }
 
-    /// Each at a time of its own.
+    /// Sorts the steps by time, and moves equal times a microsecond apart.
     fn in_order(self, now: Instant) -> Vec<IncidentStep> {
         let (all, mut earliest) = (self.0, 0);
         let order = ranked(all.iter().map(|it| it.time.min(now.0)).zip(0..).collect());
@@ -79,6 +80,7 @@ impl Summary {
             let text = format!("From this entry on, {name} is {limit} on all servers.");
             steps.add(change.time, None, "The limit was set", &text);
         }
+
         if let Some(writer) = filling.writer.filter(|_| !filling.had_room) {
             let text = format!(
                 "{} is the first of {} with which it wrote {}.",
@@ -92,6 +94,7 @@ impl Summary {
             );
             steps.add(time, server, "The largest writer began", &text);
         }
+
         let does = match filling.evicted {
             0 => "refuses a write that needs more room",
             _ => "evicts keys to make room",
@@ -106,6 +109,7 @@ impl Summary {
             &format!("The cache reached its limit of {limit}"),
             &text,
         );
+
         if let Some((until, how)) = fault.until.zip(self.relief(filling)) {
             steps.add(
                 until,
@@ -128,6 +132,7 @@ impl Summary {
                 &text,
             );
         }
+
         if let Some(id) = incident.own(Affected::AppliedWithoutReply).last()
             && let Some((index, time)) = self.commands.all[id].entry
         {
@@ -142,6 +147,7 @@ impl Summary {
                 &text,
             );
         }
+
         if let Some((took, id)) = incident.slowest {
             let title = match self.commands.all[id].ended {
                 Some(_) => "The longest wait ended",
@@ -157,7 +163,7 @@ impl Summary {
     }
 }
 
-/// One step for each kind of fault that a large command has caused.
+/// Adds one step for each kind of fault that a large command has caused.
 fn add_effects(steps: &mut Steps, incident: &Incident) {
     for (kinds, what, text) in [
         (
@@ -222,6 +228,7 @@ fn add_election(steps: &mut Steps, incident: &Incident) {
     );
 }
 
+/// Returns the title and the text for the end of the incident's fault, if that gets a step.
 fn ending(incident: &Incident) -> Option<(String, &'static str)> {
     let fault = &incident.fault;
     let name = list(fault.server);

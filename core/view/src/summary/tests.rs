@@ -10,7 +10,8 @@ use expect_test::expect;
 use flotilla_types::internal::HEADER;
 use flotilla_types::{Instant, NodeId};
 
-/// Played for 4 s. n1 leads first. Each action is a time in milliseconds, and its other fields.
+/// Returns a session that has played for 4 s. n1 leads first. Each action is a time in
+/// milliseconds, and its other fields.
 fn played(actions: &[(u64, &str)], tables: &str) -> Session {
     played_by("nodes = 3", actions, tables)
 }
@@ -31,7 +32,7 @@ fn played_by(cluster: &str, actions: &[(u64, &str)], tables: &str) -> Session {
     session
 }
 
-/// c1 is connected to n1, and c2 to n2.
+/// Returns an action that sends `lines`. c1 is connected to n1, and c2 to n2.
 fn send(client: u32, lines: &[&str]) -> String {
     format!("'send', client = {client}, node = {client}, lines = {lines:?}")
 }

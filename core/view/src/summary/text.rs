@@ -1,16 +1,18 @@
-//! The commands and replies of clients as text. A long word is cut, and has its size.
+//! Formats clients' commands and replies for the summary. A long word is cut, and followed by its
+//! size.
 
 use super::Summary;
 use super::words::rounded_size;
 use crate::model::Phrase;
 use bytes::Bytes;
 
-/// Of a command in a sentence.
+/// How many characters of a command a sentence quotes.
 pub(super) const LETTERS: usize = 48;
-/// A word gets this room also at the end of a line.
+/// The minimum room for a word in characters, even at the end of a line.
 const LEAST_LETTERS: usize = 16;
 const MAX_VALUES: usize = 300;
-/// In a sentence, it stands before and behind a client's text, which has no control characters.
+/// The delimiter around a client's text in a sentence. That text has its own control characters
+/// removed.
 const CODE: char = '\u{1}';
 
 fn shortened(mut text: String, letters: usize) -> String {
@@ -20,7 +22,8 @@ fn shortened(mut text: String, letters: usize) -> String {
     text
 }
 
-/// `None` for binary data. A recording may have cut the last letter.
+/// Returns a word as text, or `None` for binary data. If `is_cut`, an incomplete last character is
+/// dropped.
 fn readable(word: &[u8], is_cut: bool) -> Option<&str> {
     let text = match core::str::from_utf8(word) {
         Err(error) if is_cut && error.error_len().is_none() => {
@@ -31,7 +34,8 @@ fn readable(word: &[u8], is_cut: bool) -> Option<&str> {
     (!text.contains(|it: char| it.is_control() && !it.is_whitespace())).then_some(text)
 }
 
-/// `length` is that of the whole word. `quote` frames what is shown of it.
+/// Formats a word in about `letters` characters. `length` is that of the whole word. `quote` frames
+/// what is shown of it.
 fn word_text(word: &[u8], length: usize, letters: usize, quote: fn(String) -> String) -> String {
     let word = &word[..word.len().min(letters.saturating_mul(4))];
     let is_cut = word.len() < length;
@@ -56,7 +60,8 @@ fn as_argument(text: String) -> String {
     }
 }
 
-/// Of about so many letters. A script's source or hash is cut, so that its keys are seen.
+/// Formats a command in about `letters` characters. A script's source or hash is cut, so that its
+/// keys are seen.
 pub(super) fn line(words: &[Bytes], lengths: &[usize], letters: usize) -> String {
     let (mut shown, mut left) = (Vec::new(), letters);
     for (at, word) in words.iter().enumerate() {
@@ -77,7 +82,8 @@ pub(super) fn line(words: &[Bytes], lengths: &[usize], letters: usize) -> String
     shown.join(" ")
 }
 
-/// The values of a reply in RESP, which may be cut. With `usize::MAX` letters, none is shortened.
+/// Formats the values of a reply in RESP, which may be cut. With `usize::MAX` letters, none is
+/// shortened.
 pub(super) fn values(mut reply: &[u8], letters: usize) -> Vec<String> {
     let mut all = Vec::new();
     while let [kind, rest @ ..] = reply
@@ -105,11 +111,12 @@ pub(super) fn reply_text(reply: &[u8], letters: usize) -> String {
     shortened(values(reply, letters).join(", "), letters + 2)
 }
 
-/// For a client's text in a sentence.
+/// Marks a client's text in a sentence, so that the page shows it as code.
 pub(super) fn code(text: &str) -> String {
     format!("{CODE}{}{CODE}", text.replace(char::is_control, " "))
 }
 
+/// Splits sentences into plain text and the parts that `code` has marked.
 pub(super) fn phrases(sentences: &str) -> Vec<Phrase> {
     let parts = sentences.split(CODE).zip([false, true].into_iter().cycle());
     let parts = parts.filter(|(text, _)| !text.is_empty());
@@ -122,7 +129,7 @@ pub(super) fn phrases(sentences: &str) -> Vec<Phrase> {
         .collect()
 }
 
-/// For where a sentence can't have phrases.
+/// Removes the marks of `code`, for places that show only plain text.
 pub(super) fn without_code(sentences: &str) -> String {
     sentences.replace(CODE, "")
 }
@@ -137,12 +144,12 @@ impl Summary {
         code(&line(&command.words, &command.lengths, LETTERS))
     }
 
-    /// `GET a from shop-1`.
+    /// Formats a command with its sender: `GET a from shop-1`.
     pub(super) fn with_sender(&self, id: usize) -> String {
         format!("{} from {}", self.command(id), self.sender(id))
     }
 
-    /// `SET`.
+    /// Returns a command's name in capitals: `SET`.
     pub(super) fn command_name(&self, id: usize) -> String {
         let name = self.commands.all[id].words.get(..1).unwrap_or_default();
         line(name, &[], LETTERS).to_uppercase()

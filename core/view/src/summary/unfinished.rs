@@ -1,5 +1,5 @@
-//! A step is recorded when it ends. Of a script that still runs, a recording has only the entry in
-//! the logs.
+//! Finds Lua scripts that may still be running when a recording ends. A step is recorded only when
+//! it is over, so such a script appears only as an unapplied log entry.
 
 use super::Summary;
 use super::faults::{Fault, Kind};
@@ -12,10 +12,10 @@ use flotilla_sim::World;
 use flotilla_types::{Duration, Index};
 
 const MAX_SCRIPTS: usize = 3;
-/// A cluster that has applied none of its entries for so long is stuck.
+/// A cluster counts as stuck if it has applied none of its entries for this long.
 const STUCK: Duration = Duration::millis(300);
 
-/// In the longest log, each script once.
+/// Returns the first few distinct scripts after the index `applied` in the longest log.
 pub(super) fn scripts_after(world: &World, applied: Index) -> Vec<String> {
     let logs = world
         .nodes()
@@ -27,6 +27,7 @@ pub(super) fn scripts_after(world: &World, applied: Index) -> Vec<String> {
     let entries = longest
         .into_iter()
         .flat_map(|log| log.range(applied, log.last().index));
+
     let mut scripts = Vec::new();
     for entry in entries.filter_map(command_of) {
         let operations = requests(&entry).iter().flat_map(|it| match it {
@@ -49,7 +50,8 @@ pub(super) fn scripts_after(world: &World, applied: Index) -> Vec<String> {
 }
 
 impl Summary {
-    /// For an incident without a known cause that lasts until the end.
+    /// Returns a sentence about a script that may still run, if the fault has no known cause and
+    /// lasts until the end.
     pub(super) fn unfinished_script(&self, fault: &Fault) -> Option<String> {
         let since = self.faults.applied.1;
         let is_open = matches!(fault.kind, Kind::Waits | Kind::RecordingEnds)

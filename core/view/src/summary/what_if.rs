@@ -1,5 +1,5 @@
-//! An incident of a recording as the subject of a comparison: with the cache's settings of that
-//! time, and how it really went.
+//! Prepares a recorded incident for a comparison of settings. It supplies the cache's settings of
+//! that time, and the real measures to check the simulation against.
 
 use super::Summary;
 use super::estimate::{Part, string_of_length};
@@ -14,21 +14,22 @@ use flotilla_sim::{Rerun, World};
 use flotilla_types::{Instant, Settings};
 use std::cmp::Reverse;
 
-/// The largest strings of a full cache have their own names in the simulation, so that commands can
-/// delete them.
+/// How many of a full cache's largest strings keep their keys in the simulation, so that commands
+/// can delete them.
 const MAX_NAMED_KEYS: usize = 1_000;
-/// A value of up to so many bytes keeps them, because it may be a counter.
+/// The size in bytes up to which a value is copied exactly, because it may be a counter.
 const MAX_WHOLE: usize = 64;
-/// Each run writes the content of a full cache first. In bytes.
+/// The largest cache, in bytes, that is reproduced. Each run has to write its content first.
 const MAX_FILLED: u64 = 16 << 20;
 
-/// The cache of the server that has applied most.
+/// Returns the cache of the server that has applied most.
 fn newest_cache(world: &World) -> Option<&Cache> {
     let running = world.nodes().iter().filter_map(|node| node.replica());
     Some(running.max_by_key(|it| it.applied().index)?.cache())
 }
 
-/// `CONFIG SET` may have changed them since the servers started.
+/// Copies the cache's settings into the scenario. `CONFIG SET` may have changed them since the
+/// servers started.
 fn take_settings(scenario: &mut Scenario, cache: &Cache) {
     let settings = cache.settings();
     let added = settings.added.settings().into_iter();
@@ -43,6 +44,7 @@ fn take_settings(scenario: &mut Scenario, cache: &Cache) {
     scenario.server.level = cache.level().max(flotilla_types::Level::TWO);
 }
 
+/// Makes the simulation start with a cache that is as full as `cache`.
 fn fill(rerun: &mut Rerun, cache: &Cache) {
     let entries = cache.iter().map(|(_, entry)| entry);
     let strings = entries.filter(|it| it.database() == 0 && it.collection().is_none());
@@ -57,7 +59,8 @@ fn fill(rerun: &mut Rerun, cache: &Cache) {
 }
 
 impl Summary {
-    /// `None` unless the run began as a recording.
+    /// Returns an incident as the subject of a comparison, or `None` unless the run began as a
+    /// recording.
     pub fn subject(
         &self,
         timeline: &Timeline<RunObserver>,
@@ -71,6 +74,7 @@ impl Summary {
         if let Some(cache) = newest_cache(began.world()) {
             take_settings(&mut scenario, cache);
         }
+
         let (mut rerun, leader) = self.rerun(world, &part, scenario.nodes);
         let is_full = known.is_some_and(|it| it.fault.kind == Kind::FullCache);
         let before = is_full.then(|| at(part.from));
@@ -79,6 +83,7 @@ impl Summary {
         if let Some(cache) = content {
             fill(&mut rerun, cache);
         }
+
         let offered: &[&str] = match known.map(|it| it.fault.kind) {
             Some(Kind::FullCache) if scenario.server.cache.maxmemory > 0 => {
                 &["cache.maxmemory", "cache.policy"]

@@ -1,4 +1,4 @@
-//! Where a value is at the end of a run, such as a job that moves between lists.
+//! Finds where a value is at the end of a run, such as a job that moves between lists.
 
 use super::Summary;
 use super::list::{Match, find_in};
@@ -10,7 +10,7 @@ use crate::model::Phrase;
 use bytes::Bytes;
 use flotilla_cache::{Entry, Operation, RedisCommand};
 
-/// A value that more keys have had is no single thing that could be followed.
+/// A value that has been in more keys than this is too common to follow.
 const MAX_KEYS: usize = 6;
 
 fn holds(entry: &Entry, wanted: &[u8]) -> bool {
@@ -32,8 +32,8 @@ fn word(bytes: &Bytes) -> String {
 }
 
 impl Summary {
-    /// `ids` are the commands that have the value, in the order of the log. It looks into their
-    /// keys only.
+    /// Says which keys hold `value` at the end. `ids` are the commands that mention it, in log
+    /// order, and only their keys are searched.
     pub(super) fn whereabouts(&self, value: &str, ids: &[usize]) -> Vec<Phrase> {
         let (Some(cache), Some(keys)) = (&self.last_cache.1, self.keys_with(value, ids)) else {
             return Vec::new();
@@ -50,6 +50,7 @@ impl Summary {
                 names.join(" or ")
             ));
         }
+
         let taker = ids.last().copied().filter(|id| {
             let command = &self.commands.all[*id];
             command.writes
@@ -65,8 +66,8 @@ impl Summary {
         phrases(&format!("At the end, {name} is in {}.{left}", list(places)))
     }
 
-    /// The keys of the applied writes that stored or returned the value. `None` if it is a key or a
-    /// command's name.
+    /// Returns the keys of the applied writes that stored or returned the value, or `None` if there
+    /// are none or too many.
     fn keys_with(&self, value: &str, ids: &[usize]) -> Option<Vec<Key>> {
         let (all, wanted) = (&self.commands.all, value.as_bytes());
         let mut found: Vec<Key> = Vec::new();

@@ -11,7 +11,7 @@ use flotilla_types::internal::Release;
 use flotilla_types::words::{number, size_in};
 use flotilla_types::{Duration, Instant, Level};
 
-/// `1 command`, `48,210 commands`.
+/// Formats a count with its noun: `1 command`, `48,210 commands`.
 pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
     let mut digits = count.to_string();
     for at in (1..digits.len()).rev().skip(2).step_by(3) {
@@ -20,7 +20,7 @@ pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
     format!("{digits} {}", if count == 1 { one } else { many })
 }
 
-/// Rounded as in the list of commands.
+/// Formats a duration, rounded as in the list of commands.
 pub(super) fn rounded_span(time: Duration) -> String {
     match time.0 {
         us @ ..9_950 => ms(us.max(50) + 50),
@@ -29,7 +29,7 @@ pub(super) fn rounded_span(time: Duration) -> String {
     }
 }
 
-/// `512 bytes`, `48.8 KiB`, `4 MiB`.
+/// Formats a size: `512 bytes`, `48.8 KiB`, `4 MiB`.
 pub(crate) fn rounded_size(bytes: u64) -> String {
     match bytes {
         ..1_024 => counted(bytes as usize, "byte", "bytes"),
@@ -37,7 +37,7 @@ pub(crate) fn rounded_size(bytes: u64) -> String {
     }
 }
 
-/// The words that lead to a list of commands.
+/// Makes a phrase that links to the list of affected commands.
 fn link(text: String, how: Affected) -> Phrase {
     Phrase {
         text,
@@ -53,6 +53,7 @@ impl Summary {
             seconds @ ..120 => format!("these {seconds} seconds"),
             seconds => format!("these {} minutes", (seconds + 30) / 60),
         };
+
         let all = self.incidents.iter();
         let [applied, not_applied, failed] =
             FAILED.map(|how| all.clone().flat_map(|it| it.affected(how)).count());
@@ -69,11 +70,13 @@ impl Summary {
             let what = list(counts.map(|(count, one, many)| counted(count, one, many)));
             return format!("{what} in {time}");
         }
+
         let still_hangs =
             |it: &Incident| it.fault.kind == Kind::HungDisk && it.fault.until.is_none();
         if all.clone().flat_map(Incident::occurrences).any(still_hangs) {
             return format!("A disk still hangs at the end of {time}");
         }
+
         // The headline is about the first card.
         let is_about_waits = (self.incidents.first()).is_some_and(|it| it.longest_wait().0 > 0);
         let occurrences = all.flat_map(Incident::occurrences);
@@ -113,10 +116,12 @@ impl Summary {
         )
     }
 
+    /// Lists what a recording is missing, in sentences.
     pub(super) fn lacks(&self, world: &World) -> Vec<String> {
         let Some(recording) = world.recording() else {
             return Vec::new();
         };
+
         let mut lacks = Vec::new();
         let mut replicas = world.nodes().iter().filter_map(|it| it.replica());
         if self.commands.noted.is_empty()
@@ -124,6 +129,7 @@ impl Summary {
         {
             lacks.push("This recording lacks connections and the calls of scripts, which servers record from level 3 on. It lists what servers asked of each other, so clients may have waited longer.".into());
         }
+
         let missing = Vec::from_iter(
             world
                 .nodes()
@@ -137,6 +143,7 @@ impl Summary {
                 list(missing)
             ));
         }
+
         if self.faults.has_stop()
             && Release::of_version(&recording.header().release) >= Release::V0_5
         {
@@ -177,6 +184,8 @@ impl Summary {
         }
     }
 
+    /// Describes the commands that waited. `is_all` means that the card has no other effect to
+    /// report.
     fn waits(&self, incident: &Incident, is_all: bool) -> Vec<Vec<Phrase>> {
         let waited = incident.affected(Affected::Waited).count();
         let mut sentences = Vec::new();
@@ -203,7 +212,7 @@ impl Summary {
         sentences
     }
 
-    /// With the evictions of a full cache.
+    /// Describes the commands that failed, and the evictions of a full cache.
     fn errors_of(&self, incident: &Incident) -> Vec<Vec<Phrase>> {
         let mut sentences = Vec::new();
         let failed = Vec::from_iter(incident.affected(Affected::Failed));
@@ -238,6 +247,7 @@ impl Summary {
                 sentences.push(phrases(&format!("{connections} ended with {server}.")));
             }
         }
+
         let mut not_applied = incident.affected(Affected::NotApplied);
         let fates = [
             match kind {

@@ -1,10 +1,11 @@
-//! Which command an entry belongs to, and when a command gets none any more.
+//! Matches log entries with the commands that clients sent, and decides when a command can no
+//! longer get an entry.
 //!
 //! An entry names a session and a request, so it is known who sent it and when. It belongs to an
 //! equal command of that sender: the request that was made at that time, or else the oldest open
-//! command, or else the latest one that ended without a reply. The time doesn't tell among
-//! connections, because their server may ask later, or twice. A reply that shows another choice
-//! corrects it.
+//! command, or else the latest one that ended without a reply. The time can't identify a
+//! connection's command, because its server may forward it later, or twice. A wrong match is
+//! corrected when a reply reveals it.
 
 use super::{Command, Commands, digest};
 use crate::journal::AppliedEntry;
@@ -17,16 +18,16 @@ use flotilla_types::Instant;
 use std::collections::BTreeSet;
 use std::mem::swap;
 
-/// It bounds the work for one entry or reply.
+/// How many equal commands are examined at most. It bounds the work for one entry or reply.
 const MAX_EQUAL: usize = 256;
 
 impl Command {
-    /// Whether it is a write that has ended without a reply by this time.
+    /// Tells whether it is a write that has ended without a reply by this time.
     pub fn is_lost(&self, now: Instant) -> bool {
         self.writes && self.is_uncertain() && self.ended <= Some(now)
     }
 
-    /// What is known at this time of its entry: `entry 13`, `never applied`.
+    /// Says what is known at this time of its entry: `entry 13`, `never applied`.
     pub fn outcome(&self, now: Instant) -> String {
         match (self.entry.filter(|it| it.1 <= now), self.is_lost(now)) {
             (Some((index, _)), false) => format!("entry {index}"),
@@ -37,12 +38,14 @@ impl Command {
         }
     }
 
-    /// A recording may have only the start of a reply.
+    /// Tells whether the result of the command's entry begins with `reply`. A recording may have
+    /// only the start of a reply.
     pub(super) fn has_result(&self, reply: &[u8]) -> bool {
         !reply.is_empty() && self.result.as_ref().is_some_and(|it| it.starts_with(reply))
     }
 
-    /// Whether the server of a connection does not reply with this result, but may ask again.
+    /// Tells whether the connection's server withholds this result and may retry the command, as
+    /// after a blocking pop that found nothing.
     fn waits_after(&self, applied: &Applied) -> bool {
         let may_block = self
             .row()
@@ -55,7 +58,7 @@ impl Command {
     }
 }
 
-/// Oldest first.
+/// Returns the ids of the commands with this digest, oldest first.
 fn with_digest(
     set: &BTreeSet<(u64, usize)>,
     digest: u64,
@@ -64,8 +67,8 @@ fn with_digest(
 }
 
 impl Commands {
-    /// Sorts commands as they took effect. One without an entry stands where it ended, or else
-    /// where it was sent.
+    /// Returns a key that sorts commands in the order in which they took effect. One without an
+    /// entry sorts by when it ended, or else by when it was sent.
     pub fn place_in_log(&self, id: usize) -> (Instant, usize, usize) {
         let command = &self.all[self.all[id].exec.unwrap_or(id)];
         match command.entry {
@@ -74,7 +77,7 @@ impl Commands {
         }
     }
 
-    /// Returns whether a command has got the entry.
+    /// Assigns an applied entry to its command. Returns whether a command took it.
     pub fn apply(&mut self, entry: AppliedEntry, applied: &Applied) -> bool {
         let Some(id) = self.command_of(applied) else {
             return false;
@@ -84,6 +87,7 @@ impl Commands {
         if !is_request && command.waits_after(applied) {
             return false;
         }
+
         (command.entry, command.result) = (Some(entry), applied.reply.clone());
         command.order = self.in_log_order.len();
         self.in_log_order.push(id);
@@ -121,8 +125,8 @@ impl Commands {
             .or_else(|| own.next_back())
     }
 
-    /// Equal commands don't always run in their order. One that gets its reply takes the entry that
-    /// gave it.
+    /// Swaps the entry of command `id` with that of an equal command for which `has_it` holds.
+    /// Equal commands don't always run in the order in which they were sent.
     pub(super) fn correct_entry(&mut self, id: usize, has_it: impl Fn(&Command) -> bool) {
         if has_it(&self.all[id]) {
             return;
@@ -132,6 +136,7 @@ impl Commands {
         let holder = with_digest(&self.unconfirmed, digest)
             .take(MAX_EQUAL)
             .find(|it| has_it(&self.all[*it]) && sender(*it) == sender(id));
+
         if let Some(holder) = holder
             && let Ok([own, other]) = self.all.get_disjoint_mut([id, holder])
         {
@@ -153,8 +158,8 @@ impl Commands {
         }
     }
 
-    /// Finds the writes without a reply that get no entry any more. A recording doesn't show what
-    /// is in the network, so there it is those that ended before `overtaken`.
+    /// Marks the writes without a reply that can no longer get an entry. A recording doesn't show
+    /// what is in the network, so there these are the writes that ended before `overtaken`.
     pub fn settle(&mut self, world: &World, overtaken: Instant) {
         if self.unsettled.is_empty() {
             return;
@@ -172,9 +177,9 @@ impl Commands {
     }
 }
 
-/// Once a leader has applied an entry of its term, what its log lacks can only come by a message.
 /// Returns when the oldest request in flight was sent, and the digests of the entries that the
-/// leader has yet to apply.
+/// leader has yet to apply. Once a leader has applied an entry of its term, no other earlier write
+/// can take effect. Returns `None` before that, and while inputs are queued.
 fn still_possible(world: &World) -> Option<(Instant, Vec<u64>)> {
     let leader = world.node(world.leader()?).replica()?;
     let (log, applied) = (leader.raft().log(), leader.applied());

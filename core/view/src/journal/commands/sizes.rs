@@ -1,12 +1,12 @@
-//! How large a command is. A recording has only the beginning of a long one, but its entry has all
-//! of it.
+//! Finds the sizes of commands. A recording has only the beginning of a long command, but its log
+//! entry has all of it.
 
 use super::{Command, Commands};
 use bytes::Bytes;
 use flotilla_cache::Operation;
 use flotilla_replica::recording::words_digest;
 
-/// A recording has shorter words whole.
+/// The length in bytes above which a recording may have truncated a word.
 const LONG_WORD: usize = 1 << 10;
 
 pub(super) fn of_words(words: &[Bytes]) -> u64 {
@@ -26,7 +26,7 @@ pub(super) fn of_operation(operation: &Operation) -> u64 {
 }
 
 impl Command {
-    /// Of a reply that is one string, as it was sent.
+    /// Returns the original length of a reply that is one bulk string, and 0 for other replies.
     pub fn reply_size(&self) -> u64 {
         let head = self.reply.as_ref().and_then(|it| it.strip_prefix(b"$"));
         let digits = head.and_then(|it| it.split(|byte| *byte == b'\r').next());
@@ -36,7 +36,7 @@ impl Command {
 }
 
 impl Commands {
-    /// For a command and those that it has queued, from the operation of its entry.
+    /// Sets the sizes of a command and of its queued commands from the operation in its entry.
     pub(super) fn take_sizes(&mut self, id: usize, operation: &Operation) {
         self.all[id].size = of_operation(operation);
         let parts = match operation {

@@ -1,14 +1,17 @@
-//! The faults that a recording shows only by their effects.
+//! Infers the faults that a real cluster's recording shows only by their effects: a server stood
+//! still, was cut off, or its recording ends early.
 
 use super::{Fault, Faults, Kind, LATE, Server};
 use flotilla_sim::World;
 use flotilla_types::{Duration, Instant, NodeId};
 
-/// Servers are read one after the other, so their recordings end at slightly different times.
+/// How overdue a server's timer must be for its recording to count as ending early. Servers are
+/// read one after the other, so their recordings end at slightly different times.
 const ENDS_EARLY: Duration = Duration::secs(1);
-/// A server that runs, and that gets none of the messages to it for so long, is cut off.
+/// A running server counts as cut off if no message to it arrives for this long.
 const UNHEARD: Duration = Duration::millis(150);
-/// Fewer may never have left a sender that stopped.
+/// How many messages must be missing for a server to count as cut off. Fewer may never have left a
+/// sender that stopped.
 const UNHEARD_MESSAGES: u32 = 4;
 
 impl Server {
@@ -19,11 +22,12 @@ impl Server {
 }
 
 impl Faults {
-    /// With those that only the end of a recording shows.
+    /// Returns all faults, including full links and those that only the end of a recording shows.
     pub fn found(&self, world: &World, now: Instant) -> Vec<Fault> {
         let mut all = self.all.to_vec();
         for (server, id) in self.servers.iter().zip(1..) {
-            // Saving waits for a server that is in a long step, and has read the others before.
+            // Saving a recording waits for a server in a long step, so the recordings of the others
+            // end earlier.
             let delays_saving = |it: &Fault| {
                 it.kind == Kind::LongStep
                     && it.from <= server.active_at
@@ -44,7 +48,8 @@ impl Faults {
         all
     }
 
-    /// Before a step of a recorded server.
+    /// Detects whether a recorded server has stood still or is cut off. Call it before handling the
+    /// events of that server's step.
     pub(super) fn infer_faults(&mut self, node: NodeId, now: Instant) {
         let server = self.server(node).clone();
         if server.is_late(now, LATE) {

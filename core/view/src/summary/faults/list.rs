@@ -16,7 +16,7 @@ pub(in crate::summary) enum Kind {
     ShutDown,
     RecordingEnds,
     Paused,
-    /// It took no step, for an unknown reason.
+    /// The server took no step, for an unknown reason.
     StoodStill,
     CutOff,
     LongStep,
@@ -30,7 +30,7 @@ pub(in crate::summary) enum Kind {
     CatchUp,
     Snapshot,
     FullCache,
-    /// These three are what no other fault explains.
+    /// An election that no other fault explains. `Errors` and `Waits` are likewise unexplained.
     Election,
     Errors,
     Waits,
@@ -43,25 +43,25 @@ pub(in crate::summary) struct Fault {
     pub led: bool,
     pub from: Instant,
     pub until: Option<Instant>,
-    /// Without the effect of this fault on its own server.
+    /// The cluster when the fault was found, without the effect of this fault on its own server.
     pub cluster: Cluster,
     pub no_winner: Option<NoWinner>,
-    /// A catch-up ended because its server was out again.
+    /// Whether a catch-up ended because its server was out again.
     pub was_interrupted: bool,
-    /// Slow syncs, missing entries, bytes of a snapshot, or the microseconds of the step with
-    /// `suspects`.
+    /// A number that depends on `kind`: slow syncs, missing entries, bytes of a snapshot, or the
+    /// microseconds of the long step that `suspects` explains.
     pub count: u64,
-    /// Of those syncs or steps.
+    /// The longest of the slow syncs or long steps. `total` is their sum.
     pub longest: Duration,
     pub total: Duration,
-    /// The commands that may have made a step long. Or the large one, or the first one with the
-    /// error.
+    /// The commands involved: those that may have made a step long, the large command, or the first
+    /// one with the error.
     pub suspects: Vec<usize>,
     /// How its server ended: at the beginning of a stop, or at the end of another fault.
     pub end: Option<End>,
     pub transfer: Option<Transfer>,
     pub filling: Option<Box<Filling>>,
-    /// A server took the time that it had missed for a jump of its clock.
+    /// Whether a server mistook the time that it had missed for a jump of its clock.
     pub seemed_clock_jump: bool,
 }
 
@@ -70,14 +70,14 @@ pub(in crate::summary) struct Fault {
 #[derive(Debug, Default)]
 pub(super) struct FaultList {
     all: Vec<Fault>,
-    /// The places of those that had not ended when the latest one was added.
+    /// The indexes of the faults that had not ended when the latest one was added.
     open: Vec<usize>,
-    /// The place of the latest fault, by the kind and the server with which it was added.
+    /// The index of the latest fault, by the kind and the server with which it was added.
     latest: BTreeMap<(Kind, Option<NodeId>), usize>,
 }
 
 impl Kind {
-    /// The server takes no part in the cluster.
+    /// Tells whether this kind of fault keeps its server from taking part in the cluster.
     pub fn is_outage(self) -> bool {
         matches!(
             self,
@@ -114,6 +114,7 @@ impl Fault {
         }
     }
 
+    /// Returns how long the fault overlaps the given period.
     pub fn shared_time(&self, from: Instant, until: Instant) -> Duration {
         let end = self.until.map_or(until, |own| own.min(until));
         end.since(self.from.max(from))
@@ -121,7 +122,7 @@ impl Fault {
 }
 
 impl FaultList {
-    /// Returns its place.
+    /// Adds a fault, and returns its index.
     pub fn add(&mut self, fault: Fault) -> usize {
         let at = self.all.len();
         self.latest.insert((fault.kind, fault.server), at);
@@ -131,7 +132,7 @@ impl FaultList {
         at
     }
 
-    /// Those that have not ended, with their places.
+    /// Returns the faults that have not ended, with their indexes.
     pub fn open(&self) -> impl Iterator<Item = (usize, &Fault)> {
         let faults = self.open.iter().map(|at| (*at, &self.all[*at]));
         faults.filter(|(_, it)| it.until.is_none())
@@ -160,7 +161,7 @@ impl FaultList {
         }
     }
 
-    /// Without a server, those of all.
+    /// Ends the open faults of these kinds on `server`, or on all servers if that is `None`.
     pub fn end(&mut self, kinds: &[Kind], server: Option<NodeId>, now: Instant) {
         let ends =
             |it: &Fault| kinds.contains(&it.kind) && (server.is_none() || it.server == server);
