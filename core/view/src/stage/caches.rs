@@ -1,4 +1,5 @@
-//! The same keys in every server's cache, compared with the server that has applied most.
+//! Shows the same few keys in every server's cache. Each value is compared with that of the server
+//! that has applied the most entries.
 
 use super::Recent;
 use crate::cache::value_text;
@@ -14,17 +15,19 @@ use flotilla_types::{Duration, Instant, LogTime};
 /// A value counts as new for about as long as a message takes.
 const NEW_FOR: Duration = Duration::millis(10);
 
-/// Only a known bug lets a cache be ahead of its log.
+/// Tells whether the cache is ahead of the log, which only a known bug allows.
 fn skips_entries(replica: &Replica) -> bool {
     replica.applied().index > replica.raft().log().last().index
 }
 
-/// Only a known bug lets a server apply an entry of its log that is not committed.
+/// Tells whether the server has applied an uncommitted entry of its log, which only a known bug
+/// allows.
 fn is_early(replica: &Replica) -> bool {
     replica.applied().index > replica.raft().commit() && !skips_entries(replica)
 }
 
-/// The running server that has applied most, among those that have applied only committed entries.
+/// Returns the running server with the highest applied index, preferring those that have applied
+/// only committed entries.
 pub(crate) fn newest(world: &World) -> Option<&Replica> {
     let running = world.nodes().iter().filter_map(Node::replica);
     running.max_by_key(|it| {
@@ -45,7 +48,7 @@ pub(crate) struct Caches<'a> {
 }
 
 impl Caches<'_> {
-    /// None while the server is down.
+    /// Returns a server's values for `keys`, or `None` while it is down.
     pub fn view<'k>(&self, node: &Node, keys: impl Iterator<Item = &'k Key>) -> Option<StageCache> {
         let replica = node.replica()?;
         let applied = replica.applied().index.0;
@@ -72,6 +75,7 @@ impl Caches<'_> {
         let advance = self.recent.applied.get(&replica.raft().id());
         let is_new = advance
             .is_some_and(|it| changed_by > Some(it.from.0) && self.now.since(it.time) < NEW_FOR);
+
         let contents = |entry: &Entry| (entry.version, value_text(entry));
         let state = match held.map(contents) == key.get(self.newest.cache()).map(contents) {
             _ if is_early(replica) && changed_by > Some(replica.raft().commit().0) => {
@@ -84,6 +88,7 @@ impl Caches<'_> {
             }
             false => ValueState::Behind,
         };
+
         let absent = done
             .and_then(|it| it.removed)
             .map_or("no key", removal_text);

@@ -1,4 +1,5 @@
-//! How far a server has come that is new, needs a snapshot, or returns far behind.
+//! Shows the progress of a server that catches up because it is new, needs a snapshot, or has
+//! returned far behind.
 
 use super::network::decimal_unit;
 use crate::catch_up::{CatchUp, CatchUps};
@@ -8,7 +9,7 @@ use flotilla_raft::{Progress, ProgressState, Raft, Role};
 use flotilla_sim::World;
 use flotilla_types::{Duration, Instant, NodeId};
 
-/// What is over sooner is not shown.
+/// How long a catch-up must last before it is shown.
 const SHOWN_AFTER: Duration = Duration::millis(100);
 const RESULT_SHOWN_FOR: Duration = Duration::secs(3);
 
@@ -16,7 +17,7 @@ fn leader(world: &World) -> Option<&Raft> {
     Some(world.node(world.leader()?).replica()?.raft())
 }
 
-/// What the leader knows of a server.
+/// Returns the leader's record of a server's replication progress.
 pub(super) fn progress(world: &World, node: NodeId) -> Option<&Progress> {
     let Role::Leader(leader) = leader(world)?.role() else {
         return None;
@@ -36,6 +37,7 @@ impl CatchUps {
         if took < SHOWN_AFTER || is_over || !(catch_up.is_large() || catch_up.began_empty) {
             return None;
         }
+
         let took = span(took);
         if catch_up.ended.is_some() {
             return Some(CatchUpView {
@@ -45,6 +47,7 @@ impl CatchUps {
                 sentence: format!("{node} has caught up in {took}."),
             });
         }
+
         let (progress, last) = (progress(world, node)?, leader(world)?.log().last().index);
         if let ProgressState::Snapshot(it) = &progress.state {
             return Some(catch_up.of_snapshot(node, (it.acknowledged, it.total), now));
@@ -76,6 +79,7 @@ impl CatchUp {
             (n, 3) if n % 100 != 13 => format!("{n}rd snapshot"),
             (n, _) => format!("{n}th snapshot"),
         };
+
         let so_far = now.since(self.round_began).0;
         let left = so_far
             .saturating_mul(total.saturating_sub(received))

@@ -1,7 +1,8 @@
-//! What the stage says about who may win, and about a run that starts from given logs.
+//! What the drawing of the cluster says about who may win an election, and about a run that starts
+//! from a table of logs that a person typed.
 //!
-//! The answers about a table hold only at rest. In a run, a vote may be on its way or an entry not
-//! yet stored, so less is claimed here.
+//! The answers about such a table hold only before any action. In a run, a vote may be on its way
+//! or an entry not yet stored, so less is claimed here.
 
 use crate::model::StageTable;
 use flotilla_raft::internal::{Election, election};
@@ -32,7 +33,7 @@ pub(crate) fn is_new_enough(world: &World, node: &Node) -> Option<bool> {
     Some(election(raft.membership(), &voters) == Election::Won)
 }
 
-/// Whether an entry is one of the given logs, and not one that a leader has added in the run.
+/// Tells whether an entry is one of the given logs, and not one that a leader has added in the run.
 pub(crate) fn is_given(world: &World, entry: Position) -> bool {
     world.given_logs().is_some_and(|it| entry.term <= it.term)
 }

@@ -1,8 +1,9 @@
-//! The data on the stage: a few keys of each cache, and the commands of entries and clients.
+//! The data on the stage, which is the page's drawing of the cluster: a few keys of each cache, and
+//! the commands of entries and clients.
 //!
-//! It knows nothing of places and sizes. `recent.rs` follows the run, and `caches.rs` compares the
-//! servers. `network.rs` has sites and links, and `catch_up.rs` the progress of servers that are
-//! far behind.
+//! It knows nothing of layout. `recent.rs` follows the run, and `caches.rs` compares the servers.
+//! `network.rs` has sites and links, `partition.rs` the sides of a partition, `elections.rs` who
+//! may win, and `catch_up.rs` the progress of servers that are far behind.
 
 pub(crate) mod caches;
 mod catch_up;
@@ -25,10 +26,10 @@ use flotilla_types::{Index, NodeId, SmallMap};
 pub(crate) use recent::Recent;
 
 const SHOWN_KEYS: usize = 3;
-/// So many entries before and after the end of a log show their commands, however old they are.
+/// How many entries before and after the end of a log show their commands, however old they are.
 const AROUND_END: u64 = 8;
 
-/// None for the entries of Raft itself.
+/// Decodes an entry's command. None for the entries of Raft itself.
 pub(crate) fn command_of(entry: &Entry) -> Option<LogCommand> {
     let Payload::Command(bytes) = &entry.payload else {
         return None;
@@ -36,7 +37,7 @@ pub(crate) fn command_of(entry: &Entry) -> Option<LogCommand> {
     Some(StampedCommand::decode(bytes).ok()?.command)
 }
 
-/// Short enough for a cell.
+/// Returns a label that is short enough for an entry's cell.
 fn label(command: &LogCommand) -> String {
     match command {
         LogCommand::OpenSession => "open a session".into(),
@@ -57,7 +58,7 @@ fn is_housekeeping(command: &LogCommand) -> bool {
     )
 }
 
-/// The end of a label may be cut off, so a write comes before its condition.
+/// Labels an operation. The end of a label may be cut off, so a write comes before its condition.
 fn request_label(operation: &Operation) -> String {
     if let Operation::Batch(all) = operation
         && let [Operation::Expect { key, version }, write] = &all[..]
@@ -77,7 +78,7 @@ fn request_label(operation: &Operation) -> String {
     AsCommand(operation).to_string()
 }
 
-/// The same, with the server and the path of a read.
+/// Labels a client's request, including the server and the path of a read.
 fn sent_label(request: &Request) -> String {
     match request {
         Request::Batch { .. } => request_label(&request.into()),
@@ -86,8 +87,8 @@ fn sent_label(request: &Request) -> String {
 }
 
 impl Recent {
-    /// The wanted keys, and then those that changed last; each with its rank, in the order of their
-    /// rows.
+    /// Chooses the keys to show: the wanted keys, and then those that changed last; each with its
+    /// rank, in the order of their rows.
     pub fn shown_keys(&self, wanted: impl Iterator<Item = Key>) -> Vec<(Key, usize)> {
         let changed = self.keys.iter().map(|it| (it.key.clone(), Some(it.row)));
         let mut keys: Vec<(Key, usize, Option<usize>)> = Vec::new();
@@ -159,7 +160,7 @@ impl Recent {
         }
     }
 
-    /// What the entry at `index` changes, if that is a vote.
+    /// Labels a membership entry, and names the vote that it puts on hold or restores, if any.
     fn members_label(&self, index: Index, members: &Membership) -> String {
         let mut earlier = self
             .entries
@@ -202,6 +203,7 @@ impl Recent {
         views.collect()
     }
 
+    /// Names the commands of the latest commit and the latest answer, whose captions lack them.
     pub fn subjects(&self, world: &World) -> Vec<EventSubject> {
         let commit = self.commit.and_then(|(time, index)| {
             let (entry, _) = self
@@ -225,7 +227,8 @@ impl Recent {
         commit.into_iter().chain(answer).collect()
     }
 
-    /// What a client believes, whatever has become of the lock since.
+    /// Returns a label if the client believes that it holds `lock`, whatever has become of the lock
+    /// since.
     pub fn lock(&self, client: &Client, lock: &Key) -> Option<String> {
         let created = self
             .created
@@ -239,7 +242,7 @@ impl Recent {
     }
 }
 
-/// `asked` is the server that it asked last.
+/// Describes a client's open or last request. `asked` is the server that it asked last.
 pub(crate) fn client(client: &Client, asked: NodeId) -> StageClient {
     let (current, last) = (client.current().map(|it| it.0), client.last_answer());
     let mut view = StageClient::default();

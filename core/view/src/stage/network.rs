@@ -1,4 +1,5 @@
-//! Sites and links, with their values and how full they are.
+//! Describes sites and links for the drawing of the cluster: their delay, bandwidth and loss, and
+//! how busy they are.
 
 use super::catch_up::progress;
 use super::partition;
@@ -9,7 +10,8 @@ use flotilla_sim::internal::{LinkLimits, LinkUsage, Route};
 use flotilla_sim::{Latency, World};
 use flotilla_types::{Duration, Instant};
 
-/// Flow control keeps a link's queue short, so a transfer leaves small gaps.
+/// The utilization from which a link counts as full. Flow control keeps a link's queue short, so a
+/// transfer leaves small gaps.
 const FULL_PERCENT: u64 = 80;
 
 pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
@@ -25,6 +27,7 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
         labels: partition::site_labels(site, &sites, &sides),
         ..site.clone()
     };
+
     let connections = sites.iter().enumerate().flat_map(|(place, one)| {
         let others = sites[place + 1..].iter();
         others.map(|other| Route::Connection(one.name.clone(), other.name.clone()))
@@ -32,6 +35,7 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
     let limited = network.limited_routes();
     let is_first = |route: &&Route| matches!(route, Route::Link(from, to) if from < to || !limited.contains_key(&route.reversed()));
     let routes = connections.chain(limited.keys().filter(is_first).cloned());
+
     let usual = LinkLimits {
         latency: Some(config.latency.clone()),
         bandwidth: None,
@@ -51,6 +55,7 @@ fn link(world: &World, route: Route, now: Instant) -> StageLink {
     if !limited.contains_key(&ways[1]) && limited.contains_key(&ways[0]) {
         ways.reverse();
     }
+
     let usage = ways.iter().filter_map(|it| network.usage(it, now));
     let usage = usage.max_by_key(|it| (it.busy_percent, it.bytes));
     let [back, there] = ways
@@ -97,6 +102,7 @@ fn values(limits: &LinkLimits) -> LinkValues {
     }
 }
 
+/// Formats a latency with a space before each unit.
 fn spaced(latency: &Latency) -> String {
     let word = |word: &str| match word.find(char::is_alphabetic) {
         Some(unit @ 1..) if word != "99th" => format!("{} {}", &word[..unit], &word[unit..]),
@@ -105,6 +111,7 @@ fn spaced(latency: &Latency) -> String {
     Vec::from_iter(latency.to_string().split(' ').map(word)).join(" ")
 }
 
+/// Names the traffic that fills a link: `the snapshot for n5`.
 fn load(world: &World, usage: &LinkUsage) -> String {
     let mut states = usage.receivers.iter().filter_map(|it| progress(world, *it));
     let what = match states.any(|it| matches!(it.state, ProgressState::Snapshot(_))) {
@@ -130,8 +137,8 @@ fn usage_text(usage: &LinkUsage) -> String {
     )
 }
 
-/// The unit for so many bytes, in powers of ten as for bandwidths, and how to write an amount in
-/// it.
+/// Chooses a decimal unit for `bytes`. Returns a function that formats amounts in that unit, and
+/// the unit's name.
 pub(super) fn decimal_unit(bytes: u64) -> (impl Fn(u64) -> String, &'static str) {
     let (size, name) = match bytes {
         ..1_000 => (1, "bytes"),

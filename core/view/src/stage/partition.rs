@@ -1,7 +1,8 @@
 //! The sides of a partition, and what each can do if no further fault comes and none ends.
 //!
-//! It reads the servers as the page gets them, so it serves a trace too. Each server counts a
-//! majority by the members in its own log, and during a change these differ from server to server.
+//! It works on the page's views of the servers, so it also serves the trace of a user's own Raft.
+//! Each server counts a majority by the members in its own log, and during a change these differ
+//! from server to server. The server whose members are used is called the `counter`.
 
 #[cfg(test)]
 mod tests;
@@ -17,7 +18,7 @@ use flotilla_types::{Instant, NodeId};
 
 pub(crate) struct Server {
     pub view: NodeView,
-    /// It stores nothing, even if it runs.
+    /// Whether it stores nothing, even if it runs.
     pub is_stalled: bool,
     pub may_campaign: bool,
 }
@@ -44,8 +45,8 @@ pub(super) fn of_world(world: &World, now: Instant) -> Vec<StageSide> {
     )
 }
 
-/// Empty unless all links between the sides are cut, and all others work. Otherwise no side has one
-/// answer.
+/// Returns the sides of a clean partition, in which all links between sides are cut and all others
+/// work. Otherwise the result is empty, because no label would hold for a whole side.
 pub(crate) fn sides(
     servers: impl Iterator<Item = Server>,
     cuts: &[CutView],
@@ -55,6 +56,7 @@ pub(crate) fn sides(
     if cuts.is_empty() {
         return Vec::new();
     }
+
     let servers = Vec::from_iter(servers);
     let is_cut = |from, to| cuts.contains(&CutView { from, to });
     let ids = || servers.iter().map(|it| it.view.id);
@@ -66,6 +68,7 @@ pub(crate) fn sides(
     if !ids().all(|from| ids().all(|to| is_clean(from, to))) {
         return Vec::new();
     }
+
     let side = |first| {
         Side(
             servers
@@ -75,6 +78,7 @@ pub(crate) fn sides(
         )
     };
     let sides = Vec::from_iter(ids().filter(|id| first_reached(*id) == Some(*id)).map(side));
+
     let winner = sides.iter().find_map(|it| it.winner(now)).map(|it| it.0);
     let view = |side: &Side<'_>| {
         let own = side.winner(now);
@@ -100,7 +104,8 @@ pub(crate) fn sides(
     sides.iter().map(view).collect()
 }
 
-/// A site speaks for its side only if that consists of whole sites, and then it names the others.
+/// Returns a site's labels, the longest first. It has them only if its side consists of whole
+/// sites, and they then name the other sites.
 pub(super) fn site_labels(
     site: &StageSite,
     sites: &[StageSite],
@@ -129,7 +134,8 @@ fn log_end(server: &NodeView) -> (u64, u64) {
     (server.last_term, server.last)
 }
 
-/// A server that is down or new knows no voters.
+/// Returns the server with the newest log among those that know the voters. A server that is down
+/// or new knows no voters.
 fn best_informed<'s>(servers: impl Iterator<Item = &'s Server>) -> Option<&'s NodeView> {
     let informed = servers
         .map(|it| &it.view)
@@ -156,7 +162,7 @@ impl Server {
 struct Side<'s>(Vec<&'s Server>);
 
 impl<'s> Side<'s> {
-    /// A server that leads a majority or can be elected, and the words for that.
+    /// Finds a server that leads a majority or can be elected, and the words for that.
     fn winner(&self, now: Instant) -> Option<(&'s NodeView, &'static str)> {
         let working = || self.0.iter().copied().filter(|it| it.works());
         let leader = working().map(|it| &it.view).find(|it| {
@@ -182,8 +188,8 @@ impl<'s> Side<'s> {
             .filter(|it| voters.contains(&it.view.id))
     }
 
-    /// Of the voters in the log of `counter`: during joint consensus, of the old and of the new
-    /// ones.
+    /// Tells whether a majority of the voters in the log of `counter` is on this side and agrees.
+    /// Joint consensus needs both the old and the new majority.
     fn has_majority(&self, counter: &NodeView, agrees: impl Fn(&NodeView) -> bool) -> bool {
         let members = &counter.membership;
         let [incoming, outgoing] = &[&members.voters, &members.outgoing]

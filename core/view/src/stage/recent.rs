@@ -1,4 +1,5 @@
-//! What the stage has to remember of the recent past. It goes back in time with the run.
+//! Remembers the recently changed keys, entries and snapshots for the drawing of the cluster. It is
+//! part of the timeline's checkpoints, so it rewinds with the run.
 
 use super::SHOWN_KEYS;
 use super::elections::is_given;
@@ -19,23 +20,24 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 const KEPT_KEYS: usize = 16;
-/// More than the log strip has cells.
+/// How many of the newest entries are kept: more than the log strip has cells.
 const KEPT_ENTRIES: usize = 32;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recent {
-    /// The one that changed last comes first.
+    /// The recently changed keys, the latest first.
     pub(super) keys: Vec<ChangedKey>,
-    /// Oldest first, each with the server that had it first. A crashed server's are here too.
+    /// The newest entries, oldest first, each with the server that had it first. A crashed server's
+    /// are here too.
     pub(super) entries: VecDeque<(Entry, NodeId)>,
     pub(super) applied: SmallMap<NodeId, Advance>,
     /// The latest commit of a single entry by a leader.
     pub(super) commit: Option<(Instant, Index)>,
-    /// The latest commit by a leader, and what that was at the latest election.
+    /// The latest commit by a leader. `inherited` is its value at the latest election.
     majority: Option<StageCommit>,
     pub inherited: Option<StageCommit>,
     pub(super) created: SmallMap<ClientId, Created>,
-    /// The newest that each server has taken, also in an earlier cluster.
+    /// The newest snapshot that each server has taken, even in an earlier cluster.
     pub(super) snapshots: SmallMap<NodeId, Arc<Snapshot>>,
     /// When this cluster replaced an earlier one.
     pub recreated: Option<Instant>,
@@ -47,7 +49,7 @@ pub(crate) struct Recent {
 #[derive(Clone, Debug)]
 pub(super) struct ChangedKey {
     pub key: Key,
-    /// A key keeps its row for as long as it is shown.
+    /// Its row in the drawing, which it keeps for as long as it is shown.
     pub row: usize,
     pub index: Index,
     pub removed: Option<RemovalReason>,
@@ -60,7 +62,7 @@ pub(super) struct Snapshot {
     pub last: Index,
     pub time: Instant,
     pub keys: usize,
-    /// Of the keys that had changed last.
+    /// The values of the keys that had changed last.
     pub values: Vec<(Key, String)>,
 }
 
@@ -77,7 +79,7 @@ pub(super) struct Advance {
 #[derive(Clone, Debug)]
 pub(super) struct Created {
     pub key: Key,
-    /// If the client was told it.
+    /// The key's version, if the client was told it.
     pub version: Option<u64>,
 }
 
@@ -111,6 +113,7 @@ impl Recent {
                 _ => {}
             }
         }
+
         if let Some(replica) = server {
             self.follow(world, replica, step.time);
         }
@@ -181,6 +184,8 @@ impl Recent {
         }
     }
 
+    /// Moves a changed key to the front. If it was not shown, it takes the row of the key that it
+    /// displaces.
     fn change(&mut self, key: Key, index: Index, cache: &Cache, removed: Option<RemovalReason>) {
         let place = self.keys.iter().position(|it| it.key == key);
         let replaced = place.unwrap_or(SHOWN_KEYS).min(SHOWN_KEYS - 1);
@@ -205,6 +210,7 @@ impl Recent {
         );
     }
 
+    /// Records a server's applied index and the new entries in its log.
     fn follow(&mut self, world: &World, replica: &Replica, time: Instant) {
         let (id, log) = (replica.raft().id(), replica.raft().log());
         let (advance, to) = (self.applied.get_or_default(id), replica.applied().index);
@@ -232,12 +238,14 @@ impl Recent {
         }
     }
 
+    /// Tracks the locks that clients take with a set-if-absent, and release with a delete.
     fn on_answer(&mut self, client: ClientId, answered: &Answered) {
         let (request, OperationResult::Applied { answer, .. }) =
             (&*answered.operation, &answered.result)
         else {
             return;
         };
+
         let keys = || Key::all_of(&Operation::from(request));
         let version = match (request, answer) {
             (

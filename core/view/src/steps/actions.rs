@@ -1,6 +1,8 @@
-//! The step of an action itself. It says what has changed, and never what will follow.
+//! Writes the step of a walkthrough that shows an action itself. It says what has changed, and
+//! never what will follow.
 //!
-//! The words belong to the events, because a recording has the same events without actions.
+//! The texts are chosen by the action's events, because a recording has the same events without
+//! actions.
 
 use super::Moment;
 use super::note::{Note, Rank};
@@ -13,7 +15,7 @@ use flotilla_sim::Place;
 use flotilla_sim::internal::{Action, SimEvent, SimEventKind};
 use flotilla_types::{Duration, NodeId};
 
-/// Whether an action only makes clients send requests, as they do in a calm cluster.
+/// Tells whether an action only makes clients send requests, as they do in a calm cluster.
 pub(super) fn is_traffic(action: &Action) -> bool {
     let (place, _) = actions::place_and_marker(action);
     match action {
@@ -74,7 +76,8 @@ pub(super) fn note(moment: &Moment, action: &Action) -> Note {
     .ranked(Rank::Action)
 }
 
-/// Tells any event. Where its usual words have no reason, it says what the event means for Raft.
+/// Describes any event. Where its usual explanation has no reason, it says what the event means for
+/// Raft.
 pub(super) fn of_event(moment: &Moment, event: &SimEvent) -> Note {
     let words = explain(event);
     let note = Note::of(&words);
@@ -179,7 +182,7 @@ fn crash(moment: &Moment, node: NodeId) -> Note {
     Note::new(format!("{node} crashes"), text).plural(node, "crash", of_all)
 }
 
-/// Tells what a server has found on its disk. Returns `None` if it has not started.
+/// Describes what a server has found on its disk. Returns `None` if it has not started.
 fn start(moment: &Moment, node: NodeId) -> Option<Note> {
     let raft = moment.replica(node)?.raft();
     let last = raft.log().last().index;

@@ -1,5 +1,5 @@
-//! How a cluster stands: who leads, whether it has a majority, and whether the caches agree. If
-//! the cluster can't go on, it says why, and what would help.
+//! Describes the cluster at the end of a walkthrough: who leads, whether it has a majority, and
+//! whether the caches agree. If the cluster can't go on, it says why, and what would help.
 
 use super::note::Note;
 use crate::explain::{list, number, sentence};
@@ -17,7 +17,7 @@ pub(super) struct Ending {
     pub needs_rescue: bool,
 }
 
-/// The working members that a leader reaches, and the leader itself.
+/// Returns the working members that a leader reaches, and the leader itself.
 pub(super) fn served<'w>(world: &'w World, leader: &Replica) -> impl Iterator<Item = &'w Replica> {
     let members = leader.raft().membership();
     let all = world.nodes().iter().filter_map(working);
@@ -40,15 +40,15 @@ fn leader(world: &World) -> Option<&Replica> {
     world.node(world.leader()?).replica()
 }
 
-/// Whether a leader can commit. It needs no disk of its own for that, but it must run.
+/// Tells whether a leader can commit. It needs no disk of its own for that, but it must run.
 fn has_majority(world: &World, leader: &Replica) -> bool {
     let counts = |id| served(world, leader).any(|it| it.id() == id && !it.raft().is_vote_on_hold());
     Absence::of(world.node(leader.id())) != Some(Absence::Paused)
         && leader.raft().membership().quorum().is_quorum(counts)
 }
 
-/// Whether a leader has a majority, and all that it reaches follow it and have `entry` in
-/// their caches and on their disks.
+/// Tells whether a leader has a majority, and all servers that it reaches follow it and have stored
+/// and applied `entry`.
 pub(super) fn is_settled(world: &World, entry: Index) -> bool {
     leader(world).is_some_and(|leader| {
         let follows = |it: &Replica| {

@@ -1,7 +1,8 @@
-//! What a calm cluster doesn't do.
+//! Picks the events that get a step in a walkthrough: those that don't happen in a healthy, stable
+//! cluster.
 //!
-//! Every event of the highest weight is such a thing, and has its usual words. The events of
-//! elections, of a log's repair and of the members have words that also say what they are for.
+//! Every event of the highest weight qualifies, with its usual caption. Elections, log repair and
+//! membership changes get texts that also say what they are for.
 
 mod elections;
 mod logs;
@@ -74,7 +75,7 @@ fn by_weight(moment: &Moment, event: &SimEvent) -> Option<Note> {
     (weight(event) == Weight::Story).then(|| actions::of_event(moment, event))
 }
 
-/// Names the fault behind a silence at this moment, if Why? knows one.
+/// Names the fault behind a server's silence at this moment, if the tracked causes include one.
 pub(super) fn known_cause(moment: &Moment) -> Option<String> {
     let mut links = moment.observer.open_causes.links().iter();
     links.find_map(|link| match link.reason {
@@ -95,14 +96,14 @@ fn late(node: NodeId, by: Duration) -> Note {
     Note::new(format!("{node} notices that it has missed time"), text).ranked(Rank::Minor)
 }
 
-/// Tells that a list of members is committed.
+/// Describes the commit of a membership entry.
 fn members(index: Index, members: &Membership) -> Option<Note> {
     let committed = format!("Entry {index}, a new list of the members, is committed.");
     let note = if members.is_joint() {
         Note::new("Old and new voters decide together", committed)
             .and("A decision now needs a majority of each group, so they can't elect two leaders.")
     } else if !on_hold(members).is_empty() {
-        // The leader has told of this hold when it began.
+        // The hold got its step when it began.
         return None;
     } else if members.wanted.is_some() {
         Note::new(

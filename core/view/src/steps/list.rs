@@ -1,5 +1,5 @@
-//! Makes steps of notes. A moment has at most one step, like notes in a row share one, and a
-//! repetition is only counted.
+//! Turns notes, which each describe one event, into the steps of a walkthrough. A moment has at
+//! most one step, consecutive similar notes share one, and a repetition is only counted.
 
 use super::note::{Note, Rank};
 use super::{Moment, reaction_time};
@@ -9,7 +9,8 @@ use crate::session::{evidence_at, views};
 use flotilla_sim::StoryStep;
 use flotilla_types::{Duration, Instant};
 
-/// After so many reaction times without it, an event is news again.
+/// How long a subject is remembered, in multiples of `reaction_time`. After that, it counts as new
+/// again.
 const REMEMBERED_FOR: u64 = 4;
 
 /// A step, and the moment that shows it.
@@ -48,7 +49,7 @@ impl StepList {
         self.told.clear();
     }
 
-    /// Drops the steps so far. What they have told still counts as a repetition.
+    /// Drops the steps so far, but still recognizes repetitions of their subjects.
     pub fn clear(&mut self) {
         self.steps.clear();
     }
@@ -83,7 +84,8 @@ impl StepList {
         self.steps.push(step);
     }
 
-    /// Returns false if the note is news, and remembers it then.
+    /// Counts a note that repeats a recent subject. Returns false if the subject is new, and
+    /// remembers it.
     fn count_repetition(&mut self, moment: &Moment, note: &Note) -> bool {
         let now = moment.step.time;
         let remembered = Duration(REMEMBERED_FOR * reaction_time(moment.world).0);
@@ -146,7 +148,8 @@ fn step_of<'a>(steps: &'a mut [Chosen], told: &Told) -> Option<&'a mut Chosen> {
     (step.note.rank <= Rank::Usual).then_some(step)
 }
 
-/// Joins the notes of one moment. The highest is told whole, and other important ones are named.
+/// Joins the notes of one moment. The highest in rank keeps its text, and other important ones add
+/// their titles.
 fn joined(mut notes: Vec<Note>) -> Option<Note> {
     notes.sort_by_key(|it| core::cmp::Reverse(it.rank));
     notes.into_iter().reduce(|mut first, other| {
@@ -182,7 +185,7 @@ fn shared(earlier: &Note, later: &Note) -> Option<Note> {
 
 impl Chosen {
     fn new(moment: &Moment, note: Note) -> Chosen {
-        // Without an event of its own, Why? explains how its moment began.
+        // A note without an event takes the moment's first one, for the panel Why? to explain.
         let mut event = views(moment.step).nth(note.event.unwrap_or(0));
         if let Some(event) = event.as_mut().filter(|_| note.event.is_none()) {
             event.caption = format!("{}.", note.title);

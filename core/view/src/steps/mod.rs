@@ -1,8 +1,8 @@
-//! Chooses the steps of any run from its events, by one rule.
+//! Builds a walkthrough of any run: it chooses the steps to explain to the reader, by one rule.
 //!
 //! A step is something that a calm cluster doesn't do (`events.rs`, `actions.rs`), or a stage of a
-//! request that is followed (`requests.rs`). Each gives a [`Note`], and `list.rs` joins the notes
-//! of one moment, like notes and repetitions. The [`Chooser`] does that on a copy of the run, so
+//! request that is followed (`requests.rs`). Each gives a [`Note`], and `list.rs` merges the notes
+//! of one moment, similar notes and repetitions. The [`Chooser`] does that on a copy of the run, so
 //! looking ahead changes no history.
 //!
 //! Two readers use the same choice. `sequel.rs` lists what follows an action, up to how it ended
@@ -34,14 +34,14 @@ use list::{Chosen, StepList};
 use note::{Note, Rank};
 use requests::Request;
 
-/// A card needs the state before its decision. That is replayed from a copy of at most this age,
-/// in moments.
+/// How often the world is copied, in moments. Showing what a server compared needs the state before
+/// its decision, which is replayed from the latest copy.
 const COPY_EVERY: u64 = 32;
-/// At most so many open requests are followed. The oldest gives way.
+/// The maximum number of open requests that are followed. The oldest is dropped first.
 const MAX_REQUESTS: usize = 8;
 
-/// The time in which a cluster reacts to a fault. A leader takes up to two election timeouts to
-/// notice that it has lost its majority.
+/// Returns the time in which a cluster reacts to a fault. A leader takes up to two election
+/// timeouts to notice that it has lost its majority.
 pub(crate) fn reaction_time(world: &World) -> Duration {
     Duration(3 * world.current_scenario().server.raft.election_timeout_max.0)
 }
@@ -91,7 +91,8 @@ impl Moment<'_> {
         *self.before.get(node.0 as usize - 1)?
     }
 
-    /// Returns `None` for a server that is down, or that a recording only names.
+    /// Returns a server's replica. Returns `None` for a server that is down, or that a recording
+    /// only names.
     fn replica(&self, node: NodeId) -> Option<&Replica> {
         let mut nodes = self.world.nodes().iter();
         nodes.find(|it| it.id() == node)?.replica()
@@ -138,7 +139,7 @@ impl Chooser {
         }
     }
 
-    /// The state after the last moment that was read.
+    /// Returns the state after the last moment that was read.
     pub fn world(&self) -> &World {
         self.replay.world()
     }
@@ -194,8 +195,8 @@ impl Chooser {
         true
     }
 
-    /// The times of all steps so far, in no order. Those within a [`reaction_time`] of the last
-    /// moment read may still change.
+    /// Returns the times of all steps so far, in no order. Those within a [`reaction_time`] of the
+    /// last moment read may still change.
     pub fn times(&self) -> impl Iterator<Item = Instant> {
         let steps = self.steps.all();
         let reaction = reaction_time(self.world());

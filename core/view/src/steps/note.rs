@@ -1,4 +1,4 @@
-//! One thing that deserves a step, in words.
+//! A note: the title and the text for one event that deserves a step in the walkthrough of a run.
 
 use crate::explain::{Explanation, sentence};
 use core::fmt::Display;
@@ -7,9 +7,9 @@ use flotilla_types::Index;
 /// Decides which of several notes of one moment gives the step its title. The highest does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Rank {
-    /// It is told only if nothing else happens at that moment.
+    /// The note is shown only if nothing else happens at that moment.
     Minor,
-    /// Its repetitions are only counted. Every note of a higher rank is told.
+    /// Repetitions of the note are only counted. Every note of a higher rank is shown.
     Usual,
     /// A catch-up or a write is complete.
     Completion,
@@ -28,14 +28,15 @@ pub(super) struct Note {
     pub marks: Vec<String>,
     /// The place of its event in the simulator's step. Some changes have no event.
     pub event: Option<usize>,
-    /// A later note with the same subject is a repetition.
+    /// What the note is about. A later note with the same subject is a repetition.
     pub subject: String,
     pub plural: Option<Plural>,
-    /// Whether its step can be the last one, and also say how it ended.
+    /// Whether its step can be the last one, and also describe the cluster's final state.
     pub may_end: bool,
 }
 
-/// The words for a step that several like notes share. Notes are alike if their `verb` is.
+/// The wording of a step that several similar notes share. Notes are similar if their `verb` is
+/// equal.
 #[derive(Clone, Debug)]
 pub(super) struct Plural {
     pub actors: Vec<String>,
@@ -119,7 +120,7 @@ impl Note {
         shown.map(Index).fold(self, Note::mark_entry)
     }
 
-    /// Lets like notes of other actors share its step.
+    /// Lets similar notes of other actors share this note's step.
     pub fn plural(self, actor: impl Display, verb: impl Display, text: impl Display) -> Note {
         let plural = Some(Plural {
             actors: vec![actor.to_string()],

@@ -1,4 +1,5 @@
-//! Follows one request from its client through the logs and back, and tells its stages.
+//! Follows one request from its client through the logs and back, and describes each stage for the
+//! walkthrough of a run.
 //!
 //! This file has the stages at the client, and `servers.rs` those in between.
 
@@ -23,7 +24,7 @@ use flotilla_sim::{
 use flotilla_types::{Index, Instant, NodeId, Position};
 use std::sync::Arc;
 
-/// A title has at most so many characters of a command or a reply.
+/// The maximum number of characters of a command or a reply in a title.
 const QUOTED: usize = 32;
 
 #[derive(Debug)]
@@ -35,9 +36,9 @@ pub(super) struct Request {
     source: Source,
     /// What the cluster is asked, once the request's turn has come.
     operation: Option<Arc<Operation>>,
-    /// Tells its entries from those of an equal request.
+    /// Its session and sequence number, which tell its entries from those of an equal request.
     number: Option<(SessionId, Sequence)>,
-    /// Each attempt can add an entry.
+    /// Its log entries. Each attempt can add an entry.
     entries: Vec<Position>,
     committed: Option<Index>,
     is_answered: bool,
@@ -48,7 +49,7 @@ pub(super) struct Request {
 
 #[derive(Debug)]
 enum Source {
-    /// The client asks the servers itself, after so many other requests.
+    /// The client asks the servers itself, after `ahead` other requests.
     Client { ahead: usize },
     /// The client's server asks for it, and replies on this connection.
     Connection(u32),
@@ -70,7 +71,7 @@ fn quoted(text: &str) -> String {
     }
 }
 
-/// The requests that clients begin at this moment.
+/// Returns the requests that clients begin at this moment.
 fn invoked<'a>(moment: &'a Moment) -> impl Iterator<Item = (ClientId, &'a Operation)> {
     let events = moment.step.events.iter();
     events.filter_map(|event| match (event.place, &event.kind) {
@@ -97,7 +98,8 @@ impl Request {
         }
     }
 
-    /// Returns `None` unless the action has sent a single request.
+    /// Starts to follow an action's request. Returns `None` unless the action has sent a single
+    /// request.
     pub fn of_action(moment: &Moment, action: &Action, is_own: bool) -> Option<Request> {
         let (client, source) = match *action {
             Action::Ask { client, .. } => {
@@ -128,18 +130,18 @@ impl Request {
         self.is_answered && (self.entries.is_empty() || self.is_everywhere)
     }
 
-    /// Whether the cluster still has work to do for it.
+    /// Tells whether the cluster still has work to do for the request.
     pub fn is_busy(&self) -> bool {
         !self.is_blocked
     }
 
-    /// The first key that it names, while the cluster is asked.
+    /// Returns the request's first key, while the cluster is being asked.
     pub fn key(&self) -> Option<String> {
         let keys = Key::all_of(&self.operation.as_deref()?.into());
         Some(keys.first().filter(|it| it.database == 0)?.name().name)
     }
 
-    /// Says what it waits for, if it has no answer yet.
+    /// Says what the request waits for, if it has no answer yet.
     pub fn waits(&self) -> Option<String> {
         let what = match self.is_blocked {
             true => "an element",
@@ -148,7 +150,7 @@ impl Request {
         (!self.is_answered).then(|| format!("{} still waits for {what}.", self.command))
     }
 
-    /// Returns its stages at this moment.
+    /// Returns a note for each stage that the request reaches at this moment.
     pub fn follow(&mut self, moment: &Moment) -> Vec<Note> {
         let added = self.added(moment);
         let mut notes = Vec::new();
@@ -177,13 +179,13 @@ impl Request {
         notes
     }
 
-    /// The server that asks the cluster for its client, if one does.
+    /// Returns the server that forwards the request, if the client sent it on a connection.
     fn server(&self, moment: &Moment) -> Option<NodeId> {
         let is_connected = matches!(self.source, Source::Connection(_));
         moment.world.server_of(self.client).filter(|_| is_connected)
     }
 
-    /// Says whether a server can take it: `leads`, `is down`.
+    /// Says whether a server can take the request: `leads`, `is down`.
     fn state_of(&self, moment: &Moment, to: NodeId) -> &'static str {
         let is_cut = |from| !are_linked(moment.world, from, to);
         match moment.role(to) {
@@ -287,7 +289,7 @@ impl Request {
         }
     }
 
-    /// Returns its number in its session, if this message carries it.
+    /// Returns the request's session and sequence number, if this message carries it.
     fn number_in(&self, moment: &Moment, message: MessageId) -> Option<(SessionId, Sequence)> {
         if let Payload::Request(request) = &moment.world.network().get(message)?.payload
             && let RequestBody::Command(Command::Apply(apply)) = &request.body
@@ -298,7 +300,7 @@ impl Request {
         None
     }
 
-    /// Whether an entry has a request for the same keys. Events have only the start of a long
+    /// Tells whether an entry has a request for the same keys. Events have only the start of a long
     /// value, so the requests themselves can't be compared.
     fn has_keys_of(&self, entry: &LogCommand) -> bool {
         self.operation.as_deref().is_some_and(|own| {
@@ -396,7 +398,8 @@ impl Request {
         note.ranked(Rank::Request).may_end().mark(self.client)
     }
 
-    /// Tells that the cluster's answer leaves a connection waiting. Otherwise its reply is told.
+    /// Returns a note if the cluster's answer leaves the connection blocked. Otherwise the reply
+    /// gets the note.
     fn blocked(&mut self, moment: &Moment, connection: u32) -> Option<Note> {
         let asks_again = invoked(moment).any(|it| it.0 == self.client);
         if asks_again || !moment.world.connection(self.client, connection)?.is_blocked {

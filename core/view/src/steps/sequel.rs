@@ -1,4 +1,5 @@
-//! What follows an action: its steps until the cluster is calm again, and how it ended.
+//! The sequel of an action: a walkthrough of its consequences until the cluster is calm again, with
+//! the final state. A "moment" is one step of the simulator.
 
 use super::ending::{Ending, is_settled};
 use super::list::Chosen;
@@ -11,10 +12,11 @@ use crate::model::SequelView;
 use flotilla_sim::{Node, World};
 use flotilla_types::{Duration, Index, Instant};
 
-/// After an action, at most so many moments are read. After the last, so many steps are listed.
+/// The maximum number of moments that are read after an action.
 const MAX_MOMENTS: u64 = 30_000;
+/// The maximum number of steps that are listed after the last action.
 const MAX_STEPS: usize = 20;
-/// A cluster that doesn't settle is watched for so many reaction times after its last step.
+/// How long an unsettled cluster is watched after its last step, in multiples of `reaction_time`.
 const PATIENCE: u64 = 10;
 
 #[derive(Debug)]
@@ -23,9 +25,9 @@ pub(crate) struct Sequel {
     /// How many moments and steps there were at the latest of the followed actions.
     moments_before: u64,
     steps_before: usize,
-    /// The entry that all must have before the cluster counts as settled.
+    /// The entry that all reachable members must have before the cluster counts as settled.
     awaited: Index,
-    /// How it has ended, unless another step comes.
+    /// The final state, unless another step comes.
     end: Option<End>,
     stop: Option<Stop>,
     key: Option<String>,
@@ -46,7 +48,7 @@ enum Stop {
     Bound,
 }
 
-/// Whether a server has a fault that takes the cluster seconds to notice.
+/// Tells whether a server has a fault that takes the cluster seconds to notice.
 fn has_slow_fault(world: &World) -> bool {
     world.nodes().iter().any(|node| {
         let disk = node.device();
@@ -59,7 +61,7 @@ fn has_slow_fault(world: &World) -> bool {
 }
 
 impl Sequel {
-    /// `chooser` stands before the first of its followed actions.
+    /// Starts a sequel. `chooser` must stand before the first of its followed actions.
     pub fn new(chooser: Chooser) -> Sequel {
         Sequel {
             moments_before: chooser.world().steps(),
@@ -72,7 +74,7 @@ impl Sequel {
         }
     }
 
-    /// Reads at most so many moments. Returns true once all steps are known.
+    /// Reads at most `moments` moments. Returns true once all steps are known.
     pub fn look_ahead(&mut self, moments: u64) -> bool {
         for _ in 0..moments {
             if self.stop.is_some() {
@@ -174,7 +176,7 @@ impl Sequel {
         }
     }
 
-    /// Returns `None` while it looks ahead.
+    /// Returns the steps and the final state, or `None` until looking ahead is done.
     pub fn view(&self) -> Option<SequelView> {
         let stop = self.stop?;
         let now = self.chooser.world().now();

@@ -1,5 +1,5 @@
-//! A trace of a user's own Raft in the page. Nothing is simulated: [`TraceSession`] only moves
-//! through its lines.
+//! Shows a trace in the page: a log of the steps of a user's own Raft implementation, one on each
+//! line. Nothing is simulated: [`TraceSession`] only moves through the lines.
 //!
 //! `run.rs` gives each line a moment and an event, and `network.rs` follows messages and cut links.
 //! `screen.rs` draws the servers, `sequence.rs` the diagram, `why.rs` the causes of a step, and
@@ -30,14 +30,15 @@ use network::Network;
 use run::Run;
 use std::sync::Arc;
 
-/// After a jump, the page gets so many important events, and all those of the last few steps.
+/// How many important events the page gets after a jump, besides all those of the last
+/// `RECENT_STEPS`.
 const EVENTS_AFTER_JUMP: usize = 300;
 const RECENT_STEPS: usize = 40;
-/// The steps with notes in a server's card.
+/// How many steps with printed notes a server's card lists.
 const MAX_PRINTED: usize = 20;
 
-/// Its methods do what those of [`Session`](crate::Session) with the same names do, but each at
-/// once.
+/// An open trace. Its methods do what those of [`Session`](crate::Session) with the same names do,
+/// but each finishes in one call.
 #[derive(Debug)]
 pub struct TraceSession {
     run: Run,
@@ -46,7 +47,7 @@ pub struct TraceSession {
     /// The moment shown, in microseconds.
     time: u64,
     search_result: Option<SearchResult>,
-    /// What the page has. None before the first update.
+    /// The step that was last sent to the page. None before the first update.
     sent_step: Option<usize>,
     sent_messages: Vec<u64>,
     sent_logs: Option<LogsView>,
@@ -68,7 +69,7 @@ impl TraceSession {
         })
     }
 
-    /// The trace without the other lines of its text.
+    /// Returns the trace without the other lines of its text.
     #[must_use]
     pub fn text(&self) -> String {
         self.run.trace.text()
@@ -84,13 +85,13 @@ impl TraceSession {
         verdict::scenario(&self.run)
     }
 
-    /// None unless it fails.
+    /// Returns the steps that lead to the trace's failure, or `None` if it has none.
     #[must_use]
     pub fn story(&self) -> Option<TraceStory> {
         verdict::story(&self.run)
     }
 
-    /// How many lines have happened.
+    /// Returns how many lines have happened.
     fn step(&self) -> usize {
         self.run.lines_until(self.time)
     }
@@ -104,7 +105,8 @@ impl TraceSession {
         self.time = step.checked_sub(1).map_or(0, |line| self.run.time(line));
     }
 
-    /// It also stops at the failure.
+    /// Advances to `time`, but stops at the failure, and at the next message if `stops` asks for
+    /// that.
     pub fn run_until_stop(&mut self, time: Instant, stops: Stops) {
         let message = stops.message.then(|| self.network.next_sent(self.time));
         let failure = self.run.failure.as_ref().map(|it| self.run.time(it.line));
@@ -213,7 +215,7 @@ impl TraceSession {
         (self.sent_logs.as_ref() != Some(&logs)).then(|| &*self.sent_logs.insert(logs))
     }
 
-    /// Of any message of the trace, whether it is in flight or not.
+    /// Returns the details of any message of the trace, whether it is in flight or not.
     #[must_use]
     pub fn message(&self, id: u64) -> Option<TraceMessageDetail> {
         self.network.detail(&self.run, id)
@@ -230,13 +232,13 @@ impl TraceSession {
         Some(why::why(&self.run, line, max_causes))
     }
 
-    /// None if the step has no notes.
+    /// Returns the notes that the program printed in a step, if any.
     #[must_use]
     pub fn printed(&self, step: u64) -> Option<PrintedView> {
         self.run.printed(self.run.line_of(step)?)
     }
 
-    /// A server's last notes until the moment shown, newest first.
+    /// Returns a server's last notes until the moment shown, newest first.
     #[must_use]
     pub fn printed_by(&self, server: u32) -> Vec<PrintedView> {
         let is_own = |line: &usize| self.run.matches(*line, EventFilter::Node(server));

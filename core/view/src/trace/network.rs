@@ -1,4 +1,5 @@
-//! Where each message of a trace is at a moment, and which links are cut.
+//! Follows the network in a trace of a user's own Raft: where each message is at a moment, and
+//! which links are cut.
 
 use super::run::{Run, address};
 use crate::diagram::slice::Fate;
@@ -9,19 +10,19 @@ use flotilla_types::Instant;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// Of a trace in which nothing arrives, in microseconds.
+/// The latency assumed for a trace in which no message arrives, in microseconds.
 const DEFAULT_LATENCY: u64 = 5_000;
-/// The stage has the newest ones.
+/// How many messages in flight are drawn. The newest ones are chosen.
 const MAX_IN_FLIGHT: usize = 500;
 const MAX_BODY_CHARS: usize = 10_000;
 
-/// A message on its way to one step that receives it, or to none.
+/// One delivery of a message, or a message that no step receives.
 #[derive(Debug)]
 pub(super) struct Flight {
     /// Its place in the trace's messages.
     pub message: usize,
     pub sent_at: u64,
-    /// An estimate, unless it is received.
+    /// When it arrives or is lost. This is an estimate unless it is received.
     pub ends_at: u64,
     pub received: Option<usize>,
     pub fate: Fate,
@@ -29,9 +30,10 @@ pub(super) struct Flight {
 
 #[derive(Debug)]
 pub(super) struct Network {
-    /// In the order in which they were sent. A flight's place is its id.
+    /// The flights in the order in which they were sent. A flight's index is its id.
     pub flights: Vec<Flight>,
-    /// For each sender and receiver, in order and without overlaps.
+    /// The periods in which a link is cut, for each sender and receiver, in order and without
+    /// overlaps.
     pub cuts: BTreeMap<(usize, usize), Vec<Range<u64>>>,
 }
 
@@ -51,7 +53,8 @@ impl Network {
         Some(self.flights.get(self.sent_until(time))?.sent_at)
     }
 
-    /// Sorted ids. The step that receives a message still shows it.
+    /// Returns the sorted ids of the messages in flight. The step that receives a message still
+    /// shows it.
     pub fn in_flight(&self, time: u64) -> Vec<u64> {
         let sent = (0..self.sent_until(time)).rev();
         let flying = sent.filter(|id| self.flights[*id].ends_at >= time);
@@ -119,7 +122,8 @@ impl Network {
     }
 }
 
-/// Nothing tells what became of a message without an id, so it has no flight.
+/// Builds the flights of all messages. Nothing tells what became of a message without an id, so it
+/// has no flight.
 fn flights(run: &Run) -> Vec<Flight> {
     let (messages, usual) = (run.trace.messages(), median_latency(run));
     let mut flights = Vec::new();
@@ -176,7 +180,7 @@ fn cuts(run: &Run) -> BTreeMap<(usize, usize), Vec<Range<u64>>> {
     cuts
 }
 
-/// The links that a fault cuts, each direction by itself.
+/// Returns the links that a fault cuts, each direction by itself.
 fn links(fault: &Fault, servers: usize) -> impl Iterator<Item = (usize, usize)> {
     let all = (0..servers).flat_map(move |from| (0..servers).map(move |to| (from, to)));
     all.filter(|(from, to)| match fault.kind {

@@ -1,17 +1,17 @@
-//! Each line of a trace as a moment and an event. Lines are counted from 0, and the page's steps
-//! from 1.
+//! Gives each line in a trace of a user's own Raft a moment and an event. Lines are counted from 0,
+//! and the page's steps from 1.
 
 use crate::model::trace::PrintedView;
 use crate::model::{EventView, Marker, MarkerKind, Rule, Weight};
 use crate::session::{EventFilter, event_id};
 use flotilla_trace::internal::{Event, Failure, FaultKind, Input, Server, Step, Trace, shorten};
 
-/// A trace that begins later has calendar times, and the page counts from its first line. In
-/// microseconds.
+/// A trace that begins after this many microseconds is taken to have calendar times. The page then
+/// counts from its first line.
 const LATEST_START: u64 = 60_000_000;
-/// The page first shows this moment.
+/// The minimum length of a run in microseconds, because the page first shows this moment.
 const SHORTEST_RUN: u64 = 1_000;
-/// The timeline has the last ones.
+/// How many marks the timeline gets. The latest ones are chosen.
 const MAX_MARKERS: usize = 2_000;
 const MAX_NOTES: usize = 100;
 const MAX_NOTE_CHARS: usize = 1_000;
@@ -20,12 +20,13 @@ const MAX_NOTE_CHARS: usize = 1_000;
 pub(super) struct Run {
     pub trace: Trace,
     pub failure: Option<Failure>,
-    /// Lines with the same time are a microsecond apart, so that a moment names one line.
+    /// The time of each line. Lines with the same time are a microsecond apart, so that a moment
+    /// names one line.
     times: Vec<u64>,
     kinds: Vec<(&'static str, Weight)>,
 }
 
-/// `n1`: how the page addresses a server, whatever its name is.
+/// Returns the page's address for a server, such as `n1`, whatever its name in the trace is.
 pub(super) fn address(node: usize) -> String {
     format!("n{}", node + 1)
 }
@@ -75,7 +76,7 @@ impl Run {
         self.trace.lines()[line].step()
     }
 
-    /// The servers whose state the line changes.
+    /// Returns the servers whose state the line changes.
     pub fn servers(&self, line: usize) -> &[usize] {
         match &self.trace.lines()[line].event {
             Event::Step(step) => std::slice::from_ref(&step.node),
@@ -84,7 +85,7 @@ impl Run {
         }
     }
 
-    /// None if the line is about several servers, or about the network.
+    /// Returns the line's server, or `None` if it is about several servers or the network.
     pub fn server(&self, line: usize) -> Option<usize> {
         match self.servers(line) {
             [only] => Some(*only),
@@ -188,7 +189,8 @@ impl Run {
     }
 }
 
-/// The kind of a simulation's event that is nearest to the most important thing that a line does.
+/// Classifies a line by the most important thing that it does, as the closest kind of simulated
+/// event.
 fn kind(trace: &Trace, line: usize) -> (&'static str, Weight) {
     let kind = match &trace.lines()[line].event {
         Event::Step(step) => {

@@ -1,4 +1,5 @@
-//! The servers of a trace and their logs, after a number of its lines.
+//! Builds the page's views of the servers and their logs for a trace of a user's own Raft. `step`
+//! is the number of the trace's lines that have happened.
 
 use super::run::Run;
 use crate::logs::entries::{push, range_text};
@@ -16,9 +17,9 @@ use flotilla_trace::internal::{Entry, Field, Log, Role, Server, shorten};
 use flotilla_types::{Index, Instant};
 use std::collections::BTreeMap;
 
-/// The newest entries of a log are told apart, and the rest is counted.
+/// How many of a log's newest entries are shown individually. The rest are only counted.
 const MAX_ENTRIES: usize = 200;
-/// Of each log, for the cells that have room for a command.
+/// How many of each log's newest entries show their commands.
 const ENTRIES_WITH_COMMANDS: usize = 24;
 const MAX_COMMAND_CHARS: usize = 80;
 
@@ -73,7 +74,7 @@ fn progress(node: usize, matched: Index) -> ProgressView {
     }
 }
 
-/// With their indexes, oldest first.
+/// Returns the last `count` entries with their indexes, oldest first.
 fn newest(log: &Log, count: usize) -> impl Iterator<Item = (u64, &Entry)> {
     let hidden = log.entries.len().saturating_sub(count);
     (log.base.index.0 + hidden as u64 + 1..).zip(&log.entries[hidden..])
@@ -123,6 +124,7 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
             is_housekeeping: false,
         })
     });
+
     let server = |id| StageServer {
         id,
         disk_hangs: false,
@@ -214,7 +216,7 @@ fn entries(log: &Log, of_leader: Option<&Log>) -> Vec<EntriesView> {
     list
 }
 
-/// `3 committed, ends at 5`, as far as the steps report it.
+/// Describes a log, such as `3 committed, ends at 5`, as far as the steps report it.
 fn note(run: &Run, server: &Server) -> String {
     let has = |field| run.trace.fields().has(field);
     let (commit, last) = (server.commit, server.log.last().index);

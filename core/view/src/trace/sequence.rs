@@ -1,4 +1,5 @@
-//! A whole trace as one slice of the sequence diagram.
+//! Turns a trace of a user's own Raft into the arrows, marks and roles of the sequence diagram, as
+//! a single slice.
 
 use super::network::Network;
 use super::run::Run;
@@ -62,7 +63,7 @@ fn arrows(run: &Run, network: &Network) -> Vec<Arrow> {
     arrows.collect()
 }
 
-/// None for a step that its arrows show.
+/// Returns a line's mark, or `None` if it only sends or receives, which the arrows show.
 fn mark(run: &Run, line: usize) -> Option<Mark> {
     let (kind, server) = (run.kind(line), run.server(line));
     let committer = server.filter(|_| matches!(kind, "committed" | "commit-learned"));
@@ -94,7 +95,7 @@ fn role_changes(run: &Run) -> Vec<RoleChange> {
     changes
 }
 
-/// Those of one link are in the order of time.
+/// Lists when links are cut and healed. The changes of each link are sorted by time.
 fn link_changes(network: &Network) -> Vec<LinkChange> {
     let mut changes = Vec::new();
     for ((from, to), spans) in &network.cuts {

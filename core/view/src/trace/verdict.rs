@@ -1,4 +1,5 @@
-//! What a trace is, which checks it has, and the story of its failure.
+//! Describes a trace of a user's own Raft as a whole: its name, the checks that apply to it, and
+//! the steps that lead to its failure.
 
 use super::run::{Run, address};
 use crate::model::trace::{
@@ -58,8 +59,8 @@ pub(super) fn view(run: &Run) -> TraceView {
     }
 }
 
-/// The user pastes it into a terminal. So it must be short enough to read, and a shell must take it
-/// as plain words.
+/// Tells whether the trace's command for repeating the run is safe to offer. The user pastes it
+/// into a terminal. So it must be short enough to read, and a shell must take it as plain words.
 fn is_plain_repeat(command: &str) -> bool {
     let rest = ["flotilla-tools", "cargo xtask"].map(|name| command.strip_prefix(name));
     let is_plain = |c: char| c.is_ascii_alphanumeric() || " +-./:=\\_".contains(c);
@@ -93,7 +94,7 @@ pub(super) fn violation(run: &Run, step: usize) -> Option<ViolationView> {
     })
 }
 
-/// Its last step is the line at which the failure is known.
+/// Returns the steps that lead to the failure. The last one is the line at which it is detected.
 pub(super) fn story(run: &Run) -> Option<TraceStory> {
     let failure = run.failure.as_ref()?;
     let mut lines = Vec::from_iter(failure.story.iter().map(|it| (it.line, &it.text)));

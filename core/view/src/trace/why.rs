@@ -1,5 +1,5 @@
-//! The messages, timers and faults that lead to a line of a trace. Why the program acted on them is
-//! not known.
+//! Finds the messages, timers and faults that lead to a line in a trace of a user's own Raft. Why
+//! the program acted on them is not known.
 
 use super::run::Run;
 use crate::model::{CauseView, ReasonKind, ReasonView, WhyView};
@@ -7,6 +7,7 @@ use flotilla_trace::internal::{Event, Input, time};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;
 
+/// Follows the causes of a line backward, newest first, up to `max_causes` of them.
 pub(super) fn why(run: &Run, line: usize, max_causes: usize) -> WhyView {
     let own = reasons(run, line);
     let mut open: BTreeMap<u64, Vec<ReasonView>> = BTreeMap::new();
@@ -41,6 +42,7 @@ pub(super) fn why(run: &Run, line: usize, max_causes: usize) -> WhyView {
     }
 }
 
+/// Returns the links from a line to its direct causes.
 fn reasons(run: &Run, line: usize) -> Vec<ReasonView> {
     let (trace, lines) = (&run.trace, run.trace.lines());
     let lane = |line| run.server(line).map_or("", |node| &run.names()[node]);
@@ -67,6 +69,7 @@ fn reasons(run: &Run, line: usize) -> Vec<ReasonView> {
             return Vec::from_iter(last.map(|it| reason(it, ReasonKind::Silence, sentence())));
         }
     };
+
     let name = lane(line);
     if let Some(message) = trace.received_in(line) {
         let (label, after) = (trace.label(message), since(message.sent));
@@ -76,6 +79,7 @@ fn reasons(run: &Run, line: usize) -> Vec<ReasonView> {
         let sent = reason(message.sent, ReasonKind::Message, arrives);
         return [sent].into_iter().chain(fault).collect();
     }
+
     let (kind, verb) = match step.input {
         _ if trace.before(step.node, line).is_down => (ReasonKind::Restart, "restarts"),
         Input::Wake => (ReasonKind::Timer, "wakes"),

@@ -6,7 +6,7 @@ use flotilla_types::internal::HEADER;
 use flotilla_types::{Instant, Rng};
 use std::collections::BTreeSet;
 
-/// Each action is a time in milliseconds, and what follows `do =`.
+/// Returns a scenario file. Each action is a time in milliseconds, and what follows `do =`.
 fn scenario(head: &str, actions: &[(u64, String)]) -> String {
     let row = |(ms, what): &(u64, String)| format!("{{ at = '{ms}ms', do = {what} }},\n");
     let rows = String::from_iter(actions.iter().map(row));
@@ -18,7 +18,7 @@ fn network_at(session: &mut Session, ms: u64) -> StageNetwork {
     session.stage().network
 }
 
-/// The faults come at 1 s, while n1 leads.
+/// Returns the network as it is shown after `faults`. The faults come at 1 s, while n1 leads.
 fn after(sites: &str, faults: &[&str], ms: u64) -> StageNetwork {
     let actions = Vec::from_iter(faults.iter().map(|it| (1_000, it.to_string())));
     let text = scenario(&format!("seed = 11\nsites = {{ {sites} }}"), &actions);
@@ -75,7 +75,8 @@ fn a_site_takes_no_credit_for_the_servers_of_another() {
     }
 }
 
-/// They follow each other closely, so that they interrupt elections and changes of members.
+/// Draws random faults. They follow each other closely, so that they interrupt elections and
+/// changes of members.
 fn random_faults(rng: &mut Rng) -> Vec<(u64, String)> {
     let split = |rng: &mut Rng| -> (Vec<u64>, Vec<u64>) {
         let bits = rng.between(1, 30);

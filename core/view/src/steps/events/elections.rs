@@ -1,4 +1,4 @@
-//! The steps of an election, and other changes of a server's role.
+//! Writes the steps of a walkthrough for an election, and for other changes of a server's role.
 
 use super::known_cause;
 use crate::explain::{explain, list, span};
@@ -69,7 +69,7 @@ fn in_order(servers: &[NodeId]) -> String {
     list(BTreeSet::from_iter(servers))
 }
 
-/// Tells that an election timer has run out. `does` is what the server does then.
+/// Describes an election timeout. `does` is what the server does then.
 fn timeout(moment: &Moment, node: NodeId, why: &CampaignReason, does: &str) -> Note {
     let because = known_cause(moment).map_or(String::new(), |it| format!(", because {it}"));
     let (again, cause, of_all) = match why {
@@ -124,7 +124,7 @@ fn candidate(moment: &Moment, node: NodeId, term: Term, why: &CampaignReason) ->
     }
 }
 
-/// Tells a refused vote. Several share a step, which has the reason of the last one.
+/// Describes a refused vote. Several share a step, which has the reason of the last one.
 fn refusal(node: NodeId, event: &SimEvent, why: &VoteRefusal, verb: &str) -> Note {
     let mut words = explain(event);
     let purpose = match why {
@@ -164,7 +164,7 @@ fn first_commit(moment: &Moment, node: NodeId, from: Index, to: Index) -> Option
     })
 }
 
-/// Tells that a leader or a candidate becomes a follower.
+/// Describes how a leader or a candidate becomes a follower.
 pub(super) fn role(moment: &Moment, node: NodeId, raft: &Event) -> Option<Note> {
     let Event::BecameFollower { term, why } = raft else {
         return None;

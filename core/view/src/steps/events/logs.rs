@@ -1,4 +1,5 @@
-//! The steps by which a follower's log comes to match the leader's, with entries or a snapshot.
+//! Writes the steps of a walkthrough in which a follower's log comes to match the leader's, by
+//! entries or by a snapshot.
 
 use crate::explain::{count, ends_at, entries};
 use crate::steps::Moment;
@@ -8,7 +9,7 @@ use flotilla_raft::{AppendRefusal, Message};
 use flotilla_sim::{Address, MessageId, Payload};
 use flotilla_types::NodeId;
 
-/// Tells that a leader sends a follower what that has missed, in a message that fits its log.
+/// Describes an append that brings a follower entries that it has missed, and that fits its log.
 pub(super) fn missed_entries(moment: &Moment, leader: NodeId, message: MessageId) -> Option<Note> {
     let sent = moment.world.network().get(message)?;
     let (Payload::Peer(envelope), Address::Node(follower)) = (&sent.payload, sent.to) else {

@@ -1,4 +1,5 @@
-//! The stages of a request at the servers: a write in the logs, and a read at the leader.
+//! Describes the stages of a followed request at the servers: a write in the logs, and a read at
+//! the leader.
 
 use super::Request;
 use crate::explain::list;
@@ -17,7 +18,7 @@ use flotilla_sim::{Address, MessageKind, Node};
 use flotilla_types::{Index, NodeId, Position};
 
 impl Request {
-    /// Tells that a leader has added it to its log, which has no event.
+    /// Returns a note if a leader has just appended the request to its log. No event reports that.
     pub(super) fn added(&mut self, moment: &Moment) -> Option<Note> {
         let is_own = |command: LogCommand| match (&command, self.number) {
             (LogCommand::Apply(it), Some(number)) => (it.session, it.sequence) == number,
@@ -46,6 +47,7 @@ impl Request {
                  from being applied twice.",
             ),
         };
+
         let mut others = moment.replica(node)?.raft().membership().members();
         others.retain(|it| {
             moment
@@ -71,7 +73,7 @@ impl Request {
         Some(note.ranked(rank).mark(node).mark_entry(index))
     }
 
-    /// Finds its first entry from `first` to `last` in a server's log.
+    /// Finds the request's first entry from `first` to `last` in a server's log.
     fn entry_in(&self, moment: &Moment, node: NodeId, first: Index, last: Index) -> Option<Index> {
         let log = moment.replica(node)?.raft().log();
         let mut within = self
@@ -82,7 +84,7 @@ impl Request {
         Some(held.index)
     }
 
-    /// Tells what a server does with its entry.
+    /// Describes what a server does with the request's entry.
     pub(super) fn in_log(
         &mut self,
         moment: &Moment,
@@ -143,7 +145,7 @@ impl Request {
         }
     }
 
-    /// Tells that a later leader commits a log that lacks its entries.
+    /// Returns a note if a later leader commits a log that lacks the request's entries.
     fn lost(&mut self, moment: &Moment, leader: NodeId) -> Option<Note> {
         let term = moment.replica(leader)?.term();
         let Position { index, .. } = *self.entries.last().filter(|it| it.term < term)?;
@@ -189,7 +191,7 @@ impl Request {
         Some(Note::new(format!("{node} commits entry {index}"), text).mark_entry(index))
     }
 
-    /// Tells what a server does with it, if it is a read.
+    /// Describes what a server does with the request, if it is a read.
     pub(super) fn read(&self, moment: &Moment, node: NodeId, event: &SimEvent) -> Option<Note> {
         self.operation.as_ref().filter(|it| !it.writes())?;
         let find = |wanted: fn(&Event) -> bool| {

@@ -13,7 +13,8 @@ use flotilla_types::{Mutants, NodeId};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// A sentence with `N` for each server and `#` for each number, and then those.
+/// Returns the sentence with `N` for each server and `#` for each number, and those servers and
+/// numbers.
 fn parse(sentence: &str) -> (String, Vec<NodeId>, Vec<u64>) {
     let (mut form, mut servers, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
     for word in sentence
@@ -33,7 +34,8 @@ fn parse(sentence: &str) -> (String, Vec<NodeId>, Vec<u64>) {
     (form.join(" "), servers, numbers)
 }
 
-/// Returns `None` if the sentence claims nothing that the state shows.
+/// Checks a sentence against the world. Returns `None` if the sentence claims nothing that the
+/// state shows.
 fn is_true(sentence: &str, world: &World) -> Option<bool> {
     let (form, servers, numbers) = parse(sentence);
     let replica = |place: usize| world.node(servers[place]).replica();
