@@ -1,4 +1,5 @@
-//! A server's cache and the model service as the page draws them.
+//! Builds the page's views of a server's cache, and of the model service, which a leader can ask
+//! which keys to evict.
 
 mod collection;
 
@@ -11,11 +12,12 @@ use flotilla_cache::{Cache, Entry, EntryId, PolicyKind, text};
 use flotilla_replica::Replica;
 use flotilla_sim::{Node, ServiceMode, World};
 
-/// Keys, and sessions, that are listed; the rest is counted.
+/// The maximum number of keys, and of sessions, that are listed.
 const MAX_KEYS: usize = 300;
+/// How many of the next keys to be evicted get a rank.
 const MAX_VICTIMS: usize = 8;
 
-/// None while the server is down.
+/// Describes a server's cache. Returns `None` while the server is down.
 pub(super) fn cache(node: &Node) -> Option<CacheView> {
     let replica = node.replica()?;
     let cache = replica.cache();
@@ -53,7 +55,7 @@ pub(super) fn rows(cache: &Cache) -> Vec<CacheRowView> {
     find(cache, "", MAX_KEYS).rows
 }
 
-/// The first keys that contain `part`.
+/// Returns the first `max` keys that contain `part`, and counts the rest.
 pub(super) fn find(cache: &Cache, part: &str, max: usize) -> FoundKeys {
     let victims = cache.next_victims(MAX_VICTIMS);
     let row = |(id, held): (EntryId, &Entry)| CacheRowView {
@@ -72,7 +74,7 @@ pub(super) fn find(cache: &Cache, part: &str, max: usize) -> FoundKeys {
     }
 }
 
-/// The beginning of a string, or the first members of another type.
+/// Returns the beginning of a string, or the first members of another type.
 pub(super) fn value_text(entry: &Entry) -> String {
     entry
         .collection()
@@ -98,7 +100,7 @@ fn asks_model(replica: &Replica) -> bool {
     replica.cache().policy() == PolicyKind::Learned && replica.cache().parameters().is_none()
 }
 
-/// Those of the leader.
+/// Describes the leader's shadow caches, in which the learned policy tries out parameters.
 pub(super) fn shadows(world: &World) -> Option<Vec<ShadowView>> {
     let leader = world.node(world.leader()?).replica()?;
     let all = leader
@@ -122,7 +124,7 @@ fn model(node: &Node, replica: &Replica) -> ModelView {
     }
 }
 
-/// How many keys reads found, over time.
+/// Returns how many keys reads found, over time.
 pub(super) fn hits(world: &World) -> HitsView {
     let history = world.hit_history();
     HitsView {

@@ -1,4 +1,5 @@
-//! What it means to catch up. The stage, the summary and Compare all take their times from here.
+//! Measures how long servers take to catch up with the leader. The page's drawing, the summary and
+//! comparisons all take their times from here.
 //!
 //! A catch-up begins when a server can take part again and lacks committed entries, or when it
 //! begins to receive a snapshot. It goes in rounds, as in section 4.2.1 of the dissertation: each
@@ -14,7 +15,7 @@ use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Node, Place, World};
 use flotilla_types::{Duration, Index, Instant, NodeId};
 
-/// A server that lacks fewer entries has nothing to catch up on that is worth telling.
+/// How many entries a server must lack for a catch-up without a snapshot to be worth showing.
 const FAR_BEHIND: u64 = 100;
 
 #[derive(Clone, Debug, Default)]
@@ -22,7 +23,7 @@ pub(crate) struct CatchUps(Vec<Server>);
 
 #[derive(Clone, Copy, Debug)]
 struct Server {
-    /// It does not work, is cut off from the leader, or is no member.
+    /// Whether the server is not working, is cut off from the leader, or is not a member.
     is_out: bool,
     latest: Option<CatchUp>,
 }
@@ -31,20 +32,22 @@ struct Server {
 pub(crate) struct CatchUp {
     pub began: Instant,
     pub ended: Option<Instant>,
-    /// It ended because the server was out again.
+    /// Whether it ended because the server dropped out again.
     pub was_interrupted: bool,
     /// The committed entries that its log lacked at the beginning.
     pub lacked: u64,
     pub began_empty: bool,
-    /// How many it has begun to receive, and the size of the last one.
+    /// How many snapshots the server has begun to receive. `snapshot_bytes` is the size of the last
+    /// one.
     pub snapshots: u64,
     pub snapshot_bytes: u64,
-    /// Each snapshot begins a round too.
+    /// When the current round began. Each snapshot begins a new round.
     pub round_began: Instant,
     round_ends: Index,
 }
 
-/// The server to catch up with. A recording may lack the leader.
+/// Returns the server to catch up with: the leader, or in a recording that lacks it, the follower
+/// with the highest commit index.
 fn foremost(world: &World) -> Option<&Replica> {
     let recorded = world.nodes().iter().filter(|_| world.is_replay());
     let followers = (recorded.filter_map(Node::replica)).filter(|it| it.raft().leader().is_some());
@@ -54,6 +57,7 @@ fn foremost(world: &World) -> Option<&Replica> {
     }
 }
 
+/// Returns the size of the snapshot that `node` begins to receive in this step, if any.
 fn new_snapshot(step: &Step, node: NodeId) -> Option<u64> {
     step.events.iter().find_map(|event| match event.kind {
         SimEventKind::Replica(Event::Raft(RaftEvent::SnapshotReceiveStarted { bytes, .. }))
@@ -66,13 +70,14 @@ fn new_snapshot(step: &Step, node: NodeId) -> Option<u64> {
 }
 
 impl CatchUps {
-    /// `world` is the state after the step.
+    /// Updates each server's catch-up. `world` is the state after the step.
     pub fn observe(&mut self, world: &World, step: &Step) {
         let added = Server {
             is_out: !self.0.is_empty(),
             latest: None,
         };
         self.0.resize(world.nodes().len(), added);
+
         let leader = foremost(world);
         for (node, server) in world.nodes().iter().zip(&mut self.0) {
             let is_served = |leader: &Replica| {
@@ -88,7 +93,7 @@ impl CatchUps {
         }
     }
 
-    /// The latest one of each server.
+    /// Returns the latest catch-up of each server.
     pub fn all(&self) -> impl Iterator<Item = (NodeId, &CatchUp)> {
         (self.0.iter().zip(1..)).filter_map(|(it, id)| Some((NodeId(id), it.latest.as_ref()?)))
     }
@@ -106,6 +111,7 @@ impl Server {
         }
     }
 
+    /// Begins, advances or ends this server's catch-up. `commit` is the leader's commit index.
     fn follow(&mut self, own: &Replica, commit: Index, step: &Step) {
         let (now, applied) = (step.time, own.applied().index);
         let snapshot = new_snapshot(step, own.id());
@@ -121,6 +127,7 @@ impl Server {
                 ..CatchUp::default()
             });
         }
+
         let Some(open) = self.open() else { return };
         if let Some(bytes) = snapshot {
             (open.snapshots, open.snapshot_bytes) = (open.snapshots + 1, bytes);

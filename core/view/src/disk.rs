@@ -11,7 +11,7 @@ use flotilla_sim::{FileState, LastCrash, NameChange, Node, PieceState, SimDisk, 
 use flotilla_storage::{Disk, Record, Wal, is_snapshot_file, segment_file, segment_sequence};
 use flotilla_types::Index;
 
-/// Unsynced appends that are listed; the rest is counted.
+/// How many unsynced appends are listed. The rest are only counted.
 const MAX_APPENDS: usize = 50;
 
 pub(super) fn disk(node: &Node) -> DiskView {
@@ -131,6 +131,7 @@ fn files(node: &Node) -> Vec<FileView> {
             flipped,
             torn,
         } = state;
+
         let kind = kind(&info.name);
         let segment = wal.and_then(|wal| wal.segments().find(|one| one.file() == info.name));
         let entries = match (kind, segment) {
@@ -168,7 +169,7 @@ fn files(node: &Node) -> Vec<FileView> {
     files.collect()
 }
 
-/// Whether the running server reads or writes this file, or would after a restart.
+/// Tells whether the running server reads or writes this file, or would after a restart.
 fn in_use(node: &Node, name: &str) -> bool {
     let wal = node.replica().map(Replica::wal);
     wal.is_some_and(|wal| {
@@ -203,7 +204,7 @@ fn kind(name: &str) -> FileKind {
     }
 }
 
-/// The lowest and highest index in a segment, as far as it can be read.
+/// Returns the lowest and highest index in a segment, as far as it can be read.
 fn indexes(disk: &SimDisk, file: &str) -> Option<(Index, Index)> {
     let bytes = disk.read(file).ok()?;
     let (mut offset, mut range) = (0, None::<(Index, Index)>);
@@ -218,7 +219,7 @@ fn indexes(disk: &SimDisk, file: &str) -> Option<(Index, Index)> {
     range
 }
 
-/// Index and term in the name of a snapshot.
+/// Parses the index and term in the name of a snapshot.
 pub(super) fn snapshot_index(name: &str) -> Option<(u64, u64)> {
     let middle = name.strip_prefix("snapshot-")?.strip_suffix(".snap")?;
     let (index, term) = middle.split_once('-')?;

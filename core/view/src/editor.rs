@@ -28,7 +28,8 @@ impl Offsets {
     }
 }
 
-/// What the page says when it opens a file. It has room for one warning.
+/// Formats a file's warnings for the notice that the page shows on opening it. There is room for
+/// only one in full.
 pub(crate) fn notice(warnings: &[Warning]) -> String {
     let sentence = |it: &Warning| {
         let stop = if it.message.ends_with('?') { "" } else { "." };
@@ -83,7 +84,7 @@ pub fn check_text(text: &str) -> CheckedText {
     }
 }
 
-/// What can be typed at a place.
+/// Lists the completions at the UTF-16 offset `at`.
 #[must_use]
 pub fn complete_text(text: &str, at: usize) -> Vec<CompletionView> {
     let offsets = Offsets::new(text);
@@ -96,8 +97,8 @@ pub fn complete_text(text: &str, at: usize) -> Vec<CompletionView> {
     all.into_iter().map(view).collect()
 }
 
-/// The text with a story step that says `caption` at a moment, between the steps before and after
-/// it. The title of the step is marked.
+/// Returns the text with a story step that says `caption` at a moment, between the steps before and
+/// after it. The title of the step is marked.
 ///
 /// # Errors
 /// The text has an error, or the step would move another one.

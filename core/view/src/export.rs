@@ -8,7 +8,7 @@ use flotilla_sim::internal::{SimEventKind, Timeline};
 use flotilla_types::SmallSet;
 use serde::Serialize;
 
-/// Events in one part, besides the rest of its last step.
+/// The number of events after which a part of the export ends. Its last step is always complete.
 const MAX_EVENTS: usize = 20_000;
 
 #[derive(Serialize)]
@@ -21,11 +21,11 @@ struct Line<'a> {
     time_us: u64,
     /// `n1`, `c1`, `model` or `world`.
     place: &'a str,
-    /// For example `leader`.
+    /// The event's type, for example `leader`.
     kind: &'a str,
     weight: Weight,
     caption: &'a str,
-    /// Absent if the caption says it all.
+    /// Why it happened; absent if the caption says it all.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -59,7 +59,7 @@ impl From<&SentMessage> for MessageLine {
     }
 }
 
-/// The events after step `after`, up to step `upto` or until one part is full.
+/// Exports the events after step `after`, up to step `upto` or until one part is full.
 pub(super) fn json_lines(
     timeline: &Timeline<RunObserver>,
     (after, upto): (u64, u64),
@@ -67,6 +67,7 @@ pub(super) fn json_lines(
     let upto = upto.min(timeline.head_step());
     let (mut text, mut events, mut last) = (String::new(), 0, after);
     let mut replay = timeline.replay_from(after);
+
     while events < MAX_EVENTS
         && let Some(step) = replay.next(timeline, upto)
     {
@@ -100,6 +101,7 @@ pub(super) fn json_lines(
         events += step.events.len();
         last = step.number;
     }
+
     let next = (last < upto).then_some(last);
     ExportView { text, next }
 }

@@ -1,4 +1,5 @@
-//! What lessons ask of an event besides its kind.
+//! Extracts the facts of an event that the page's lessons test, such as the value that a read
+//! found.
 
 use super::model::Facts;
 use flotilla_cache::{Answer, text};

@@ -18,6 +18,7 @@ use flotilla_sim::{RunMode, ScenarioError, World, bounds};
 use flotilla_types::{ConfigError, Instant, KnownBug, Mutants, Subject};
 use std::sync::Arc;
 
+/// Lists the known bugs that can be switched on.
 #[must_use]
 pub fn mutants() -> Vec<MutantInfo> {
     let info = |bug: &KnownBug| MutantInfo {
@@ -40,6 +41,7 @@ fn subject(subject: Subject) -> &'static str {
     }
 }
 
+/// Lists the modes of the search, each of which injects certain kinds of faults.
 #[must_use]
 pub fn modes() -> Vec<ModeInfo> {
     let info = |mode: RunMode| ModeInfo {
@@ -50,7 +52,7 @@ pub fn modes() -> Vec<ModeInfo> {
     RunMode::ALL.iter().copied().map(info).collect()
 }
 
-/// The situations that [`SearchReport::coverage`] counts, in its order.
+/// Lists the situations that [`SearchReport::coverage`] counts, in its order.
 #[must_use]
 pub fn coverage() -> Vec<String> {
     CoverageMark::ALL
@@ -62,7 +64,7 @@ pub fn coverage() -> Vec<String> {
 /// One worker out of several: it takes every `count`-th run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
-    /// From 0.
+    /// The worker's number, from 0.
     pub index: u32,
     pub count: u32,
 }
@@ -82,6 +84,8 @@ pub struct FailureSearch {
 }
 
 impl FailureSearch {
+    /// Starts a search at the seed `first`, with the known bugs `mutants`.
+    ///
     /// # Errors
     /// An unknown mode or known bug, or a shard or seed that is out of range.
     pub fn new(
@@ -108,6 +112,7 @@ impl FailureSearch {
         if first >= bounds::SEED {
             return wrong("seed", first.to_string(), "below 2^53 (9007199254740992)");
         }
+
         Ok(FailureSearch {
             modes,
             mutants: Mutants::named(mutants)?,
@@ -119,7 +124,7 @@ impl FailureSearch {
         })
     }
 
-    /// Mode and seed of the current run.
+    /// Returns the mode and seed of the current run.
     fn job(&self) -> (RunMode, u64) {
         let modes = self.modes.len() as u64;
         let mode = self.modes[(self.number % modes) as usize];
@@ -161,6 +166,7 @@ impl FailureSearch {
         report.steps += steps - self.reported.0;
         report.simulated += now.since(self.reported.1).as_micros();
         self.reported = (steps, now);
+
         let Some(verdict) = verdict else {
             self.run = Some(run);
             return;
@@ -184,7 +190,7 @@ fn named(name: &str) -> Result<RunMode, ConfigError> {
     })
 }
 
-/// The scenario expects its own failure, so that it is a test as it is.
+/// Describes a failed run. Its scenario expects the failure, so that it can serve as a test.
 fn failure_view(
     (mode, seed): (RunMode, u64),
     failure: &Failure,
@@ -252,6 +258,7 @@ fn shrink_with(
         report(ShrinkView { runs, size: best });
         failed.map(|failed| failed.time().unwrap_or(candidate.end))
     };
+
     let (small, minimal) = match Shrinking::new(scenario.clone(), max_runs, fails) {
         Some(mut shrinking) => {
             let minimal = shrinking.finish();

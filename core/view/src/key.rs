@@ -24,6 +24,7 @@ impl KeyName {
 }
 
 impl Key {
+    /// Returns the key with this name in database 0.
     pub fn plain(name: &str) -> Key {
         Key {
             database: 0,
@@ -48,7 +49,7 @@ impl Key {
         cache.get_in(self.database, &self.bytes)
     }
 
-    /// Of a script, those that it declares.
+    /// Returns the keys that an operation names. For a script, these are the keys that it declares.
     pub fn all_of(operation: &Operation) -> Vec<Key> {
         let in_database = |database| move |bytes| Key { database, bytes };
         match operation {
@@ -64,7 +65,7 @@ impl Key {
         }
     }
 
-    /// Whether the operation names it, or empties its database.
+    /// Tells whether the operation names this key, or flushes its database.
     pub fn is_in(&self, operation: &Operation) -> bool {
         match operation {
             Operation::Batch(all) | Operation::Series(all) => all.iter().any(|one| self.is_in(one)),
@@ -82,7 +83,7 @@ impl Key {
     }
 }
 
-/// The requests that an entry carries.
+/// Returns the requests that an entry carries.
 pub(crate) fn requests(command: &LogCommand) -> &[Operation] {
     let LogCommand::Apply(apply) = command else {
         return &[];

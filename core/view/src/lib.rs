@@ -1,7 +1,9 @@
 //! What a page shows of a simulated cluster: plain data, and the texts for events.
 //!
 //! This crate knows nothing of browsers; `web/` only passes its data on. Start with [`Session`], a
-//! run that can be played, stepped and changed.
+//! run that can be played, stepped and changed. A run is a simulation, or the replay of a real
+//! cluster's recording. The "moment shown" is the reader's position in it, and the "stage" is the
+//! page's drawing of the cluster.
 //!
 //! - `model/` has the data that crosses to the page. `screen.rs`, `messages.rs`, `disk.rs`,
 //!   `cache.rs`, `metrics.rs` and `series/` make it from the simulation.
@@ -21,7 +23,7 @@
 //! - `log_answers.rs` answers questions about logs that a person typed.
 //! - `editor.rs` checks and completes the text of a scenario.
 //! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.
-//! - `released.rs` has what only programs need that were written for a release.
+//! - `released.rs` keeps the interface of earlier releases for the programs that use it.
 
 pub mod record;
 
@@ -81,7 +83,7 @@ pub use session::prompt::{command_words, redis_commands};
 pub use session::transcript::{can_send, real_server_commands};
 pub use session::{EventFilter, Look, Session, Stops};
 
-/// For the other crates of this workspace. It is outside the promise of compatibility.
+/// Items for the other crates of this workspace. They are outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
     pub use crate::decision::quote_rule;

@@ -30,7 +30,7 @@ pub(super) fn message(world: &World, message: &InFlight, kind: MessageKind) -> M
     }
 }
 
-/// What each message says that the latest step put on the network.
+/// Returns the labels of the messages that a step has put on the network.
 pub(super) fn new_labels(
     world: &World,
     step: &Step,
@@ -47,7 +47,7 @@ pub(super) fn labeled(world: &World, message: &InFlight) -> (MessageId, Arc<str>
     (message.id, label(world, message).into())
 }
 
-/// A message opened for reading.
+/// Describes a message that the reader has opened, with a sentence and its fields.
 pub(super) fn message_detail(world: &World, sent: &InFlight, kind: MessageKind) -> MessageDetail {
     let view = message(world, sent, kind);
     let (sentence, mut fields) = match &sent.payload {
@@ -103,6 +103,7 @@ pub(super) fn message_detail(world: &World, sent: &InFlight, kind: MessageKind) 
             (sentence, vec![field("question", advice.id)])
         }
     };
+
     fields.push(field("sent", sent.sent_at));
     fields.push(field("arrives", sent.arrives_at));
     if let Some(original) = sent.copy_of {
@@ -143,7 +144,7 @@ fn outcome(outcome: &Outcome) -> String {
     }
 }
 
-/// The first few scores.
+/// Formats the first few scores.
 fn score_text(scores: &[Scored]) -> String {
     const MOST: usize = 4;
     let explanation = scores.iter().take(MOST);

@@ -8,7 +8,7 @@ use flotilla_replica::internal::AlertKind;
 use flotilla_replica::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
 use flotilla_sim::{Node, World};
 
-/// Worst first.
+/// Returns a server's raised alerts, worst first.
 pub(super) fn alerts(world: &World, node: &Node) -> Vec<AlertView> {
     let mut raised: Vec<_> = node.raised_alerts().iter().collect();
     raised.sort_by_key(|raised| core::cmp::Reverse(raised.alert.key().kind.severity()));
@@ -33,7 +33,7 @@ pub(super) fn alerts(world: &World, node: &Node) -> Vec<AlertView> {
     raised.into_iter().map(view).collect()
 }
 
-/// The metrics of a server and, if it leads, of its followers.
+/// Returns the metrics of a server and, if it leads, of its followers.
 pub(super) fn groups(metrics: &Metrics) -> Vec<MetricGroup> {
     let own = GROUPS
         .iter()
@@ -56,7 +56,7 @@ fn group<T>(name: String, table: &[Metric<T>], of: &T) -> MetricGroup {
     MetricGroup { name, rows }
 }
 
-/// None for a value that has no meaning now.
+/// Formats a metric's value, with durations in milliseconds. Returns `None` if it has no value now.
 pub(super) fn text(value: Value) -> Option<String> {
     match value {
         Value::None => None,

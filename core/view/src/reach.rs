@@ -12,7 +12,8 @@ pub(crate) fn are_linked(world: &World, one: NodeId, other: NodeId) -> bool {
     !network.is_cut(one, other) && !network.is_cut(other, one)
 }
 
-/// `None` if the server is down or paused, or can't write its log. A throttled server is only slow.
+/// Returns the server's replica, unless it is down or paused, or can't write its log. A throttled
+/// server counts as working.
 pub(crate) fn working(node: &Node) -> Option<&Replica> {
     let queue = node.input_queue();
     let runs = !queue.is_paused() || queue.is_paused_by_throttle();
@@ -20,7 +21,7 @@ pub(crate) fn working(node: &Node) -> Option<&Replica> {
         .filter(|_| runs && !node.device().hangs_in(DiskPart::Log))
 }
 
-/// The working voters that this server reaches, by the members in its own log.
+/// Returns the working voters that this server reaches, by the members in its own log.
 fn reached<'w>(world: &'w World, own: &Replica) -> Vec<&'w Replica> {
     let members = own.raft().membership();
     let all = world.nodes().iter().filter_map(working);
@@ -33,7 +34,7 @@ fn is_majority(own: &Replica, voters: &[&Replica]) -> bool {
     quorum.is_quorum(|node| voters.iter().any(|it| it.id() == node))
 }
 
-/// Whether a working leader reaches a majority.
+/// Tells whether a working leader reaches a majority.
 pub(crate) fn has_leader(world: &World) -> bool {
     let leader = world.leader().and_then(|id| working(world.node(id)));
     leader.is_some_and(|leader| {
@@ -44,7 +45,8 @@ pub(crate) fn has_leader(world: &World) -> bool {
     })
 }
 
-/// Some servers reach a majority, and each of them is refused by too many voters.
+/// A state in which no election can succeed: some servers reach a majority, and each of them is
+/// refused by too many voters.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NoWinner {
     candidates: Vec<NodeId>,
@@ -57,6 +59,7 @@ impl NoWinner {
         if world.leader().is_some() || world.is_replay() {
             return None;
         }
+
         let running = Vec::from_iter(world.nodes().iter().filter_map(working));
         let mut found = NoWinner::default();
         for candidate in &running {
@@ -79,12 +82,13 @@ impl NoWinner {
                 return None;
             }
         }
+
         // The servers of a new cluster wait for each other.
         let is_founded = running.iter().any(|it| it.raft().log().last().index.0 > 0);
         (is_founded && !found.candidates.is_empty()).then_some(found)
     }
 
-    /// It has no tense, so that it suits the present and the past.
+    /// Explains why no server can win, in words that suit both the present and the past.
     pub fn reason(&self) -> String {
         let mut rules = Vec::new();
         if !self.with_newer_logs.is_empty() {

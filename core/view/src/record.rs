@@ -1,4 +1,5 @@
-//! Events as tests record them, a line each: `n1 candidate term=2 why=no-leader(waited=282880us)`.
+//! Formats events for the transcripts of tests, one line each:
+//! `n1 candidate term=2 why=no-leader(waited=282880us)`.
 //!
 //! Names and values come from the typed event itself, through `Serialize`: a new kind of event
 //! needs nothing here. What is absent or an empty list is left out.
@@ -15,10 +16,10 @@ use serde::ser::{self, Serializer};
 #[allow(deprecated)]
 pub use crate::released::event;
 
-/// Longer texts are cut, in characters.
+/// The number of characters after which a text is cut.
 const TEXT: usize = 40;
 
-/// Where something happened, its kind, and its fields.
+/// Formats an event as its place, its kind and its fields.
 #[must_use]
 #[doc(hidden)]
 pub fn line(sim_event: &SimEvent) -> String {
@@ -33,7 +34,7 @@ pub fn line(sim_event: &SimEvent) -> String {
     line.trim_end().into()
 }
 
-/// The fields of a struct, or of a variant without its name: `term=2 votes=(n1 n2)`.
+/// Formats the fields of a struct, or of a variant without its name: `term=2 votes=(n1 n2)`.
 #[must_use]
 pub fn fields(of: &impl Serialize) -> String {
     let text = text(of);
@@ -43,7 +44,7 @@ pub fn fields(of: &impl Serialize) -> String {
     inner.unwrap_or_default().into()
 }
 
-/// A value: `log-behind(candidate-last=3@t1 own-last=13@t2)`.
+/// Formats a value: `log-behind(candidate-last=3@t1 own-last=13@t2)`.
 #[must_use]
 pub fn text(of: &(impl Serialize + ?Sized)) -> String {
     let mut writer = Writer(String::new());
@@ -63,7 +64,7 @@ impl Writer {
     }
 }
 
-/// `BecameLeader` and `own_last` in words with hyphens.
+/// Converts names such as `BecameLeader` and `own_last` to kebab case.
 fn words(name: &str) -> String {
     let mut words = String::new();
     for letter in name.chars() {
@@ -136,7 +137,7 @@ impl<'a> Serializer for &'a mut Writer {
         self.put(words(variant))
     }
 
-    /// Numbers of things as people write them, and all times as spans from their clock's start.
+    /// Writes ids with their usual prefixes, and times as durations since their clock's start.
     fn serialize_newtype_struct<T: Serialize + ?Sized>(
         self,
         name: &'static str,
@@ -213,7 +214,7 @@ impl<'a> Serializer for &'a mut Writer {
     }
 }
 
-/// What a list, a tuple, a map or a struct consists of.
+/// Collects the formatted elements of a list, a tuple, a map or a struct.
 struct Parts<'a> {
     /// The name of a struct.
     of: &'static str,
@@ -221,7 +222,7 @@ struct Parts<'a> {
     to: &'a mut Writer,
 }
 
-/// In the place of a struct's name.
+/// The value of `Parts::of` that marks a tuple.
 const TUPLE: &str = "(,)";
 
 impl<'a> Parts<'a> {
@@ -299,7 +300,7 @@ macro_rules! structs {
 
 structs!(SerializeStruct, SerializeStructVariant);
 
-/// Pairs, as `key:value`.
+/// Writes a map's pairs as `key:value`.
 impl ser::SerializeMap for Parts<'_> {
     type Ok = ();
     type Error = Error;

@@ -1,4 +1,5 @@
-//! What only callers of earlier releases use.
+//! Functions that are kept for programs written against earlier releases. Most convert their
+//! arguments and call the current code.
 
 pub(crate) mod inspection;
 
@@ -15,13 +16,13 @@ pub fn explain(sim_event: &SimEvent) -> Explanation {
     open::explain(&sim_event.clone().into())
 }
 
-/// Whether a client sends a Redis command to the cluster in this step.
+/// Tells whether a client sends a Redis command to the cluster in this step.
 #[must_use]
 pub fn sends_command(step: &Step) -> bool {
     open::sends_command(&step.clone().into())
 }
 
-/// Where something happened, its kind, and its fields.
+/// Formats an event as its place, its kind and its fields.
 #[must_use]
 pub fn event(sim_event: &SimEvent) -> String {
     crate::record::line(&sim_event.clone().into())
@@ -33,7 +34,8 @@ impl Session {
         Session::of(scenario.into())
     }
 
-    /// Carries out an action at the moment shown. Returns why it was refused, if it was.
+    /// Carries out an action at the moment shown. If the run had gone further, that history is kept
+    /// as a branch, and its name is returned.
     ///
     /// # Errors
     /// If the action is impossible, or the scenario has too many actions.
@@ -41,7 +43,7 @@ impl Session {
         self.carry_out(action.into())
     }
 
-    /// The newest Redis commands on a key, at most `max`.
+    /// Returns the newest Redis commands on a key, at most `max`.
     #[must_use]
     pub fn commands_on(&self, key: &str, max: usize) -> Vec<CommandView> {
         let view = |request: &Operation, step: u64, time: Instant| {
@@ -63,6 +65,7 @@ impl Session {
             What::Asked(_, request) => view(request, record.step(), record.time),
             _ => None,
         });
+
         let (mut found, mut older) = (Vec::from_iter(newer.take(max)), Vec::new());
         if found.len() < max {
             self.timeline().replay(0, oldest, &mut |_, step| {
@@ -78,7 +81,7 @@ impl Session {
         found
     }
 
-    /// [`Session::cache_rows`] without databases and members.
+    /// Like [`Session::cache_rows`] without databases and members.
     #[must_use]
     pub fn cache_entries(&self, server: u32) -> Vec<CacheEntryView> {
         let rows = self.cache_rows(server).into_iter();

@@ -1,4 +1,5 @@
-//! Rules that a reader writes: what they can name, their errors, and the test of one.
+//! Rules that a reader writes as expressions to replace Raft's rules for voting, appending and
+//! committing: the values that they can use, their syntax errors, and a test on random runs.
 
 use super::explain::rules::{decision, values};
 use super::model::{
@@ -23,7 +24,7 @@ pub fn rule_infos() -> Vec<RuleInfo> {
     RuleKind::ALL.iter().map(info).collect()
 }
 
-/// `None` if the text is a rule, or empty.
+/// Returns the error in a rule's text, or `None` if the text is valid or empty.
 ///
 /// # Errors
 /// There is no rule of this name.
@@ -35,7 +36,7 @@ pub fn rule_error(name: &str, text: &str) -> Result<Option<RuleError>, ConfigErr
     }))
 }
 
-/// The same known bugs and other rules, with `text` for the rule `name`.
+/// Returns `mutants` with the rule `name` replaced by `text`. Known bugs and other rules stay.
 pub(crate) fn with_rule(mutants: Mutants, name: &str, text: &str) -> Result<Mutants, ConfigError> {
     let rules = mutants.rules().with(RuleKind::named(name)?, text);
     let wrong = |error| ConfigError::unread(name, text, format!("an expression ({error})"));
@@ -55,12 +56,13 @@ impl RuleSearch {
         Ok(RuleSearch(RuleTest::new(&scenario, max_runs)))
     }
 
-    /// Returns false, and does nothing, once no further run is needed.
+    /// Tests the rule on one more run. Returns false, and does nothing, once no further run is
+    /// needed.
     pub fn run_next(&mut self) -> bool {
         self.0.run_next()
     }
 
-    /// None if the rule has always decided as Raft does.
+    /// Returns a run in which the rule decided differently from Raft, if there was one.
     #[must_use]
     pub fn difference(&self) -> Option<RuleDifference> {
         let (scenario, decided) = self.0.difference()?;
@@ -75,7 +77,7 @@ impl RuleSearch {
         })
     }
 
-    /// Shrinks the failure, if there is one.
+    /// Returns the result so far, with the failed run shrunk if there is one.
     #[must_use]
     pub fn report(&self) -> RuleReport {
         let (runs, failure) = match self.0.verdict() {
@@ -115,10 +117,11 @@ fn failure(example: Counterexample) -> RuleFailureView {
             ),
         ),
     };
+
     let scenario = Scenario {
         name: name.into(),
         about: format!("A random run with your rule in place of Raft's. {text}"),
-        // So that the reader can play on, and see what follows.
+        // Add a second, so that the reader can play on and see what follows.
         end: example.time + Duration::secs(1),
         expect: Expect::default(),
         ..example.scenario
@@ -133,7 +136,8 @@ fn failure(example: Counterexample) -> RuleFailureView {
     }
 }
 
-/// This check notices lost entries only at a restart, and its own words blame that. These runs
+/// Explains a failure of `AcknowledgedSurvives` that comes from obeying a stale leader. That check
+/// notices lost entries only at a restart, and its own text blames the restart, although these runs
 /// damage no disk.
 fn stale_leader(check: Check, decided: Option<&Decided>) -> Option<String> {
     let Decided { node, decision, .. } =

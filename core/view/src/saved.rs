@@ -8,11 +8,12 @@ use flotilla_sim::{World, observed_expectations};
 use flotilla_types::{ConfigError, Instant};
 use std::sync::Arc;
 
-/// A longer test would take too long.
+/// The step limit of a saved test, which keeps it quick to run.
 const MAX_STEPS: u64 = 200_000;
 
-/// The test runs at least until `shown`. With a known bug, it expects the checks that fail to fail.
-/// Without one, a failed check is a bug of Flotilla, and the test fails until it is fixed.
+/// Turns a scenario into a test. The test runs at least until `shown`. With a known bug, it expects
+/// the checks that fail to fail. Without one, a failed check is a bug of Flotilla, and the test
+/// fails until it is fixed.
 ///
 /// # Errors
 /// The end is too far away for a test.

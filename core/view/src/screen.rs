@@ -17,7 +17,7 @@ use flotilla_replica::{Replica, RoleKind};
 use flotilla_sim::{Client, Clock, Node, Status, StoredState, World};
 use flotilla_types::{Index, Instant, NodeId, Position};
 
-/// The newest entries in the details of a server; the rest is counted.
+/// How many of the newest entries a server's details list. The rest are only counted.
 const MAX_ENTRIES: usize = 200;
 
 pub(super) fn node(world: &World, node: &Node) -> NodeView {
@@ -31,7 +31,7 @@ pub(super) fn node(world: &World, node: &Node) -> NodeView {
     }
 }
 
-/// A server of which nothing is known.
+/// Returns the view of a server of which nothing is known.
 pub(super) fn empty_node(id: u32) -> NodeView {
     NodeView {
         id,
@@ -73,7 +73,7 @@ pub(super) fn empty_node(id: u32) -> NodeView {
     }
 }
 
-/// Its memory is gone. What it has on disk is shown as it would find it.
+/// Describes a server that is down, by the state that a restart would find on its disk.
 fn down(node: &Node, failure: Option<String>) -> NodeView {
     let nothing = StoredState::default();
     let stored = node.device().stored().unwrap_or(&nothing);
@@ -155,8 +155,8 @@ fn running(world: &World, node: &Node, replica: &Replica) -> NodeView {
     }
 }
 
-/// What a start found on the disk is stored. Raft counts it only once the repairs of that start
-/// are.
+/// Returns the last index to show as stored. This includes the entries found on the disk at the
+/// start, which Raft counts only once the repairs of that start are durable.
 pub(super) fn stored_last(raft: &Raft) -> Index {
     if raft.is_unsynced() {
         raft.log().last().index
@@ -220,7 +220,7 @@ fn membership(raft: &Raft) -> MembershipView {
     }
 }
 
-/// Until when a server votes for no other leader, by its own clock.
+/// Returns until when a server votes for no other leader, by its own clock.
 fn stickiness(raft: &Raft) -> Option<Instant> {
     match raft.role() {
         Role::Leader(_) => None,
@@ -271,7 +271,7 @@ fn progress(raft: &Raft) -> Vec<ProgressView> {
     leader.progress.iter().map(one).collect()
 }
 
-/// `asked` is the server that it asked last.
+/// Describes a client. `asked` is the server that it asked last.
 pub(super) fn client(client: &Client, asked: Option<NodeId>) -> ClientView {
     let current = client.current();
     let reads_from = current.and_then(|(operation, _)| operation.read()?.0);
@@ -376,7 +376,7 @@ mod tests {
         ]\n"
     );
 
-    /// What is on disk as the page gets it.
+    /// Returns what is on disk as the page gets it.
     fn log(world: &mut World, ms: u64) -> (NodeView, [u64; 6], Vec<u64>) {
         while world
             .next_time()

@@ -1,7 +1,7 @@
 //! Metrics over time for the charts, and all servers side by side.
 //!
-//! Checkpoints of the timeline include the series, so after going back it is that of the moment
-//! shown. It is bounded: with too many spans, two of them become one.
+//! The timeline's checkpoints include the series, so after going back in time it ends at the moment
+//! shown. Its size is bounded: when there are too many spans, neighbors are merged in pairs.
 
 mod charts;
 mod compare;
@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 /// A run that ends with its scenario has this many spans; a longer one at most twice as many.
 const SPANS: usize = 240;
-/// In less time, a server handles one event or none.
+/// The shortest span. In less time, a server handles at most about one event.
 const MIN_SPAN: Duration = Duration::millis(10);
 
 /// What each server did in spans of equal length, and its state at the end of each. Cloning is
@@ -30,7 +30,7 @@ pub(super) struct Series {
     /// The length of a span; zero before the first step.
     span: Duration,
     rows: List<Arc<[Span]>>,
-    /// Of the current span.
+    /// Each server's counts in the current span.
     counts: Vec<Counts>,
     /// Disk writes that are not stored yet, and when they began.
     writing: Vec<(NodeId, WriteId, Instant)>,
@@ -39,13 +39,13 @@ pub(super) struct Series {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Span {
     counts: Counts,
-    /// None while the server is down.
+    /// The state at the end of the span; none while the server is down.
     state: Option<State>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Counts {
-    /// Messages.
+    /// The number of messages sent.
     sent: u64,
     received: u64,
     /// Answers that reached their clients.
@@ -136,7 +136,7 @@ impl Series {
         }
     }
 
-    /// How many messages a server has sent and received since the run began.
+    /// Returns how many messages a server has sent and received since the run began.
     fn messages(&self, node: NodeId) -> (u64, u64) {
         let place = node.0 as usize - 1;
         let past = self.rows.iter().map(|row| Span::at(row, place).counts);
@@ -148,7 +148,7 @@ impl Series {
         &mut self.counts[node.0 as usize - 1]
     }
 
-    /// Makes one span of two.
+    /// Halves the number of spans by merging neighbors.
     fn merge_pairs(&mut self) {
         let rows: Vec<Arc<[Span]>> = self.rows.iter().cloned().collect();
         let pairs = rows.chunks_exact(2).map(|pair| {
@@ -161,7 +161,7 @@ impl Series {
         self.span = Duration(self.span.0 * 2);
     }
 
-    /// The series until the moment shown, where the last span ends.
+    /// Returns the series until the moment shown, where the last span ends.
     pub fn view(&self, world: &World, now: Instant) -> SeriesView {
         let rows = 1..=self.rows.len() as u64;
         let mut until: Vec<u64> = rows.map(|row| row * self.span.0).collect();
@@ -180,7 +180,7 @@ impl Series {
 }
 
 impl Span {
-    /// A row lacks the servers that were added after it.
+    /// Returns a server's span in a row, or an empty span if the server was added later.
     fn at(row: &[Span], place: usize) -> Span {
         row.get(place).copied().unwrap_or_default()
     }
@@ -190,7 +190,7 @@ impl Span {
         Span { counts, state }
     }
 
-    /// This span and the next as one.
+    /// Combines this span with the next.
     fn merge(&self, next: &Span) -> Span {
         Span {
             counts: [self.counts, next.counts].into_iter().sum(),

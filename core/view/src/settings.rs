@@ -7,7 +7,7 @@ use flotilla_sim::internal::Scenario;
 use flotilla_types::internal::units;
 use flotilla_types::{ConfigError, Setting, SettingKind, Settings};
 
-/// The defaults of a recording are those of real servers.
+/// Returns the run's settings by table. The defaults of a recording are those of real servers.
 pub(super) fn of_world(world: &World) -> Vec<SettingsTable> {
     let mut all = tables(world.current_scenario());
     if let Some(recording) = world.recording() {
@@ -36,7 +36,7 @@ fn tables(scenario: &Scenario) -> Vec<SettingsTable> {
     scenario.tables().map(table).into()
 }
 
-/// All that a file can have.
+/// Lists all settings that a scenario file can have.
 pub(crate) fn all(scenario: &Scenario) -> impl Iterator<Item = SettingView> + use<> {
     let tables = scenario.tables().map(|(name, table)| match name {
         "cache" => (name, scenario.cache_settings()),
@@ -55,7 +55,7 @@ fn views(table: &str, settings: Vec<Setting>) -> Vec<SettingView> {
     settings.into_iter().map(view).collect()
 }
 
-/// A time without a unit is in milliseconds.
+/// Returns a copy of the scenario with `changes` applied. A time without a unit is in milliseconds.
 ///
 /// # Errors
 /// The first setting that is unknown, can't be read, or is out of its range.
@@ -81,7 +81,7 @@ pub(crate) fn changed(
     scenario.with_settings(paths.zip(values.iter().map(String::as_str)))
 }
 
-/// What makes the settings of `from` those of `to`.
+/// Returns the changes that turn the settings of `from` into those of `to`.
 pub(crate) fn differences(from: &Scenario, to: &Scenario) -> Vec<SettingChange> {
     let pairs = all(from).zip(all(to));
     let differing = pairs.filter(|(from, to)| from.setting.given != to.setting.given);
@@ -92,8 +92,8 @@ pub(crate) fn differences(from: &Scenario, to: &Scenario) -> Vec<SettingChange> 
     differing.map(change).collect()
 }
 
-/// A name that is clear without its table: `Client timeout`, for `clients.timeout`. Raft's settings
-/// need no prefix.
+/// Returns a name that is clear without its table: `Client timeout`, for `clients.timeout`. Raft's
+/// settings need no prefix.
 pub(crate) fn name(path: &str) -> String {
     let words = match path {
         "raft.pre_vote" => "pre-vote",

@@ -1,4 +1,4 @@
-//! The first members of a hash, a list, a set, a sorted set or a stream.
+//! Formats the first members of a hash, a list, a set, a sorted set or a stream.
 
 use crate::model::{CollectionView, ItemView};
 use flotilla_cache::{Collection, Group, ItemRef, Kind, StreamId, text};
@@ -6,9 +6,10 @@ use flotilla_redis::double_text;
 
 const MAX_ITEMS: usize = 12;
 const MAX_GROUPS: usize = 4;
+/// How many members a one-line preview shows.
 const IN_A_LINE: usize = 4;
 
-/// Of a stream's entry, in fields and values.
+/// How many fields and values of a stream's entry are shown, counted together.
 const MAX_WORDS: usize = 6;
 
 pub(super) fn view(collection: &Collection) -> CollectionView {
@@ -25,7 +26,7 @@ pub(super) fn view(collection: &Collection) -> CollectionView {
     }
 }
 
-/// `[mail, pdf]`, `{name: ada}`.
+/// Formats the first members in one line: `[mail, pdf]`, `{name: ada}`.
 pub(super) fn line(collection: &Collection) -> String {
     let kind = collection.kind();
     let members = collection
@@ -70,7 +71,7 @@ fn groups(stream: &Collection) -> Vec<ItemView> {
         .collect()
 }
 
-/// `2 new, 1 pending: 5-0 with ann`.
+/// Summarizes a consumer group: `2 new, 1 pending: 5-0 with ann`.
 fn group(group: Group<'_>) -> ItemView {
     let pending = group.pending(StreamId::ALL);
     let counts = format!(
@@ -93,7 +94,7 @@ fn group(group: Group<'_>) -> ItemView {
     }
 }
 
-/// As ZSCORE says it.
+/// Formats a member's score as `ZSCORE` does.
 fn score(member: ItemRef<'_>) -> String {
     double_text(member.score())
 }

@@ -21,20 +21,20 @@ use serde::Deserialize;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// Slices kept in full: some ten megabytes.
+/// How many slices are kept in full. They take some ten megabytes.
 const MAX_FULL: usize = 40;
-/// A window over more slices is drawn from the thinned ones,
+/// A window over more slices than this is drawn from their thinned copies.
 const MAX_FULL_IN_WINDOW: usize = 32;
-/// and so is one for which more steps would have to be replayed.
+/// A window that would replay more steps than this is drawn from the thinned copies too.
 const MAX_REPLAYED: u64 = 6 * STEPS;
 /// One query reads at most this many new steps.
 const STEPS_PER_QUERY: u64 = 8_000;
-/// Arrows in one answer, and marks.
+/// The maximum number of arrows, and of marks, in one answer.
 const MAX_ITEMS: usize = 20_000;
 /// A window has about this many pixels. Items closer than one are drawn in one place anyway.
 const PIXELS: u64 = 2_000;
 
-/// More arrows have no room for labels.
+/// The maximum number of arrows that leaves room for labels.
 const MAX_LABELED: usize = 400;
 
 /// A window of the diagram, and what to leave out.
@@ -42,10 +42,10 @@ const MAX_LABELED: usize = 400;
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct WindowQuery {
-    /// In microseconds, like `to`.
+    /// The start of the window, in microseconds, like `to`.
     pub from: u64,
     pub to: u64,
-    /// Of arrows, and of marks.
+    /// The maximum number of arrows, and of marks.
     pub limit: u32,
     /// Hidden kinds of messages, as places in `kinds` of the answer.
     pub without: Vec<u32>,
@@ -55,17 +55,17 @@ pub struct WindowQuery {
 
 #[derive(Debug, Default)]
 pub(super) struct Diagram {
-    /// Of the branch that was read.
+    /// The scenario of the branch that was read.
     scenario: Option<Arc<Scenario>>,
     reader: Option<Reader>,
-    /// Of every complete slice.
+    /// A thinned copy of every complete slice.
     thinned: Vec<Arc<Slice>>,
     full: SmallMap<usize, Arc<Slice>>,
     /// The keys of `full`, the last used at the end.
     recent: VecDeque<usize>,
 }
 
-/// Where reading continues.
+/// A replay in progress, and the slice that it is writing.
 #[derive(Debug)]
 struct Reader {
     replay: Replay<RunObserver>,
@@ -96,7 +96,7 @@ impl Reader {
 
 /// What a window is drawn from.
 pub(crate) struct Source<'a> {
-    /// Those that overlap the window, oldest first.
+    /// The slices that overlap the window, oldest first.
     pub slices: &'a [Arc<Slice>],
     pub in_flight: &'a [Arrow],
     pub lanes: Vec<String>,
@@ -129,10 +129,12 @@ impl Source<'_> {
                 wanted.push(arrow.clone());
             }
         }
+
         let marks = slices.iter().flat_map(|slice| &slice.marks);
         let marks = marks.filter(|mark| (from..=to).contains(&mark.time));
         let marks = marks.filter(|mark| query.traces || !matches!(mark.weight, Weight::Trace));
         let marks: Vec<Mark> = marks.cloned().collect();
+
         let limit = (query.limit as usize).min(MAX_ITEMS);
         let pixel = (to.0 - from.0) / PIXELS;
         let (arrows, arrows_within) = thin(wanted, limit, pixel, merge_arrows);
@@ -240,7 +242,7 @@ impl Diagram {
         arrows.collect()
     }
 
-    /// The slices of the window, oldest first: in full if that does not take too long.
+    /// Returns the slices of the window, oldest first: in full if that does not take too long.
     fn slices(
         &mut self,
         timeline: &Timeline<RunObserver>,
@@ -264,7 +266,8 @@ impl Diagram {
             });
         }
         let open = self.reader.iter().map(|reader| &reader.writer.slice);
-        // Also for a window after the latest simulated moment: the roles at that moment last.
+        // Always add the unfinished slice: a window after the latest simulated moment needs its
+        // roles.
         slices.extend(open.cloned().map(Arc::new));
         slices
     }
@@ -287,6 +290,7 @@ impl Diagram {
     }
 }
 
+/// Returns the spans of the window in which each server keeps one role and term.
 fn bands(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<BandView> {
     let mut bands = Vec::new();
     let Some(first) = slices
@@ -296,6 +300,7 @@ fn bands(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<BandView>
     else {
         return bands;
     };
+
     let mut open: Vec<(Instant, Option<LaneState>)> = Vec::new();
     open.extend(first.states.iter().map(|state| (from, *state)));
     let mut close = |lane: usize, (since, state): (Instant, Option<LaneState>), until: Instant| {
@@ -312,6 +317,7 @@ fn bands(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<BandView>
             });
         }
     };
+
     let role_changes = slices.iter().flat_map(|slice| &slice.role_changes);
     for change in role_changes.filter(|change| change.time >= first.begins && change.time <= to) {
         let lane = change.lane as usize;
@@ -333,6 +339,7 @@ fn cut_spans(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<CutSp
     else {
         return spans;
     };
+
     let mut open: SmallMap<(u16, u16), Instant> = SmallMap::new();
     open.extend(first.cuts.iter().map(|link| (*link, from)));
     let mut close = |link: (u16, u16), since: Instant, until: Instant| {
@@ -346,6 +353,7 @@ fn cut_spans(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<CutSp
             });
         }
     };
+
     let link_changes = slices.iter().flat_map(|slice| &slice.link_changes);
     for change in link_changes.filter(|it| it.time >= first.begins && it.time <= to) {
         if change.cut {

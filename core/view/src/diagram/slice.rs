@@ -1,4 +1,5 @@
-//! A part of the run as arrows, marks and roles, and how to thin it out.
+//! A slice of the sequence diagram: some thousand steps as arrows (messages), marks (events) and
+//! roles. Thinning a slice merges items that are close in time.
 
 use crate::causes::{RunObserver, SentMessage};
 use crate::explain::explain;
@@ -61,7 +62,7 @@ pub(crate) struct Arrow {
     pub id: u64,
     pub from: u16,
     pub to: u16,
-    /// A message of a trace may have none.
+    /// The kind of message. A message of a trace may have none.
     pub kind: Option<MessageKind>,
     pub fate: Fate,
     pub sent_at: Instant,
@@ -74,7 +75,7 @@ pub(crate) struct Arrow {
 }
 
 impl Arrow {
-    /// Among the kinds of all levels, or after them.
+    /// Returns the index of the arrow's kind among all kinds, or one past the last if it has none.
     pub fn kind_place(&self) -> usize {
         let other = || MessageKind::of_all_levels().count();
         self.kind.map_or_else(other, |kind| kind as usize)
@@ -108,7 +109,7 @@ impl Arrow {
 pub(crate) struct Mark {
     pub id: u64,
     pub time: Instant,
-    /// None for the network and for manual faults.
+    /// The event's lane; none for the network and for manual faults.
     pub lane: Option<u16>,
     pub kind: &'static str,
     pub weight: Weight,
@@ -157,7 +158,7 @@ pub(crate) struct LinkChange {
     pub cut: bool,
 }
 
-/// Of one slice.
+/// The number of steps in one slice.
 pub(super) const STEPS: u64 = 4_096;
 
 /// A part of the run. A message belongs to the slice in which it arrives or is lost.
@@ -167,7 +168,8 @@ pub(crate) struct Slice {
     pub ends: Instant,
     /// When the first of its messages was sent.
     pub earliest: Instant,
-    /// At its start, like `cuts`. None for a server that is added later.
+    /// Each server's state at the start of the slice, which `cuts` also describes. None for a
+    /// server that is added later.
     pub states: Vec<Option<LaneState>>,
     pub cuts: SmallSet<(u16, u16)>,
     pub arrows: Vec<Arrow>,
@@ -177,7 +179,7 @@ pub(crate) struct Slice {
 }
 
 impl Slice {
-    /// An empty slice that starts here.
+    /// Returns an empty slice that starts at the world's present moment.
     pub fn after(world: &World) -> Slice {
         let lanes = Lanes::of(world);
         Slice {
@@ -205,13 +207,14 @@ fn cuts(lanes: Lanes, world: &World) -> SmallSet<(u16, u16)> {
     .collect()
 }
 
+/// Adds the steps of a run to a slice.
 #[derive(Clone, Debug)]
 pub(super) struct Writer {
     pub slice: Slice,
     lanes: Lanes,
     states: Vec<Option<LaneState>>,
     cuts: SmallSet<(u16, u16)>,
-    /// Of messages in flight.
+    /// The labels of messages in flight.
     labels: SmallMap<MessageId, Arc<str>>,
 }
 
@@ -231,7 +234,7 @@ impl Writer {
         }
     }
 
-    /// A message that has not arrived.
+    /// Returns the arrow of a message that has not arrived.
     pub fn in_flight(&self, message: &SentMessage) -> Arrow {
         let label = self.labels.get(&message.id).cloned().unwrap_or_default();
         let expected = (0, message.arrives_at);
@@ -397,11 +400,12 @@ pub(super) fn thin<T>(
     (few, within)
 }
 
-/// Arrows and marks in a thinned slice.
+/// The maximum number of arrows, and of marks, in a thinned slice.
 const MAX_THINNED: usize = 160;
+/// A thinned slice keeps about this many role changes of each server at most.
 const ROLE_CHANGES: u64 = 64;
 
-/// A copy so small that those of all slices can be kept.
+/// Returns a copy of the slice that is small enough to keep for the whole run.
 pub(super) fn thinned(slice: &Slice) -> Slice {
     let span = slice.ends.0 - slice.begins.0;
     let marks = slice.marks.iter();

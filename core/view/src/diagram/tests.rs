@@ -68,7 +68,7 @@ fn lines(view: &WindowView) -> Vec<Line> {
     lines
 }
 
-/// The same from the steps themselves. Messages in flight have no end.
+/// Computes the expected arrows from the steps themselves. Messages in flight have no end.
 fn naive(steps: &[Step], from: u64, to: u64) -> Vec<Line> {
     let mut sent = BTreeMap::new();
     let mut lines = Vec::new();
@@ -96,7 +96,8 @@ fn naive(steps: &[Step], from: u64, to: u64) -> Vec<Line> {
     lines
 }
 
-/// The steps do not say when a message in flight will arrive.
+/// Removes the expected arrival times, because the steps do not say when a message in flight will
+/// arrive.
 fn without_arrival(mut lines: Vec<Line>) -> Vec<Line> {
     for line in &mut lines {
         line.2 *= u64::from(line.5 != 2);
@@ -235,7 +236,7 @@ fn merged_items_keep_their_counts() {
     assert_eq!(without.counts, all.counts);
 }
 
-/// Who leaves out heartbeats must be able to leave out their answers, too.
+/// A reader who hides heartbeats must be able to hide their answers, too.
 #[test]
 fn an_idle_cluster_sends_heartbeats_and_statuses_and_answers_to_them() {
     let text = with_header!("name = \"idle\"\nend = \"2s\"\nnodes = 3\n");

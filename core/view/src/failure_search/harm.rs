@@ -1,5 +1,6 @@
-//! Finds the run that shows the harm of a known bug: a prepared one, or a random one that goes on
-//! after its first failed check.
+//! Finds a run that shows the harm of a known bug: a broken guarantee, and not just the first check
+//! that notices the bug. The run is a prepared one, or a random one that continues after its first
+//! failed check.
 
 #[cfg(test)]
 mod tests;
@@ -17,7 +18,7 @@ use flotilla_sim::{FaultyRun, ScenarioError};
 use flotilla_types::{Instant, KnownBug};
 use std::collections::BTreeSet;
 
-/// The bugs of the textbooks whose harm takes more luck than random runs have.
+/// Prepared runs for the textbook bugs whose harm is too unlikely in random runs.
 const PREPARED: [(KnownBug, &str); 3] = [
     (
         KnownBug::VoteNotDurable,

@@ -1,4 +1,5 @@
-//! Lists of entries in which neighbors that look alike are one item. They are ordered by index.
+//! Lists of log entries for drawing, sorted by index. Consecutive entries that look alike form one
+//! item.
 
 use crate::model::{EntriesLook, EntriesView};
 use flotilla_types::Position;
@@ -18,7 +19,7 @@ impl EntriesView {
         EntriesView::new((at.index.0, at.index.0), at.term.0, EntriesLook::Stored)
     }
 
-    /// None if it has no entry from `first` to `last`.
+    /// Returns the part from `first` to `last`, or `None` if that is empty.
     fn within(self, first: u64, last: u64) -> Option<EntriesView> {
         let (first, last) = (self.first.max(first), self.last.min(last));
         (first <= last).then_some(EntriesView {
@@ -29,7 +30,7 @@ impl EntriesView {
     }
 }
 
-/// Adds entries after all others.
+/// Appends entries, and merges them into the last item if they continue it and look alike.
 pub(crate) fn push(list: &mut Vec<EntriesView>, next: EntriesView) {
     let look = |one: &EntriesView| (one.term, one.look, one.differs);
     match list.last_mut() {
@@ -64,7 +65,7 @@ pub(crate) fn mark(list: &mut Vec<EntriesView>, (first, last): (u64, u64), lacki
     *list = [before, marked, within(list, last + 1, u64::MAX)].concat();
 }
 
-/// `11`, `11 to 14`.
+/// Formats a range of indexes: `11`, `11 to 14`.
 pub(crate) fn range_text(first: u64, last: u64) -> String {
     match first == last {
         true => first.to_string(),

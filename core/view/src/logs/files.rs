@@ -1,4 +1,5 @@
-//! What the files of a disk hold, whether recovery will use it or not.
+//! Reads the snapshots and log segments on a disk, and turns them into rows for the page's drawing
+//! of logs. It shows all data, whether recovery will use it or not.
 
 use super::entries::{push, range_text, within};
 use super::short_name;
@@ -9,23 +10,24 @@ use flotilla_storage::{
 };
 use flotilla_types::{Index, Position, Term};
 
-/// No log is that long, and the page can't count further.
+/// The limit of the indexes that are shown. No log is that long, and JavaScript can't count
+/// further.
 const MAX_INDEX: u64 = 1 << 53;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Files {
     /// The server that has the disk now.
     identity: Identity,
-    /// Newest first.
+    /// The snapshot files, newest first.
     pub snapshots: Vec<SnapshotFound>,
-    /// Oldest first.
+    /// The log's segments, oldest first.
     pub segments: Vec<SegmentFound>,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct SnapshotFound {
     pub file: String,
-    /// As its name says.
+    /// The last entry that it covers, according to its file name.
     pub covers: Position,
     /// The owner, or why it can't be read.
     pub content: Result<Identity, SnapshotError>,
@@ -34,7 +36,7 @@ pub(crate) struct SnapshotFound {
 #[derive(Clone, Debug)]
 pub(crate) struct SegmentFound {
     pub file: String,
-    /// None if its header can't be read.
+    /// The server that wrote it; none if its header can't be read.
     pub owner: Option<Identity>,
     /// The last entry before it, as its header says.
     pub follows: Option<u64>,
@@ -45,14 +47,14 @@ pub(crate) struct SegmentFound {
 
 #[derive(Clone, Copy, Debug)]
 enum Change {
-    /// They replace all entries from their first on.
+    /// Entries that replace the log from their first index on.
     Entries(EntriesView),
     /// A leader's snapshot replaces all entries.
     Reset,
 }
 
 impl Files {
-    /// Of a disk that fails a read, nothing is known.
+    /// Reads all files of a disk. If a read fails, the disk appears empty.
     pub(crate) fn read(disk: &dyn Disk, identity: Identity) -> Files {
         let survey = survey(disk).unwrap_or_default();
         let snapshots = survey.snapshots.into_iter().filter_map(SnapshotFound::of);
@@ -66,7 +68,7 @@ impl Files {
         }
     }
 
-    /// The files with these names.
+    /// Returns a copy with only the files whose names `wanted` accepts.
     pub(crate) fn only(&self, wanted: impl Fn(&str) -> bool) -> Files {
         let mut files = self.clone();
         files.snapshots.retain(|one| wanted(&one.file));
@@ -74,7 +76,7 @@ impl Files {
         files
     }
 
-    /// `cluster a41f` or `n2`; none for the server's own data.
+    /// Names a foreign owner: `cluster a41f` or `n2`. Returns `None` for the server itself.
     fn stranger(&self, owner: Identity) -> Option<String> {
         if owner.cluster != self.identity.cluster {
             return Some(format!("cluster {}", short_name(owner.cluster)));
@@ -82,7 +84,7 @@ impl Files {
         (owner.node != self.identity.node).then(|| owner.node.to_string())
     }
 
-    /// Of every file that names one.
+    /// Returns the owner of every file that names one.
     pub(crate) fn owners(&self) -> impl Iterator<Item = Identity> {
         let snapshots = self
             .snapshots
@@ -91,7 +93,7 @@ impl Files {
         snapshots.chain(self.segments.iter().filter_map(|one| one.owner))
     }
 
-    /// Whether every finished snapshot and every durable record can be read.
+    /// Tells whether every finished snapshot and every durable record can be read.
     pub(crate) fn is_intact(&self) -> bool {
         let is_damaged = |one: &SegmentFound| matches!(one.ending, Ending::Damaged { .. });
         let is_readable = |one: &SnapshotFound| one.content.is_ok() || one.file.ends_with(".tmp");
@@ -102,8 +104,8 @@ impl Files {
         owner.is_same_server(self.identity)
     }
 
-    /// The server's own row, with the snapshot that a start would use, and a row for each other
-    /// thing.
+    /// Returns the server's own row, with the snapshot `used` that a start would load, and then
+    /// rows for other snapshots and for foreign data.
     pub(crate) fn rows(&self, used: Option<Position>) -> Vec<LogRow> {
         let is_own = |one: &&SnapshotFound| one.content.as_ref().is_ok_and(|it| self.is_own(*it));
         let mut intact = self.snapshots.iter().filter(is_own);
@@ -115,6 +117,7 @@ impl Files {
             ..LogRow::default()
         };
         own.note = own_note(&own);
+
         // A server keeps the snapshot before the newest, which says nothing new.
         let matters = |one: &&SnapshotFound| !is_own(one) || one.covers.index.0 > covered;
         let others = self.snapshots.iter().filter(matters);
@@ -127,6 +130,7 @@ impl Files {
             bars,
             ..LogRow::default()
         }));
+
         if rows.len() > 1 && rows[0].bars.is_empty() && rows[0].entries.is_empty() {
             rows.remove(0);
             let owner = self.owners().find_map(|owner| self.stranger(owner));
@@ -165,7 +169,7 @@ impl Files {
         }
     }
 
-    /// The newest snapshot of another owner, and what their log has after it.
+    /// Returns bars for the newest foreign snapshot, and for the foreign log after it.
     pub(crate) fn foreign_bars(&self) -> Vec<BarView> {
         let snapshot = self.snapshots.iter().find(|one| self.is_foreign(one));
         let covered = snapshot.map_or(0, |one| one.covers.index.0);
@@ -188,7 +192,7 @@ impl Files {
         snapshot.into_iter().chain(log).collect()
     }
 
-    /// The entries in the server's own segments, also those that a snapshot covers.
+    /// Returns the entries in the server's own segments, including those that a snapshot covers.
     pub(crate) fn log(&self) -> Vec<EntriesView> {
         log_of(self.own_segments())
     }
@@ -198,7 +202,7 @@ impl Files {
         segments.filter(|one| one.owner.is_none_or(|owner| self.is_own(owner)))
     }
 
-    /// The last index of the log as it was before the record at an offset of a file.
+    /// Returns the last index of the log as it was before the record at an offset of a file.
     pub(crate) fn last_before(&self, file: &str, offset: u64) -> u64 {
         let mut last = 0;
         for segment in self.own_segments().take_while(|one| *one.file <= *file) {
@@ -215,6 +219,7 @@ impl Files {
     }
 }
 
+/// Replays the segments' records, and returns the resulting log.
 fn log_of<'a>(segments: impl Iterator<Item = &'a SegmentFound>) -> Vec<EntriesView> {
     let mut log: Vec<EntriesView> = Vec::new();
     let mut ending = Ending::Whole;
@@ -236,6 +241,7 @@ fn log_of<'a>(segments: impl Iterator<Item = &'a SegmentFound>) -> Vec<EntriesVi
         }
         ending = segment.ending;
     }
+
     if matches!(ending, Ending::Torn { .. }) {
         let next = (last + 1, last + 1);
         log.push(EntriesView::new(next, 0, EntriesLook::Unreadable));
@@ -255,7 +261,7 @@ fn continue_after(log: &mut Vec<EntriesView>, index: u64) {
     }
 }
 
-/// `44 on its disk, the last write half done`
+/// Describes the server's own row: `44 on its disk, the last write half done`
 fn own_note(row: &LogRow) -> String {
     let of = |look| row.entries.iter().filter(move |one| one.look == look);
     let stored = of(EntriesLook::Stored).map(|one| one.last);
@@ -292,6 +298,7 @@ impl SegmentFound {
             Ending::Torn { valid } => bytes.len().min(valid as usize),
             Ending::Whole | Ending::Damaged { .. } => bytes.len(),
         };
+
         let (mut changes, mut offset) = (Vec::new(), 0);
         while offset < end {
             // After damage, the next intact record may begin at any byte.
@@ -306,6 +313,7 @@ impl SegmentFound {
             changes.extend(change.map(|change| (offset as u64, change)));
             offset += found.map_or(1, |(_, len)| len);
         }
+
         let header = surveyed.header.as_ref();
         SegmentFound {
             file: surveyed.info.name.clone(),

@@ -1,5 +1,8 @@
-//! The rows of the log strip. `running.rs` makes them from a server's memory, `files.rs` from a
-//! disk, and `entries.rs` keeps entries that look alike together.
+//! Builds the log strip: the page's drawing of each server's log and snapshots, in rows along one
+//! axis of indexes.
+//!
+//! `running.rs` makes the rows from a server's memory, and `files.rs` from a disk. `entries.rs`
+//! groups entries that look alike.
 
 pub(crate) mod entries;
 pub(crate) mod files;
@@ -14,18 +17,20 @@ use flotilla_sim::{Node, World};
 use flotilla_storage::Identity;
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId, SmallMap};
 
-/// What takes a whole disk to read is kept from frame to frame. It holds for one branch of a run.
+/// Caches between frames the results that require reading a whole disk. They are valid for one
+/// branch of a run.
 #[derive(Debug, Default)]
 pub(crate) struct Logs {
-    /// Of servers that are down, with the cluster and the number of changes to the disk.
+    /// The rows of servers that are down, keyed by the cluster and the number of changes to the
+    /// disk.
     disks: SmallMap<NodeId, Kept<(ClusterId, u64), Vec<LogRow>>>,
-    /// With the step of the start.
+    /// Each server's latest recovery, keyed by the step in which it started.
     recoveries: SmallMap<NodeId, Kept<u64, Option<Recovery>>>,
 }
 
 type Kept<K, V> = Option<(K, V)>;
 
-/// The kept value, made anew if its key has changed.
+/// Returns the cached value, and recomputes it first if its key has changed.
 fn kept<K: PartialEq, V>(slot: &mut Kept<K, V>, key: K, make: impl FnOnce() -> V) -> &V {
     slot.take_if(|(known, _)| *known != key);
     &slot.get_or_insert_with(|| (key, make())).1
@@ -41,7 +46,7 @@ impl Logs {
         }
     }
 
-    /// None after an ordinary start.
+    /// Returns the server's latest recovery, or `None` after an ordinary start.
     pub(crate) fn recovery(&mut self, node: &Node) -> Option<&Recovery> {
         let start = node.last_start()?;
         let slot = self.recoveries.get_or_default(node.id());
@@ -62,7 +67,7 @@ impl Logs {
             own.note.insert_str(0, "at least ");
         }
         let recovery = self.recovery(node);
-        // The files of another cluster that were set aside in it tell nothing of this one.
+        // A recovery in an earlier cluster says nothing about this one.
         let recovery = recovery.filter(|recovery| recovery.cluster() == world.cluster());
         rows.extend(recovery.map_or(Vec::new(), |recovery| recovery.set_aside(node)));
         ServerLog {
@@ -88,7 +93,8 @@ impl Logs {
     }
 }
 
-/// Enough to tell the few clusters of a run apart: `7c02`.
+/// Abbreviates a cluster's id to four digits, enough to tell the few clusters of a run apart:
+/// `7c02`.
 pub(crate) fn short_name(cluster: ClusterId) -> String {
     format!("{:04x}", cluster.0 >> 48)
 }

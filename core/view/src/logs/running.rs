@@ -1,4 +1,5 @@
-//! The rows of a running server.
+//! Turns a running server's log, incoming snapshot and cache into rows for the page's drawing of
+//! logs.
 
 use super::entries::{push, range_text};
 use super::short_name;
@@ -9,9 +10,9 @@ use flotilla_replica::Replica;
 use flotilla_sim::{Client, Node, OperationResult, World};
 use flotilla_types::Index;
 
-/// Older terms than these are not told apart.
+/// How many ranges of entries are drawn with their terms. All older entries become one range.
 const MAX_TERMS: usize = 48;
-/// From this many committed entries that wait for the cache, the applied index is marked.
+/// The applied index is marked once it is this many entries behind the commit index.
 const FAR_BEHIND: u64 = 20;
 
 pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow> {
@@ -30,6 +31,7 @@ pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow>
         ..LogRow::default()
     };
     own.note = note(&own, raft, reference);
+
     if skipped > Index::ZERO {
         (own.note, own.tone) = (
             format!("{} stored, none applied", stored_last(raft)),
@@ -44,6 +46,7 @@ pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow>
             own.tone
         };
     }
+
     let incoming = raft.incoming();
     let mut rows = match incoming.filter(|incoming| incoming.covers.index > commit) {
         Some(incoming) => transfer(raft, incoming, own, reference),
@@ -53,8 +56,8 @@ pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow>
     rows
 }
 
-/// The server that the others are compared with: the leader, or else the one with the most complete
-/// log.
+/// Returns the server that the others are compared with: the leader, or else the one with the most
+/// complete log.
 fn reference(world: &World) -> Option<&Raft> {
     let running = world.nodes().iter().filter_map(Node::replica);
     let leader = world.leader();
@@ -62,7 +65,8 @@ fn reference(world: &World) -> Option<&Raft> {
     running.map(Replica::raft).max_by_key(rank)
 }
 
-/// With the known bug: the snapshot of another cluster that the cache still consists of.
+/// Returns a row for the cache while it still holds another cluster's snapshot, which a known bug
+/// has trusted.
 fn foreign_cache(world: &World, node: &Node, replica: &Replica) -> Option<LogRow> {
     let start = node.last_start()?;
     let (covers, cluster) = start.trusted?;
@@ -77,7 +81,7 @@ fn foreign_cache(world: &World, node: &Node, replica: &Replica) -> Option<LogRow
     })
 }
 
-/// `GET new-2-2 from n3: nil`, if that is the last answer of a client.
+/// Returns a text such as `GET new-2-2 from n3: nil`, if that is the last answer of a client.
 fn failed_read(world: &World, node: &Node) -> Option<String> {
     let mut answers = world.clients().iter().filter_map(Client::last_answer);
     let failed = answers.find(|last| {
@@ -88,7 +92,8 @@ fn failed_read(world: &World, node: &Node) -> Option<String> {
     Some(format!("{}: nil", failed.operation))
 }
 
-/// Goes back from the newest entry, each time to the nearest index at which something changes.
+/// Splits the log into ranges that are drawn alike. It goes back from the newest entry, each time
+/// to the nearest index at which something changes.
 fn entries(raft: &Raft, reference: &Log, skipped: Index) -> Vec<EntriesView> {
     let (log, stored) = (raft.log(), stored_last(raft));
     let mut newest_first = Vec::new();
@@ -116,6 +121,7 @@ fn entries(raft: &Raft, reference: &Log, skipped: Index) -> Vec<EntriesView> {
         });
         last = first.prev().unwrap_or_default();
     }
+
     let mut list = Vec::new();
     for one in newest_first.into_iter().rev() {
         push(&mut list, one);
@@ -123,7 +129,7 @@ fn entries(raft: &Raft, reference: &Log, skipped: Index) -> Vec<EntriesView> {
     list
 }
 
-/// `10 committed, 11 stored, 12 to 14 not stored yet`
+/// Describes a row: `10 committed, 11 stored, 12 to 14 not stored yet`
 fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
     let (commit, last) = (raft.commit().0, raft.log().last().index.0);
     let (stored, all) = (stored_last(raft), reference.log().last().index);
@@ -133,6 +139,7 @@ fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
     if last == 0 {
         return "no entries".into();
     }
+
     let open = super::entries::within(&row.entries, commit + 1, last);
     let differing = || open.iter().filter(|one| one.differs);
     let are_wrong = match differing().next() {
@@ -150,6 +157,7 @@ fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
         let range = range_text(those.first()?.first, those.last()?.last);
         Some(format!("{range} {are}"))
     };
+
     let parts = [
         Some(format!("{commit} committed")),
         part(differing().copied().collect(), &are_wrong),
@@ -162,7 +170,7 @@ fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// The snapshot that arrives, above the log that it will replace.
+/// Returns a row for an incoming snapshot, and below it the log that it will replace.
 fn transfer(raft: &Raft, incoming: &IncomingSnapshot, log: LogRow, sender: &Raft) -> Vec<LogRow> {
     let (arrived, total) = (incoming.data.len(), incoming.total);
     let percent = arrived * 100 / total.max(1);
@@ -178,6 +186,7 @@ fn transfer(raft: &Raft, incoming: &IncomingSnapshot, log: LogRow, sender: &Raft
         },
         ..LogRow::default()
     };
+
     let last = raft.log().last().index;
     let mut log = LogRow {
         kind: LogRowKind::Log,

@@ -5,7 +5,7 @@ use expect_test::expect;
 use flotilla_types::Instant;
 use flotilla_types::internal::HEADER;
 
-/// A row as text. What differs has a `!`.
+/// Formats a row as text. Parts that differ get a `!`.
 pub(crate) fn drawn(row: &LogRow) -> String {
     let sign = |differs| if differs { "!" } else { "" };
     let bars = row.bars.iter().map(|bar| {

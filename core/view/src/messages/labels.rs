@@ -1,4 +1,5 @@
-//! What stands beside a message: a few words, with the numbers that decide what its receiver does.
+//! The labels of messages in flight: a few words, with the numbers that decide what the receiver
+//! does.
 //!
 //! Where room is short, the page shows a label only up to its first question mark or comma.
 
@@ -77,7 +78,8 @@ fn peer_label(message: &Message, receiver: Option<&Raft>) -> String {
     }
 }
 
-/// A heartbeat has a label only if it does more than reset its receiver's timer.
+/// Labels an append request. A heartbeat has a label only if it does more than reset its receiver's
+/// timer.
 fn append_label(request: &AppendRequest, receiver: Option<&Raft>) -> String {
     let previous = request.previous;
     let (first, last) = (

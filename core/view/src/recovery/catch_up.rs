@@ -1,4 +1,5 @@
-//! The last step of a recovery, which follows the run.
+//! Describes the last phase of a recovery, in which the restarted server catches up with the
+//! leader. Its text changes as the run goes on.
 
 use super::Recovery;
 use crate::model::RecoveryPhase;
@@ -8,6 +9,7 @@ use flotilla_sim::World;
 use flotilla_storage::cases::Outcome;
 use flotilla_types::Index;
 
+/// Tells whether the server has rejoined, may vote, and has stored and committed entry `target`.
 pub(super) fn is_done(replica: &Replica, target: Index) -> bool {
     let raft = replica.raft();
     let has_joined = raft.leader().is_some() || raft.commit() > target;
@@ -36,7 +38,8 @@ pub(super) fn phase(world: &World, replica: &Replica, recovery: &Recovery) -> Re
     }
 }
 
-/// A caption, and more about it.
+/// Returns the caption and the text for a server that has caught up. `trusted` means that a known
+/// bug has used a snapshot without checking it.
 fn done(replica: &Replica, was_on_hold: bool, trusted: bool) -> (String, String) {
     let (node, commit) = (replica.id(), replica.raft().commit());
     let applied = replica.applied().index;
@@ -64,6 +67,7 @@ fn done(replica: &Replica, was_on_hold: bool, trusted: bool) -> (String, String)
     }
 }
 
+/// Returns the caption and the text for a server that is still catching up.
 fn on_the_way(world: &World, replica: &Replica) -> (String, String) {
     let (node, stored) = (replica.id(), stored_last(replica.raft()));
     let leader = world.leader().and_then(|id| world.node(id).replica());

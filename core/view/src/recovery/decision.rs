@@ -1,4 +1,5 @@
-//! The third step of a recovery: what the server starts with, and what it sets aside.
+//! Describes the third phase of a recovery, after reading and comparing: which data the server
+//! starts with, and which files it sets aside.
 
 use crate::explain::{entries as entries_text, list, size};
 use crate::logs::entries::{push, range_text, within};
@@ -21,7 +22,7 @@ fn phase(caption: String, text: Vec<String>, rows: Vec<LogRow>) -> RecoveryPhase
     }
 }
 
-/// `marked` are the rows of the comparison.
+/// Describes a refusal to start. `marked` are the rows of the comparison phase.
 pub(super) fn refused(node: NodeId, error: &RecoveryError, marked: &[LogRow]) -> RecoveryPhase {
     let mut rows = marked.to_vec();
     for row in rows.iter_mut().filter(|row| row.tone != Tone::Plain) {
@@ -38,7 +39,7 @@ pub(super) fn refused(node: NodeId, error: &RecoveryError, marked: &[LogRow]) ->
     )
 }
 
-/// Returns the rows of what is set aside, too.
+/// Describes a successful start. Also returns the rows of the files that are set aside.
 pub(super) fn started(
     disk: &dyn Disk,
     files: &Files,
@@ -58,6 +59,7 @@ pub(super) fn started(
     if let Some(first) = aside_rows.first_mut() {
         first.note = format!("{amount}; nothing deleted");
     }
+
     let on_hold = recovered.completeness != Completeness::Complete;
     if let ([(_, AsideReason::SnapshotUnnamed)], [row], false) =
         (&aside[..], &mut aside_rows[..], on_hold)
@@ -72,6 +74,7 @@ pub(super) fn started(
         );
         row.note = "the crash came before the log named it".into();
     }
+
     let (own, kept) = (own_row(recovered), kept(recovered));
     let caption = match (&kept, aside.is_empty(), on_hold) {
         (None, false, _) => format!("{node} sets the data aside and deletes nothing."),
@@ -82,6 +85,7 @@ pub(super) fn started(
         }
         (_, true, false) => format!("{node} continues with what is intact. Its vote still counts."),
     };
+
     let decided = [
         Some(kept.map_or("It starts with an empty log.".into(), |kept| {
             format!("It keeps {kept}.")
@@ -97,7 +101,7 @@ pub(super) fn started(
     (phase(caption, text, rows), aside_rows)
 }
 
-/// With the known bug.
+/// Describes a start in which a known bug trusts a snapshot without checking it.
 pub(super) fn trusted(
     recovered: &Recovered,
     (covers, cluster): (Position, ClusterId),
@@ -120,6 +124,7 @@ pub(super) fn trusted(
         });
         format!("It believes that it has applied every entry to {last}, so it will skip them all.")
     };
+
     let caption = format!("{node} trusts the snapshot. This is the known bug.");
     let text = vec![
         format!("It fills its cache from the snapshot to entry {last}."),
@@ -158,7 +163,7 @@ fn covered(recovered: &Recovered) -> Index {
     snapshot.map_or(Index::ZERO, |file| file.mark.position.index)
 }
 
-/// `the snapshot to 38 and entries 39 to 45`
+/// Names the data that the server keeps: `the snapshot to 38 and entries 39 to 45`
 fn kept(recovered: &Recovered) -> Option<String> {
     let covered = covered(recovered);
     let snapshot = (covered > Index::ZERO).then(|| format!("the snapshot to {covered}"));
@@ -190,7 +195,7 @@ fn own_row(recovered: &Recovered) -> LogRow {
     row
 }
 
-/// `files` are those that are set aside.
+/// Returns the rows for `files`, which are those that recovery sets aside.
 fn aside_rows(files: &Files, aside: &[(&str, &AsideReason)], recovered: &Recovered) -> Vec<LogRow> {
     let log = files.log();
     // An intact snapshot that is older than the one in use says nothing new beside the log.
@@ -212,6 +217,7 @@ fn aside_rows(files: &Files, aside: &[(&str, &AsideReason)], recovered: &Recover
     if let (true, Some((file, _))) = (parts.is_empty(), aside.first()) {
         parts.push((vec![BarView::file((*file).into())], Vec::new()));
     }
+
     let rows = parts.into_iter().map(|(bars, entries)| LogRow {
         kind: LogRowKind::SetAside,
         bars,

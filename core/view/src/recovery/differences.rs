@@ -1,5 +1,5 @@
-//! The comparison: for each finding of a recovery, what was expected instead, and where it is
-//! drawn.
+//! The comparison phase of a recovery. For each finding on the disk, it says what was expected
+//! instead, and which part of the drawing to mark.
 
 use crate::explain::count;
 use crate::logs::entries::{self, range_text};
@@ -17,7 +17,7 @@ use flotilla_types::Position;
 #[derive(Clone, Debug)]
 pub(super) struct Difference {
     pub case: Case,
-    /// Continues `n3 finds that`.
+    /// A clause that continues `n3 finds that`.
     pub phrase: String,
     pub compared: ComparedView,
     pub place: Place,
@@ -26,7 +26,7 @@ pub(super) struct Difference {
 /// What the picture marks.
 #[derive(Clone, Debug)]
 pub(super) enum Place {
-    /// From the first to the last, and how those look that the log lacks.
+    /// A range of entries, and the look of those among them that the log lacks.
     Entries((u64, u64), EntriesLook),
     /// A snapshot that contradicts the log, and the entry that shows it.
     SnapshotAndEntry(Position, u64),
@@ -54,7 +54,7 @@ fn difference(case: Case, phrase: String, compared: Compared, place: Place) -> D
     }
 }
 
-/// `log file 3`
+/// Names a file for the reader: `log file 3`
 fn file_name(file: &str) -> String {
     segment_sequence(file).map_or("a snapshot".into(), |number| format!("log file {number}"))
 }
@@ -106,7 +106,8 @@ impl Comparison<'_> {
         difference(error.case(), phrase, compared, place)
     }
 
-    /// None if the finding is as it should be, or only follows from another one.
+    /// Returns the difference for a finding, or `None` if the finding is normal or only follows
+    /// from another one.
     pub(super) fn of(&self, finding: &Finding) -> Option<Difference> {
         let (phrase, compared, place) = self
             .of_owner(finding)
@@ -134,6 +135,7 @@ impl Comparison<'_> {
         owner.map_or("unknown".into(), |owner| owner.incarnation.to_string())
     }
 
+    /// Describes findings about whose data the disk has, and about files that are set aside.
     fn of_owner(&self, finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
         Some(match finding {
             Finding::DataMissing { .. } => (
@@ -213,7 +215,7 @@ impl Comparison<'_> {
                 ("notes", name.into(), "none".into()),
                 file(format!("note: {name}")),
             ),
-            // The finding about the files that come back says it.
+            // `Finding::TakenBack` already reports this.
             AsideReason::BesideTakenBack => return None,
             AsideReason::EarlierIncarnation => (
                 "it still has files of an earlier log".into(),
@@ -328,7 +330,7 @@ impl Comparison<'_> {
     }
 }
 
-/// `last` is the last entry before the bad record.
+/// Describes a damaged log. `last` is the last entry before the bad record.
 fn damage(last: u64, offset: u64, fault: Fault) -> (String, Compared<'static>, Place) {
     let damaged = match last {
         0 => "its log is damaged from the start".into(),
@@ -362,7 +364,7 @@ fn damage(last: u64, offset: u64, fault: Fault) -> (String, Compared<'static>, P
     }
 }
 
-/// Intact data whose indexes and terms don't fit together.
+/// Describes findings about intact data whose indexes and terms don't fit together.
 fn of_indexes(finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
     let term = |at: &Position| format!("term {}", at.term);
     Some(match finding {
@@ -428,7 +430,7 @@ fn of_indexes(finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
 }
 
 impl Difference {
-    /// Marks it in the rows of its disk, in a new row if they don't show it yet.
+    /// Marks the difference in the rows of its disk, and adds a row if they don't show it yet.
     pub(super) fn mark(&self, rows: &mut Vec<LogRow>, files: &Files, tone: Tone) {
         let place = match &self.place {
             Place::Entries(range, lacking) => {
@@ -458,6 +460,7 @@ impl Difference {
                 rows.len() - 1
             }
         };
+
         // The gravest difference is marked first.
         if rows[place].tone == Tone::Plain {
             (rows[place].note, rows[place].tone) = (self.phrase.clone(), tone);
@@ -465,7 +468,7 @@ impl Difference {
     }
 }
 
-/// Returns the place of its row.
+/// Marks a bar as different, and adds it first if no row has it. Returns the index of its row.
 fn mark_bar(rows: &mut Vec<LogRow>, wanted: &BarView) -> usize {
     let is_it = |bar: &BarView| (&bar.label, bar.last) == (&wanted.label, wanted.last);
     let is_empty = |row: &LogRow| row.bars.is_empty() && row.entries.is_empty();

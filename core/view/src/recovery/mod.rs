@@ -1,4 +1,5 @@
-//! A recovery in four steps: read, compare, decide, catch up.
+//! Explains how a starting server recovers from its disk, in four steps: read, compare, decide,
+//! catch up.
 //!
 //! The core decides in one step. The first three steps here are made from the disk that the server
 //! found and from the report that recovery returns for it; the fourth follows the run.
@@ -27,7 +28,7 @@ use flotilla_storage::{
 };
 use flotilla_types::{ClusterId, Index, Instant, KnownBug, NodeId, Position};
 
-/// More rows would not fit the table. The gravest come first.
+/// How many differences fit into the table. The most serious come first.
 const MAX_DIFFERENCES: usize = 3;
 
 #[derive(Clone, Debug)]
@@ -39,20 +40,21 @@ pub(crate) struct Recovery {
     found: Found,
 }
 
-/// What follows from the disk alone.
+/// The part of a recovery that depends only on the disk, and not on the later run.
 #[derive(Clone, Debug)]
 struct Found {
     identity: Identity,
-    /// The gravest of all findings.
+    /// The most serious outcome among the findings.
     outcome: Outcome,
     trusted: Option<bool>,
     case: DecisionView,
-    /// Read, compare, decide.
+    /// The first three phases: read, compare, decide.
     phases: [RecoveryPhase; 3],
     set_aside: Vec<LogRow>,
 }
 
-/// The event that tells a recovery which sets something aside, holds the vote or is refused.
+/// Returns the step's most serious recovery event, if the recovery sets files aside, puts the vote
+/// on hold or refuses to start.
 pub(crate) fn key_event(step: &Step) -> Option<&SimEvent> {
     let gravity = |event: &SimEvent| match &event.kind {
         SimEventKind::Replica(Event::Recovery(finding)) => Some(finding.case().outcome()),
@@ -63,13 +65,14 @@ pub(crate) fn key_event(step: &Step) -> Option<&SimEvent> {
         _ => None,
     };
     let grave = |event: &&SimEvent| gravity(event) >= Some(Outcome::SetAside);
-    // The first of the gravest.
+    // `max_by_key` returns the last maximum, so reverse the events to get the first.
     let events = step.events.iter().filter(grave).rev();
     events.max_by_key(|event| gravity(event))
 }
 
-/// The server whose recovery is a key event of this step; `world` is the state after it. The known
-/// bug trusts every snapshot, but that matters only if a check would have found something.
+/// Returns the server whose recovery is a key event of this step; `world` is the state after it.
+/// The known bug trusts every snapshot, but that matters only if a check would have found
+/// something.
 pub(crate) fn key_server(world: &World, step: &Step) -> Option<NodeId> {
     let Place::Node(id) = key_event(step)?.place else {
         return None;
@@ -80,7 +83,7 @@ pub(crate) fn key_server(world: &World, step: &Step) -> Option<NodeId> {
 }
 
 impl Recovery {
-    /// None for an ordinary start.
+    /// Explains a server's start. Returns `None` for an ordinary one.
     pub(crate) fn of(start: &LastStart) -> Option<Recovery> {
         if !matches!(start.error, None | Some(StartError::Recovery(_))) {
             return None;
@@ -101,7 +104,8 @@ impl Recovery {
         self.found.outcome >= Outcome::SetAside
     }
 
-    /// The rows of what it has set aside, while the disk has such files or is about to.
+    /// Returns the rows of the files that were set aside, while the disk has such files or is about
+    /// to.
     pub(crate) fn set_aside(&self, node: &Node) -> Vec<LogRow> {
         let kept = match node.replica() {
             Some(replica) => replica.quarantine().files().next().is_some(),
@@ -111,13 +115,13 @@ impl Recovery {
         rows.cloned().collect()
     }
 
-    /// Whether the server has caught up, or never will with this start.
+    /// Tells whether the server has caught up, or never will with this start.
     pub(crate) fn is_over(&self, node: &Node) -> bool {
         let replica = node.replica();
         replica.is_none_or(|replica| catch_up::is_done(replica, self.target))
     }
 
-    /// None once the server has crashed again.
+    /// Returns the recovery for the page, or `None` once the server has crashed again.
     pub(crate) fn view(&self, world: &World, node: &Node) -> Option<RecoveryView> {
         let mut phases = self.found.phases.to_vec();
         if self.found.outcome != Outcome::Refused {
@@ -136,7 +140,8 @@ impl Recovery {
 }
 
 impl Found {
-    /// `trusted` is the snapshot that the known bug has used.
+    /// Repeats the recovery of `disk` and describes it, unless it is ordinary. `trusted` is the
+    /// snapshot that the known bug has used.
     fn on(
         disk: &dyn Disk,
         identity: Identity,
@@ -155,6 +160,7 @@ impl Found {
         if outcome == Outcome::Used {
             return None;
         }
+
         let files = Files::read(disk, identity);
         let differences = differences(&files, identity, &result);
         let gravest = differences.first()?;
@@ -162,6 +168,7 @@ impl Found {
             Ok(recovered) => recovered.snapshot.as_ref().map(|file| file.mark.position),
             Err(_) => files.snapshots.first().map(|newest| newest.covers),
         };
+
         let read = read(identity.node, disk, &files, files.rows(used));
         let mut compare = compare(identity, &files, &differences, read.rows.clone());
         let (decide, set_aside) = match (&result, trusted) {
@@ -181,6 +188,7 @@ impl Found {
                 (decision::trusted(recovered, trusted), Vec::new())
             }
         };
+
         let can_trust = result.is_ok() && files.snapshots.iter().any(|one| one.content.is_ok());
         let case = crate::decision::of_case(gravest.case, gravest.phrase.clone());
         Some(Found {
@@ -204,7 +212,7 @@ fn matters_to_trust(differences: &[Difference]) -> bool {
     cases.any(|case| case.outcome() == Outcome::VoteOnHold || case == Case::SnapshotForeign)
 }
 
-/// The gravest first, each case once.
+/// Returns the differences to show, the most serious first, and each case once.
 fn differences(
     files: &Files,
     identity: Identity,
@@ -236,6 +244,7 @@ fn differences(
         .any(has),
         _ => false,
     };
+
     let mut all: Vec<Difference> = Vec::new();
     for finding in findings.iter().filter(|one| !follows(one)) {
         if all.iter().all(|known| known.case != finding.case()) {
@@ -270,7 +279,7 @@ fn read(node: NodeId, disk: &dyn Disk, files: &Files, rows: Vec<LogRow>) -> Reco
     }
 }
 
-/// `differences` is not empty.
+/// Builds the comparison phase. `differences` must not be empty.
 fn compare(
     identity: Identity,
     files: &Files,
@@ -280,6 +289,7 @@ fn compare(
     for difference in differences {
         difference.mark(&mut rows, files, Tone::Warn);
     }
+
     let has_data = !files.snapshots.is_empty() || !files.segments.is_empty();
     let always = [
         ("checksums", "right".into()),
@@ -304,6 +314,7 @@ fn compare(
         expected: value,
         differs: false,
     });
+
     let foreign = files.snapshots.iter().find(|one| files.is_foreign(one));
     let newest = foreign.filter(|_| gravest.compared.what == "cluster");
     let why = match (gravest.case, newest) {

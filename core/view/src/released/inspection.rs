@@ -7,15 +7,15 @@ use serde::Serialize;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Inspection {
-    /// None if no file says it.
+    /// The server that wrote the data; none if no file names it.
     pub owner: Option<Owner>,
-    /// None if recovery would refuse to start.
+    /// The state after recovery; none if recovery would refuse to start.
     pub recovery: Option<Recovery>,
     /// What recovery would find and decide, in order.
     pub report: Vec<Found>,
-    /// Oldest first.
+    /// The log's segments, oldest first.
     pub segments: Vec<SegmentPart>,
-    /// Finished or not, by name.
+    /// The snapshot files, finished or not, sorted by name.
     pub snapshots: Vec<SnapshotPart>,
     /// Files that an earlier recovery set aside.
     pub quarantine: Vec<Part>,
@@ -32,7 +32,7 @@ pub struct Inspection {
 #[serde(rename_all = "camelCase")]
 pub struct Owner {
     pub node: u32,
-    /// Sixteen hexadecimal digits.
+    /// The cluster's id, as sixteen hexadecimal digits.
     pub cluster: String,
     pub incarnation: u64,
 }
@@ -99,11 +99,12 @@ pub struct FileCheck {
     pub finding: String,
     /// Where the first damaged record starts, or the part whose checksum is wrong.
     pub bad_byte: Option<u64>,
-    /// False for a write that a crash cut off.
+    /// Whether the file is damaged. False for a write that a crash cut off.
     pub damaged: bool,
 }
 
-/// Reads every record and compares every checksum if `verify` is set.
+/// Reports what a server's disk holds, and what recovery would do with it. Reads every record and
+/// compares every checksum if `verify` is set.
 ///
 /// # Errors
 /// The disk cannot be read.
@@ -141,6 +142,7 @@ pub fn inspect(disk: &dyn Disk, verify: bool) -> Result<Inspection, DiskError> {
         bad_byte: it.bad_byte,
         damaged: it.damaged,
     };
+
     Ok(Inspection {
         owner: found.owner.map(|it| Owner {
             node: it.node,
@@ -165,7 +167,7 @@ pub fn inspect(disk: &dyn Disk, verify: bool) -> Result<Inspection, DiskError> {
 }
 
 impl Inspection {
-    /// Whether a server wrote anything to this disk.
+    /// Tells whether a server wrote anything to this disk.
     #[must_use]
     pub fn is_of_a_server(&self) -> bool {
         !(self.segments.is_empty() && self.snapshots.is_empty() && self.quarantine.is_empty())

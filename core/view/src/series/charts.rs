@@ -1,9 +1,10 @@
-//! The ten charts.
+//! Defines the charts of metrics over time, and computes their values from what each server did in
+//! each span of time.
 
 use super::{Counts, Span, State};
 use crate::model::ChartView;
 
-/// Rates and shares are those of this many spans: over a single one, they would jump up and down.
+/// How many spans a rate or share is averaged over. Over a single one, it would jump up and down.
 const RECENT: usize = 8;
 
 /// A server at the end of a span.
@@ -11,7 +12,7 @@ struct Moment {
     state: State,
     /// What it did in the last spans.
     recent: Counts,
-    /// Their length.
+    /// The total length of those spans.
     seconds: f64,
 }
 
@@ -103,7 +104,7 @@ fn ratio(of: u64, by: f64) -> Option<f64> {
     (by > 0.0).then(|| of as f64 / by)
 }
 
-/// `until` says when each span ends, in microseconds.
+/// Computes all charts. `until` says when each span ends, in microseconds.
 pub(super) fn charts(servers: &[Vec<Span>], until: &[u64]) -> Vec<ChartView> {
     let moments = |spans: &Vec<Span>| {
         let places = 0..spans.len();
@@ -126,7 +127,7 @@ pub(super) fn charts(servers: &[Vec<Span>], until: &[u64]) -> Vec<ChartView> {
     CHARTS.iter().map(view).collect()
 }
 
-/// None while the server is down.
+/// Returns a server's values at the end of span `at`, or `None` if it was down.
 fn moment(spans: &[Span], until: &[u64], at: usize) -> Option<Moment> {
     let first = (at + 1).saturating_sub(RECENT);
     let began = first.checked_sub(1).map_or(0, |before| until[before]);

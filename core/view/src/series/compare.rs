@@ -16,7 +16,7 @@ struct Server {
     snapshot: Option<u64>,
     disk_bytes: u64,
     unstored_bytes: u64,
-    /// In all its runs, like `received`.
+    /// The messages that it has sent, counted across restarts like `received`.
     sent: u64,
     received: u64,
     waiting: u64,
@@ -40,6 +40,7 @@ pub(crate) fn compare(series: &Series, world: &World, now: Instant) -> Compariso
             cells: values.into_iter().map(|value| cell(value, leads)).collect(),
         }
     };
+
     let own = OWN.iter().map(|metric| {
         let value = |server: &Server| {
             let metrics = server.metrics.as_ref();
@@ -61,7 +62,7 @@ pub(crate) fn compare(series: &Series, world: &World, now: Instant) -> Compariso
     }
 }
 
-/// What a server knows of itself.
+/// The metrics that a server reports itself.
 const OWN: &[Metric<Metrics>] = &[
     metric::TERM,
     metric::LAST,
@@ -74,7 +75,7 @@ const OWN: &[Metric<Metrics>] = &[
     metric::CACHE_BYTES,
 ];
 
-/// What only a simulation knows.
+/// The metrics that only the simulator knows.
 const SIMULATED: &[Metric<Server>] = &[
     Metric {
         name: "Snapshot",

@@ -91,7 +91,7 @@ fn a_series_is_bounded() {
     assert_eq!(session.series(), before);
 }
 
-/// The text of a cell, and the difference from the leader's.
+/// Returns the text of a cell, and the difference from the leader's.
 fn row(table: &ComparisonView, name: &str, server: usize) -> (String, Option<i64>) {
     let row = table.rows.iter().find(|row| row.name == name);
     let cell = &row.expect("there is such a measure").cells[server];

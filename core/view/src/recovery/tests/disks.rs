@@ -61,7 +61,7 @@ impl Server {
         Server::on(SimDisk::default(), identity)
     }
 
-    /// A start begins a new segment.
+    /// Starts a server on `disk`, which begins a new segment.
     fn on(disk: SimDisk, identity: Identity) -> Server {
         let recovered = recover(&disk, identity, &Config::default()).expect("it may start");
         let mut server = Server {
@@ -73,8 +73,8 @@ impl Server {
         server
     }
 
-    /// Entries 1 to 4, 5 to 8, 9 to 10 and 11 to 12 in four segments; term 2 begins with entry 7.
-    /// Snapshots to 4 and 8. Entry 11 is committed.
+    /// Returns a server with entries 1 to 4, 5 to 8, 9 to 10 and 11 to 12 in four segments; term 2
+    /// begins with entry 7. Snapshots to 4 and 8. Entry 11 is committed.
     pub(super) fn with_history(identity: Identity) -> Server {
         let mut server = Server::new(identity);
         for index in 1..=12 {
@@ -111,7 +111,7 @@ impl Server {
         mark
     }
 
-    /// The newest two are kept.
+    /// Takes a snapshot. The newest two are kept.
     fn snapshot(&mut self, covers: Position) {
         let mark = self.save(self.identity, covers);
         self.write(&[Record::Snapshot(mark)]);
@@ -173,7 +173,7 @@ impl Disk for Unreadable {
 
 type Fault = (&'static [Case], fn(&mut Server));
 
-/// Each is done to a server with a history.
+/// Faults, each of which is applied to the server of `with_history`.
 const OWNERS: [Fault; 10] = [
     (&[Case::TakenBack], |it| {
         *it = Server::on(it.disk.clone(), OTHER_CLUSTER)
@@ -279,7 +279,7 @@ const SNAPSHOTS: [Fault; 9] = [
     }),
 ];
 
-/// Each with the cases that it reaches.
+/// Returns all test disks, each with the cases that it reaches.
 pub(super) fn all() -> Vec<(&'static [Case], Box<dyn Disk>)> {
     let unreadable = Unreadable(Server::with_history(IDENTITY).disk);
     let mut disks: Vec<(&[Case], Box<dyn Disk>)> =
