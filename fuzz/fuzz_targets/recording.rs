@@ -1,3 +1,5 @@
+//! Gives the fuzzer's bytes to `flotilla_tests::fuzz::recording`, which has the checks.
+
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(

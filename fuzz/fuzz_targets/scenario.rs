@@ -1,3 +1,5 @@
+//! Gives the fuzzer's bytes to `flotilla_tests::fuzz::scenario`, which has the checks.
+
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| flotilla_tests::fuzz::scenario(bytes));

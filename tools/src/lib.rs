@@ -51,6 +51,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 pub fn main() -> ExitCode {
     let flags = Flags(Cli::command().get_matches());
     let cli = Cli::from_arg_matches(&flags.0).unwrap_or_else(|error| error.exit());
+
     let done = match cli.command {
         Command::Sweep(args) => sweep::run(&args),
         Command::Mutants(args) => mutants::run(&args),

@@ -108,6 +108,7 @@ fn print(endurance: &Endurance, result: &LongRun) {
         .map(|client| client.answers().all)
         .sum();
     println!("requests answered: {answered}");
+
     match memory("VmHWM:") {
         Some(peak) => {
             let in_use: Vec<String> = result.in_use.iter().copied().map(megabytes).collect();

@@ -376,6 +376,7 @@ impl Checker {
         if matches!(event, flotilla_replica::internal::Event::Applied { .. }) {
             self.count(Check::WithinBounds);
         }
+
         match event {
             flotilla_replica::internal::Event::Raft(event) => {
                 self.on_raft(world, node, event, failures)

@@ -180,6 +180,7 @@ impl Trace {
             Some(message) => format!("{}, which", self.sending(message)),
             None => "A message".into(),
         };
+
         match fault.kind {
             FaultKind::Crash => subject("crashes", "crash"),
             FaultKind::Partition => format!(

@@ -123,6 +123,7 @@ impl Load {
                 worker
             })
         };
+
         let clients = (1..=clients).map(start).collect();
         Load {
             clients,

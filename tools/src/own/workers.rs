@@ -63,6 +63,7 @@ impl<'a> Workers<'a> {
             }
             None
         };
+
         thread::scope(|scope| {
             let threads = Vec::from_iter(
                 self.clusters

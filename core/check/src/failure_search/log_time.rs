@@ -118,6 +118,7 @@ impl LogTimes {
             let expired = expiries.find(|expires| *expires <= time)?;
             Some((client, expired))
         });
+
         let (client, expired) = found.filter(|_| !leads(replica))?;
         Some(format!(
             "{node} answers {client} with a value that expired at log time {expired}, and it is {time}"

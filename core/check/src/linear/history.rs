@@ -301,6 +301,7 @@ impl History {
             Ok(None) => group.fold_answers(environment),
             seen => seen,
         };
+
         match seen {
             Ok(None) => {
                 if let Some(witness) = &mut group.witness {

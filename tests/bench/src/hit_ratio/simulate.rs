@@ -239,6 +239,7 @@ impl Cache {
                 scored,
             });
         }
+
         let answer = advice.asked.take_if(|asked| asked.due <= self.requests);
         let Some(Asked { tick, scored, .. }) = answer else {
             return;

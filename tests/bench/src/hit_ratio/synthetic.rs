@@ -29,7 +29,7 @@ impl Zipf {
     }
 }
 
-/// Sizes from 64 bytes to 32 KiB, small ones more often. An object keeps its size.
+/// Sizes from 64 bytes to 64 KiB, small ones more often. An object keeps its size.
 fn sized(object: u64) -> Request {
     let mut rng = Rng::new(object);
     let octave = rng.below(10).min(rng.below(10));

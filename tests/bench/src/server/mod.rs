@@ -109,6 +109,7 @@ pub fn run() -> Result<()> {
     let place = place()?;
     let option = |name| std::env::args().skip_while(|arg| arg != name).nth(1);
     let (place, only) = (place.path(), option("--only").unwrap_or_default());
+
     let replicated = || {
         disk::compare(place)?;
         println!();

@@ -124,6 +124,7 @@ impl Servers {
         let pass = |passes, wanted: &dyn Fn(usize, usize) -> bool| {
             self.routes(wanted).for_each(|it| it.set_passes(passes));
         };
+
         match case.fault {
             Fault::Throttled => return Throttle::start(self.cluster.process(node)?).map(Some),
             Fault::WrongMtu => pass(Passes::SmallWrites, &touches),

@@ -51,6 +51,7 @@ impl Running<'_, '_> {
             ),
             Request::Propose(command) => (Input::Propose(command.into()), None, SECONDS_FOR_STEP),
         };
+
         let name = self.names[node].clone();
         let shown = || shorten(text.trim_end(), 300);
         let unusable = |what: String| {
@@ -61,6 +62,7 @@ impl Running<'_, '_> {
         };
         let reply = self.cluster.ask(node, &text, seconds, &self.names);
         let reply = reply.map_err(|error| unusable(error.to_string()))?;
+
         let mut step = Step {
             node,
             input,
@@ -78,6 +80,7 @@ impl Running<'_, '_> {
                 return Err(self.fail(failed, node, says));
             }
         };
+
         let before = self.checker.servers()[node].clone();
         before.accepts(&answer.change).map_err(unusable)?;
         self.keep(&step, &mut answer);
@@ -91,6 +94,7 @@ impl Running<'_, '_> {
             before.news(answer.change)
         };
         step.apply = answer.apply;
+
         let mut send = Vec::new();
         for (mut sent, body) in answer.send {
             self.budget.messages += 1;
@@ -100,6 +104,7 @@ impl Running<'_, '_> {
             send.push(Sent { body, ..sent });
             step.send.push(sent);
         }
+
         if step.is_idle() && (step.notes.is_empty() || self.lines.len() > MAX_LINES_WITH_IDLE_TICKS)
         {
             return Ok(());
@@ -119,6 +124,7 @@ impl Running<'_, '_> {
         if let Some(end) = end {
             return Err(self.end(end));
         }
+
         self.check_budget(node)?;
         self.trigger(node, &before)?;
         self.send(node, send)

@@ -180,6 +180,7 @@ impl Groups {
         else {
             return Ok(());
         };
+
         let last_left = reads
             .filter(|op| op.outcome == Outcome::Unknown)
             .filter_map(Op::ended_at)

@@ -76,6 +76,7 @@ fn finds_key(world: &World, answered: &Answered) -> bool {
         }
         _ => false,
     };
+
     match &answered.result {
         OperationResult::Listed { keys, .. } => lists_one(keys),
         OperationResult::Applied {

@@ -96,6 +96,7 @@ impl Account {
                 ..Account::default()
             };
         }
+
         let before = self.sent;
         if let Message::AppendRequest(append) = message {
             for entry in &append.entries {

@@ -139,6 +139,7 @@ impl Writes {
         let passed = now.since(std::mem::replace(&mut self.looked_at, now));
         self.silences
             .retain(|node, it| runs_freely(world.node(*node)) && it.since >= health.acted_at);
+
         let mut raised = world.nodes().iter().flat_map(Node::raised_alerts);
         let is_critical = raised.any(|it| it.alert.kind().severity() == Severity::Critical);
         world.nodes().iter().map(Node::id).find_map(|id| {
