@@ -1,4 +1,4 @@
-//! Reads arguments, and words the errors that commands share.
+//! Parses the arguments of commands, and builds the errors that they share.
 
 use crate::decimal::Decimal;
 use crate::value::Value;
@@ -20,7 +20,7 @@ impl Error {
         Error(format!("ERR {message}"))
     }
 
-    /// From level 3 on, it names the setting that has the limit.
+    /// Converts a refusal of the cache. From level 3 on, it names the setting that has the limit.
     #[must_use]
     pub fn refused(refusal: Refusal, level: Level) -> Error {
         match refusal.setting().filter(|_| level >= Level::THREE) {
@@ -34,7 +34,8 @@ impl Error {
         Error::new("syntax error")
     }
 
-    /// `name` may name a subcommand, as in `config|set`.
+    /// Returns the error for a wrong number of arguments. `name` may name a subcommand, as in
+    /// `config|set`.
     #[must_use]
     pub fn arity(name: &str) -> Error {
         Error::new(format_args!(
@@ -42,7 +43,7 @@ impl Error {
         ))
     }
 
-    /// For a subcommand that is unknown, or has other arguments.
+    /// Returns the error for a subcommand that is unknown, or has the wrong arguments.
     #[must_use]
     pub fn subcommand(command: &str, given: &[u8]) -> Error {
         let syntax = crate::COMMANDS
@@ -84,7 +85,7 @@ impl From<Error> for Value {
     }
 }
 
-/// At most 128 bytes, as Redis quotes them.
+/// Returns at most 128 bytes of a word, as Redis quotes it in errors.
 #[must_use]
 pub fn quoted(word: &[u8]) -> String {
     String::from_utf8_lossy(&word[..word.len().min(128)]).into_owned()
@@ -117,7 +118,8 @@ pub(crate) fn at_least(min: u64, word: &[u8]) -> Result<u64, Error> {
     })
 }
 
-/// As C's `strtod` reads it, but never NaN. The nearest `f64` is the same on every target.
+/// Parses a float as C's `strtod` does, but refuses NaN. The nearest `f64` is the same on every
+/// target.
 pub(crate) fn lenient_float(word: &[u8]) -> Option<f64> {
     match core::str::from_utf8(word.trim_ascii_start()).ok()? {
         _ if word.is_empty() => Some(0.0),
@@ -126,7 +128,7 @@ pub(crate) fn lenient_float(word: &[u8]) -> Option<f64> {
     }
 }
 
-/// Refuses spaces, and digits that are too large or too small for an `f64`.
+/// Parses a float strictly: it refuses spaces, and numbers that overflow or underflow an `f64`.
 pub(crate) fn float(word: &[u8]) -> Result<f64, Error> {
     let is_lost = |number: f64| {
         let mut digits = word.iter().take_while(|byte| !b"eEpP".contains(byte));
@@ -138,11 +140,12 @@ pub(crate) fn float(word: &[u8]) -> Result<f64, Error> {
         .ok_or_else(|| Error::new("value is not a valid float"))
 }
 
-/// The cursors that a scan returns from level 6 on, besides 0. JavaScript can hold them, and none
-/// of them is what a program gets that keeps another one in 32 bits.
+/// The cursors that a scan returns from level 6 on, besides 0. They fit a JavaScript number, and
+/// one that a client has truncated to 32 bits falls outside the range.
 pub(crate) const WHOLE_CURSORS: Range<u64> = 1 << 32..1 << 53;
 
-/// Reads a cursor. One that has lost its high bits would begin the scan again for ever.
+/// Parses a cursor. From level 6 on it refuses a truncated one, which would restart the scan for
+/// ever.
 pub(crate) fn cursor(level: Level, word: &[u8]) -> Result<u64, Error> {
     let text = core::str::from_utf8(word).ok();
     match text.and_then(|text| text.parse().ok()) {
@@ -175,7 +178,7 @@ pub fn database(word: &[u8]) -> Result<u8, Error> {
 pub(crate) struct Options<'a>(pub(crate) &'a [Bytes]);
 
 impl<'a> Options<'a> {
-    /// The name of the next option, in capital letters.
+    /// Takes the name of the next option, in capital letters.
     pub(crate) fn name(&mut self) -> Option<Vec<u8>> {
         let name = self.0.split_off_first()?;
         Some(name.to_ascii_uppercase())
@@ -186,7 +189,8 @@ impl<'a> Options<'a> {
     }
 }
 
-/// The places from `start` to `end`, both included, among `len`. Negative ones count from the end.
+/// Converts the inclusive positions `start` and `end` to a range within `len`. Negative ones count
+/// from the end.
 pub(crate) fn places(start: i64, end: i64, len: usize) -> core::ops::Range<usize> {
     let len = len as i64;
     let place = |given: i64| {

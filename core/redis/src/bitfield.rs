@@ -1,4 +1,4 @@
-//! Whole numbers of up to 64 bits, anywhere in a value.
+//! BITFIELD and BITFIELD_RO: integers of up to 64 bits, at any bit offset of a string.
 
 use crate::arguments::{Error, Options, Outcome, integer, number};
 use crate::bits::{bit, offset, set_bit};
@@ -8,7 +8,7 @@ use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::Keyspace;
 
-/// For reading or writing one field, bit by bit.
+/// The work charged for reading or writing one field, bit by bit.
 const FIELD_WORK: u64 = 30;
 
 #[derive(Clone, Copy)]
@@ -58,7 +58,7 @@ impl Field {
         })
     }
 
-    /// Of the bytes that have its bits.
+    /// Returns the range of the bytes that hold the field.
     fn places(self) -> Range<usize> {
         (self.offset / 8) as usize..(self.offset + self.bits).div_ceil(8) as usize
     }
@@ -75,7 +75,7 @@ impl Field {
         (number - self.min()).rem_euclid(1 << self.bits) + self.min()
     }
 
-    /// `None` if it fails.
+    /// Fits a number into the field by the overflow rule. Returns `None` if FAIL rejects it.
     fn fitted(self, number: i128, overflow: Overflow) -> Option<i128> {
         match overflow {
             Overflow::Wrap => Some(self.wrapped(number)),
@@ -100,7 +100,7 @@ impl Field {
         });
     }
 
-    /// Returns the reply.
+    /// Carries out an action, and returns the number to reply, or `None` if it fails by overflow.
     fn apply(self, action: Action, value: &mut [u8]) -> Option<i128> {
         let before = self.get(value);
         let after = match action {
@@ -149,7 +149,7 @@ fn parse(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Result<Vec<(Field, Action)>
     Ok(all)
 }
 
-/// How many bytes the value needs for the writes. `None` if there are none.
+/// Returns how many bytes the value needs for the writes. `None` if there are none.
 fn needed(all: &[(Field, Action)]) -> Option<u64> {
     let writes = all
         .iter()

@@ -1,4 +1,5 @@
-//! Values as rows of bits. Bit 0 is the highest of the first byte.
+//! The bitmap commands, which treat a string as an array of bits. Bit 0 is the highest of the first
+//! byte.
 
 use crate::arguments::{Error, Outcome, integer, number, places};
 use crate::strings::{bytes, padded_len};
@@ -7,7 +8,7 @@ use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::Keyspace;
 
-/// As in Redis, whose values have at most 512 MiB.
+/// Checks that a bit offset fits 32 bits, as in Redis, whose values have at most 512 MiB.
 pub(crate) fn offset(given: Option<i64>) -> Result<u64, Error> {
     let offset = given.and_then(|given| u32::try_from(given).ok());
     offset
@@ -15,7 +16,7 @@ pub(crate) fn offset(given: Option<i64>) -> Result<u64, Error> {
         .ok_or_else(|| Error::new("bit offset is not an integer or out of range"))
 }
 
-/// Bits beyond the end are clear.
+/// Reads one bit. Bits beyond the end are clear.
 pub(crate) fn bit(value: &[u8], offset: u64) -> bool {
     value
         .get((offset / 8) as usize)
@@ -53,7 +54,7 @@ pub(crate) fn setbit(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(was_set.into())
 }
 
-/// The bits that `[start [end [BYTE|BIT]]]` names.
+/// Returns the bits that `[start [end [BYTE|BIT]]]` names.
 fn range(value: &[u8], args: &[Bytes]) -> Result<Range<usize>, Error> {
     let unit = match args {
         [] | [_] | [_, _] => 8,
@@ -66,7 +67,7 @@ fn range(value: &[u8], args: &[Bytes]) -> Result<Range<usize>, Error> {
     Ok(places.start * unit..places.end * unit)
 }
 
-/// The bytes that have bits of the range, with their places and a mask for those bits.
+/// Yields each byte that overlaps the range: its index, its value, and a mask of the bits in range.
 fn masked(value: &[u8], bits: Range<usize>) -> impl Iterator<Item = (usize, u8, u8)> {
     let places = bits.start / 8..if bits.is_empty() {
         0
@@ -132,6 +133,7 @@ pub(crate) fn bitop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         }
         _ => return Err(Error::syntax()),
     };
+
     let values = sources.iter().map(|key| bytes(keyspace, key));
     let values = values.collect::<Result<Vec<_>, _>>()?;
     let len = values.iter().map(|value| value.len()).max().unwrap_or(0);
@@ -145,6 +147,7 @@ pub(crate) fn bitop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             *byte = combine(*byte, *other);
         }
     }
+
     match len {
         0 => drop(keyspace.delete(destination)),
         _ => keyspace.set(destination, &result, None)?,

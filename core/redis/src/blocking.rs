@@ -10,13 +10,14 @@ use bytes::Bytes;
 use flotilla_cache::{Keyspace, Kind, Refusal};
 use flotilla_types::Duration;
 
+/// What a blocking command waits for, and for how long.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Blocking {
-    /// An attempt may succeed when one of them gets items.
+    /// The awaited keys. An attempt may succeed when one of them gets items.
     pub keys: Vec<Bytes>,
     pub kind: Kind,
-    /// `None` waits forever.
+    /// How long it waits. `None` waits forever.
     pub timeout: Option<Duration>,
     /// Whether it takes what it finds.
     pub pops: bool,
@@ -26,7 +27,7 @@ pub struct Blocking {
     pub group: Option<Bytes>,
 }
 
-/// How a command waits. `None` if it never does.
+/// Describes how a command waits, or returns `None` if it never does.
 #[must_use]
 pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
     let (row, args) = (find(words).ok()?, &words[1..]);
@@ -70,7 +71,8 @@ fn for_streams(reading: Reading<'_>) -> Option<Blocking> {
     })
 }
 
-/// Also refuses wrong options, so that such a command never waits.
+/// Returns how many items a command pops at most. It refuses wrong options, so that such a command
+/// never waits.
 fn count(name: &str, args: &[Bytes]) -> Result<u64, Error> {
     match name {
         "blmpop" => Ok(multiple_pop(&args[1..], ENDS)?.2),
@@ -82,13 +84,13 @@ fn count(name: &str, args: &[Bytes]) -> Result<u64, Error> {
     }
 }
 
-/// A longer wait is the same as one without an end.
+/// The cap on timeouts: a hundred years, which is as good as for ever.
 const MAX_TIMEOUT: Duration = Duration::secs(100 * 366 * 86_400);
 
 pub(crate) fn milliseconds(given: i64) -> Result<Duration, Error> {
     match given {
         ..0 => Err(Error::new("timeout is negative")),
-        // Redis adds the present time.
+        // Redis refuses a timeout that overflows when the present time is added.
         _ if given > i64::MAX - MAX_TIMEOUT.0 as i64 / 1_000 => {
             Err(Error::new("timeout is out of range"))
         }
@@ -125,7 +127,7 @@ pub(crate) fn first_with_items<'a>(
     Ok(None)
 }
 
-/// The keys, the end and the count of LMPOP and ZMPOP.
+/// Parses the keys, the end and the count of LMPOP and ZMPOP.
 pub(crate) fn multiple_pop<'a>(
     args: &'a [Bytes],
     ends: [&str; 2],

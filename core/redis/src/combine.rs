@@ -15,7 +15,7 @@ pub(crate) enum Combination {
 
 type Aggregate = fn(f64, f64) -> f64;
 
-/// As in Redis, what is not a number counts as 0.
+/// Replaces NaN by 0, as Redis does.
 fn or_zero(score: f64) -> f64 {
     if score.is_nan() { 0.0 } else { score }
 }
@@ -29,7 +29,7 @@ const MAX: Aggregate = |one, other| if other > one { other } else { one };
 struct Sources<'a> {
     keyspace: &'a Keyspace<'a>,
     all: Vec<(&'a Collection, f64)>,
-    /// Of the result. A sorted set may be made of sets, too.
+    /// The type of the result. A sorted set may be made of sets, too.
     kind: Kind,
     aggregate: Aggregate,
 }
@@ -102,7 +102,7 @@ impl<'a> Sources<'a> {
         Ok(())
     }
 
-    /// The score of a member of the first source, if all others have it too.
+    /// Returns the combined score of a member of the first source, if all others have it too.
     fn common(&self, member: &Item) -> Result<Option<f64>, Refusal> {
         let mut score = or_zero(member.score() * self.all[0].1);
         for (set, weight) in &self.all[1..] {
@@ -114,7 +114,7 @@ impl<'a> Sources<'a> {
         Ok(Some(score))
     }
 
-    /// The smallest first. Redis adds scores in this order, too.
+    /// Sorts the sources, smallest first. Redis adds scores in this order, too.
     fn sort(&mut self) {
         self.all.sort_by_key(|(set, _)| set.len());
     }
@@ -202,11 +202,11 @@ pub(crate) fn store_sorted(
     store(keyspace, &args[0], result)
 }
 
-/// SINTERCARD and ZINTERCARD.
+/// Runs SINTERCARD or ZINTERCARD.
 pub(crate) fn count_common(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
     let (keys, rest) = counted_keys(args)?;
     let sources = Sources::new(keyspace, keys, kind);
-    // Which error comes first differs in Redis.
+    // In Redis, ZINTERCARD checks the keys' types before its options, and SINTERCARD after them.
     if let (Kind::SortedSet, Err(refusal)) = (kind, &sources) {
         return Err(refusal.clone().into());
     }

@@ -1,4 +1,4 @@
-//! What a row of the table says about a command.
+//! The type of a row in the command table (`table.rs`), and the lookup of rows by name.
 
 use crate::arguments::{Error, Outcome, integer, quoted};
 use crate::engine::ScriptEngine;
@@ -11,9 +11,9 @@ use flotilla_types::Level;
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Command {
-    /// In small letters.
+    /// The name, in lower case.
     pub name: &'static str,
-    /// The number of words with the name, or at least as many if it is negative.
+    /// The number of words including the name. As in Redis, -n means at least n.
     pub arity: i64,
     pub(crate) keys: Keys,
     pub flags: &'static [Flag],
@@ -67,7 +67,7 @@ pub enum Flag {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Keys {
     None,
-    /// Places of words. A negative `last` counts from the end.
+    /// The keys stand at fixed positions. A negative `last` counts from the end.
     Range {
         first: usize,
         last: i64,
@@ -85,14 +85,14 @@ pub(crate) enum Keys {
     Sorted,
 }
 
-/// Each function gets the words behind the name, and as many as the arity allows.
+/// How a command runs. Each function gets the words after the name, whose number has been checked.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Run {
     /// Needs no data.
     Alone(fn(&[Bytes]) -> Outcome),
     Read(fn(&Keyspace<'_>, &[Bytes]) -> Outcome),
-    /// After an error, it has changed nothing.
+    /// May change data, but has changed nothing if it returns an error.
     Write(fn(&mut Keyspace<'_>, &[Bytes]) -> Outcome),
     Script(fn(&mut Keyspace<'_>, &[Bytes], &dyn ScriptEngine) -> Outcome),
     Server(ServerCommand),
@@ -125,7 +125,7 @@ pub enum ServerCommand {
     Watch,
 }
 
-/// The row of a command, which is at least a name, at the newest level.
+/// Looks up a command's row at the newest level. `words` must not be empty.
 ///
 /// # Errors
 /// There is no such command, or it has another number of arguments.
@@ -143,8 +143,7 @@ pub(crate) fn find_at(level: Level, words: &[Bytes]) -> Result<&'static Command,
     }
 }
 
-/// The places in [`COMMANDS`], by the hashes of the names; a taken slot passes a row on to the next
-/// one.
+/// A hash table with linear probing, from a command's name to its index in [`COMMANDS`].
 static INDEX: [u16; SLOTS] = {
     let (mut index, mut row) = ([EMPTY; SLOTS], 0);
     while row < COMMANDS.len() {
@@ -160,7 +159,7 @@ static INDEX: [u16; SLOTS] = {
 const SLOTS: usize = (4 * COMMANDS.len()).next_power_of_two();
 const EMPTY: u16 = u16::MAX;
 
-/// The same for capital and small letters.
+/// Hashes a name to its first slot, ignoring case.
 const fn slot(mut name: &[u8]) -> usize {
     let mut hash = 0;
     while let [byte, rest @ ..] = name {
@@ -172,7 +171,7 @@ const fn slot(mut name: &[u8]) -> usize {
     hash
 }
 
-/// The rows as they are at a level.
+/// Returns the rows as they are at a level.
 pub fn commands_at(level: Level) -> impl Iterator<Item = &'static Command> {
     COMMANDS.iter().filter_map(move |row| row.at(level))
 }
@@ -211,7 +210,8 @@ fn unknown(level: Level, words: &[Bytes]) -> Error {
 }
 
 impl Command {
-    /// What this row of [`COMMANDS`] is at a level. `None` if that level lacks the command.
+    /// Returns this row of [`COMMANDS`] as it is at a level. `None` if that level lacks the
+    /// command.
     fn at(&'static self, level: Level) -> Option<&'static Command> {
         let later = REPLACED.iter().filter(|(by, _)| *by > level);
         let replaced = later
@@ -220,7 +220,7 @@ impl Command {
         (self.level <= level).then_some(replaced.unwrap_or(self))
     }
 
-    /// The place of its name in [`COMMANDS`].
+    /// Returns the command's index in [`COMMANDS`].
     #[must_use]
     pub fn number(&self) -> usize {
         let own = core::ptr::from_ref(self);
@@ -231,7 +231,7 @@ impl Command {
         place.expect("a replaced row has a successor")
     }
 
-    /// The keys among its words. A script may use others, too.
+    /// Returns the keys among a command's words. A script may use others, too.
     #[must_use]
     pub fn keys<'a>(
         &self,
@@ -242,6 +242,7 @@ impl Command {
             let count = count.and_then(|count| usize::try_from(count).ok());
             at + 1..count.unwrap_or(0).saturating_add(at + 1)
         };
+
         let (places, step) = match self.keys {
             Keys::None => (0..0, 1),
             Keys::Range {
@@ -263,6 +264,7 @@ impl Command {
                 (words.len() - 2 * count..words.len() - count, 1)
             }
         };
+
         let places = if places.end <= words.len() {
             places
         } else {
@@ -276,7 +278,7 @@ impl Command {
 }
 
 impl Family {
-    /// As `COMMAND DOCS` names it.
+    /// Returns the family's name, as `COMMAND DOCS` names it.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {

@@ -2,9 +2,9 @@
 //! the 53 of an `f64`, 0.1 and 0.2 would not give 0.3. So they are added in decimal.
 
 const PLACES: i32 = 17;
-/// Significant ones. The sum of two such numbers fits an `i128`.
+/// How many significant digits are kept. The sum of two such numbers fits an `i128`.
 const DIGITS: i32 = 37;
-/// Before the point.
+/// The most digits before the decimal point.
 const MAX_MAGNITUDE: i32 = 308;
 
 /// `digits` times 10 to the power of `exponent`.
@@ -15,7 +15,7 @@ pub(crate) struct Decimal {
 }
 
 impl Decimal {
-    /// As C does, so also `0x1.8p3` and `inf`.
+    /// Parses a number as C does, including `0x1.8p3` and `inf`.
     pub(crate) fn read(text: &str) -> Option<Decimal> {
         let text = text.to_ascii_lowercase();
         let unsigned = text.strip_prefix(['+', '-']).unwrap_or(&text);
@@ -48,7 +48,7 @@ impl Decimal {
         format!("{}e{}", self.digits, self.exponent).parse().ok()
     }
 
-    /// Halves it if `times` is negative.
+    /// Multiplies the number by 2 to the power of `times`, which may be negative.
     fn doubled(mut self, times: i32) -> Decimal {
         let (factor, shift) = if times < 0 { (5, -1) } else { (2, 0) };
         for _ in 0..times.abs() {
@@ -60,7 +60,7 @@ impl Decimal {
         self
     }
 
-    /// How many digits stand before the point.
+    /// Returns how many digits stand before the point.
     fn magnitude(self) -> i32 {
         if self.digits == 0 {
             0
@@ -69,7 +69,7 @@ impl Decimal {
         }
     }
 
-    /// Rounded to units of 10 to the power of `unit`.
+    /// Returns the number rounded to units of 10 to the power of `unit`.
     fn in_units(self, unit: i32) -> i128 {
         let Some(factor) = 10_i128.checked_pow(self.exponent.abs_diff(unit)) else {
             return 0;
@@ -81,7 +81,7 @@ impl Decimal {
         }
     }
 
-    /// `None` if one of the three is too large.
+    /// Formats the sum. Returns `None` if it or an operand is too large.
     pub(crate) fn sum_text(self, other: Decimal) -> Option<String> {
         let magnitude = self.magnitude().max(other.magnitude());
         let unit = (magnitude - DIGITS).max(-PLACES);
@@ -112,7 +112,8 @@ fn length(digits: i128) -> i32 {
         .map_or(0, |log| log as i32 + 1)
 }
 
-/// The leading digits, by how many digits they are shifted, and the number after the `mark`.
+/// Parses a number into its leading digits, by how many places they are shifted, and the exponent
+/// after `mark`.
 fn parts(text: &str, radix: u32, mark: char) -> Option<(i128, i32, i32)> {
     let (mantissa, power) = text.split_once(mark).unwrap_or((text, "0"));
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));

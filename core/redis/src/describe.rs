@@ -7,7 +7,7 @@ use crate::value::Value;
 use bytes::Bytes;
 use flotilla_types::Level;
 
-/// So that a reply stays small.
+/// How many names COMMAND INFO and COMMAND DOCS accept, so that a reply stays small.
 const MAX_NAMES: usize = 1_000;
 
 pub(crate) fn command(level: Level, args: &[Bytes]) -> Outcome {
@@ -62,6 +62,7 @@ fn info(row: &Command) -> Value {
         Keys::Stored | Keys::Sorted => (1, 1, 1),
         Keys::None | Keys::Counted { .. } | Keys::Streams(_) => (0, 0, 0),
     };
+
     let has = |flag| row.flags.contains(&flag);
     let (writes, reads) = (
         matches!(row.run, Run::Write(_)),
@@ -91,6 +92,7 @@ fn info(row: &Command) -> Value {
         (has(Flag::Varies), "nondeterministic_output"),
         (has(Flag::Unordered), "nondeterministic_output_order"),
     ];
+
     // The last two are for the specifications of keys, and for subcommands.
     Value::Array(vec![
         Value::text(row.name),

@@ -3,8 +3,8 @@
 /// Up to here, Redis writes a whole number with all its digits.
 const WHOLE_MAX: f64 = (1_u64 << 62) as f64;
 
-/// The shortest digits that give the number again, in the layout of Redis 7.2 (`d2string` and
-/// `fpconv_dtoa`).
+/// Formats a float with the fewest digits that parse back to it, in the layout of Redis 7.2
+/// (`d2string` and `fpconv_dtoa`).
 #[must_use]
 pub fn double_text(number: f64) -> String {
     if number.fract() == 0.0 && number != 0.0 && number.abs() <= WHOLE_MAX {
@@ -22,7 +22,7 @@ pub fn double_text(number: f64) -> String {
     }
 }
 
-/// The same digits as level 2 writes them: with an exponent where C's `%.17g` has one.
+/// Formats a float as level 2 does: the fewest digits, with an exponent where C's `%.17g` has one.
 pub(crate) fn level_two_text(number: f64) -> String {
     if (1e-4..1e17).contains(&number.abs()) {
         return number.to_string();
@@ -33,7 +33,7 @@ pub(crate) fn level_two_text(number: f64) -> String {
     }
 }
 
-/// `None` unless the number is finite.
+/// Splits a number into its decimal mantissa and exponent. Returns `None` unless it is finite.
 fn scientific(number: f64) -> Option<(String, i32)> {
     let text = format!("{number:e}");
     let (mantissa, exponent) = text.split_once('e')?;

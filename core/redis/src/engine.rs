@@ -11,10 +11,10 @@ use serde::{Deserialize, Serialize};
 /// Runs scripts when their entries are applied. All servers of a cluster need the same engine, and
 /// its results, its calls and its charges must depend on nothing but the script and the replies.
 pub trait ScriptEngine: Debug + Send + Sync + RefUnwindSafe {
-    /// Only compiles, for SCRIPT LOAD.
+    /// Compiles a script without running it, for SCRIPT LOAD.
     fn compile(&self, source: &[u8], context: &mut dyn ScriptContext) -> Result<(), ScriptError>;
 
-    /// An error that the script raises is an ordinary reply.
+    /// Runs a script. An error that the script raises is an ordinary reply.
     fn run(
         &self,
         script: &Script<'_>,
@@ -26,13 +26,13 @@ pub trait ScriptEngine: Debug + Send + Sync + RefUnwindSafe {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Script<'a> {
-    /// Without its `#!` line, which is an empty line here.
+    /// The Lua source, with an empty line in place of any `#!` line.
     pub source: &'a [u8],
-    /// Forty hexadecimal digits.
+    /// The script's SHA-1, in forty hexadecimal digits.
     pub sha1: &'a str,
     pub keys: &'a [Bytes],
     pub arguments: &'a [Bytes],
-    /// For its random numbers.
+    /// The seed for its random numbers.
     pub seed: u64,
     /// The level by whose rules it runs.
     pub level: Level,
@@ -75,7 +75,7 @@ pub struct Stopped;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ScriptError {
-    /// With the compiler's message. The script is not kept.
+    /// The script does not compile; this is the compiler's message. The script is not kept.
     NotCompiled(String),
     /// See [`Stopped`]. The script's writes are undone.
     TooMuchWork,

@@ -1,4 +1,4 @@
-//! When keys expire.
+//! The commands that set and read the expiry of keys, such as EXPIRE, PERSIST and TTL.
 
 use crate::arguments::{Error, Options, Outcome, integer, quoted};
 use crate::value::Value;
@@ -11,7 +11,7 @@ use flotilla_types::{CalendarTime, Level};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Scale {
     unit_ms: i64,
-    /// Or from 1970.
+    /// Whether the time counts from now, rather than from 1970.
     from_now: bool,
 }
 
@@ -50,7 +50,8 @@ impl Scale {
         }
     }
 
-    /// As in Redis, it must fit into 64 bits of milliseconds.
+    /// Converts a command's argument to a calendar time. As in Redis, it must fit into 64 bits of
+    /// milliseconds.
     fn time(
         self,
         keyspace: &Keyspace<'_>,
@@ -80,7 +81,7 @@ impl Scale {
         }
     }
 
-    /// For a command that writes a value with it.
+    /// Parses the expiry of a command like SETEX or GETEX, which must be positive.
     pub(crate) fn positive_time(
         self,
         keyspace: &Keyspace<'_>,
@@ -120,6 +121,7 @@ pub(crate) fn expire(
             }
         }
     }
+
     if nx && (xx || gt || lt) {
         return Err(Error::new(
             "NX and XX, GT or LT options at the same time are not compatible",
@@ -130,6 +132,7 @@ pub(crate) fn expire(
             "GT and LT options at the same time are not compatible",
         ));
     }
+
     let at = scale.time(keyspace, integer(&args[1])?, command)?;
     let applies = keyspace
         .before_write(key)

@@ -11,13 +11,15 @@ use bytes::Bytes;
 use flotilla_cache::{Keyspace, MIN_EXCESS, Refusal};
 use flotilla_types::Level;
 
+/// Tells whether a full cache refuses this command.
 fn denies(row: &Command, words: &[Bytes]) -> bool {
     // Of XGROUP, only CREATE and CREATECONSUMER add data.
     let creates = || words[1].to_ascii_uppercase().starts_with(b"CREATE");
     row.flags.contains(&Flag::DenyOom) && (row.name != "xgroup" || creates())
 }
 
-/// Outside a script. A write that is not denied adds at most one key.
+/// Lets a write outside a script exceed the limits, unless it is one that a full cache refuses.
+/// Such a write adds at most one key.
 pub(crate) fn before_command(keyspace: &mut Keyspace<'_>, row: &Command, words: &[Bytes]) {
     if keyspace.level() >= Level::THREE
         && matches!(row.run, Run::Write(_))
@@ -38,7 +40,7 @@ pub(crate) enum Declared {
     AllowOom,
 }
 
-/// The room of one run of a script.
+/// Tracks how far one run of a script may exceed the cache's limits.
 pub(crate) struct Room {
     /// [`Keyspace::beyond_excess`] at the start: a script that frees memory runs however full the
     /// cache is. `None` below level 3.
@@ -83,15 +85,16 @@ impl Room {
         if !denies(row, words) {
             self.allow_excess(keyspace);
         }
-        // Also if it would add nothing: a producer that first counts its job must not use up the
-        // excess.
+        // Refuse even a write that adds nothing: a producer that first counts its job must not use
+        // up the excess.
         if self.before.is_some() && !self.may_exceed && keyspace.is_over_limit() {
             return Err(keyspace.refuse(Refusal::OutOfMemory).into());
         }
         run(keyspace).inspect(|_| self.allow_excess(keyspace))
     }
 
-    /// Between two calls, a script has more room, because it may add before it deletes.
+    /// Checks the bound between two calls. It is higher here, because a script may add before it
+    /// deletes.
     pub(crate) fn check_running(&self, keyspace: &Keyspace<'_>) -> Result<(), Error> {
         self.check(keyspace, MIN_EXCESS)
     }
@@ -119,7 +122,7 @@ mod tests {
     use flotilla_cache::{Config, Operation, PolicyKind};
     use flotilla_types::Level;
 
-    /// It has 100 jobs, and no room for another key.
+    /// Returns a cache with 100 jobs, and no room for another key.
     fn full(level: Level) -> Tester {
         let config = Config {
             policy: PolicyKind::NoEviction,

@@ -18,7 +18,7 @@ use flotilla_cache::{
     Collection, Consumer, Group, GroupMut, Keyspace, Kind::Stream, Refusal, StreamId,
 };
 
-/// For a group, a consumer or a pending entry that is added, changed or removed.
+/// The work charged for a group, a consumer or a pending entry that is added, changed or removed.
 const RECORD_WORK: u64 = 100;
 
 fn now_ms(keyspace: &Keyspace<'_>) -> u64 {
@@ -42,7 +42,7 @@ fn find_group<'a>(
     Ok((stream, group))
 }
 
-/// For XGROUP and XINFO, which have another error for a missing key.
+/// Finds a group for XGROUP and XINFO, which have another error for a missing key.
 fn group_in<'a>(stream: &'a Collection, key: &[u8], name: &[u8]) -> Result<Group<'a>, Error> {
     stream.group(name).ok_or_else(|| {
         let (key, name) = (quoted(key), quoted(name));
@@ -52,7 +52,8 @@ fn group_in<'a>(stream: &'a Collection, key: &[u8], name: &[u8]) -> Result<Group
     })
 }
 
-/// Does nothing if the group is absent.
+/// Applies `change` to a group, which may grow by `growth` bytes. Does nothing if the group is
+/// absent.
 fn change_group(
     keyspace: &mut Keyspace<'_>,
     key: &[u8],
@@ -68,7 +69,7 @@ fn change_group(
     })
 }
 
-/// For a new group or consumer.
+/// Checks the length of the name of a new group or consumer.
 fn check_name(keyspace: &Keyspace<'_>, name: &[u8]) -> Result<(), Error> {
     let (given, limit) = (name.len() as u64, keyspace.limits().key_bytes);
     match given > limit {
@@ -130,6 +131,7 @@ fn create(
             _ => return Err(Error::subcommand("xgroup", b"CREATE")),
         }
     }
+
     let stream = match makes_stream {
         true => keyspace.collection(key, Stream)?,
         false => existing(keyspace, key)?,
@@ -141,6 +143,7 @@ fn create(
     if stream.group(name).is_some() {
         return Err(Error("BUSYGROUP Consumer Group name already exists".into()));
     }
+
     check_name(keyspace, name)?;
     keyspace.change(key, Stream, Group::size(name), &mut |stream| {
         stream.put_group(name, last, read)
@@ -169,7 +172,7 @@ fn set_id(
     Ok(Value::OK)
 }
 
-/// Its consumers and its pending entries.
+/// Counts a group's consumers and pending entries.
 fn record_count(group: Group<'_>) -> u64 {
     (group.consumers().len() + group.pending(StreamId::ALL).len()) as u64
 }

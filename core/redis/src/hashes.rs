@@ -50,7 +50,7 @@ pub(crate) fn hstrlen(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(field(keyspace, args)?.map_or(0, <[u8]>::len).into())
 }
 
-/// HKEYS and HVALS.
+/// Runs HKEYS or HVALS.
 pub(crate) fn all(keyspace: &Keyspace<'_>, args: &[Bytes], part: fn(&Item) -> Value) -> Outcome {
     let mut parts = keyspace.collection(&args[0], Hash)?.iter().map(part);
     Ok(Value::Array(listed(keyspace, &mut parts)?))

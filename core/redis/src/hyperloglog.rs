@@ -16,7 +16,7 @@ use sketch::{Changes, INDEX_BITS, REGISTERS, Sketch, dense};
 const RANK_BITS: usize = 64 - INDEX_BITS;
 
 const ELEMENT_WORK: u64 = 10;
-/// For a pass over all registers.
+/// The work charged for a pass over all registers.
 const REGISTERS_WORK: u64 = 4_000;
 
 /// MurmurHash64A by Austin Appleby, with the seed of Redis.
@@ -70,8 +70,8 @@ fn tau(mut share: f64) -> f64 {
     sum / 3.0
 }
 
-/// Otmar Ertl's estimator (arXiv:1702.01284). IEEE 754 fixes the result of each operation, also of
-/// the square root.
+/// Estimates the number of elements by Otmar Ertl's method (arXiv:1702.01284). IEEE 754 fixes the
+/// result of each operation, also of the square root.
 fn estimate(registers: &[u8]) -> i64 {
     let mut counts = [0_u32; 64];
     registers
@@ -97,7 +97,7 @@ fn decode(keyspace: &Keyspace<'_>, value: &[u8]) -> Result<Sketch, Error> {
     sketch
 }
 
-/// The highest value of each register, and whether any of the keys is dense.
+/// Returns the highest value of each register, and whether any of the keys is dense.
 fn union(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Result<(Vec<u8>, bool), Error> {
     keyspace.charge(REGISTERS_WORK)?;
     let (mut registers, mut is_dense) = (vec![0; REGISTERS], false);
@@ -154,12 +154,13 @@ pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(has_changed.into())
 }
 
-/// Redis stores the estimate in the value. Here it stays a read, which needs no entry in the log.
+/// Runs PFCOUNT. Unlike Redis, it does not cache the estimate in the value, so it stays a read and
+/// needs no entry in the log.
 pub(crate) fn pfcount(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
     Ok(estimate(&union(keyspace, keys)?.0).into())
 }
 
-/// The destination is one of the sources.
+/// Runs PFMERGE, whose destination is also one of the sources.
 pub(crate) fn pfmerge(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
     let ((registers, is_dense), mut sketch) = (union(keyspace, keys)?, Sketch::default());
     keyspace.charge(2 * REGISTERS_WORK)?;

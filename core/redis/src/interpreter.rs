@@ -25,7 +25,7 @@ pub fn execute(
     reply(keyspace, outcome).encoded(Version::of(command))
 }
 
-/// The same for a command that only reads, outside the log. The reply is in pieces.
+/// Runs a read-only command outside the log, and returns the encoded reply in pieces.
 #[must_use]
 pub fn read(keyspace: &Keyspace<'_>, command: &RedisCommand) -> Vec<Bytes> {
     let words = &command.words;
@@ -50,7 +50,8 @@ pub fn read_with_scripts(
     reply(keyspace, outcome).pieces(Version::of(command))
 }
 
-/// An error that comes from a limit [names its setting](Error::refused).
+/// Turns an outcome into a reply. An error that comes from a limit [names its
+/// setting](Error::refused).
 pub(crate) fn reply(keyspace: &Keyspace<'_>, outcome: Outcome) -> Value {
     outcome.unwrap_or_else(|error| match keyspace.take_refusal() {
         Some(refusal) if Error::from(refusal.clone()) == error => {
@@ -120,6 +121,7 @@ fn check_keys(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Result
     }
 }
 
+/// Refuses a reply of more bytes than the setting `found_bytes` allows.
 pub(crate) fn check_found(keyspace: &Keyspace<'_>, bytes: usize) -> Result<(), Refusal> {
     let (found, limit) = (bytes as u64, keyspace.limits().found_bytes);
     if found > limit {
@@ -129,7 +131,7 @@ pub(crate) fn check_found(keyspace: &Keyspace<'_>, bytes: usize) -> Result<(), R
     }
 }
 
-/// The keys that a command names.
+/// Returns the keys that a command names.
 pub fn keys_of(command: &RedisCommand) -> impl Iterator<Item = &Bytes> {
     let row = command
         .words
@@ -138,7 +140,7 @@ pub fn keys_of(command: &RedisCommand) -> impl Iterator<Item = &Bytes> {
     row.into_iter().flat_map(|row| row.keys(&command.words))
 }
 
-/// Whether a key that the command may read now will have expired at `until`.
+/// Tells whether a key that the command may read now will have expired at `until`.
 #[must_use]
 pub fn expires_by(cache: &Cache, command: &RedisCommand, until: LogTime) -> bool {
     match command.words.first().map(|_| find(&command.words)) {

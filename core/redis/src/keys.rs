@@ -1,4 +1,4 @@
-//! Keys, whatever their values are.
+//! The commands that work on keys of any type, such as DEL, RENAME and SCAN.
 
 use crate::arguments::{Error, Options, Outcome, cursor, database, integer, number};
 use crate::interpreter::check_found;
@@ -112,7 +112,7 @@ enum Existing {
     IsReplaced,
 }
 
-/// Returns whether the key exists, and was written to `to` with its expiry.
+/// Copies or moves a key to `to`, with its expiry. Returns whether it did.
 fn transfer(
     keyspace: &mut Keyspace<'_>,
     key: &[u8],
@@ -127,10 +127,11 @@ fn transfer(
     let Some(entry) = keyspace.get(key) else {
         return Ok(false);
     };
+
     let (entry, expires) = (entry.clone(), keyspace.expiry(entry));
     keyspace.select(to.0);
     let is_free = existing == Existing::IsReplaced || keyspace.before_write(to.1).is_none();
-    // The source goes first, so that its room is free.
+    // Delete the source first, so that its memory is free for the destination.
     let written = is_free.then(|| {
         keyspace.all_or_nothing(|keyspace| {
             if source == Source::Goes {
@@ -145,6 +146,7 @@ fn transfer(
             }
         })
     });
+
     keyspace.select(from);
     Ok(written.transpose()?.is_some())
 }
@@ -183,7 +185,7 @@ pub(crate) fn copy(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     transfer(keyspace, &args[0], (to, &args[1]), Source::Stays, existing).map(Value::from)
 }
 
-/// `[ASYNC|SYNC]` makes no difference here.
+/// Accepts `[ASYNC|SYNC]`, which makes no difference here.
 pub(crate) fn flush_option(args: &[Bytes]) -> Result<(), Error> {
     match args {
         [] => Ok(()),
@@ -225,7 +227,8 @@ pub(crate) fn is_match(
     Ok(is_match)
 }
 
-/// It has room for a million keys, and fits into a message between servers.
+/// The size limit of a reply to KEYS. It has room for a million keys, and fits into a message
+/// between servers.
 const MAX_LIST_BYTES: u64 = 64 << 20;
 
 pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -259,7 +262,7 @@ pub(crate) const CURSORS: u64 = 1 << 52;
 /// How many entries a page passes at most for each that it may return.
 const PASSED: u64 = 100;
 
-/// From the youngest key to the oldest, so it ends however many keys are created meanwhile.
+/// Runs SCAN from the newest key to the oldest, so it ends however many keys are created meanwhile.
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let from = cursor(keyspace.level(), &args[0])?.checked_sub(CURSORS);
     let ScanOptions {
@@ -300,7 +303,8 @@ pub(crate) struct ScanOptions<'a> {
 }
 
 impl<'a> ScanOptions<'a> {
-    /// `kind` is that of the collection, or `None` for a scan of keys.
+    /// Parses the options of a scan. `kind` is that of the collection, or `None` for a scan of
+    /// keys.
     pub(crate) fn read(
         keyspace: &Keyspace<'_>,
         options: &'a [Bytes],

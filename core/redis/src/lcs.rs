@@ -6,7 +6,7 @@ use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::Keyspace;
 
-/// For a cell of the table. It is high, so that the table stays below 25 MB.
+/// The work charged for a cell of the table. It is high, so that the table stays below 25 MB.
 const CELL_WORK: u64 = 8;
 
 /// Bytes that follow each other in both values: where they begin in each, and how many they are.
@@ -33,6 +33,7 @@ pub(crate) fn lcs(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             "If you want both the length and indexes, please just use IDX.",
         ));
     }
+
     let (Ok(a), Ok(b)) = (bytes(keyspace, &args[0]), bytes(keyspace, &args[1])) else {
         return Err(Error::new("The specified keys must contain string values"));
     };
@@ -44,6 +45,7 @@ pub(crate) fn lcs(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             .flat_map(|run| &a[run.a..][..run.len])
             .copied(),
     );
+
     if !idx {
         return Ok(if len {
             common.len().into()
@@ -51,6 +53,7 @@ pub(crate) fn lcs(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             Value::Bulk(common.into())
         });
     }
+
     let matches = runs
         .iter()
         .filter(|run| run.len as i64 >= min_len)
@@ -67,10 +70,11 @@ pub(crate) fn lcs(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     ]))
 }
 
-/// The last one first. Among equally long subsequences, it chooses the one that Redis does.
+/// Returns the runs of a longest common subsequence, the last one first. Among equally long
+/// subsequences, it chooses the one that Redis does.
 fn runs(a: &[u8], b: &[u8]) -> Vec<Run> {
-    // The lengths for all beginnings of both values. The charge keeps the shorter value below
-    // 65,536 bytes.
+    // The table has the subsequence's length for each pair of prefixes. The charge keeps the
+    // shorter value below 65,536 bytes.
     let width = b.len() + 1;
     let mut table = vec![0_u16; (a.len() + 1) * width];
     for (i, in_a) in a.iter().enumerate() {
@@ -82,6 +86,8 @@ fn runs(a: &[u8], b: &[u8]) -> Vec<Run> {
             };
         }
     }
+
+    // Walk back through the table.
     let (mut i, mut j, mut runs) = (a.len(), b.len(), Vec::new());
     while i > 0 && j > 0 {
         let same = a[..i]

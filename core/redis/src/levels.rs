@@ -9,7 +9,8 @@ use flotilla_types::Level;
 /// From this level on, no command needs a higher one.
 pub const ALL_COMMANDS: Level = Level::SIX;
 
-/// The lowest level that has a row for these words. If none has, every level gives an error.
+/// Returns the lowest level that has a row for these words. If none has, every level gives an
+/// error.
 fn command_level(command: &RedisCommand) -> Level {
     let least = if command.no_touch {
         Level::THREE
@@ -22,7 +23,7 @@ fn command_level(command: &RedisCommand) -> Level {
     lowest.unwrap_or(least)
 }
 
-/// [`Operation::level`], or the higher level of a Redis command in it.
+/// Returns [`Operation::level`], or the higher level of a Redis command in it.
 #[must_use]
 pub fn operation_level(operation: &Operation) -> Level {
     match operation {
@@ -35,7 +36,7 @@ pub fn operation_level(operation: &Operation) -> Level {
     }
 }
 
-/// [`Query::level`], or the higher level of a Redis command in it.
+/// Returns [`Query::level`], or the higher level of a Redis command in it.
 #[must_use]
 pub fn query_level(query: &Query) -> Level {
     match query {

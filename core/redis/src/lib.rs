@@ -5,6 +5,10 @@
 //! also run outside the log, with [`read`]. The functions know nothing of versions, eviction,
 //! sessions or connections.
 //!
+//! Commands are limited by *work*, a count of their cost that is the same on every server. A
+//! cluster's *level* is the version of its replicated behavior: a released level never changes its
+//! results. Start reading at `table.rs`, and go on with `interpreter.rs`.
+//!
 //! To add a command, add a row to `table.rs`, and its function and test to the file of its family,
 //! such as `strings.rs`. `COMMAND`, `docs/reference/commands.md` and random commands follow from
 //! the row.

@@ -32,7 +32,7 @@ pub fn is_config_set(line: &str) -> bool {
     name.eq(["config", "set"].map(str::as_bytes))
 }
 
-/// The line that [`split_line`] splits into these words.
+/// Builds the line that [`split_line`] splits into these words.
 pub fn join_line<'a>(words: impl Iterator<Item = &'a [u8]>) -> String {
     let written = |word: &[u8]| match !word.is_empty()
         && word

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::{Collection, ItemRef, Keyspace, Kind::List, Refusal};
 
-/// Of a sorted set, `Left` has the lowest score.
+/// One end of a list or sorted set. In a sorted set, `Left` has the lowest score.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum End {
     Left,
@@ -16,7 +16,7 @@ pub(crate) enum End {
 }
 
 impl End {
-    /// `words` are for the left and the right one.
+    /// Parses the name of an end. `words` are the names of the left and the right one.
     pub(crate) fn named(word: &[u8], words: [&str; 2]) -> Result<End, Error> {
         match words.map(|known| word.eq_ignore_ascii_case(known.as_bytes())) {
             [true, _] => Ok(End::Left),
@@ -25,7 +25,7 @@ impl End {
         }
     }
 
-    /// The ranks of at most `count` items there.
+    /// Returns the ranks of at most `count` items at this end.
     pub(crate) fn ranks(self, count: u64, len: usize) -> Range<usize> {
         let count = count.min(len as u64) as usize;
         match self {
@@ -34,7 +34,7 @@ impl End {
         }
     }
 
-    /// The same items, the first from this end first.
+    /// Iterates over `items`, beginning at this end.
     pub(crate) fn first<'a, T>(
         self,
         mut items: impl DoubleEndedIterator<Item = T> + 'a,
@@ -73,7 +73,7 @@ fn name(element: ItemRef<'_>) -> Value {
     bulk(element.name())
 }
 
-/// `None` if the key is absent.
+/// Pops one element, or returns `None` if the key is absent.
 fn take(keyspace: &mut Keyspace<'_>, key: &[u8], end: End) -> Result<Option<Value>, Refusal> {
     let mut element = None;
     keyspace.change(key, List, 0, &mut |list| {
@@ -105,7 +105,7 @@ pub(crate) fn pop(keyspace: &mut Keyspace<'_>, args: &[Bytes], end: End) -> Outc
     }
 }
 
-/// One attempt of BLPOP or BRPOP, without the timeout.
+/// Makes one attempt of BLPOP or BRPOP, without the timeout.
 pub(crate) fn pop_first(keyspace: &mut Keyspace<'_>, keys: &[Bytes], end: End) -> Outcome {
     let Some(key) = first_with_items(keyspace, keys, List)? else {
         return Ok(Value::NilArray);
@@ -123,7 +123,7 @@ pub(crate) fn lmpop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(Value::Array(vec![bulk(key), elements]))
 }
 
-/// Those of LMOVE, or of RPOPLPUSH if there are no words.
+/// Parses the two ends of LMOVE. Without words, it returns those of RPOPLPUSH.
 pub(crate) fn ends(words: &[Bytes]) -> Result<(End, End), Error> {
     match words {
         [from, to] => Ok((End::named(from, ENDS)?, End::named(to, ENDS)?)),
@@ -144,7 +144,7 @@ pub(crate) fn lmove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             to.push(list, &element);
         })?;
     } else {
-        // What may be refused comes first.
+        // Push before popping, because only the push can be refused.
         let growth = List.size(1, element.len() as u64);
         keyspace.change(destination, List, growth, &mut |list| {
             to.push(list, &element)
@@ -201,7 +201,7 @@ pub(crate) fn lset(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(Value::OK)
 }
 
-/// The ranks of the first `count` equal elements, among the first `within` from an end.
+/// Returns the ranks of the first `count` equal elements, among the first `within` from an end.
 fn search(
     keyspace: &Keyspace<'_>,
     list: &Collection,
@@ -221,12 +221,12 @@ fn search(
     Ok(found)
 }
 
-/// 0 stands for no limit.
+/// Converts a limit in which 0 means none.
 fn limit(given: u64) -> u64 {
     if given == 0 { u64::MAX } else { given }
 }
 
-/// A negative number counts from the right.
+/// Splits a signed count into an end and a distance. A negative one counts from the right.
 fn from_end(number: i64) -> (End, u64) {
     let end = if number < 0 { End::Right } else { End::Left };
     (end, number.unsigned_abs())

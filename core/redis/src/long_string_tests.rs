@@ -89,7 +89,7 @@ fn released_levels_keep_their_results_and_counts_and_level_5_has_the_same_result
     assert_eq!(digests(Level::FIVE)[0], released[2][0]);
 }
 
-/// Its key `k` has 12 MB.
+/// Returns a cache whose key `k` has 12 MB.
 fn with_bloom_filter(level: Level) -> Tester {
     let config = Config {
         value_bytes: 16 << 20,

@@ -9,9 +9,9 @@ use core::ops::Range;
 use flotilla_cache::{Collection, Item, Keyspace, Kind, Refusal};
 use flotilla_types::{Level, NumberMap};
 
-/// For finding an item by its name or its rank.
+/// The work charged for finding an item by its name or its rank.
 pub(crate) const FIND_WORK: u64 = 20;
-/// For an item that a command passes.
+/// The work charged for iterating over an item.
 pub(crate) const PASS_WORK: u64 = 2;
 
 /// As in Redis, a scan returns a collection of this size in one page.
@@ -29,7 +29,7 @@ pub(crate) fn value(item: &Item) -> Value {
     bulk(item.value())
 }
 
-/// Writes a member's score as the cluster's level does.
+/// Returns a function that formats a member's score as the cluster's level does.
 pub(crate) fn score(keyspace: &Keyspace<'_>) -> fn(&Item) -> Value {
     match keyspace.level() >= Level::THREE {
         true => |item| Value::double_at(Level::THREE, item.score()),
@@ -37,7 +37,7 @@ pub(crate) fn score(keyspace: &Keyspace<'_>) -> fn(&Item) -> Value {
     }
 }
 
-/// Stops as soon as the reply is too large.
+/// Collects the values of a reply, and fails as soon as that is too large.
 pub(crate) fn listed(
     keyspace: &Keyspace<'_>,
     values: &mut dyn Iterator<Item = Value>,
@@ -52,7 +52,7 @@ pub(crate) fn listed(
     Ok(all)
 }
 
-/// The names, and with `second` a pair for each.
+/// Builds a reply of the items' names. With `second`, each is paired with that function's result.
 pub(crate) fn reply(
     keyspace: &Keyspace<'_>,
     items: &mut dyn Iterator<Item = &Item>,
@@ -65,12 +65,12 @@ pub(crate) fn reply(
     ))
 }
 
-/// What arguments may add to the size of a collection, if they are for so many items.
+/// Returns how many bytes a collection may grow if `args` are added as this many items.
 pub(crate) fn growth(kind: Kind, items: usize, args: &[Bytes]) -> u64 {
     kind.size(items, args.iter().map(|word| word.len() as u64).sum())
 }
 
-/// The ranks from `start` to `stop`, both included. Negative ones count from the end.
+/// Returns the ranks from `start` to `stop`, both included. Negative ones count from the end.
 pub(crate) fn ranks(start: i64, stop: i64, len: usize) -> Range<usize> {
     let len = len as i64;
     let rank = |given: i64| if given < 0 { given + len } else { given };
@@ -82,7 +82,7 @@ pub(crate) fn len(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcom
     Ok(keyspace.collection(&args[0], kind)?.len().into())
 }
 
-/// A reply for each name behind the key.
+/// Looks up each name after the key, and replies with an array of the results.
 pub(crate) fn find_all(
     keyspace: &Keyspace<'_>,
     args: &[Bytes],
@@ -95,7 +95,7 @@ pub(crate) fn find_all(
     Ok(Value::Array(listed(keyspace, &mut replies)?))
 }
 
-/// Counts the names behind the key that were there.
+/// Removes the items that are named after the key, and counts those that existed.
 pub(crate) fn remove(keyspace: &mut Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
     let (names, mut removed) = (&args[1..], 0_usize);
     keyspace.charge(FIND_WORK * names.len() as u64)?;
@@ -128,7 +128,7 @@ pub(crate) fn random_item<'a>(keyspace: &Keyspace<'_>, all: &'a Collection) -> O
     all.get(keyspace.random().checked_rem(all.len() as u64)? as usize)
 }
 
-/// At most `count` different ranks, ascending. Each choice is as likely as any other (Floyd's
+/// Draws at most `count` different ranks, ascending. Each choice is as likely as any other (Floyd's
 /// algorithm).
 pub(crate) fn random_ranks(
     keyspace: &Keyspace<'_>,
@@ -148,7 +148,7 @@ pub(crate) fn random_ranks(
     Ok(chosen.iter().map(|(rank, _)| rank as usize).collect())
 }
 
-/// HRANDFIELD, SRANDMEMBER and ZRANDMEMBER. With a negative count, members may repeat.
+/// Runs HRANDFIELD, SRANDMEMBER or ZRANDMEMBER. With a negative count, members may repeat.
 pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
     let Some(count) = args.get(1) else {
         let all = keyspace.collection(&args[0], kind)?;
@@ -174,10 +174,10 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
     reply(keyspace, &mut items, second)
 }
 
-/// HSCAN, SSCAN and ZSCAN. The order of items never changes, so none is missed or repeated.
+/// Runs HSCAN, SSCAN or ZSCAN. The order of items never changes, so none is missed or repeated.
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
     let from = cursor(keyspace.level(), &args[1])?;
-    // A cursor that would look cut off travels with `CURSORS` added.
+    // A cursor below 2^32 would look truncated, so clients get it with `CURSORS` added.
     let adds_to_low = keyspace.level() >= Level::SIX;
     let from = if adds_to_low { from % CURSORS } else { from };
     let all = keyspace.collection(&args[0], kind)?;

@@ -7,9 +7,9 @@ use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{Keyspace, Scope};
 
-/// To hand a message to one subscriber.
+/// The work charged for handing a message to one subscriber.
 const DELIVERY_WORK: u64 = 20;
-/// For each name that is passed.
+/// The work charged for each channel or pattern that is examined.
 const NAME_WORK: u64 = 5;
 
 fn matches(keyspace: &Keyspace<'_>, pattern: &[u8], channel: &[u8]) -> Result<bool, Error> {

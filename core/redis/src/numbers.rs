@@ -1,4 +1,4 @@
-//! Values as numbers.
+//! INCR and its relatives, which treat strings as numbers.
 
 use crate::arguments::{Error, Outcome, integer};
 use crate::decimal::Decimal;
@@ -30,7 +30,7 @@ pub(crate) fn decrby(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     )
 }
 
-/// As in Redis.
+/// The length from which a float is refused, as in Redis.
 const MAX_FLOAT_BYTES: usize = 5 << 10;
 
 pub(crate) fn decimal(word: &[u8]) -> Result<Decimal, Error> {

@@ -5,14 +5,15 @@ use flotilla_cache::MAX_WORK;
 
 const STEPS_PER_WORK: u64 = 4;
 
-/// Whether the whole text matches.
+/// Tells whether the whole text matches.
 #[must_use]
 pub fn matches(pattern: &[u8], text: &[u8]) -> bool {
     matches_with_work(pattern, text).0
 }
 
-/// Gives up after [`MAX_WORK`]. After a mismatch it only goes back to the last `*`, so it takes no
-/// longer than the product of both lengths.
+/// Returns whether the text matches, and the work done. It gives up after [`MAX_WORK`]. After a
+/// mismatch it only goes back to the last `*`, so it takes no longer than the product of both
+/// lengths.
 pub(crate) fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
     if pattern == b"*" || text.is_empty() {
         return (matches!(pattern, b"*" | b""), 0);
@@ -43,7 +44,7 @@ pub(crate) fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
     )
 }
 
-/// Whether the first part of the pattern matches the byte, and how long that part is.
+/// Tells whether the first part of the pattern matches the byte, and how long that part is.
 fn first_part(pattern: &[u8], byte: u8) -> (bool, usize) {
     let (mut members, is_negated) = match pattern {
         [] => return (false, 0),

@@ -19,7 +19,7 @@ fn cache(level: Level, policy: &str) -> Tester {
     tester
 }
 
-/// With keys of 1 kB that live for a day.
+/// Fills the cache with keys of 1 kB that live for a day.
 fn fill(tester: &mut Tester, keys: std::ops::Range<u32>) {
     let page = "x".repeat(1_000);
     keys.for_each(|key| tester.check(&format!("SET page{key} {page} EX 86400 => OK")));

@@ -24,7 +24,7 @@ enum Bound<'a> {
 }
 
 impl Bound<'_> {
-    /// `end` says which of the two it is.
+    /// Parses a lower bound if `end` is `Left`, and else an upper one.
     fn read(word: &[u8], by: By, end: End) -> Result<Bound<'_>, Error> {
         let (text, is_open) = word
             .strip_prefix(b"(")
@@ -41,7 +41,7 @@ impl Bound<'_> {
         }
     }
 
-    /// How many members are before it.
+    /// Counts the members before the bound.
     fn rank(self, set: &Collection) -> usize {
         match self {
             Bound::First => 0,
@@ -61,8 +61,8 @@ impl Bound<'_> {
     }
 }
 
-/// The set of `key start stop`, and the ranks that those select. `from` is the end where `start`
-/// is.
+/// Returns the set of `key start stop`, and the ranks that those select. `from` is the end where
+/// `start` is.
 fn select<'a>(
     keyspace: &'a Keyspace<'_>,
     args: &[Bytes],
@@ -89,7 +89,7 @@ fn select<'a>(
     Ok((set, min.rank(set).min(end)..end))
 }
 
-/// Of the ranks in `whole`, those at these places from one end.
+/// Returns the ranks of `whole` that lie at `places`, counted from one end.
 fn part(whole: Range<usize>, places: Range<usize>, from: End) -> Range<usize> {
     match from {
         End::Left => whole.start + places.start..whole.start + places.end,
@@ -97,7 +97,7 @@ fn part(whole: Range<usize>, places: Range<usize>, from: End) -> Range<usize> {
     }
 }
 
-/// ZRANGE, or with `fixed` one of the older commands.
+/// The options of ZRANGE, or of an older command like ZREVRANGE, which fixes `by` and `from`.
 struct Query {
     by: By,
     from: End,

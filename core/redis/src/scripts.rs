@@ -22,7 +22,7 @@ fn sha1(keyspace: &Keyspace<'_>, source: &[u8]) -> String {
     sha1_smol::Sha1::from(source).digest().to_string()
 }
 
-/// The keys and the other arguments.
+/// Splits the arguments of EVAL into KEYS and ARGV.
 fn split(args: &[Bytes]) -> Result<(&[Bytes], &[Bytes]), Error> {
     let count = usize::try_from(integer(&args[1])?)
         .map_err(|_| Error::new("Number of keys can't be negative"))?;
@@ -33,7 +33,7 @@ fn split(args: &[Bytes]) -> Result<(&[Bytes], &[Bytes]), Error> {
 
 /// A script, with what a first line like `#!lua flags=no-writes` says.
 struct Body<'a> {
-    /// Behind that line.
+    /// The source after the `#!` line, or all of it if there is none.
     lua: &'a [u8],
     access: Access,
     declared: Declared,
@@ -48,6 +48,7 @@ fn body(source: &[u8]) -> Result<Body<'_>, Error> {
     if !source.starts_with(b"#!") {
         return Ok(body);
     }
+
     let end = source
         .iter()
         .position(|byte| *byte == b'\n')
@@ -65,6 +66,7 @@ fn body(source: &[u8]) -> Result<Body<'_>, Error> {
         return Err(unexpected(engine));
     }
     (body.lua, body.declared) = (&source[end..], Declared::Writes);
+
     for word in words {
         for flag in word
             .strip_prefix(b"flags=")
@@ -84,14 +86,14 @@ fn body(source: &[u8]) -> Result<Body<'_>, Error> {
     Ok(body)
 }
 
-/// EVAL or EVALSHA, with or without `_RO`.
+/// Tells whether the command is EVAL or EVALSHA, with or without `_RO`.
 pub(crate) fn is_eval(row: &Command) -> bool {
     matches!(row.run, Run::Script(_)) && row.keys != Keys::None
 }
 
-/// Whether the command runs a script that can't write, as far as `known` tells. From level 3 on, it
-/// may be asked as a read. That gets NOSCRIPT unless the cluster has kept the script, and then the
-/// command must go through the log.
+/// Tells whether the command runs a script that can't write, as far as `known` tells. From level 3
+/// on, it may be asked as a read. That gets NOSCRIPT unless the cluster has kept the script, and
+/// then the command must go through the log.
 #[must_use]
 pub fn is_reading_script(row: &Command, words: &[Bytes], known: &Scripts) -> bool {
     let source = match row.name {
@@ -149,7 +151,8 @@ pub(crate) fn evalsha(
     call(keyspace, engine, (&name, &source), args, access)
 }
 
-/// An error that the script raises is `Ok`, and its earlier writes stay.
+/// Runs a script, and undoes its writes if it exceeds a limit. An error that the script raises is
+/// `Ok`, and its earlier writes stay.
 fn call(
     keyspace: &mut Keyspace<'_>,
     engine: &dyn ScriptEngine,
@@ -172,6 +175,7 @@ fn call(
     } else {
         access
     };
+
     let script = Script {
         keys,
         arguments,
@@ -181,10 +185,11 @@ fn call(
         is_compiled: keyspace.has_compiled(name),
         ..Script::new(lua, name)
     };
+
     keyspace.all_or_nothing(|keyspace| {
         let mut context = Context::new(keyspace, access, declared)?;
         let reply = engine.run(&script, &mut context);
-        // The engine takes any stop for the end of its work.
+        // The engine reports every stop as too much work, so check first for a full cache.
         context.room.check_running(context.keyspace)?;
         let reply = reply.map_err(|error| context.error(error))?;
         context.keyspace.note_compiled(name, source.len());
@@ -246,7 +251,7 @@ pub(crate) fn script(
             keyspace.flush_scripts();
             Ok(Value::OK)
         }
-        // Its entry is applied after any script before it has ended.
+        // Entries are applied one at a time, so no script can be running now.
         (b"KILL", []) => Err(Error("NOTBUSY No scripts in execution right now.".into())),
         _ => Err(Error::subcommand("script", &args[0])),
     }

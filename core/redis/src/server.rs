@@ -17,7 +17,7 @@ pub(crate) fn echo(args: &[Bytes]) -> Outcome {
     Ok(Value::Bulk(args[0].clone()))
 }
 
-/// With an offset, and no replicas to which a client should turn.
+/// Answers ROLE as a master with offset 0 and no replicas, so that no client turns elsewhere.
 pub(crate) fn role(_: &[Bytes]) -> Outcome {
     Ok(Value::Array(vec![
         Value::text("master"),
@@ -34,7 +34,7 @@ pub(crate) fn time(keyspace: &Keyspace<'_>, _: &[Bytes]) -> Outcome {
         .collect())
 }
 
-/// INFO in a script. It has only what is the same on all servers, whatever their releases.
+/// Answers INFO in a script. It has only what is the same on all servers, whatever their releases.
 pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, asked: &[Bytes]) -> Value {
     let limits = keyspace.limits();
     let memory = format!(
@@ -50,6 +50,7 @@ pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, asked: &[Bytes]) -> Value
             databases += &format!("db{number}:keys={keys},expires={expires},avg_ttl=0\r\n");
         }
     }
+
     let sections = [
         ("Server", "redis_version:7.2.0\r\nredis_mode:standalone\r\n"),
         ("Memory", &memory),
@@ -57,6 +58,7 @@ pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, asked: &[Bytes]) -> Value
         ("Cluster", "cluster_enabled:0\r\n"),
         ("Keyspace", &databases),
     ];
+
     let is_named = |name: &str| {
         asked
             .iter()

@@ -33,7 +33,7 @@ pub(crate) fn smove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     }
     let is_member = set.find(member).is_some();
     if is_member && source != destination {
-        // What may be refused comes first.
+        // Add before removing, because only adding can be refused.
         sadd(keyspace, &args[1..])?;
         remove(keyspace, &[source.clone(), member.clone()], Set)?;
     }

@@ -10,15 +10,15 @@ use bytes::Bytes;
 use core::cmp::Ordering;
 use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, Refusal};
 
-/// For each member, in each of the log₂ n rounds of a sort.
+/// The work charged for each member, in each of the log₂ n rounds of a sort.
 const COMPARE_WORK: u64 = 2;
 
 /// The argument of BY or GET.
 #[derive(Clone, Copy)]
 enum Pattern<'a> {
-    /// `#`
+    /// `#`, which stands for the member itself.
     Member,
-    /// It has no `*`.
+    /// A pattern without `*`, which finds nothing.
     Nothing,
     /// `before*after`, or `before*after->field`.
     Key {
@@ -42,7 +42,8 @@ impl<'a> Pattern<'a> {
         }
     }
 
-    /// A key of another type counts as absent.
+    /// Looks up the value that the pattern names for a member. A key of another type counts as
+    /// absent.
     fn find<'k>(self, keyspace: &'k Keyspace<'_>, member: &'k [u8]) -> Option<&'k [u8]> {
         match self {
             Pattern::Member => Some(member),
@@ -99,6 +100,7 @@ impl<'a> Sorting<'a> {
             count: usize::MAX,
             destination: None,
         };
+
         let or_all = |given: i64| usize::try_from(given).unwrap_or(usize::MAX);
         while let Some(name) = options.name() {
             match &name[..] {
@@ -121,6 +123,7 @@ impl<'a> Sorting<'a> {
                 _ => return Err(Error::syntax()),
             }
         }
+
         if read.get.is_empty() {
             read.get.push(Pattern::Member);
         }
@@ -144,7 +147,7 @@ impl<'a> Sorting<'a> {
         })
     }
 
-    /// Those within LIMIT.
+    /// Sorts the members, and returns those within LIMIT.
     fn members<'k>(
         &self,
         keyspace: &'k Keyspace<'_>,
@@ -164,6 +167,7 @@ impl<'a> Sorting<'a> {
                 .map(ItemRef::name)
                 .collect());
         }
+
         let rounds = all.len().max(1).ilog2() + 1;
         keyspace.charge(COMPARE_WORK * u64::from(rounds) * all.len() as u64)?;
         let mut weighted = Vec::with_capacity(all.len());
@@ -174,7 +178,9 @@ impl<'a> Sorting<'a> {
             keyspace.charge(FIND_WORK)?;
             weighted.push((self.weight(member, text)?, member));
         }
-        // It is stable, so its result does not depend on the release of Rust. No weight is NaN.
+
+        // The sort is stable, so its result does not depend on the release of Rust. No weight is
+        // NaN.
         weighted.sort_by(|(one, _), (other, _)| {
             let order = one.partial_cmp(other).unwrap_or(Ordering::Equal);
             if self.from == End::Left {
@@ -189,7 +195,7 @@ impl<'a> Sorting<'a> {
             .collect())
     }
 
-    /// One for each member and GET.
+    /// Returns the result: one value for each member and each GET pattern.
     fn values<'k>(
         &self,
         keyspace: &'k Keyspace<'_>,
@@ -218,7 +224,7 @@ impl<'a> Sorting<'a> {
     }
 }
 
-/// The place of STORE's key among the arguments.
+/// Returns the place of STORE's key among the arguments.
 pub(crate) fn destination(args: &[Bytes]) -> Option<usize> {
     Sorting::read(args).ok()?.destination
 }

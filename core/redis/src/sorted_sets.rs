@@ -22,7 +22,7 @@ struct Adding {
 }
 
 impl Adding {
-    /// Returns the scores and members behind the options.
+    /// Parses the options into `self`, and returns the scores and members after them.
     fn read<'a>(&mut self, mut args: &'a [Bytes]) -> Result<Vec<(f64, &'a Bytes)>, Error> {
         let mut options = Options(args);
         while let Some(name) = options.name() {
@@ -37,6 +37,7 @@ impl Adding {
             } = true;
             args = options.0;
         }
+
         let (pairs @ [_, ..], []) = args.as_chunks() else {
             return Err(Error::syntax());
         };
@@ -61,7 +62,7 @@ impl Adding {
         Err(Error::new(problem))
     }
 
-    /// The score that a member gets, unless an option forbids it. It may be NaN.
+    /// Returns the score that a member gets, unless an option forbids it. It may be NaN.
     fn score(&self, before: Option<f64>, given: f64) -> Option<f64> {
         let Some(before) = before else {
             return (!self.only_known).then_some(given);
@@ -142,7 +143,7 @@ pub(crate) fn rank(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outcom
     Ok(rank.zip(set.find(&args[1])).map_or(Value::NilArray, pair))
 }
 
-/// Each member is followed by its score.
+/// Pops up to `count` members, and returns each followed by its score.
 fn take(
     keyspace: &mut Keyspace<'_>,
     key: &[u8],
@@ -165,7 +166,7 @@ pub(crate) fn pop(keyspace: &mut Keyspace<'_>, args: &[Bytes], end: End) -> Outc
     }
 }
 
-/// One attempt of BZPOPMIN or BZPOPMAX, without the timeout.
+/// Makes one attempt of BZPOPMIN or BZPOPMAX, without the timeout.
 pub(crate) fn pop_first(keyspace: &mut Keyspace<'_>, keys: &[Bytes], end: End) -> Outcome {
     let Some(key) = first_with_items(keyspace, keys, SortedSet)? else {
         return Ok(Value::NilArray);

@@ -15,7 +15,7 @@ use flotilla_types::{Duration, Level};
 /// blocks.
 pub(crate) const BLOCK: usize = 100;
 
-/// More than the length of a word takes in an entry, or the id with the number of words.
+/// An upper bound on the overhead of a word in an entry. It also covers the id and the word count.
 const WORD_BYTES: u64 = 24;
 
 fn invalid_id() -> Error {
@@ -28,7 +28,7 @@ fn part(digits: &[u8]) -> Result<u64, Error> {
         .ok_or_else(invalid_id)
 }
 
-/// `sequence` is for an id without one.
+/// Parses a stream id. `sequence` is the default for an id that has only milliseconds.
 pub fn id(word: &[u8], sequence: u64) -> Result<StreamId, Error> {
     let mut parts = word.splitn(2, |byte| *byte == b'-').map(part);
     Ok(StreamId {
@@ -37,6 +37,7 @@ pub fn id(word: &[u8], sequence: u64) -> Result<StreamId, Error> {
     })
 }
 
+/// Parses one end of a range of ids into an inclusive bound.
 pub(crate) fn bound(word: &[u8], end: End) -> Result<StreamId, Error> {
     let empty = || Error::new("invalid ID for the interval");
     match (word, end) {
@@ -69,7 +70,7 @@ pub(crate) fn entry(item: ItemRef<'_>) -> Value {
     Value::Array(vec![id_text(item.id()), fields])
 }
 
-/// At most `count` of these ranks, beginning at one end.
+/// Builds a reply with at most `count` entries of these ranks, beginning at one end.
 fn entries(
     keyspace: &Keyspace<'_>,
     stream: &Collection,
@@ -124,7 +125,7 @@ struct Trimming {
 }
 
 impl Trimming {
-    /// Also returns the words behind the options.
+    /// Parses the options, and also returns the words after them.
     fn read(mut args: &[Bytes]) -> Result<(Trimming, &[Bytes]), Error> {
         let (mut options, mut read) = (Options(args), Trimming::default());
         while let Some(name) = options.name() {
@@ -152,7 +153,7 @@ impl Trimming {
         Ok((read, args))
     }
 
-    /// How many of the oldest entries go.
+    /// Returns how many of the oldest entries to remove.
     fn count(&self, stream: &Collection) -> usize {
         let exact = match self.threshold {
             None => 0,
@@ -195,7 +196,7 @@ pub(crate) fn xtrim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     }
 }
 
-/// The lowest and the highest id that `*`, `milliseconds-*` or an id allows.
+/// Returns the lowest and the highest id that `*`, `milliseconds-*` or an id allows.
 fn allowed_ids(keyspace: &Keyspace<'_>, word: &[u8]) -> Result<(StreamId, StreamId), Error> {
     let at = |milliseconds, sequence| StreamId {
         milliseconds,
@@ -270,6 +271,7 @@ pub(crate) fn xsetid(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             _ => return Err(Error::syntax()),
         }
     }
+
     let not_below = |other: Option<StreamId>, what: &str| match other > Some(last) {
         true => Err(Error::new(format_args!(
             "The ID specified in XSETID is smaller than {what}"
@@ -292,6 +294,7 @@ pub(crate) fn xsetid(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             "The entries_added specified in XSETID is smaller than the target stream length",
         ));
     }
+
     keyspace.change(&args[0], Stream, 0, &mut |stream| {
         stream.set_last_id(last);
         stream.set_history(added, deleted.unwrap_or(stream.max_deleted_id()));
@@ -310,7 +313,7 @@ pub(crate) enum Reader {
 /// The arguments of XREAD and XREADGROUP.
 pub(crate) struct Reading<'a> {
     pub(crate) count: u64,
-    /// `None` if it does not wait.
+    /// The timeout of BLOCK, or `None` if the command does not wait.
     pub(crate) timeout: Option<Duration>,
     /// The names of the group and the consumer.
     pub(crate) consumer: Option<(&'a Bytes, &'a Bytes)>,
@@ -335,6 +338,7 @@ impl Reading<'_> {
                 _ => return Err(Error::syntax()),
             }
         }
+
         let (keys, ids) = options.0.split_at(options.0.len() / 2);
         if keys.len() != ids.len() {
             let (name, newest) = match reader {
@@ -345,6 +349,7 @@ impl Reading<'_> {
                 "Unbalanced '{name}' list of streams: for each stream key an ID or '{newest}' must be specified."
             )));
         }
+
         let count = if count > 0 { count as u64 } else { u64::MAX };
         Ok(Reading {
             count,

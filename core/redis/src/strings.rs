@@ -1,4 +1,4 @@
-//! Values as strings of bytes.
+//! The string commands, such as GET, SET and APPEND.
 
 use crate::arguments::{Error, Options, Outcome, integer, places};
 use crate::expiry::{self, Scale};
@@ -6,17 +6,17 @@ use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{Entry, Keyspace, Refusal};
 
-/// Shares the bytes of a long value with the entry.
+/// Returns a key's string. A long one is shared with the cache, and not copied.
 fn value(keyspace: &Keyspace<'_>, key: &[u8]) -> Result<Option<Bytes>, Refusal> {
     Ok(keyspace.string(key)?.map(|entry| entry.versioned().value))
 }
 
-/// Empty if the key is absent.
+/// Borrows a key's string, which is empty if the key is absent.
 pub(crate) fn bytes<'a>(keyspace: &'a Keyspace<'_>, key: &[u8]) -> Result<&'a [u8], Refusal> {
     Ok(keyspace.string(key)?.map_or(&[], Entry::value))
 }
 
-/// The length of the value after a write that ends at `end`.
+/// Returns the length of the value after a write that ends at `end`.
 pub(crate) fn padded_len(
     keyspace: &Keyspace<'_>,
     before: &[u8],
@@ -66,7 +66,7 @@ enum Lifetime<'a> {
 }
 
 impl<'a> Lifetime<'a> {
-    /// An option may be repeated, and excludes the others.
+    /// Adds the option `name`. An option may be repeated, and excludes the others.
     fn with(
         self,
         name: &[u8],

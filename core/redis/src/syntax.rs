@@ -21,7 +21,7 @@ pub(crate) enum Kind {
     Choice(Vec<Vec<Argument>>),
 }
 
-/// Reads up to the end, or to the end of the present choice.
+/// Parses arguments up to the end of the syntax, or of the current alternative.
 fn sequence(rest: &mut &'static str) -> Vec<Argument> {
     let mut all: Vec<Argument> = Vec::new();
     loop {
@@ -66,7 +66,8 @@ impl Command {
         sequence(&mut { self.syntax })
     }
 
-    /// Words that follow its syntax. `word` draws one for a name in it: see [`random_word`].
+    /// Draws a random command that follows the row's syntax. `word` draws one for a name in it: see
+    /// [`random_word`].
     pub fn random(&self, rng: &mut Rng, word: Draw<'_>) -> Vec<Bytes> {
         let mut words = vec![self.name.to_ascii_uppercase().into()];
         draw(&self.arguments(), rng, word, &mut words);
@@ -107,7 +108,7 @@ fn draw(arguments: &[Argument], rng: &mut Rng, word: Draw<'_>, words: &mut Vec<B
     }
 }
 
-/// A plausible word for a name in a syntax. Commands meet on a few keys.
+/// Draws a plausible word for a name in a syntax. There are few keys, so that commands interact.
 pub fn random_word(name: &str, rng: &mut Rng) -> String {
     let choices = match name {
         "key" | "destination" => "a b c d",

@@ -1,5 +1,6 @@
-//! All commands. A row has the name, the arity, the keys, the flags, the level and the function,
-//! and in its second line the syntax and a summary.
+//! The table of all commands. A row has the name, the arity (-n means at least n words), the
+//! positions of the keys, the flags, the level and the function, and in its second line the syntax
+//! and a summary. The level is the first version of a cluster's behavior that has the command.
 //!
 //! A released level never changes. A new command names the next level in its row. A row that
 //! changes leaves a copy in [`REPLACED`], and a function that changes asks
@@ -31,6 +32,7 @@ const fn range(first: usize, last: i64, step: usize) -> Keys {
     Keys::Range { first, last, step }
 }
 
+// Which words of a command are keys. The command's name is word 0.
 const NONE: Keys = Keys::None;
 const ONE: Keys = range(1, 1, 1);
 const TWO: Keys = range(1, 2, 1);
@@ -558,7 +560,7 @@ pub(crate) const LACKING_NEWER: &str = "\
     msetex trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem \
     vsetattr vsim xackdel xcfgset xdelex xidmprecord xnack";
 
-/// The names of the commands that Redis has and no level of Flotilla has.
+/// Lists the names of the commands that Redis has and no level of Flotilla has.
 pub fn lacking_commands() -> impl Iterator<Item = &'static str> {
     let names = LACKING.split(' ').chain(LACKING_NEWER.split(' '));
     names.filter(|name| COMMANDS.iter().all(|row| row.name != *name))

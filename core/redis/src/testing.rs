@@ -9,8 +9,8 @@ use flotilla_cache::{
 };
 use flotilla_types::{CalendarTime, Duration, Index, Level, LogTime};
 
-/// Its scripts are commands with `;` between them. They end at the first error, and return the last
-/// reply.
+/// A mock script engine, whose scripts are commands with `;` between them. They end at the first
+/// error, and return the last reply.
 #[derive(Debug)]
 struct Calls;
 
@@ -36,14 +36,14 @@ impl ScriptEngine for Calls {
     }
 }
 
-/// Its calendar begins 1,000 s after 1970.
+/// A cache that runs commands. Its calendar begins 1,000 s after 1970.
 #[derive(Clone)]
 pub(crate) struct Tester {
     pub(crate) cache: Cache,
     index: u64,
     time: LogTime,
     database: u8,
-    /// Of the latest entry.
+    /// The work of the latest entry.
     pub(crate) work: u64,
 }
 
@@ -115,7 +115,8 @@ impl Tester {
         }
     }
 
-    /// Commands with `;` between them. Returns the last reply, or the error that has undone them.
+    /// Runs a transaction of commands with `;` between them. Returns the last reply, or the error
+    /// that has undone them.
     pub(crate) fn transact(&mut self, lines: &str) -> String {
         let all = lines.split(';').map(|line| self.command(line)).collect();
         let last = match self.apply(Operation::Batch(all)) {
@@ -129,8 +130,8 @@ impl Tester {
         Value::decode(&mut &reply[..]).expect("RESP").to_string()
     }
 
-    /// Each line is `command => reply`, `wait MILLISECONDS` or `select DATABASE`. A reply may end
-    /// with `…`.
+    /// Runs lines, and checks their replies. Each line is `command => reply`, `wait MILLISECONDS`
+    /// or `select DATABASE`. A reply may end with `…`.
     #[track_caller]
     pub(crate) fn steps(&mut self, lines: &str) {
         for line in lines.lines().map(str::trim).filter(|line| !line.is_empty()) {
@@ -156,7 +157,7 @@ impl Tester {
         }
     }
 
-    /// After the [steps](Tester::steps), it checks the cache and its snapshot.
+    /// Runs the [steps](Tester::steps), and then checks the cache and its snapshot.
     #[track_caller]
     pub(crate) fn check(&mut self, lines: &str) {
         self.steps(lines);

@@ -20,7 +20,7 @@ pub enum Version {
 #[non_exhaustive]
 pub enum Value {
     Status(Bytes),
-    /// Begins with a code in capital letters, like `ERR`.
+    /// An error, which begins with a code in capital letters, like `ERR`.
     Error(String),
     Integer(i64),
     Bulk(Bytes),
@@ -35,12 +35,12 @@ pub enum Value {
     Pairs(Vec<Value>),
     /// A map, for which RESP2 has an array for each pair.
     NestedMap(Vec<(Value, Value)>),
-    /// As RESP3 writes it: see [`Value::double_at`].
+    /// A float, as RESP3 writes it: see [`Value::double_at`].
     Double(String),
     Boolean(bool),
-    /// In decimal digits.
+    /// An integer of any size, in decimal digits.
     BigNumber(Bytes),
-    /// With its format, like `txt`.
+    /// A text with its format, like `txt`.
     Verbatim([u8; 3], Bytes),
 }
 
@@ -68,7 +68,7 @@ impl From<usize> for Value {
     }
 }
 
-/// As most commands say it: 1 or 0.
+/// Converts to 1 or 0, as most commands reply.
 impl From<bool> for Value {
     fn from(yes: bool) -> Value {
         Value::Integer(yes.into())
@@ -87,10 +87,10 @@ impl FromIterator<Value> for Value {
     }
 }
 
-/// More than the type and the length of a value take in RESP.
+/// The bytes that are counted for a value's type and length in RESP, which is more than they take.
 const HEADER_BYTES: usize = 16;
 
-/// A shorter string is copied.
+/// The length from which a string is shared rather than copied into a reply.
 const SHARED_BYTES: usize = 512;
 
 /// How deep [`Value::decode`] follows arrays in arrays.
@@ -109,7 +109,7 @@ impl Value {
         Value::Bulk(text.into().into())
     }
 
-    /// As level 2 writes it.
+    /// Returns a float as level 2 writes it.
     #[must_use]
     pub fn double(number: f64) -> Value {
         Value::Double(level_two_text(number))
@@ -123,7 +123,7 @@ impl Value {
         }
     }
 
-    /// A map whose keys are names.
+    /// Builds a map whose keys are names.
     pub fn fields(fields: impl IntoIterator<Item = (&'static str, Value)>) -> Value {
         let fields = fields.into_iter();
         Value::Map(
@@ -133,7 +133,7 @@ impl Value {
         )
     }
 
-    /// Its encoded bytes, roughly.
+    /// Estimates the encoded size in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
         HEADER_BYTES
@@ -171,7 +171,7 @@ impl Value {
         out.into_boxed_slice().into()
     }
 
-    /// The same bytes, with a piece of its own for each long string, which is not copied.
+    /// Encodes the value in pieces. Each long string is a piece of its own, so it is not copied.
     pub(crate) fn pieces(&self, version: Version) -> Vec<Bytes> {
         if self.size() < SHARED_BYTES {
             return vec![self.encoded(version)];
@@ -209,6 +209,7 @@ impl Value {
                 resp3
             }
         };
+
         match (self, version) {
             (Value::Status(text), _) => line(out, b'+', text),
             (Value::Error(text), _) => line(out, b'-', text.as_bytes()),
@@ -274,7 +275,7 @@ impl Value {
     }
 }
 
-/// A line end in the text would end the reply early.
+/// Writes a value of one line. Line ends become spaces, because they would end the reply early.
 fn line(out: &mut Vec<u8>, kind: u8, text: &[u8]) {
     out.push(kind);
     out.extend(text.iter().map(|byte| {
@@ -304,6 +305,7 @@ fn decode(input: &mut &[u8], depth: usize) -> Option<Value> {
     let end = rest.windows(2).position(|pair| pair == b"\r\n")?;
     let (line, count) = (&rest[..end], number(&rest[..end]));
     *input = &rest[end + 2..];
+
     let mut next = || decode(input, depth.checked_sub(1)?);
     Some(match (kind, count) {
         (b'+', _) => Value::Status(Bytes::copy_from_slice(line)),
@@ -336,7 +338,7 @@ fn decode(input: &mut &[u8], depth: usize) -> Option<Value> {
     })
 }
 
-/// In one line. Of a long string, only its beginning.
+/// Formats the value in one line, and shortens long strings.
 impl Display for Value {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let mut list = |items: &mut dyn Iterator<Item = &Value>| {

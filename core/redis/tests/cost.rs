@@ -28,8 +28,8 @@ const FACTOR: u64 = 100;
 const STRING_BYTES_PER_ITEM: u64 = 50;
 /// What a logarithm may add, as a factor.
 const LOGARITHM: u64 = 3;
-/// For the longer paths that a change copies in the trees of a clone. It is less than a byte for
-/// each item.
+/// The allowance for the longer paths that a change copies in the trees of a clone. It is less than
+/// a byte for each item.
 const PATH_BYTES: u64 = 8_192;
 
 const FAILING: &str = "LSET absent 0 x";

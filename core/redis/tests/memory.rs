@@ -20,9 +20,9 @@ const MOST: f64 = 1.2;
 /// A small key takes more if none of the keys that were created just before and after it has
 /// stayed. docs/operate/memory.md names this limit.
 const MOST_FOR_SCATTERED_KEYS: f64 = 1.7;
-/// For the keys that left last, which WATCH remembers.
+/// The allowance for the keys that left last, which WATCH remembers.
 const WATCH_BYTES: usize = 48 << 10;
-/// For the indexes of an almost empty cache.
+/// The allowance for the indexes of an almost empty cache.
 const FIXED_BYTES: usize = 32 << 10;
 
 /// The commands that add the member `{m}` with the number `{n}` to the key `{k}`, and those that

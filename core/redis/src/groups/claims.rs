@@ -46,13 +46,13 @@ impl Claim {
         }
     }
 
-    /// An id without its entry does not count as a delivery.
+    /// Returns an entry's delivery count after the claim. With JUSTID, it stays the same.
     fn deliveries(&self, before: u64) -> u64 {
         before.wrapping_add(u64::from(!self.only_ids))
     }
 }
 
-/// The options of XCLAIM with which a pending entry is written as it was elsewhere.
+/// The options of XCLAIM that set the state of a pending entry or of its group directly.
 #[derive(Default)]
 struct Overrides {
     creates: bool,
@@ -97,6 +97,7 @@ pub(crate) fn xclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let mut claim = Claim::new(keyspace, &args[3], "XCLAIM")?;
     let ids = Vec::from_iter(args[4..].iter().map_while(|word| id(word, 0).ok()));
     let overrides = Overrides::read(&args[4 + ids.len()..], &mut claim)?;
+
     let mut delivery = Delivery::new(keyspace, group, &args[2])?;
     delivery.last_delivered = group.last_delivered.max(overrides.last_delivered);
     delivery.delivered_ms = overrides.delivered_ms.unwrap_or(claim.now_ms);
@@ -131,12 +132,13 @@ pub(crate) fn xclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             .insert(id, overrides.deliveries.unwrap_or(claim.deliveries(before)));
         delivery.active_ms = Some(claim.now_ms);
     }
+
     keyspace.count_bytes(bytes);
     delivery.apply(keyspace, &args[0], &args[1])?;
     Ok(Value::Array(claimed))
 }
 
-/// Returns the count.
+/// Parses the options of XAUTOCLAIM, and returns its COUNT.
 fn autoclaim_options(words: &[Bytes], claim: &mut Claim) -> Result<u64, Error> {
     let (mut options, mut count) = (Options(words), 100);
     while let Some(name) = options.name() {
@@ -159,6 +161,7 @@ pub(crate) fn xautoclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome
         bound(&args[4], End::Left)?,
         autoclaim_options(&args[5..], &mut claim)?,
     );
+
     let (stream, group) = find_group(keyspace, &args[0], &args[1])?;
     let mut delivery = Delivery::new(keyspace, group, &args[2])?;
     let (mut claimed, mut dropped, mut page, mut next) =
@@ -189,6 +192,7 @@ pub(crate) fn xautoclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome
             delivery.dropped.push(pending.id);
         }
     }
+
     delivery.apply(keyspace, &args[0], &args[1])?;
     Ok(Value::Array(vec![
         id_text(next),

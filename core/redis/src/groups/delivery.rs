@@ -12,8 +12,8 @@ use bytes::Bytes;
 use flotilla_cache::{Consumer, Group, Keyspace, Pending, Refusal, StreamId};
 use std::collections::BTreeMap;
 
-/// The most entries of one reply. As pending entries, they take half of the least excess of a full
-/// cache.
+/// The most entries of one reply. As pending entries, they take half of the smallest margin by
+/// which a full cache may exceed its limits.
 const MAX_ENTRIES: u64 = 50_000;
 
 /// However full the cache is, a group may have so many consumers and pending entries, so that
@@ -32,8 +32,8 @@ pub(super) struct Delivery<'a> {
     /// Pending ids whose entries are gone.
     pub(super) dropped: Vec<StreamId>,
     growth: u64,
-    /// The group's consumers and pending entries afterwards. They are counted only in a cache
-    /// beyond its excess.
+    /// The number of the group's consumers and pending entries afterwards. It is counted only if
+    /// the cache has used up its margin above the limits.
     records: Option<u64>,
 }
 
@@ -133,7 +133,7 @@ struct GroupRead<'a> {
 }
 
 impl GroupRead<'_> {
-    /// `None` stands for `>`.
+    /// Checks that the group exists, and parses the id to read after. `>` becomes `None`.
     fn start(
         &self,
         keyspace: &Keyspace<'_>,
@@ -197,6 +197,7 @@ impl GroupRead<'_> {
             (Delivery::new(keyspace, group, self.consumer)?, Vec::new());
         let own = group.consumer(self.consumer).zip(after.next()).into_iter();
         let own = own.flat_map(|(consumer, first)| consumer.pending(first..=StreamId::MAX));
+
         for pending in own.take(self.count) {
             let item = stream.read_entry(pending.id);
             let entry = item.map_or_else(
@@ -217,6 +218,7 @@ impl GroupRead<'_> {
                     .insert(pending.id, pending.deliveries.wrapping_add(1));
             }
         }
+
         delivery.apply(keyspace, key, self.group)?;
         Ok(entries)
     }
@@ -234,6 +236,7 @@ pub(crate) fn xreadgroup(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome
         keeps_pending: reading.keeps_pending,
         page: Page::default(),
     };
+
     let mut read_all = |keyspace: &mut Keyspace<'_>| -> Outcome {
         let mut found = Vec::new();
         for (key, word) in reading.keys.iter().zip(reading.ids) {
@@ -252,6 +255,7 @@ pub(crate) fn xreadgroup(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome
             Value::NestedMap(found)
         })
     };
+
     match reading.keys {
         [_] => read_all(keyspace),
         _ => keyspace.all_or_nothing(read_all),

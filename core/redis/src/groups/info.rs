@@ -20,7 +20,8 @@ fn whole(number: u64) -> Value {
     Value::Integer(number as i64)
 }
 
-/// Describes each, which takes a few searches. Stops as soon as the reply is too large.
+/// Builds an array by describing each item, and charges a few searches for each. Stops as soon as
+/// the reply is too large.
 fn each<T>(
     keyspace: &Keyspace<'_>,
     all: impl Iterator<Item = T>,
@@ -157,7 +158,7 @@ fn position(stream: &Collection, group: Group<'_>) -> [Field; 3] {
     ]
 }
 
-/// How long the lists of `FULL [COUNT count]` are. `None` without that option.
+/// Parses `FULL [COUNT count]` into the length of the lists. `None` without that option.
 fn full_count(options: &[Bytes]) -> Result<Option<usize>, Error> {
     let is = |word: &Bytes, name: &str| word.eq_ignore_ascii_case(name.as_bytes());
     match options {
@@ -189,6 +190,7 @@ fn stream_info(keyspace: &Keyspace<'_>, stream: &Collection, options: &[Bytes]) 
             id_text(History::of(stream).first),
         ),
     ];
+
     match full_count(options)? {
         None => fields.extend([
             ("groups", stream.groups().len().into()),

@@ -23,13 +23,13 @@ impl History {
         }
     }
 
-    /// Whether neither this id nor a later one was deleted.
+    /// Tells whether neither this id nor a later one was deleted.
     fn is_whole_from(&self, id: StreamId) -> bool {
         self.max_deleted == StreamId::MIN || self.max_deleted < id
     }
 
-    /// How many entries were added up to this id, in a stream that has some. It is known only at
-    /// the ends.
+    /// Returns how many entries were added up to this id, in a stream that has some. It is known
+    /// only at the ends.
     fn added_up_to(&self, id: StreamId) -> Option<u64> {
         if id == self.last {
             return Some(self.added);
@@ -38,7 +38,8 @@ impl History {
             .then(|| self.added.saturating_sub(self.len) + 1)
     }
 
-    /// The count of a group that has `read` so many entries up to `last`, and gets `next`.
+    /// Returns a group's new count of read entries, if it had `read` up to `last`, and now gets
+    /// `next`.
     pub(super) fn read_with(
         &self,
         read: Option<u64>,
@@ -51,7 +52,8 @@ impl History {
             .or_else(|| self.added_up_to(next))
     }
 
-    /// It is negative if ENTRIESREAD was too high.
+    /// Returns how many entries the group has yet to read, if that is known. It is negative if
+    /// ENTRIESREAD was too high.
     pub(super) fn lag(&self, group: Group<'_>) -> Option<i64> {
         let id = group.last_delivered;
         if self.len == 0 || (id < self.first && self.is_whole_from(self.first)) {

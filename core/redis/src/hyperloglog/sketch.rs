@@ -20,7 +20,8 @@ const HEADER_BYTES: usize = 16;
 const DENSE: u8 = 0;
 const SPARSE: u8 = 1;
 const DENSE_BYTES: usize = REGISTERS * 6 / 8;
-/// With the header. It is the default of Redis's `hll-sparse-max-bytes`.
+/// The size limit of a sparse value, including its header. It is the default of Redis's
+/// `hll-sparse-max-bytes`.
 const SPARSE_BYTES_MAX: usize = 3_000;
 const SPARSE_VALUE_MAX: u8 = 32;
 
@@ -50,7 +51,8 @@ fn pack([a, b, c, d]: [u8; 4]) -> [u8; 3] {
     [a | b << 6, b >> 2 | c << 4, c >> 4 | d << 2]
 }
 
-/// `bytes` have the register. Returns whether it was lower.
+/// Raises register `index`, which is one of the four in `bytes`, to `value`. Returns whether it was
+/// lower.
 fn raise_packed(bytes: &mut [u8; 3], index: u16, value: u8) -> bool {
     let (mut four, at) = (unpack(*bytes), usize::from(index % 4));
     let is_lower = four[at] < value;
@@ -67,7 +69,7 @@ const fn header(encoding: u8) -> [u8; HEADER_BYTES] {
     ]
 }
 
-/// The registers of a value, if it is dense.
+/// Returns the registers of a value, if it is dense.
 pub(super) fn dense(value: &[u8]) -> Option<&[[u8; 3]]> {
     match value.split_first_chunk::<HEADER_BYTES>()? {
         ([b'H', b'Y', b'L', b'L', DENSE, ..], body) if body.len() == DENSE_BYTES => {
@@ -82,7 +84,7 @@ pub(super) fn dense(value: &[u8]) -> Option<&[[u8; 3]]> {
 pub(super) struct Changes(BTreeMap<usize, [u8; 3]>);
 
 impl Changes {
-    /// Like [`Sketch::raise`].
+    /// Like [`Sketch::raise`], but records the change and leaves `packed` as it is.
     pub(super) fn raise(&mut self, packed: &[[u8; 3]], index: u16, value: u8) -> bool {
         let at = usize::from(index / 4);
         let mut bytes = *self.0.get(&at).unwrap_or(&packed[at]);
@@ -93,7 +95,7 @@ impl Changes {
         is_lower
     }
 
-    /// Offsets in the value, with their new bytes.
+    /// Returns the changed parts of the value, as offsets with their new bytes.
     pub(super) fn parts(&self) -> Vec<(usize, &[u8])> {
         let mut parts = vec![(0, &const { header(DENSE) }[..])];
         parts.extend(
@@ -161,7 +163,7 @@ impl Sketch {
         }
     }
 
-    /// `value` is above 0. Returns whether the register was lower.
+    /// Raises a register to `value`, which must be above 0. Returns whether the register was lower.
     pub(super) fn raise(&mut self, index: u16, value: u8) -> bool {
         if matches!(self, Sketch::Sparse(set) if value > SPARSE_VALUE_MAX || set.len() > SPARSE_BYTES_MAX)
         {
@@ -181,7 +183,7 @@ impl Sketch {
     }
 }
 
-/// `None` unless the runs cover exactly all registers.
+/// Decodes sparse registers. Returns `None` unless the runs cover exactly all registers.
 fn decode_runs(mut body: &[u8]) -> Option<Vec<(u16, u8)>> {
     let (mut set, mut next) = (Vec::new(), 0_u16);
     while usize::from(next) < REGISTERS {
