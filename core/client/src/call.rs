@@ -23,7 +23,7 @@ pub struct Config {
     pub keep_alive: Duration,
 }
 
-/// Counts the calls of one client, from 1.
+/// The number of a call. Each client counts from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct CallId(pub u64);
 
@@ -54,7 +54,7 @@ pub enum Reply {
         /// The last entry that the server had applied.
         index: Index,
         found: Found,
-        /// Only for stale reads.
+        /// How outdated the answer may be. It is set only for stale reads.
         staleness: Option<Staleness>,
     },
 }
@@ -88,9 +88,9 @@ pub type CallResult = Result<Reply, CallError>;
 pub enum Event {
     /// The client will repeat a request, at once or after a pause.
     Retried {
-        /// `None` for a request about the session.
+        /// The call that is retried, or `None` for a request about the session.
         call: Option<CallId>,
-        /// Starts at 2.
+        /// The number of the coming attempt, which is 2 for the first retry.
         attempt: u64,
         /// The next server to ask.
         to: NodeId,
@@ -98,7 +98,7 @@ pub enum Event {
     },
     SessionOpened(SessionId),
     SessionExpired(SessionId),
-    /// Reported once per call.
+    /// A call has its result. This is reported once per call.
     Answered {
         call: CallId,
         result: CallResult,
@@ -125,7 +125,8 @@ pub enum RetryReason {
 
 #[derive(Clone, Debug, Default)]
 pub struct Output {
-    /// The network may lose, delay, duplicate and reorder them.
+    /// The requests to send, each with its server. The network may lose, delay, duplicate and
+    /// reorder them.
     pub requests: Vec<(NodeId, Request)>,
     pub events: Vec<Event>,
 }

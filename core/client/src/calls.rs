@@ -1,4 +1,5 @@
-//! What the connections of one server ask the cluster.
+//! Batches the reads and writes of one server's connections into requests to the cluster.
+//! A *question* is what one connection asks at a time.
 //!
 //! One [`Client`] serves them all, with one session. Questions that arrive together become one
 //! request: writes form a series in one entry of the log, and reads of values one read of many
@@ -30,11 +31,11 @@ use write_window::{Load, Size, WriteWindow};
 /// The most operations in one entry, and keys in one read, so that no step takes long.
 const MAX_TOGETHER: usize = 100;
 
-/// The same for the bytes of the operations.
+/// The most bytes of operations in one entry.
 const MAX_TOGETHER_BYTES: u64 = 512 << 10;
 
-/// The cluster keeps an answer until a later write acknowledges it. After one of this size, a write
-/// follows soon.
+/// The cluster stores an answer until a later write acknowledges it. After an answer of this size,
+/// such a write is sent within `RELEASE_AFTER`.
 const RELEASED_BYTES: u64 = 4 << 10;
 const RELEASE_AFTER: Duration = Duration::millis(500);
 
@@ -67,23 +68,24 @@ pub struct Answered<W> {
     pub(crate) is_overloaded: bool,
 }
 
-/// `W` says who waits for an answer.
+/// The queued questions and the requests in flight. `W` identifies who waits for an answer.
 #[derive(Clone, Debug)]
 pub struct Calls<W> {
     client: Client,
     consistency: Consistency,
-    /// As far as this server knows. From level 2 on they may be outdated, so only the cluster
-    /// refuses.
+    /// The cache's limits, as far as this server knows. From level 2 on they may be outdated, so
+    /// only the cluster refuses.
     limits: Config,
-    /// What its replica had when it was last asked.
+    /// The limits that this server's replica had at the last call of `follow`.
     replica_limits: Config,
     level: Level,
     leader: Option<NodeId>,
     /// This server, and the last entry that it has applied.
     own: Option<(NodeId, Index)>,
-    /// By their [`Size`]. Without a window, all count as small.
+    /// The queued writes, by their [`Size`]. Without a window, all count as small.
     writes: [VecDeque<Question<Operation, W>>; 3],
-    /// Only over reliable links does the time of an answer tell the load.
+    /// The limit on writes in flight. It exists only over reliable links, where latency tells the
+    /// load.
     window: Option<WriteWindow>,
     /// Writes that seem to exceed a limit.
     too_large: VecDeque<Question<Operation, W>>,
@@ -95,7 +97,7 @@ pub struct Calls<W> {
     /// See [`RELEASED_BYTES`].
     release_at: Option<Instant>,
     pub(crate) reply_room: ReplyRoom,
-    /// Also counts answers that came after the client had given up.
+    /// How many writes were answered, including those that the client had given up.
     answered_writes: u64,
     /// See [`Calls::as_in_old_scenarios`].
     is_old: bool,
@@ -123,7 +125,7 @@ enum InFlight<W> {
 }
 
 impl<W> Calls<W> {
-    /// The client's deadline also limits how long a question waits for it.
+    /// Wraps `client`, whose deadline also limits how long a question stays queued.
     #[must_use]
     pub fn new(client: Client, limits: Config, consistency: Consistency) -> Calls<W> {
         Calls {
@@ -150,7 +152,7 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Gives it the behavior of [`FormerBehavior::SimplerConnections`].
+    /// Selects the behavior of [`FormerBehavior::SimplerConnections`].
     #[doc(hidden)]
     #[must_use]
     pub fn as_in_old_scenarios(mut self) -> Calls<W> {
@@ -158,7 +160,7 @@ impl<W> Calls<W> {
         self
     }
 
-    /// Gives it the behavior of a server of that release. See
+    /// Selects the behavior of a server of `release`. See
     /// [`ConnectionsConfig::has_reliable_links`](crate::ConnectionsConfig::has_reliable_links).
     #[doc(hidden)]
     #[must_use]
@@ -173,7 +175,7 @@ impl<W> Calls<W> {
         self
     }
 
-    /// `calendar` is what this server's calendar clock shows.
+    /// Queues a question. `now` has this server's monotonic time and its calendar time.
     pub fn ask(&mut self, now: (Instant, CalendarTime), asked: Asked, waiter: W) {
         self.ask_after(Index::ZERO, now, asked, waiter);
     }
@@ -224,6 +226,7 @@ impl<W> Calls<W> {
         if self.level > Level::ONE {
             self.client.read_at(now, replica);
         }
+
         let newest = replica
             .raft()
             .membership()
@@ -234,6 +237,7 @@ impl<W> Calls<W> {
         newest
             .into_iter()
             .for_each(|server| self.client.add_server(server));
+
         let limits = replica.cache().config();
         if *limits != self.replica_limits {
             if limits.session_timeout != self.replica_limits.session_timeout {
@@ -242,6 +246,7 @@ impl<W> Calls<W> {
             }
             (self.limits, self.replica_limits) = (limits.clone(), limits.clone());
         }
+
         self.client.set_leader(replica.raft().leader());
         if let Some(leader) = replica.raft().leader()
             && self.leader.replace(leader) != Some(leader)
@@ -258,7 +263,7 @@ impl<W> Calls<W> {
         MAX_TOGETHER.min(self.limits.batch_operations as usize)
     }
 
-    /// At level 1, each server has settings of its own.
+    /// Answers a query for the settings locally, because at level 1 each server has its own.
     fn own_settings(&self) -> Answers {
         Ok(vec![Answer::Found(Found::Settings(
             self.level,
@@ -277,7 +282,8 @@ impl<W> Calls<W> {
         }
     }
 
-    /// So no kind of question starves another. Returns false if none can be sent.
+    /// Sends one request, for the kind of question that has waited longest, so that none starves.
+    /// Returns false if none can be sent.
     fn send_oldest(&mut self, now: Instant) -> bool {
         let fronts = self.reads.iter();
         let mut reads = fronts.filter_map(|(kind, all)| Some((all.front()?.since, *kind)));
@@ -289,6 +295,7 @@ impl<W> Calls<W> {
         } else {
             reads.min()
         };
+
         match (self.next_write(), read) {
             (Some((written, _)), Some((since, kind))) if since <= written && !self.is_old => {
                 self.send_reads(now, kind)
@@ -318,17 +325,19 @@ impl<W> Calls<W> {
                 _ => window.on_failed(call, None),
             }
         }
+
         self.client
             .on_response(now, from, response, &mut self.output);
         self.take_client_events(now);
     }
 
-    /// The request was not sent, because there is no connection to that server.
+    /// Reports that the request was not sent, because there is no connection to that server.
     pub fn on_unreachable(&mut self, now: Instant, server: NodeId, request: &Request) {
-        self.on_unsent(now, (server, request), Outcome::NotLeader { leader: None });
+        self.on_unsent(now, server, request, Outcome::NotLeader { leader: None });
     }
 
-    /// The request was not sent, because it needs a level that the server does not know.
+    /// Reports that the request was not sent, because it needs a level that the server does not
+    /// know.
     pub fn on_too_old(&mut self, now: Instant, member: NodeId, request: &Request) {
         let refusal = match &request.body {
             RequestBody::Command(Command::Apply(apply))
@@ -340,11 +349,12 @@ impl<W> Calls<W> {
                 needed: body.level(),
             },
         };
-        self.on_unsent(now, (member, request), Outcome::Refused(refusal));
+        self.on_unsent(now, member, request, Outcome::Refused(refusal));
     }
 
-    fn on_unsent(&mut self, now: Instant, (server, request): (NodeId, &Request), outcome: Outcome) {
-        let (client, id) = (request.client, request.id);
+    fn on_unsent(&mut self, now: Instant, server: NodeId, request: &Request, outcome: Outcome) {
+        let client = request.client;
+        let id = request.id;
         self.on_response(
             now,
             server,
@@ -367,13 +377,13 @@ impl<W> Calls<W> {
         self.take_client_events(now);
     }
 
-    /// Whether everything was answered.
+    /// Tells whether no question is queued or in flight.
     #[must_use]
     pub fn are_idle(&self) -> bool {
         self.in_flight.is_empty() && self.gives_up_at().is_none()
     }
 
-    /// When the first of the questions that were not sent has waited for too long.
+    /// Returns when the first queued question times out.
     fn gives_up_at(&self) -> Option<Instant> {
         let reads = self
             .reads
@@ -399,6 +409,7 @@ impl<W> Calls<W> {
             self.release(now);
         }
         self.take_client_events(now);
+
         let deadline = self.client.config().deadline;
         let is_late = |since: Instant| since + deadline <= now;
         let mut late = Vec::new();
@@ -413,7 +424,7 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Requests to send to these servers.
+    /// Takes the requests to send, each with its server.
     pub fn take_requests(&mut self) -> Vec<(NodeId, Request)> {
         std::mem::take(&mut self.output.requests)
     }
@@ -426,7 +437,7 @@ impl<W> Calls<W> {
         std::mem::take(&mut self.answers)
     }
 
-    /// All events of the client except its answers.
+    /// Takes all events of the client except its answers.
     pub fn take_events(&mut self) -> Vec<Event> {
         std::mem::take(&mut self.events)
     }
@@ -446,6 +457,7 @@ impl<W> Calls<W> {
         });
     }
 
+    /// Passes the client's results to their waiters, and keeps its other events for the host.
     fn take_client_events(&mut self, now: Instant) {
         for event in std::mem::take(&mut self.output.events) {
             self.update_window(now, &event);

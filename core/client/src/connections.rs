@@ -50,7 +50,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// How many requests may be in flight. Questions that come meanwhile form the next ones.
 const WINDOW: u64 = 16;
 
-/// How often it tests whether this server still follows the log.
+/// How often to check whether this server still follows the log.
 const REVIEW_PAUSE: Duration = Duration::millis(500);
 
 /// How one server's connections ask the cluster.
@@ -58,16 +58,16 @@ const REVIEW_PAUSE: Duration = Duration::millis(500);
 #[non_exhaustive]
 pub struct ConnectionsConfig {
     pub server: NodeId,
-    /// Its name in requests, by which answers find it.
+    /// This server's client id in requests, by which answers are routed back.
     pub client: ClientId,
     /// How many servers there are at first.
     pub servers: u32,
-    /// They hold until the replica has others.
+    /// The cache's limits, until the replica reports others.
     pub limits: flotilla_cache::Config,
     pub reads: Consistency,
     /// After this time, a command gets CLUSTERDOWN or UNCERTAIN.
     pub request_timeout: Duration,
-    /// What clients of Sentinel ask for.
+    /// The master's name, which clients of Sentinel ask for.
     pub master_name: String,
     #[doc(hidden)]
     pub release: Release,
@@ -108,19 +108,19 @@ impl ConnectionsConfig {
     }
 }
 
-/// The host passes in what has happened, calls [`Connections::advance`], and takes the requests and
-/// the output.
+/// All connections of Redis clients to one server. The host passes in what has happened, calls
+/// [`Connections::advance`], and takes the requests and the output.
 #[derive(Clone, Debug)]
 pub struct Connections<H> {
     all: BTreeMap<ConnectionId, Box<Connection<H>>>,
     shared: Shared,
-    /// Those that may have something to do.
+    /// The connections that have changed, and need to be advanced.
     touched: Vec<ConnectionId>,
     output: Vec<ConnectionOutput>,
     server: NodeId,
     leader: Option<NodeId>,
     next_review: Instant,
-    /// A pop would take an element whose reply might not be sent.
+    /// While this is set, no blocking pop is sent: its reply might never reach the client.
     is_shutting_down: bool,
     has_neighbors: bool,
     applies_nothing: bool,
@@ -135,19 +135,20 @@ struct Shared {
     sentinel: Sentinel,
     /// When WAIT asks again.
     timers: BTreeSet<(Instant, ConnectionId)>,
-    /// Those whose blocking command may still take something, although their input has ended.
+    /// The connections whose blocking command may still take something, although their input has
+    /// ended.
     last_tries: BTreeSet<ConnectionId>,
     unread: Unread,
     rng: Rng,
     now: Instant,
     calendar: CalendarTime,
-    /// The newest, as long as this server has no entries.
+    /// The cluster's level. While this server has no entries, it assumes the newest.
     level: Level,
-    /// All servers can read what this one has.
+    /// The level of the applied state, whose commands all servers can read.
     applied_level: Level,
-    /// As this server has applied them.
+    /// The cluster's settings, as this server has applied them.
     limits: ClusterSettings,
-    /// They only tell which commands are worth trying as reads, so they may be outdated.
+    /// The cached scripts. They only tell which commands to try as reads, so they may be outdated.
     scripts: Scripts,
     voters: usize,
     /// The replica has shut down, so the connections are about to close.
@@ -163,7 +164,7 @@ enum Waiter {
 }
 
 impl Shared {
-    /// Even a stale read sees the entry `after`.
+    /// Queues a question. Even a stale read sees the entry `after`.
     fn ask(&mut self, after: Index, asked: Asked, waiter: Waiter) {
         self.calls
             .ask_after(after, (self.now, self.calendar), asked, waiter);
@@ -172,7 +173,8 @@ impl Shared {
 
 /// What clients do.
 impl<H: ConnectionHost> Connections<H> {
-    /// Each run of a server needs another `rng`, so that no answer to an earlier run counts for it.
+    /// Starts without any connection. Each run of a server needs another `rng`, so that no answer
+    /// to an earlier run counts for it.
     #[must_use]
     pub fn new(config: &ConnectionsConfig, mut rng: Rng) -> Connections<H> {
         let own = Rng::new(rng.below(u64::MAX));
@@ -181,6 +183,7 @@ impl<H: ConnectionHost> Connections<H> {
             .with_first_request(rng.between(1 << 32, 1 << 52));
         let calls = Calls::new(client, config.limits.clone(), config.reads)
             .as_in_server(config.release, config.has_reliable_links);
+
         Connections {
             all: BTreeMap::new(),
             shared: Shared {
@@ -212,50 +215,52 @@ impl<H: ConnectionHost> Connections<H> {
         }
     }
 
-    /// `id` was not used before.
+    /// Adds a connection, whose `id` must not have been used before.
     pub fn open(&mut self, id: ConnectionId, host: H) {
         self.all.insert(id, Connection::new(id, host).into());
         self.hold_if_from_backlog(id);
     }
 
-    /// Each command has at least one word. The host bounds how many of them are without a reply.
+    /// Queues a connection's commands, each of at least one word. The host bounds how many of them
+    /// are without a reply.
     pub fn receive(&mut self, id: ConnectionId, commands: Vec<Vec<Bytes>>) {
         self.change(id, |one, _| {
             one.received.extend(commands.into_iter().map(Ok));
         });
     }
 
-    /// What follows the commands so far is no command. The error is the last reply.
+    /// Reports a protocol error after the commands so far. The error is the last reply.
     pub fn receive_invalid(&mut self, id: ConnectionId, error: Error) {
         self.change(id, |one, _| one.received.push_back(Err(error)));
     }
 
-    /// The client has closed its sending side, and may be gone. Its commands still run, but none
-    /// waits.
+    /// Reports that the client has closed its sending side, and may be gone. Its commands still
+    /// run, but none blocks.
     pub fn end_input(&mut self, id: ConnectionId) {
         self.change(id, Connection::end_input);
     }
 
-    /// The host has closed the connection. Commands that have not begun never will.
+    /// Removes a connection that the host has closed. Commands that have not begun never will.
     pub fn remove(&mut self, id: ConnectionId) {
         if let Some(mut one) = self.all.remove(&id) {
             one.leave(&mut self.shared);
         }
     }
 
-    /// The host's reply to a command that it [handles later](Handled::Later).
+    /// Passes in the host's reply to a command that it [handles later](Handled::Later).
     pub fn reply(&mut self, command: CommandNumber, reply: &Value) {
         self.change(command.connection, |one, shared| {
             one.on_host_reply(command.number, reply, shared);
         });
     }
 
-    /// Sends what no command has asked for, after the replies to all commands that have begun.
+    /// Sends a message that is no reply, such as a line of MONITOR. It follows the replies to all
+    /// commands that have begun.
     pub fn push(&mut self, id: ConnectionId, encoded: Bytes) {
         self.change(id, |one, shared| one.push(encoded, shared.now));
     }
 
-    /// For CLIENT KILL.
+    /// Closes a connection for CLIENT KILL.
     pub fn kill(&mut self, id: ConnectionId) {
         self.change(id, |one, shared| one.close(Closing::Killed, shared));
     }
@@ -264,7 +269,7 @@ impl<H: ConnectionHost> Connections<H> {
         Some(&mut self.all.get_mut(&id)?.host)
     }
 
-    /// Does nothing if the connection is gone.
+    /// Applies `change` to a connection, if that still exists, and marks it to be advanced.
     fn change(&mut self, id: ConnectionId, change: impl FnOnce(&mut Connection<H>, &mut Shared)) {
         if let Some(one) = self.all.get_mut(&id) {
             change(one, &mut self.shared);
@@ -277,13 +282,16 @@ impl<H: ConnectionHost> Connections<H> {
 
 /// What the cluster does.
 impl<H: ConnectionHost> Connections<H> {
-    /// After each step of this server's replica, with [its notices](Replica::take_notices).
+    /// Takes over the replica's state. Call it after each step, with [its
+    /// notices](Replica::take_notices).
     pub fn follow(&mut self, now: Instant, replica: &Replica, notices: &[Notice]) {
         let leader = replica.raft().leader();
         if std::mem::replace(&mut self.leader, leader) != leader || leader.is_none() {
             self.end_last_tries();
         }
-        let (shared, cache) = (&mut self.shared, replica.cache());
+
+        let shared = &mut self.shared;
+        let cache = replica.cache();
         let session = shared.calls.client().session();
         for notice in notices {
             shared.waits.on_notice(notice, cache);
@@ -291,6 +299,7 @@ impl<H: ConnectionHost> Connections<H> {
                 .subscribers
                 .on_notice(notice, session, cache.subscriptions());
         }
+
         shared.calls.follow(now, replica);
         if replica.raft().log().last().index > Index::ZERO {
             shared.level = replica.level();
@@ -330,21 +339,21 @@ impl<H: ConnectionHost> Connections<H> {
         self.shared.calls.on_disconnected(now, server);
     }
 
-    /// This server begins to shut down: its subscribers are closed, and blocking commands take
-    /// nothing.
+    /// Begins the shutdown: subscribers are closed, and blocking commands take nothing more.
     pub fn shut_down(&mut self) {
         self.is_shutting_down = true;
         let session = self.shared.calls.client().session();
         self.shared.subscribers.shut_down(session);
     }
 
-    /// Whether other `Connections` follow the same replica. Their subscriptions look like those of
-    /// an earlier run, so all of them are left to end with their sessions.
+    /// Sets whether other `Connections` follow the same replica. Their subscriptions look like
+    /// those of an earlier run, so all of them are left to end with their sessions.
     pub fn set_neighbors(&mut self, has_neighbors: bool) {
         self.has_neighbors = has_neighbors;
     }
 
-    /// After each update of the server's health.
+    /// Notes whether the server has stopped applying entries. Call it after each update of
+    /// `health`.
     #[doc(hidden)]
     pub fn follow_health(&mut self, health: &Health) {
         self.applies_nothing = health.applies_nothing();
@@ -356,17 +365,19 @@ impl<H: ConnectionHost> Connections<H> {
         self.shared.calls.client_writes()
     }
 
-    /// Does all that has become possible. `calendar` is what this server's calendar clock shows.
+    /// Handles timers and answers, begins the commands that can run, and builds requests.
+    /// `calendar` is what this server's calendar clock shows.
     pub fn advance(&mut self, now: Instant, calendar: CalendarTime, replica: &Replica) {
         (self.shared.now, self.shared.calendar) = (now, calendar);
         self.on_time(replica);
         self.advance_sentinel(replica);
+
         loop {
             self.pass_answers();
             self.advance_touched();
             self.advance_waiting(replica);
             if self.touched.is_empty() {
-                // Only now, so that all questions share requests.
+                // Send only when no connection can advance, so that all questions share requests.
                 self.shared.calls.send(now);
                 if !self.shared.calls.has_answers() {
                     debug_assert!(
@@ -380,7 +391,7 @@ impl<H: ConnectionHost> Connections<H> {
         }
     }
 
-    /// When the host must call [`Connections::advance`] at the latest.
+    /// Returns when the host must call [`Connections::advance`] at the latest.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         let shared = &self.shared;
@@ -395,7 +406,7 @@ impl<H: ConnectionHost> Connections<H> {
         all.into_iter().flatten().min()
     }
 
-    /// Requests to send to these servers.
+    /// Takes the requests to send, each with its server.
     pub fn take_requests(&mut self) -> Vec<(NodeId, Request)> {
         // An answer that waited during a standstill may have caused a retry, before the deadline
         // was noticed.
@@ -410,8 +421,8 @@ impl<H: ConnectionHost> Connections<H> {
         std::mem::take(&mut self.output)
     }
 
-    /// No read begins while the replies that the host has not [taken](Connections::take_output)
-    /// have more bytes.
+    /// Pauses reads whenever the replies that the host has not [taken](Connections::take_output)
+    /// exceed `bytes`.
     #[doc(hidden)]
     pub fn set_reply_room(&mut self, bytes: u64) {
         self.shared.calls.reply_room.set(bytes);
@@ -422,13 +433,13 @@ impl<H: ConnectionHost> Connections<H> {
         self.shared.calls.take_events()
     }
 
-    /// Whether the cluster has answered all questions.
+    /// Tells whether the cluster has answered all questions.
     #[must_use]
     pub fn are_idle(&self) -> bool {
         self.shared.calls.are_idle()
     }
 
-    /// The client that asks for all connections.
+    /// Returns the client that asks for all connections.
     #[must_use]
     pub fn client(&self) -> &Client {
         self.shared.calls.client()
@@ -436,8 +447,8 @@ impl<H: ConnectionHost> Connections<H> {
 }
 
 impl<H: ConnectionHost> Connections<H> {
-    /// A client that has closed its sending side may be gone. So its pop does not wait for a
-    /// leader.
+    /// Ends the blocking commands of clients that have closed their sending side. Such a client may
+    /// be gone, so its pop must not wait for a leader.
     fn end_last_tries(&mut self) {
         while let Some(id) = self.shared.last_tries.pop_first() {
             self.change(id, Connection::end_wait);
@@ -460,15 +471,17 @@ impl<H: ConnectionHost> Connections<H> {
         }
     }
 
-    /// Ends the waits and subscriptions of a server that follows no log, and else those that are
-    /// left over.
+    /// Ends all waits and subscriptions if this server no longer follows the log. Otherwise it ends
+    /// the subscriptions that earlier runs and removed servers have left.
     fn review(&mut self, replica: &Replica) {
-        let (shared, cache) = (&mut self.shared, replica.cache());
+        let shared = &mut self.shared;
+        let cache = replica.cache();
         let metrics = replica.metrics(shared.now);
         shared
             .waits
             .set_servers(replica.raft().membership().members().len());
-        // After that time, the others have ended its subscriptions.
+
+        // After this time, the cluster has ended this server's session and its subscriptions.
         let timeout = cache.config().session_timeout;
         if metrics.standing == Standing::NonMember
             || self.applies_nothing
@@ -477,6 +490,7 @@ impl<H: ConnectionHost> Connections<H> {
             shared.waits.cut_off();
             return shared.subscribers.cut_off();
         }
+
         if self.has_neighbors {
             return;
         }
@@ -518,18 +532,21 @@ impl<H: ConnectionHost> Connections<H> {
         }
     }
 
+    /// Advances blocking commands and subscriptions, and passes on their results and questions.
     fn advance_waiting(&mut self, replica: &Replica) {
         let shared = &mut self.shared;
         if !shared.unread.holds_waits() {
             let applied = replica.applied().index;
             shared.waits.advance(shared.now, replica.cache(), applied);
         }
+
         for (id, answers, index) in self.shared.waits.take_ended() {
             self.change(id, |one, shared| one.on_unblocked(answers, index, shared));
         }
         for (id, delivery) in self.shared.subscribers.take_deliveries() {
             self.change(id, |one, shared| one.on_delivery(delivery, shared));
         }
+
         let shared = &mut self.shared;
         for question in shared.waits.take_questions() {
             if !self.is_shutting_down {

@@ -16,7 +16,7 @@ pub(super) struct InFlight {
     /// The request cannot have changed the session before this time.
     pub(super) first_sent: Instant,
     pub(super) attempts: u64,
-    /// How many of them were answered without being applied.
+    /// How many attempts were answered without being applied.
     pub(super) turned_away: u64,
     /// The last server that was asked.
     pub(super) asked: NodeId,
@@ -28,7 +28,7 @@ pub(super) struct InFlight {
     pub(super) redirects: u32,
     /// Whether a server has ever named another one for it.
     pub(super) was_redirected: bool,
-    /// Each pause is twice as long as the one before.
+    /// How often it has paused. Each pause is twice as long as the one before.
     pauses: u32,
 }
 
@@ -52,7 +52,7 @@ pub(super) enum Purpose {
 }
 
 impl Purpose {
-    /// The call that waits for the answer.
+    /// Returns the call that waits for the answer.
     pub(super) fn call(&self) -> Option<CallId> {
         match self {
             Purpose::Write { call, .. } | Purpose::Read { call, .. } => Some(*call),
@@ -60,8 +60,8 @@ impl Purpose {
         }
     }
 
-    /// How long one attempt may take. A large write takes longer, and each copy of it would be
-    /// another large entry.
+    /// Returns how long one attempt may take. A large write takes longer, and each copy of it would
+    /// be another large entry.
     pub(super) fn timeout(&self, config: &Config) -> Duration {
         let Purpose::Write { operation, .. } = self else {
             return config.timeout;
@@ -71,7 +71,7 @@ impl Purpose {
         Duration(config.timeout.0.saturating_mul(1 + more))
     }
 
-    /// The only server that the client may ask.
+    /// Returns the only server that the client may ask.
     pub(super) fn only_server(&self) -> Option<NodeId> {
         match self {
             Purpose::Read { server, .. } => *server,
@@ -79,7 +79,7 @@ impl Purpose {
         }
     }
 
-    /// The session that is open if the request succeeds.
+    /// Returns the session that is open if the request succeeds.
     pub(super) fn session(&self) -> Option<SessionId> {
         match self {
             Purpose::Write { session, .. }
@@ -89,8 +89,8 @@ impl Purpose {
         }
     }
 
-    /// Repeated requests differ only in `acknowledged`. They have the same number, so an answer to
-    /// any of them counts.
+    /// Builds the request's body. Repeated requests differ only in `acknowledged`. They have the
+    /// same number, so an answer to any of them counts.
     pub(super) fn body(&self, acknowledged: Sequence) -> RequestBody {
         RequestBody::Command(match self {
             Purpose::OpenSession => Command::OpenSession,
@@ -149,12 +149,13 @@ impl InFlight {
         self.wake_at = now + timeout;
     }
 
-    /// Whether it is a write of which a copy may be in a log, or on its way to one.
+    /// Tells whether it is a write of which a copy may be in a log, or on its way to one.
     pub(super) fn may_be_applied(&self) -> bool {
         matches!(self.purpose, Purpose::Write { .. }) && self.turned_away < self.attempts
     }
 
-    /// Doubles with each pause. The random part keeps clients from returning all at once.
+    /// Begins a pause before the next attempt, with exponential backoff. The random part keeps
+    /// clients from returning all at once.
     pub(super) fn pause(&mut self, now: Instant, config: &Config, rng: &mut Rng) {
         let (min, max) = (config.backoff_min.0, config.backoff_max.0);
         let longest = min.saturating_mul(1 << self.pauses.min(20)).min(max);
@@ -165,8 +166,8 @@ impl InFlight {
         self.wake_at = now + pause;
     }
 
-    /// When the client gives up. `None` for a request to open a session: it ends when no write
-    /// waits for the session.
+    /// Returns when the client gives up. `None` for a request to open a session: it ends when no
+    /// write waits for the session.
     pub(super) fn deadline(&self, config: &Config) -> Option<Instant> {
         let opens = matches!(self.purpose, Purpose::OpenSession);
         (!opens).then(|| self.since + config.deadline)

@@ -53,7 +53,7 @@ fn too_large(reply: &impl Serialize, limit: u64) -> String {
     )
 }
 
-/// An error is the same in both versions.
+/// Encodes an error, which is the same in RESP2 and RESP3.
 fn reply(error: String) -> Bytes {
     Value::from(Error(error)).encoded(Version::Resp2)
 }

@@ -69,8 +69,8 @@ struct Waiting {
 const REDIRECTS: u32 = 2;
 
 impl Client {
-    /// Clients ask different servers first: client 1 begins with server 1, client 2 with server 2,
-    /// and so on.
+    /// Creates a client without a session. Clients ask different servers first: client 1 begins
+    /// with server 1, client 2 with server 2, and so on.
     #[must_use]
     pub fn new(id: ClientId, config: Config, servers: u32, rng: Rng) -> Client {
         Client {
@@ -91,12 +91,12 @@ impl Client {
         }
     }
 
-    /// The answer is an [`Event::Answered`], now or later.
+    /// Begins a call. The answer is an [`Event::Answered`], now or later.
     pub fn call(&mut self, now: Instant, call: Call, out: &mut Output) -> CallId {
         self.call_since((now, now), call, out)
     }
 
-    /// The call has waited since then, which counts for its deadline.
+    /// Like `call`, for a call that has already waited. Its deadline counts from `since`.
     pub fn call_since(
         &mut self,
         (now, since): (Instant, Instant),
@@ -123,14 +123,15 @@ impl Client {
         self
     }
 
-    /// A server that refuses a write for its level speaks only for that copy: it may be a former
-    /// leader, which has missed a raise. So the client goes on asking until every copy was turned
-    /// away, or the write has its answer or its deadline.
+    /// Stops treating a refusal for the level as final. A server that refuses a write for its level
+    /// speaks only for that copy: it may be a former leader, which has missed a raise. So the
+    /// client goes on asking until every copy was turned away, or the write has its answer or its
+    /// deadline.
     pub(super) fn doubt_refusals(&mut self) {
         self.doubts_refusals = true;
     }
 
-    /// The cluster's `cache.session_timeout` has changed.
+    /// Sets the keep-alive interval, after the cluster's `cache.session_timeout` has changed.
     pub(super) fn set_keep_alive(&mut self, keep_alive: Duration) {
         self.config.keep_alive = keep_alive;
     }
@@ -139,7 +140,7 @@ impl Client {
         &self.config
     }
 
-    /// The connection to a server has ended, so the answers to what it was asked will not come.
+    /// Retries the requests to a server whose connection has ended, as their answers will not come.
     pub fn on_disconnected(&mut self, now: Instant, server: NodeId, out: &mut Output) {
         let asked = |sent: &InFlight| sent.asked == server && !sent.pausing;
         for request in self.requests_where(asked) {
@@ -149,8 +150,8 @@ impl Client {
         }
     }
 
-    /// The program has learned which server leads. The client asks it for everything that waits for
-    /// another one.
+    /// Tells the client which server leads. It resends there the requests that are pausing, or were
+    /// sent to another server.
     pub fn on_leader(&mut self, now: Instant, leader: NodeId, out: &mut Output) {
         self.target = leader;
         let elsewhere = |sent: &InFlight| {
@@ -161,14 +162,14 @@ impl Client {
         }
     }
 
-    /// The cluster has got a server with this number.
+    /// Notes that the cluster has got a server with this number.
     #[doc(hidden)]
     pub fn add_server(&mut self, server: NodeId) {
         self.servers = self.servers.max(server.0);
     }
 
-    /// What the client sends for a write from now on. Its session applies one of the copies at
-    /// most, whichever it is.
+    /// Gives access to a write's operation, to change what is sent from now on. Its session applies
+    /// one of the copies at most, whichever it is.
     pub(super) fn operation_mut(&mut self, call: CallId) -> Option<&mut Operation> {
         if let Some(at) = self.waiting.iter().position(|waiting| waiting.id == call) {
             return match &mut self.waiting.get_mut(at)?.call {
@@ -205,7 +206,7 @@ impl Client {
         self.send_waiting(now, out);
     }
 
-    /// When the host must call [`Client::on_deadline`].
+    /// Returns when the host must call [`Client::on_deadline`].
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         let requests = self.requests.values();
@@ -257,6 +258,7 @@ impl Client {
         let Some(sent) = self.requests.get_mut(&request) else {
             return;
         };
+
         sent.turned_away += u64::from(match &response.outcome {
             Outcome::Refused(_) | Outcome::NotLeader { .. } | Outcome::Busy(_) => true,
             Outcome::Applied {
@@ -271,6 +273,7 @@ impl Client {
             },
             Outcome::Applied { .. } | Outcome::Read { .. } | Outcome::Unknown => false,
         });
+
         let outcome = match response.outcome {
             Outcome::Refused(Refusal::Level { .. })
                 if self.doubts_refusals && sent.may_be_applied() =>
@@ -279,6 +282,7 @@ impl Client {
             }
             outcome => outcome,
         };
+
         let sent = &self.requests[&request];
         let of_last = sent.asked == from && !sent.pausing;
         match outcome {
@@ -416,8 +420,8 @@ impl Client {
         }
     }
 
-    /// The cluster has closed the session. Its writes in flight keep it, because an earlier answer
-    /// may still arrive.
+    /// Forgets a session that the cluster has closed. Its writes in flight keep it, because an
+    /// earlier answer may still arrive.
     fn forget_session(&mut self, session: SessionId, out: &mut Output) {
         if self.session.is_some_and(|open| open.id == session) {
             self.session = None;
@@ -433,7 +437,8 @@ impl Client {
         self.remove(now, request, out);
     }
 
-    /// An answer proves that the cluster has heard from the session.
+    /// Removes an answered request, and sends waiting calls. An answer proves that the cluster has
+    /// heard from the session.
     fn remove(&mut self, now: Instant, request: u64, out: &mut Output) {
         if let Some(sent) = self.requests.remove(&request)
             && let Some(open) = &mut self.session
@@ -499,6 +504,7 @@ impl Client {
             };
             self.start(now, InFlight::new(purpose, since), out);
         }
+
         if self.shutting_down {
             self.close_session(now, out);
         }
@@ -519,7 +525,7 @@ impl Client {
         }
     }
 
-    /// All writes of the session below this number are over.
+    /// Returns the number below which all writes of the session are over.
     fn acknowledged(&self, session: SessionId) -> Sequence {
         let numbers = self.requests.values();
         let numbers = numbers.filter_map(|sent| match &sent.purpose {
@@ -604,7 +610,8 @@ impl Client {
             && (1..=self.servers).contains(&leader.0)
     }
 
-    /// If other requests have already moved to another server, this one follows them.
+    /// Picks the server for a retry. If other requests have already moved to another server, this
+    /// one follows them.
     fn next_server(&self, sent: &InFlight) -> NodeId {
         if sent.asked == self.target {
             NodeId(self.target.0 % self.servers + 1)
@@ -630,20 +637,20 @@ impl Client {
         self.target
     }
 
-    /// Whether the next call can be sent at once.
+    /// Tells whether the next call can be sent at once.
     #[must_use]
     pub fn has_room(&self) -> bool {
         self.in_flight() + self.waiting.len() < self.config.window as usize
     }
 
-    /// The number of calls in flight.
+    /// Returns the number of calls in flight.
     #[must_use]
     pub fn in_flight(&self) -> usize {
         let calls = self.requests.values();
         calls.filter(|sent| sent.purpose.call().is_some()).count()
     }
 
-    /// How often the client has sent a call. 0 if it is not in flight.
+    /// Returns how often the client has sent a call. 0 if it is not in flight.
     #[must_use]
     pub fn attempts(&self, call: CallId) -> u64 {
         let mut requests = self.requests.values();
@@ -651,13 +658,13 @@ impl Client {
         sent.map_or(0, |sent| sent.attempts)
     }
 
-    /// Whether the request with this number is in flight.
+    /// Tells whether the request with this number is in flight.
     #[must_use]
     pub fn awaits(&self, request: u64) -> bool {
         self.requests.contains_key(&request)
     }
 
-    /// Whether the shutdown is complete.
+    /// Tells whether the shutdown is complete.
     #[must_use]
     pub fn has_shut_down(&self) -> bool {
         self.shutting_down && self.session.is_none() && self.requests.is_empty()

@@ -20,20 +20,20 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 /// What a connection keeps for a subscription besides its name, roughly.
 const SUBSCRIPTION_BYTES: usize = 128;
 
-/// `W` says who gets a delivery.
+/// The subscribers of one server. `W` identifies who gets a delivery.
 #[derive(Clone, Debug)]
 pub struct Subscribers<W> {
     server: NodeId,
-    /// For the texts of errors.
+    /// The cluster's level, for the texts of errors.
     pub(crate) level: Level,
-    /// Those with a subscription or a pending change.
+    /// The subscribers with a subscription or a pending change.
     all: BTreeMap<u64, Subscriber<W>>,
-    /// By scope and name.
+    /// The subscribers' ids, by scope and name.
     by_name: [BTreeMap<Bytes, BTreeSet<u64>>; 3],
     changes: u64,
     /// Former sessions whose subscriptions it has asked to end, until the answer.
     ending: BTreeSet<SessionId>,
-    /// Then its session ends, and with it all subscriptions.
+    /// Whether this server is cut off. Its session then ends, and with it all subscriptions.
     is_cut_off: bool,
     questions: Vec<SubscriberTicket>,
     deliveries: Vec<(W, Delivery)>,
@@ -44,9 +44,9 @@ struct Subscriber<W> {
     waiter: W,
     /// Its port is only a Sentinel, so it gets no message of the cluster.
     only_sentinel: bool,
-    /// Of its first subscription.
+    /// The session of its first subscription.
     session: Option<SessionId>,
-    /// By scope.
+    /// The names that it has subscribed to, indexed by scope.
     names: [BTreeSet<Bytes>; 3],
     bytes: usize,
     /// The changes without a delivery, oldest first.
@@ -74,11 +74,11 @@ pub struct Subscribing {
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Delivery {
-    /// Encoded as an array, which is the same in both versions.
+    /// A published message, encoded as an array, which is the same in RESP2 and RESP3.
     Message(Bytes),
     /// The replies to a change.
     Changed(Vec<Value>, Subscribed),
-    /// The change has changed nothing.
+    /// The change was refused, and had no effect.
     Refused(Error),
     /// The connection must be closed for this reason.
     Closed(&'static str),
@@ -88,7 +88,7 @@ pub enum Delivery {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Subscribed {
-    /// By scope.
+    /// The number of subscriptions, indexed by `Scope`.
     pub counts: [usize; 3],
     pub bytes: usize,
 }
@@ -96,9 +96,9 @@ pub struct Subscribed {
 /// A question for the cluster. It comes back with the answer.
 #[derive(Clone, Debug)]
 pub struct SubscriberTicket {
-    /// At least one.
+    /// One or more changes.
     changes: Vec<Change>,
-    /// `None` if no connection waits for it.
+    /// The question's number, or `None` if no connection waits for it.
     number: Option<u64>,
 }
 
@@ -141,7 +141,7 @@ impl<W> Subscriber<W> {
         }
     }
 
-    /// The oldest change gets its delivery.
+    /// Removes the oldest change, which is getting its reply.
     fn end_first(&mut self) {
         self.wanted.pop_front();
         self.alone = self.alone.saturating_sub(1);
@@ -186,8 +186,8 @@ impl<W: Clone> Subscribers<W> {
         }
     }
 
-    /// No connection of any run or server has the same `subscriber`. Its changes are delivered in
-    /// their order.
+    /// Queues a change of subscriptions. `subscriber` must be unique among all runs and servers.
+    /// Its changes are delivered in their order.
     pub fn change(&mut self, subscriber: u64, wanted: Subscribing, waiter: W) {
         self.change_at_port(subscriber, wanted, waiter, false);
     }
@@ -213,7 +213,7 @@ impl<W: Clone> Subscribers<W> {
         self.ask_next(subscriber);
     }
 
-    /// Ends its subscriptions. The number is not used again.
+    /// Ends all subscriptions of a subscriber. The number is not used again.
     pub fn leave(&mut self, subscriber: u64) {
         let Some(own) = self.all.remove(&subscriber) else {
             return;
@@ -226,13 +226,14 @@ impl<W: Clone> Subscribers<W> {
         }
     }
 
-    /// This server follows no log, so its subscribers miss messages.
+    /// Closes all subscribers, which would miss messages because this server follows no log.
     pub fn cut_off(&mut self) {
         self.is_cut_off = true;
         self.close_where(&|_| true, "this server is cut off from the cluster");
     }
 
-    /// `session` is that of this server's client, and `subscriptions` are those of its cache.
+    /// Handles what an applied entry has published or changed. `session` is that of this server's
+    /// client, and `subscriptions` are those of its cache.
     pub fn on_notice(
         &mut self,
         notice: &Notice,
@@ -283,6 +284,7 @@ impl<W: Clone> Subscribers<W> {
             let own = self.all.get_mut(&id)?;
             (own.pending?.number == ticket.number?).then_some((id, own))
         });
+
         match (answers.as_deref(), own) {
             (Ok([]), Some(_)) => self.questions.push(ticket),
             (Ok([]) | Err(_), None) if ticket.number.is_none() && !self.is_cut_off => {
@@ -314,8 +316,9 @@ impl<W: Clone> Subscribers<W> {
         }
     }
 
-    /// While this server follows the log. Asks to end the subscriptions of its former runs, and of
-    /// servers that `was_removed`. Otherwise they would count until their sessions expire.
+    /// Asks to end the subscriptions of this server's former runs, and of servers that
+    /// `was_removed`. Otherwise they would count until their sessions expire. Call it only while
+    /// this server follows the log.
     pub fn end_former(
         &mut self,
         session: Option<SessionId>,
@@ -356,7 +359,7 @@ impl<W: Clone> Subscribers<W> {
 }
 
 impl<W: Clone> Subscribers<W> {
-    /// The first word is the name that its receivers have subscribed to.
+    /// Delivers a message to those subscribers of the name `words[0]` that `gets` accepts.
     fn deliver(
         &mut self,
         scope: Scope,
@@ -413,7 +416,7 @@ impl<W: Clone> Subscribers<W> {
         let (by_name, mut replies) = (&mut self.by_name[scope as usize], Vec::new());
         let names = match names {
             [] => Vec::from_iter(own.names[scope as usize].iter().cloned()),
-            // A name would keep the buffer of its command from being freed.
+            // Copy each name, which would otherwise keep its command's buffer from being freed.
             _ => Vec::from_iter(names.iter().map(|name| Bytes::copy_from_slice(name))),
         };
         for name in names {
@@ -438,8 +441,9 @@ impl<W: Clone> Subscribers<W> {
         self.deliveries.push((own.waiter.clone(), changed));
     }
 
-    /// All changes that wait become one batch. One by one they would fall behind the client's other
-    /// connections, and Celery, which does not wait for the reply to SUBSCRIBE, would miss results.
+    /// Sends a subscriber's queued changes to the cluster, as one batch. One by one they would fall
+    /// behind the client's other connections, and Celery, which does not wait for the reply to
+    /// SUBSCRIBE, would miss results.
     fn ask_next(&mut self, subscriber: u64) {
         while let Some(own) = self
             .all
@@ -491,7 +495,8 @@ impl<W: Clone> Subscribers<W> {
         });
     }
 
-    /// It is asked until the cluster answers, or this server is cut off.
+    /// Queues a change that no connection waits for. It is repeated until the cluster answers, or
+    /// this server is cut off.
     fn tidy(&mut self, change: Change) {
         let (changes, number) = (vec![change], None);
         self.questions.push(SubscriberTicket { changes, number });

@@ -22,7 +22,7 @@ pub(crate) fn command(line: &str) -> RedisCommand {
     RedisCommand::new(split_line(line.as_bytes()).expect("its quotes are closed"))
 }
 
-/// With a wide window and high limits.
+/// Returns a `Calls` with a wide window and high limits.
 pub(crate) fn calls() -> Calls<u32> {
     let second = Duration::secs(1);
     let config = crate::Config {

@@ -27,22 +27,23 @@ use turns::Turns;
 /// No server has applied this entry, so a read that must see it is never a stale one.
 const NEVER_STALE: Index = Index(u64::MAX);
 
-/// A nil, a count and a status are shorter.
+/// The length below which a reply is decoded. A nil, a count and a status are shorter.
 const SHORT_REPLY: usize = 16;
 
-/// `W` says who gets a reply. Call [`Waits::advance`] after any other function.
+/// The blocked commands of one server. `W` identifies who gets a reply. Call [`Waits::advance`]
+/// after any other function.
 #[derive(Clone, Debug)]
 pub struct Waits<W> {
-    /// Their numbers count up, so the oldest is first.
+    /// The waits by their numbers, which count up, so the oldest is first.
     all: BTreeMap<u64, Wait<W>>,
     begun: u64,
-    /// By connection.
+    /// The number of each connection's wait.
     numbers: BTreeMap<i64, u64>,
     queues: Queues,
     turns: Turns,
     review: GroupReview,
     timeouts: BTreeSet<(Instant, u64)>,
-    /// What is done once an entry is applied.
+    /// The actions that are deferred until this server has applied an index.
     due: BTreeMap<Index, Vec<Due>>,
     questions: Vec<WaitQuestion>,
     ended: Vec<(W, Answers, Index)>,
@@ -54,7 +55,7 @@ struct Wait<W> {
     connection: i64,
     command: RedisCommand,
     blocking: Blocking,
-    /// For XREAD, with the id above which it wants entries.
+    /// The awaited keys. For XREAD, each has the id above which entries are wanted.
     keys: Vec<(Key, StreamId)>,
     until: Option<Instant>,
     /// The entry of the connection's latest write.
@@ -72,11 +73,11 @@ struct Wait<W> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
-    /// For this server to apply an entry.
+    /// It waits for this server to apply an entry.
     Paused,
-    /// In the queues of its keys.
+    /// It is in the queues of its keys.
     Queued,
-    /// For the answer to an attempt, or to the question what `$` stands for.
+    /// It waits for the answer to an attempt, or to the question what `$` stands for.
     Trying,
 }
 
@@ -98,7 +99,8 @@ enum Due {
     Served(Key, Instant),
 }
 
-/// For [`Calls::ask_after`](crate::Calls::ask_after). The ticket comes back with the answer.
+/// A question for [`Calls::ask_after`](crate::Calls::ask_after). The ticket comes back with the
+/// answer.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct WaitQuestion {
@@ -116,13 +118,13 @@ pub struct WaitTicket {
 #[derive(Clone, Debug)]
 enum Purpose {
     Exists,
-    /// The ids for `$`.
+    /// Finds the ids that `$` stands for in XREAD.
     LastIds,
     Attempt(Option<Claim>),
 }
 
 impl WaitTicket {
-    /// `wait` is from [`Waits::leave`].
+    /// Tells whether the ticket belongs to the `wait` that [`Waits::leave`] has returned.
     #[must_use]
     pub fn is_of(&self, wait: u64) -> bool {
         self.number == wait
@@ -147,7 +149,8 @@ impl<W> Default for Waits<W> {
 }
 
 impl<W> Waits<W> {
-    /// The connection has no other open command, and `after` is the entry of its latest write.
+    /// Begins to wait for a blocking command. The connection has no other open command, and `after`
+    /// is the entry of its latest write.
     pub fn begin(
         &mut self,
         now: Instant,
@@ -156,7 +159,9 @@ impl<W> Waits<W> {
         waiter: W,
     ) {
         self.begun += 1;
-        let (number, until) = (self.begun, blocking.timeout.map(|timeout| now + timeout));
+        let number = self.begun;
+        let until = blocking.timeout.map(|timeout| now + timeout);
+
         let key = |name: &Bytes| {
             (
                 Key::new(
@@ -168,7 +173,8 @@ impl<W> Waits<W> {
                 StreamId::MIN,
             )
         };
-        let (keys, pops) = (blocking.keys.iter().map(key).collect(), blocking.pops);
+        let keys = blocking.keys.iter().map(key).collect();
+        let pops = blocking.pops;
         let has_group = blocking.group.is_some();
         let wait = Wait {
             waiter,
@@ -185,9 +191,11 @@ impl<W> Waits<W> {
             is_last_try: false,
             woken: None,
         };
+
         self.all.insert(number, wait);
         self.numbers.insert(connection, number);
         self.timeouts.extend(until.map(|until| (until, number)));
+
         match pops {
             // Even without an entry to take, XREADGROUP writes that its consumer was seen.
             true if has_group => self.attempt(number, None),
@@ -196,7 +204,7 @@ impl<W> Waits<W> {
         }
     }
 
-    /// The client has left. Returns the wait if it has an attempt, which the host
+    /// Reports that the client has left. Returns the wait if it has an attempt, which the host
     /// [withdraws](crate::Calls::withdraw). It ends without an answer, unless that attempt has
     /// taken something.
     pub fn leave(&mut self, connection: i64) -> Option<u64> {
@@ -210,9 +218,9 @@ impl<W> Waits<W> {
         None
     }
 
-    /// The client sends nothing more, and may be gone. As in Redis, a wait that has just begun
-    /// still takes what is there. Returns false if the cluster has said that there was nothing:
-    /// then the client [leaves](Waits::leave).
+    /// Reports that the client sends nothing more, and may be gone. As in Redis, a wait that has
+    /// just begun still takes what is there. Returns false if the cluster has said that there was
+    /// nothing: then the client [leaves](Waits::leave).
     pub(crate) fn try_once(&mut self, connection: i64) -> bool {
         let Some(&number) = self.numbers.get(&connection) else {
             return false;
@@ -229,8 +237,8 @@ impl<W> Waits<W> {
         true
     }
 
-    /// For CLIENT UNBLOCK: with this reply, or as by its timeout. False if it does not wait, or may
-    /// have taken something.
+    /// Ends a wait for CLIENT UNBLOCK, with `reply` or else as if it had timed out. Returns false
+    /// if the connection does not wait, or may have taken something.
     pub fn unblock(&mut self, connection: i64, reply: Option<Value>) -> bool {
         let can_end = |number: &u64| self.all[number].phase != Phase::Trying;
         let Some(number) = self.numbers.get(&connection).copied().filter(can_end) else {
@@ -240,7 +248,8 @@ impl<W> Waits<W> {
         true
     }
 
-    /// This server follows no log, so it would never see anything to take.
+    /// Fails the waits without an attempt: this server follows no log, so it would never see a
+    /// push.
     pub fn cut_off(&mut self) {
         let idle = self.all.iter().filter(|(_, it)| it.phase != Phase::Trying);
         for number in Vec::from_iter(idle.map(|(number, _)| *number)) {
@@ -251,7 +260,8 @@ impl<W> Waits<W> {
         }
     }
 
-    /// `cache` has applied the notice's entry, and maybe later ones.
+    /// Marks the keys that an entry has changed. `cache` has applied the notice's entry, and maybe
+    /// later ones.
     pub fn on_notice(&mut self, notice: &Notice, cache: &Cache) {
         match notice {
             Notice::Written { entry, .. } => self.queues.written(*entry, cache),
@@ -260,15 +270,18 @@ impl<W> Waits<W> {
         }
     }
 
-    /// `index` is that of [`Answered`](crate::Answered).
+    /// Handles the cluster's answer to a question. `index` is that of
+    /// [`Answered`](crate::Answered).
     pub fn on_answer(&mut self, ticket: WaitTicket, answers: Answers, index: Index) {
         let WaitTicket { number, purpose } = ticket;
         if let Purpose::Attempt(Some(claim)) = &purpose {
             self.defer(index, Due::Release(claim.clone()));
         }
+
         let Some(wait) = self.all.get_mut(&number) else {
             return;
         };
+
         // The cluster may answer only the first questions of a request.
         let is_skipped = answers.as_ref().is_ok_and(Vec::is_empty);
         let reply = answers.as_ref().ok().and_then(|all| all.first());
@@ -316,7 +329,8 @@ impl<W> Waits<W> {
         }
     }
 
-    /// Does what has become possible. `cache` has applied the entries up to `applied`.
+    /// Runs deferred actions, wakes the waits that can succeed, and handles timeouts. `cache` has
+    /// applied the entries up to `applied`.
     pub fn advance(&mut self, now: Instant, cache: &Cache, applied: Index) {
         let mut looked = Vec::new();
         while let Some(due) = self.due.first_entry().filter(|due| *due.key() <= applied) {
@@ -328,14 +342,17 @@ impl<W> Waits<W> {
                 }
             }
         }
+
         self.review_groups(now, applied);
         looked.iter().for_each(|number| self.look(*number, cache));
+
         while let Some(key) = self.turns.next_expired(now) {
             self.queues.look_again(key);
         }
         while let Some((number, key)) = self.queues.next_ready(cache) {
             self.wake(now, number, key, cache);
         }
+
         while let Some((_, number)) = self.timeouts.first().filter(|(at, _)| *at <= now) {
             looked.push(*number);
             self.all.entry(*number).and_modify(|it| it.is_late = true);
@@ -354,7 +371,7 @@ impl<W> Waits<W> {
         )
     }
 
-    /// With more than one, it lets the others have [their turns](turns).
+    /// Sets the number of servers. With more than one, the others get [their turns](turns).
     pub(crate) fn set_servers(&mut self, count: usize) {
         self.turns.other_servers = count.saturating_sub(1);
     }
@@ -363,7 +380,7 @@ impl<W> Waits<W> {
         self.all.is_empty()
     }
 
-    /// Whether elements are claimed that no wait and no entry will release.
+    /// Tells whether elements are claimed that no wait and no entry will release.
     pub(crate) fn has_only_claims(&self) -> bool {
         self.all.is_empty() && self.due.is_empty() && !self.queues.is_empty()
     }
@@ -372,7 +389,7 @@ impl<W> Waits<W> {
         std::mem::take(&mut self.questions)
     }
 
-    /// The waits that have ended, as in [`Answered`](crate::Answered).
+    /// Takes the waits that have ended, as in [`Answered`](crate::Answered).
     pub fn take_ended(&mut self) -> Vec<(W, Answers, Index)> {
         std::mem::take(&mut self.ended)
     }
@@ -383,7 +400,7 @@ impl<W> Waits<W> {
         self.due.entry(index).or_default().push(due);
     }
 
-    fn ask(&mut self, (number, purpose): (u64, Purpose), asked: Asked, after: Index) {
+    fn ask(&mut self, number: u64, purpose: Purpose, asked: Asked, after: Index) {
         let ticket = WaitTicket { number, purpose };
         self.questions.push(WaitQuestion {
             asked,
@@ -398,6 +415,7 @@ impl<W> Waits<W> {
         let Some(wait) = self.all.get_mut(&number) else {
             return;
         };
+
         let mut keys = wait.keys.iter();
         match wait.phase {
             Phase::Trying => {}
@@ -412,7 +430,8 @@ impl<W> Waits<W> {
         }
     }
 
-    /// The wait can succeed at this key. One that has only just begun takes what is there at once.
+    /// Makes an attempt for a wait that can succeed at `key`, unless it is another server's turn. A
+    /// wait that has only just begun never yields its turn.
     fn wake(&mut self, now: Instant, number: u64, key: Key, cache: &Cache) {
         let wait = self
             .all
@@ -423,6 +442,7 @@ impl<W> Waits<W> {
         if elements.is_some_and(|elements| self.turns.leave(now, &key, elements)) {
             return self.queues.skip(&key);
         }
+
         wait.woken = has_slept.then_some(now);
         let claim = self.queues.claim(key, wait.blocking.count);
         self.attempt(number, Some(claim));
@@ -452,7 +472,8 @@ impl<W> Waits<W> {
         let keys = wait.blocking.keys.iter().cloned();
         let exists = wait.query(["EXISTS".into()].into_iter().chain(keys).collect());
         self.ask(
-            (number, Purpose::Exists),
+            number,
+            Purpose::Exists,
             Asked::Read(vec![exists]),
             NEVER_STALE,
         );
@@ -465,19 +486,21 @@ impl<W> Waits<W> {
         if std::mem::replace(&mut wait.phase, Phase::Trying) == Phase::Queued {
             self.queues.remove(number, &wait.keys);
         }
-        // The attempt's answer says more.
+
+        // Ignore the outstanding EXISTS, because the attempt's answer says more.
         if wait.known == Known::Asked {
             wait.known = Known::NotAsked;
         }
-        let (command, after) = (wait.command.clone(), wait.after);
+        let command = wait.command.clone();
+        let after = wait.after;
         let asked = match wait.blocking.pops {
             true => Asked::Write(vec![Operation::Redis(command)]),
             false => Asked::Read(vec![Query::Redis(vec![command])]),
         };
-        self.ask((number, Purpose::Attempt(claim)), asked, after);
+        self.ask(number, Purpose::Attempt(claim), asked, after);
     }
 
-    /// Without a reply, that of its timeout.
+    /// Ends a wait with `reply`, or else with the nil of a timeout.
     fn end_with(&mut self, number: u64, reply: Option<Value>) {
         let wait = &self.all[&number];
         let reply = reply.as_ref().unwrap_or(&Value::NilArray);
@@ -497,6 +520,7 @@ impl<W> Waits<W> {
             self.timeouts.remove(&(until, number));
         }
         self.numbers.remove(&wait.connection);
+
         let written = if wait.blocking.pops {
             index
         } else {
@@ -514,7 +538,7 @@ impl<W> Wait<W> {
     }
 }
 
-/// A reply with an element may be long, and is not decoded.
+/// Decodes a reply if it is short. A reply with an element may be long, and is not decoded.
 fn short_reply(answer: &Answer) -> Option<Value> {
     match answer {
         Answer::Reply(reply) if reply.len() < SHORT_REPLY => Value::decode(&mut &reply[..]),

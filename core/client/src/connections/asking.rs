@@ -22,6 +22,7 @@ const WAIT_PAUSE: Duration = Duration::millis(10);
 pub const OVERLOADED: &str = "CLUSTERDOWN the cluster is overloaded: the command had no effect";
 
 impl<H: ConnectionHost> Connection<H> {
+    /// Asks the cluster for the next batch of commands, unless an answer is outstanding.
     pub(super) fn ask_next(&mut self, shared: &mut Shared) {
         if self.asked > 0 || self.is_resting || shared.has_stopped {
             return;
@@ -32,6 +33,7 @@ impl<H: ConnectionHost> Connection<H> {
         if let Operation::Read(Query::Copies(entry)) = &mut first.operation {
             *entry = self.written;
         }
+
         let next = self.questions.iter().take(MAX_ASKED);
         let mut queries = next.clone().map_while(CommandQuestion::query).peekable();
         let asked = match queries.peek().map(ReadKind::of) {
@@ -55,6 +57,7 @@ impl<H: ConnectionHost> Connection<H> {
                 Asked::Read(all)
             }
         };
+
         shared.ask(self.written, asked, Waiter::Connection(self.id));
     }
 
@@ -88,8 +91,8 @@ impl<H: ConnectionHost> Connection<H> {
         is_new.then(|| self.host.translate(&question.operation, version))?
     }
 
-    /// The cluster may answer only the first questions, if the answers are large. Then the rest is
-    /// asked again.
+    /// Turns the cluster's answers into replies. The cluster may answer only the first questions,
+    /// if the answers are large. Then the rest is asked again.
     pub(super) fn on_answers(&mut self, answers: Answers, index: Index, shared: &mut Shared) {
         let asked = std::mem::take(&mut self.asked);
         let answers = match answers {
@@ -118,7 +121,8 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// Such an answer is the only one that the cluster has given.
+    /// Tells whether a question must be repeated: it needs translating for level 1, or WAIT has too
+    /// few copies. Such an answer is always the only one of its batch.
     fn must_ask_again(
         &mut self,
         question: &CommandQuestion,
@@ -143,6 +147,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
+    /// Completes a command with its answer.
     pub(super) fn answered(
         &mut self,
         mut question: CommandQuestion,
@@ -166,7 +171,8 @@ impl<H: ConnectionHost> Connection<H> {
         self.finish(number, reply, shared.now);
     }
 
-    /// The cluster has not got the questions, and never will.
+    /// Fails the questions that were refused for overload. The cluster has not got them, and never
+    /// will.
     pub(super) fn on_overload(&mut self, shared: &mut Shared) {
         let asked = std::mem::take(&mut self.asked);
         self.fail_first(asked, |_| Error(OVERLOADED.into()), shared);
@@ -197,7 +203,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// Encoded in the version that its command had.
+    /// Builds the reply for an answer, in the protocol version that its command had.
     fn reply(&mut self, question: CommandQuestion, answer: Answer, shared: &Shared) -> Bytes {
         let version = self.slot(question.number).version;
         let reply = match (question.purpose, question.operation, answer) {

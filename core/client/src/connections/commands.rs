@@ -1,6 +1,5 @@
-//! What a connection does with a command. One about data goes to the cluster as it came, and
-//! `flotilla_redis` has its meaning. Here are those about the connection: MULTI, WATCH, SELECT and
-//! WAIT.
+//! Dispatches a connection's commands. Those about data go to the cluster unchanged, where
+//! `flotilla_redis` runs them. Those about the connection run here: MULTI, WATCH, SELECT and WAIT.
 
 use super::Shared;
 use super::connection::{Connection, Pause};
@@ -70,6 +69,7 @@ impl<H: ConnectionHost> Connection<H> {
         self.host
             .admit(row, &command)
             .inspect_err(|_| self.transaction.refused())?;
+
         if self.subscribed.bytes > 0
             && self.version == Version::Resp2
             && let Some(reply) = reply_to_subscriber(row, &command.words)
@@ -81,6 +81,7 @@ impl<H: ConnectionHost> Connection<H> {
         {
             return reply.map(Begun::Reply);
         }
+
         if self.transaction.queued().is_some() && !acts_at_once(row) {
             let added = check_queued(row, &command.words, shared.level)
                 .and_then(|()| self.transaction.add(row, command, shared.level));
@@ -88,11 +89,13 @@ impl<H: ConnectionHost> Connection<H> {
                 .map(Begun::Reply)
                 .inspect_err(|_| self.transaction.refused());
         }
+
         if row.flags.contains(&Flag::Blocking)
             && let Some(blocking) = blocking(&command.words).transpose()?
         {
             return self.block(number, command, blocking, shared);
         }
+
         let (read, write) = (CommandQuestion::read, CommandQuestion::write);
         Ok(match row.run {
             Run::Alone(function) => Begun::Reply(function(&command.words[1..])?),
@@ -110,6 +113,7 @@ impl<H: ConnectionHost> Connection<H> {
         })
     }
 
+    /// Runs a command that concerns the connection or this server.
     pub(super) fn run_own(
         &mut self,
         number: u64,
@@ -196,11 +200,13 @@ impl<H: ConnectionHost> Connection<H> {
             closes: false,
             level,
         };
+
         let handled = self.host.run(command, args, &mut caller);
         self.version = caller.version;
         if caller.closes {
             self.closing = Some(Closing::Finished);
         }
+
         Ok(match handled? {
             Handled::Reply(reply) => Begun::Reply(reply),
             Handled::Later => Begun::Later,
@@ -216,7 +222,7 @@ impl<H: ConnectionHost> Connection<H> {
     }
 }
 
-/// Also between MULTI and EXEC.
+/// Tells whether a command runs immediately even between MULTI and EXEC.
 fn acts_at_once(row: &Command) -> bool {
     use ServerCommand::{Discard, Exec, Multi, Quit, Reset, Watch};
     matches!(
@@ -225,7 +231,8 @@ fn acts_at_once(row: &Command) -> bool {
     )
 }
 
-/// WAIT or WAITAOF. The connection fills in the entry, once its earlier commands are answered.
+/// Builds the question for WAIT or WAITAOF. The connection fills in the entry, once its earlier
+/// commands are answered.
 fn wait(number: u64, args: &[Bytes], now: Instant) -> Result<CommandQuestion, Error> {
     let [local @ .., replicas, timeout] = args else {
         return Err(Error::syntax());

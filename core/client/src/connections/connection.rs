@@ -25,7 +25,7 @@ pub(super) struct Connection<H> {
     pub no_touch: bool,
     pub transaction: Transaction,
     pub executing: Option<Box<Executing>>,
-    /// Its number in the cluster, from its first SUBSCRIBE on.
+    /// Its subscriber id in the cluster, from its first SUBSCRIBE on.
     pub subscriber: Option<u64>,
     pub subscribed: Subscribed,
     /// The entry of its latest write.
@@ -38,24 +38,25 @@ pub(super) struct Connection<H> {
     /// number `first`.
     slots: VecDeque<Slot>,
     first: u64,
-    /// How many of them have no reply.
+    /// How many slots have no reply yet.
     pub unanswered: usize,
-    /// Of the replies in `slots`.
+    /// The size of the replies in `slots`.
     reply_bytes: usize,
     pub sent: Vec<Sent>,
 
-    /// For the cluster, oldest first.
+    /// The commands that need the cluster's answer, oldest first.
     pub questions: VecDeque<CommandQuestion>,
-    /// How many of them it is answering.
+    /// How many of `questions`, from the front, are in flight.
     pub asked: usize,
-    /// WAIT asks again later.
+    /// Whether a WAIT is pausing before it asks again.
     pub is_resting: bool,
     /// The cluster has said that it is at level 1, before this server knew.
     pub was_too_new: bool,
 
     /// It has read, written, waited or subscribed, and has sent no command of an operator since.
     pub needs_cluster: bool,
-    /// It was open when this server became cut off, or the cluster has failed to answer it.
+    /// Whether it is closed while this server is cut off: it was open when that began, or the
+    /// cluster has failed to answer it.
     pub leaves_at_cut_off: bool,
     pub has_input_ended: bool,
     pub lateness: Lateness,
@@ -63,7 +64,7 @@ pub(super) struct Connection<H> {
     pub late_write: Option<Duration>,
     /// See [`ConnectionOutput::substitute`].
     pub substitute: Option<NodeId>,
-    /// No further command begins.
+    /// Why it is closing. Once this is set, no further command begins.
     pub closing: Option<Closing>,
     /// The host was told of `closing`.
     is_closed: bool,
@@ -84,14 +85,15 @@ pub(super) enum Pause {
     Subscribing(VecDeque<u64>),
 }
 
+/// A place in the order of replies, for a command or a message.
 #[derive(Clone, Debug)]
 pub(super) struct Slot {
-    /// That of the connection when the command came.
+    /// The protocol version of the connection when the command came.
     pub version: Version,
-    /// Until it has a reply.
+    /// The command, until it has a reply.
     command: Option<Words>,
     pub began: Instant,
-    /// By CLIENT REPLY.
+    /// Whether CLIENT REPLY has turned its reply off.
     pub is_silent: bool,
     /// The last piece of its reply.
     reply: Option<Sent>,
@@ -143,6 +145,7 @@ impl<H: ConnectionHost> Connection<H> {
         if self.is_closed {
             return None;
         }
+
         if matches!(self.closing, None | Some(Closing::Finished)) && !self.is_unread() {
             self.refuse_late_questions(shared);
             self.begin_commands(shared);
@@ -152,6 +155,7 @@ impl<H: ConnectionHost> Connection<H> {
             self.close_if_cut_off(shared);
             self.ask_next(shared);
         }
+
         self.release_replies();
         let closing = self
             .closing
@@ -160,6 +164,7 @@ impl<H: ConnectionHost> Connection<H> {
             self.is_closed = true;
             self.leave(shared);
         }
+
         let state = self.state();
         let is_new = std::mem::replace(&mut self.told, state) != state;
         let has_news = is_new || self.is_closed || self.late_write.is_some();
@@ -217,8 +222,8 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// A blocking command and a change of subscriptions begin when all earlier commands have their
-    /// replies.
+    /// Tells whether the next command may begin. A blocking command and a change of subscriptions
+    /// begin when all earlier commands have their replies.
     fn may_begin(&self, row: Option<&Command>, words: &[Bytes]) -> bool {
         match (&self.pause, row) {
             (Pause::Subscribing(_), row) => row.is_some_and(super::waiting::changes_subscriptions),
@@ -229,7 +234,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// The command does not begin.
+    /// Answers a command with an error, without running it.
     fn refuse(&mut self, words: &[Bytes], mut error: Error, now: Instant) {
         if words
             .first()
@@ -272,7 +277,7 @@ impl<H: ConnectionHost> Connection<H> {
         self.fill(number, pieces, Sent::Message(last), now);
     }
 
-    /// Whether a write of its own is in flight, or an earlier message still waits.
+    /// Tells whether a write of its own is in flight, or an earlier message still waits.
     pub fn holds_messages(&self) -> bool {
         let is_message = |slot: &Slot| matches!(slot.reply, Some(Sent::Message(_)));
         self.questions.front().is_some_and(|first| first.writes)
@@ -288,7 +293,7 @@ impl<H: ConnectionHost> Connection<H> {
         self.fill(number, Vec::new(), Sent::Reply(reply), now);
     }
 
-    /// Without pieces, the command has no reply.
+    /// Sets a command's reply. Without pieces, the command has no reply.
     pub fn finish_in_pieces(&mut self, number: u64, mut pieces: Vec<Bytes>, now: Instant) {
         let last = pieces.pop().map_or(Sent::Piece(Bytes::new()), Sent::Reply);
         self.fill(number, pieces, last, now);

@@ -21,12 +21,13 @@ pub(super) struct Executing {
     reply: Vec<u8>,
     /// The rest of [`Purpose::Exec`].
     commands: vec::IntoIter<Option<Words>>,
-    /// To those of them that went through the log.
+    /// The remaining answers to the commands that went through the log.
     answers: vec::IntoIter<Answer>,
 }
 
 impl<H: ConnectionHost> Connection<H> {
-    /// `watched` operations of the batch came before those of the commands.
+    /// Handles the answer to a transaction's batch, whose first `watched` operations test watched
+    /// keys.
     pub(super) fn executed(
         &mut self,
         number: u64,
@@ -64,7 +65,7 @@ impl<H: ConnectionHost> Connection<H> {
         self.finish(number, reply, shared.now);
     }
 
-    /// The reply to a command that the host [handles later](super::Handled::Later), in a
+    /// Handles the reply to a command that the host [handles later](super::Handled::Later), in a
     /// transaction or not.
     pub(super) fn on_host_reply(&mut self, number: u64, reply: &Value, shared: &mut Shared) {
         let reply = reply.encoded(self.slot(number).version);
@@ -76,6 +77,7 @@ impl<H: ConnectionHost> Connection<H> {
         self.complete(*executing, shared);
     }
 
+    /// Collects the remaining replies of EXEC. It pauses at a command that the host answers later.
     fn complete(&mut self, mut executing: Executing, shared: &mut Shared) {
         let number = executing.number;
         let version = self.slot(number).version;
@@ -98,7 +100,8 @@ impl<H: ConnectionHost> Connection<H> {
         self.finish(number, executing.reply.into(), shared.now);
     }
 
-    /// `None` if the host replies later.
+    /// Runs one of the connection's own commands in a transaction. Returns `None` if the host
+    /// replies later.
     fn run_queued(
         &mut self,
         number: u64,
@@ -136,7 +139,7 @@ fn not_in_transaction() -> Error {
     Error::new("this command can't be part of a transaction")
 }
 
-/// Refuses what the connection can't answer without the cluster.
+/// Refuses a command that can't be part of a transaction.
 pub(super) fn check_queued(row: &Command, words: &[Bytes], level: Level) -> Result<(), Error> {
     use ServerCommand::{
         Client, Config, Flotilla, Hello, Info, Monitor, Subscribe, Unsubscribe, Wait, WaitAof,

@@ -1,4 +1,4 @@
-//! What a connection needs from its host, and what it gives to it.
+//! The interface between a connection and its host, which is the real server or the simulator.
 
 use bytes::Bytes;
 use flotilla_cache::{Answer, NamedSettings, Operation, RedisCommand};
@@ -6,7 +6,7 @@ use flotilla_redis::{Command, Error, ServerCommand, Value, Version};
 use flotilla_types::{Duration, Index, Level, NodeId};
 use std::sync::Arc;
 
-/// As CLIENT ID shows it.
+/// A connection's id, as CLIENT ID shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConnectionId(pub i64);
 
@@ -24,16 +24,16 @@ pub trait ConnectionHost {
         caller: &mut Caller,
     ) -> Result<Handled, Error>;
 
-    /// The reply to a command that was [handled](Handled::Settings) with these patterns.
+    /// Builds the reply to a command that was [handled](Handled::Settings) with these patterns.
     fn settings(&self, patterns: &[Bytes], level: Level, all: &NamedSettings) -> Value;
 
-    /// Whether the client has connected to a port that is only a Sentinel. Then the core refuses
-    /// all commands about data, and the host says `sentinel` in INFO and HELLO.
+    /// Tells whether the client has connected to a port that is only a Sentinel. Then the core
+    /// refuses all commands about data, and the host says `sentinel` in INFO and HELLO.
     fn is_only_sentinel(&self) -> bool {
         false
     }
 
-    /// Before each command of the table.
+    /// Decides whether the client may run a command. It is called before each known command.
     ///
     /// # Errors
     /// The reply, if the client may not use it.
@@ -41,14 +41,14 @@ pub trait ConnectionHost {
         Ok(())
     }
 
-    /// A command has got its reply.
+    /// Reports that a command has got its reply.
     fn finished(&mut self, _finished: Finished<'_>) {}
 
-    /// The client has sent RESET.
+    /// Reports that the client has sent RESET.
     fn reset(&mut self) {}
 
-    /// What to ask in its place at level 1. With `None` it is asked as it is, and the cluster may
-    /// refuse it.
+    /// Translates an operation for a cluster at level 1. With `None` it is asked as it is, and the
+    /// cluster may refuse it.
     fn translate(&self, _operation: &Operation, _version: Version) -> Option<Translated> {
         None
     }
@@ -58,14 +58,14 @@ pub trait ConnectionHost {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Caller {
-    /// For [`Connections::reply`](super::Connections::reply).
+    /// The command's number, for [`Connections::reply`](super::Connections::reply).
     pub command: CommandNumber,
     pub state: ConnectionState,
     /// The entry of its latest write.
     pub written: Index,
-    /// The host may change it, for this reply and all later ones.
+    /// The protocol version. The host may change it, for this reply and all later ones.
     pub version: Version,
-    /// The host may set it. Then this command is the last one.
+    /// The host sets this to close the connection after this command.
     pub closes: bool,
     /// The cluster's level, as far as this server knows it.
     #[doc(hidden)]
@@ -104,11 +104,11 @@ pub enum Handled {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Finished<'a> {
-    /// With its words. `None` if the table has no such command.
+    /// The command's row and words. `None` if the table has no such command.
     pub command: Option<(&'static Command, &'a [Bytes])>,
-    /// Its first piece.
+    /// The first piece of the reply.
     pub reply: &'a [u8],
-    /// Without the time for which it was blocked.
+    /// How long the command took, without the time for which it was blocked.
     pub took: Duration,
 }
 
@@ -140,7 +140,7 @@ impl std::fmt::Debug for Translated {
 #[non_exhaustive]
 pub struct ConnectionOutput {
     pub connection: ConnectionId,
-    /// For its client, in this order.
+    /// The bytes to send to its client, in order.
     pub sent: Vec<Sent>,
     pub state: ConnectionState,
     /// Nothing more follows. The host closes the connection, and
@@ -164,7 +164,7 @@ pub enum Sent {
     /// The reply to the oldest command that has none, or its last piece. Empty if CLIENT REPLY has
     /// turned it off.
     Reply(Bytes),
-    /// What no command has asked for, or its last piece.
+    /// A message that is no reply, such as one of Pub/Sub, or its last piece.
     Message(Bytes),
 }
 
@@ -182,11 +182,11 @@ impl Sent {
 pub struct ConnectionState {
     pub database: u8,
     pub version: Version,
-    /// The commands in its open transaction.
+    /// The number of commands in its open transaction.
     pub queued: Option<usize>,
     pub is_blocked: bool,
     pub no_touch: bool,
-    /// By scope.
+    /// The number of its subscriptions, indexed by `Scope`.
     pub subscriptions: [usize; 3],
     /// Bytes for its transaction, its subscriptions, and replies that wait for earlier ones.
     pub memory: usize,
@@ -197,9 +197,9 @@ pub struct ConnectionState {
 pub enum Closing {
     /// Its last command is done. The host sends all replies first.
     Finished,
-    /// By CLIENT KILL. The host need not wait until the client has read its replies.
+    /// CLIENT KILL has closed it. The host need not wait until the client has read its replies.
     Killed,
-    /// The same for a subscriber that would miss messages, or a client that must find another
-    /// server, for this reason.
+    /// It is closed like a killed one, for this reason: it would miss messages as a subscriber, or
+    /// its client must find another server.
     CutOff(&'static str),
 }

@@ -14,7 +14,7 @@ pub(super) enum Replies {
 }
 
 impl Replies {
-    /// Whether the command that begins gets none.
+    /// Tells whether the command that begins gets no reply, and uses up a SKIP.
     pub fn skips(&mut self) -> bool {
         let skips = *self != Replies::On;
         if *self == Replies::SkipNext {
@@ -24,7 +24,7 @@ impl Replies {
     }
 }
 
-/// For the arguments of CLIENT.
+/// Tells whether the arguments of CLIENT begin with REPLY.
 pub(super) fn is_reply_mode(args: &[Bytes]) -> bool {
     args[0].eq_ignore_ascii_case(b"REPLY")
 }
@@ -50,7 +50,7 @@ impl<H: ConnectionHost> Connection<H> {
         Ok(Value::OK)
     }
 
-    /// It also holds for the command with this number.
+    /// Sets the reply mode, which already applies to the command with this number.
     pub(super) fn set_replies(&mut self, number: u64, replies: Replies) {
         self.replies = replies;
         self.slot(number).is_silent = replies != Replies::On;

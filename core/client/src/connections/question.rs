@@ -13,10 +13,11 @@ pub(super) type Words = (&'static Command, Arc<[Bytes]>);
 
 #[derive(Clone, Debug)]
 pub(super) struct CommandQuestion {
-    /// Of its command.
+    /// The number of its command.
     pub number: u64,
     pub operation: Operation,
-    /// Otherwise it goes through the log only if writes of its connection are before and behind it.
+    /// Whether it must go through the log. A read does so only between two writes of its
+    /// connection.
     pub writes: bool,
     pub purpose: Purpose,
     /// What is asked in its place at level 1.
@@ -39,7 +40,7 @@ pub(super) enum Purpose {
 /// What WAIT or WAITAOF waits for.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Copies {
-    /// Besides one server, which stands for Redis's primary.
+    /// How many copies are wanted besides one, which stands for Redis's primary.
     pub replicas: i64,
     pub until: Option<Instant>,
     pub names_local: bool,
@@ -73,12 +74,12 @@ impl CommandQuestion {
         }
     }
 
-    /// The cluster need not be asked.
+    /// Tells whether this is a transaction without operations, for which the cluster is not needed.
     pub fn is_empty_batch(&self) -> bool {
         matches!(&self.operation, Operation::Batch(all) if all.is_empty())
     }
 
-    /// Whether the next commands of the connection depend on its answer.
+    /// Tells whether the next commands of the connection depend on its answer.
     pub fn pauses(&self) -> bool {
         match &self.purpose {
             Purpose::Reply | Purpose::Settings(_) => false,
@@ -87,7 +88,7 @@ impl CommandQuestion {
         }
     }
 
-    /// As it goes into the log.
+    /// Returns the operation to send: the translation for level 1, or else the original.
     pub fn asked(&self) -> &Operation {
         match self.translation.as_deref() {
             Some(Translated::Ask { operation, .. }) => operation,
@@ -95,7 +96,7 @@ impl CommandQuestion {
         }
     }
 
-    /// As it is asked outside the log. `None` if it writes.
+    /// Returns the question as a read outside the log. `None` if it writes.
     pub fn query(&self) -> Option<Query> {
         match self.asked() {
             _ if self.writes => None,
@@ -105,7 +106,7 @@ impl CommandQuestion {
         }
     }
 
-    /// The answer to `operation`, given the one to [`CommandQuestion::asked`].
+    /// Returns the answer to `operation`, given the one to [`CommandQuestion::asked`].
     pub fn answer(&self, given: Answer) -> Answer {
         match self.translation.as_deref() {
             Some(Translated::Ask { answer, .. }) => answer(given),
@@ -132,7 +133,7 @@ impl From<CallError> for Error {
     }
 }
 
-/// The reply to EXEC if a command has failed. `command` counts from 1.
+/// Returns the reply to EXEC if a command has failed. `command` counts from 1.
 #[must_use]
 pub fn transaction_undone(command: usize, why: &str) -> Error {
     Error(format!(
@@ -140,8 +141,8 @@ pub fn transaction_undone(command: usize, why: &str) -> Error {
     ))
 }
 
-/// The error for an SMOVE that has used up its work. It has done so by adding a long member, and
-/// did not remove that.
+/// Returns the error for an SMOVE that has reached the work limit. That happens after it has added
+/// a long member to the destination, and before it removes it from the source.
 pub(super) fn unfinished_move(command: &RedisCommand, reply: &[u8]) -> Option<Error> {
     let why = reply.strip_prefix(b"-ERR ")?;
     let is_move = command.words[0].eq_ignore_ascii_case(b"SMOVE");
@@ -151,7 +152,7 @@ pub(super) fn unfinished_move(command: &RedisCommand, reply: &[u8]) -> Option<Er
     })
 }
 
-/// The reply that an answer is.
+/// Encodes an answer that needs no further handling as a reply.
 pub(super) fn plain(answer: Answer, version: Version, level: Level) -> Bytes {
     let reply = match answer {
         Answer::Reply(reply) => return reply,

@@ -44,7 +44,7 @@ pub struct Announcement {
     /// Where clients reach it: a name, or an IP address without brackets.
     pub host: String,
     pub port: u16,
-    /// False for a server of an earlier release.
+    /// Whether it answers SENTINEL. False for a server of an earlier release.
     pub is_sentinel: bool,
     /// See [`Connections::has_sentinel_clients`].
     pub has_sentinel_clients: bool,
@@ -64,7 +64,7 @@ impl Announcement {
         }
     }
 
-    /// Clients expect the others to be of the kind that they have asked.
+    /// Returns the server's Sentinel address at the same kind of port that the client has asked at.
     fn as_sentinel(&self, only_sentinel: bool) -> Option<(&str, u16)> {
         match only_sentinel {
             true => (self.sentinel_address.as_ref()).map(|(host, port)| (&host[..], *port)),
@@ -72,7 +72,7 @@ impl Announcement {
         }
     }
 
-    /// As it stands in messages.
+    /// Formats the address as Sentinel's messages have it.
     fn address(&self) -> String {
         format!("{} {}", self.host, self.port)
     }
@@ -88,11 +88,12 @@ pub(super) struct Sentinel {
     members: Vec<NodeId>,
     majority: usize,
     pub has_clients: bool,
-    /// The latest that this server has followed.
+    /// The latest leader that this server has followed.
     leader: Option<(Term, NodeId)>,
-    /// A request could not be sent to it, and it has answered none since.
+    /// A request could not be sent to the leader, which has answered none since.
     is_leader_unreachable: bool,
-    /// Election timeouts in a row. They are counted, so that a pause of this server counts as one.
+    /// How many election timeouts in a row have passed without a leader. They are counted, so that
+    /// a pause of this server counts as one.
     without_leader: u32,
     next_count: Instant,
     /// What subscribers know: the address of the latest master, and whether it is down.
@@ -124,7 +125,8 @@ impl Sentinel {
         self.has_clients.then_some(self.next_count)
     }
 
-    /// Without clients of Sentinel, connections stay and get errors.
+    /// Tells whether this server has been cut off long enough to close connections. Without clients
+    /// of Sentinel, connections stay and get errors.
     pub fn closes_connections(&self) -> bool {
         self.has_clients && self.without_leader >= CLOSES_AFTER
     }
@@ -141,7 +143,8 @@ impl Sentinel {
         self.leader.is_some_and(|(_, leader)| leader == server)
     }
 
-    /// `is_asking`: a request of this server has no answer yet.
+    /// Tracks the leader, and how long there has been none. `is_asking` says that a request of this
+    /// server has no answer yet.
     fn follow(&mut self, now: Instant, replica: &Replica, is_asking: bool) {
         let raft = replica.raft();
         let leader = raft.recent_leader().map(|leader| (raft.term(), leader));
@@ -169,14 +172,16 @@ impl Sentinel {
         self.has_changed = true;
     }
 
-    /// A leader of release 0.1.0 announces nothing, so this server takes its place.
+    /// Returns the leader's address, unless there has been no leader for too long. A leader of
+    /// release 0.1.0 announces nothing, so this server takes its place.
     fn master(&self) -> Option<&Announcement> {
         let (_, leader) = self.leader?;
         let known = (self.announced.get(&leader)).or(self.announced.get(&self.server));
         known.filter(|_| self.without_leader < GIVES_UP_LEADER_AFTER)
     }
 
-    /// The former leader has the last turn, because it may be the one that has failed.
+    /// Picks another member to name while there is no master. The former leader has the last turn,
+    /// because it may be the one that has failed.
     fn substitute(&mut self, now: Instant) -> Option<NodeId> {
         if self.master().is_some() || self.release.has(FormerBehavior::NamesNoMaster) {
             return None;
@@ -187,12 +192,14 @@ impl Sentinel {
         self.substitutes.name(now, &others, self.majority)
     }
 
-    /// Each with its channel. A substitute is not published: it is a guess, and Jedis listens to
-    /// all servers, so it would leave the master that a healthy one has named.
+    /// Returns the messages to publish, each with its channel. A substitute is not published: it is
+    /// a guess, and Jedis listens to all servers, so it would leave the master that a healthy one
+    /// has named.
     fn take_messages(&mut self) -> Vec<(&'static str, String)> {
         if !std::mem::take(&mut self.has_changed) {
             return Vec::new();
         }
+
         let (name, master) = (&self.name, self.master().map(Announcement::address));
         let old = self.published.take();
         let mut messages = Vec::new();
@@ -203,6 +210,7 @@ impl Sentinel {
             self.published = old.map(|(old, _)| (old, true));
             return messages;
         };
+
         // Jedis would stay at a substitute for ever, also at one that is down.
         let substitutes = self.substitutes.end().into_iter();
         let mut left = substitutes
@@ -218,12 +226,13 @@ impl Sentinel {
             Some((old, true)) => messages.push(("-sdown", format!("master {name} {old}"))),
             Some((_, false)) | None => {}
         }
+
         messages.extend(left.map(|left| ("+switch-master", format!("{name} {left} {new}"))));
         self.published = Some((new, false));
         messages
     }
 
-    /// `args` are the words behind SENTINEL. Returns the reply, and the substitute that it names.
+    /// Runs SENTINEL with these arguments. Returns the reply, and the substitute that it names.
     fn command(
         &mut self,
         now: Instant,
@@ -239,6 +248,7 @@ impl Sentinel {
             b"GET-PRIMARY-ADDR-BY-NAME" => b"GET-MASTER-ADDR-BY-NAME",
             given => given,
         };
+
         let mut substitute = None;
         let mut master = |sentinel: &mut Sentinel| {
             substitute = sentinel.substitute(now);
@@ -277,6 +287,7 @@ impl Sentinel {
             (b"REPLICAS" | b"SLAVES", [_]) => Value::Array(Vec::new()),
             _ => return Err(refusal(&args[0])),
         };
+
         self.has_clients = true;
         Ok((reply, substitute))
     }
@@ -300,7 +311,7 @@ impl Sentinel {
     }
 }
 
-/// For what operators ask of a Redis Sentinel, it names what does that here.
+/// Returns the error for an unsupported subcommand, with advice on what to use instead.
 fn refusal(subcommand: &Bytes) -> Error {
     let name = subcommand.to_ascii_uppercase();
     let advice = match &name[..] {
@@ -320,7 +331,7 @@ fn refusal(subcommand: &Bytes) -> Error {
     ))
 }
 
-/// All its values are texts.
+/// Builds Sentinel's description of a server, a map whose values are all strings.
 fn record<const N: usize>(
     name: String,
     (host, port): (&str, u16),
@@ -339,7 +350,8 @@ fn record<const N: usize>(
 }
 
 impl<H: ConnectionHost> Connections<H> {
-    /// For this server and each other one. Without any announcement, SENTINEL names no master.
+    /// Sets the address of a server. The host calls it for this server and each other one. Without
+    /// any announcement, SENTINEL names no master.
     ///
     /// The host repeats it for each report of that server. A server without a leader prefers those
     /// that were announced last.
@@ -351,14 +363,14 @@ impl<H: ConnectionHost> Connections<H> {
         sentinel.has_changed = true;
     }
 
-    /// Whether a client has used any server as a Sentinel. When that changes, the host tells the
-    /// other servers at once.
+    /// Tells whether a client has used any server as a Sentinel. When that changes, the host tells
+    /// the other servers at once.
     #[must_use]
     pub fn has_sentinel_clients(&self) -> bool {
         self.shared.sentinel.has_clients
     }
 
-    /// The value of `master0` in INFO. `None` while this server has no leader.
+    /// Returns the value of `master0` in INFO. `None` while this server has no leader.
     #[doc(hidden)]
     #[must_use]
     pub fn describe_master(&self) -> Option<String> {
@@ -396,9 +408,9 @@ impl<H: ConnectionHost> Connection<H> {
         Ok(reply)
     }
 
-    /// Clients ask a Sentinel again when their connection ends, and not after an error. One that
-    /// connects later may know no other server, so it gets its error first. It may also be
-    /// redis-py, which retries at the same address.
+    /// Closes the connection if this server is cut off, because clients ask a Sentinel again only
+    /// when their connection ends, and not after an error. A client that connects later gets an
+    /// error first: it may know no other server, or be redis-py, which retries at the same address.
     pub(super) fn close_if_cut_off(&mut self, shared: &mut Shared) {
         if self.leaves_at_cut_off && self.needs_cluster && shared.sentinel.closes_connections() {
             let why = "this server is cut off from the cluster, and clients of Sentinel must find another one";

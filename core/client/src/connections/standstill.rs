@@ -18,7 +18,7 @@ use flotilla_redis::{Error, Value};
 use flotilla_types::Duration;
 use std::collections::BTreeSet;
 
-/// Few clients give up sooner.
+/// The shortest standstill that counts. Few clients give up sooner.
 const LONG_STANDSTILL: Duration = Duration::secs(1);
 
 /// What the host still has to read. It answers each request once, also if the process stands still
@@ -29,11 +29,11 @@ pub(super) struct Unread {
     stood: Duration,
     /// How many reports of [`Connections::on_backlog_accepted`] are missing.
     backlogs: u32,
-    /// The host has not taken them yet.
+    /// The sockets to read that the host has not been told of yet.
     requests: Vec<ConnectionId>,
     /// Unread connections with a blocking command. While there is one, no wait takes an element.
     blocked: BTreeSet<ConnectionId>,
-    /// Until the host takes the next requests for the cluster.
+    /// Set from a standstill until the host next takes the requests for the cluster.
     pub may_have_expired_requests: bool,
 }
 
@@ -59,13 +59,15 @@ pub(super) enum Lateness {
     Refusing,
 }
 
-/// CLUSTERDOWN says that the command had no effect, and never will.
+/// Returns the error for a refused command. CLUSTERDOWN says that the command had no effect, and
+/// never will.
 pub(super) fn too_late() -> Error {
     let why = "this server stood still, and the client may have given up meanwhile";
     Error(format!("CLUSTERDOWN {why}: the command had no effect"))
 }
 
-/// For the arguments of FLOTILLA. A late order could undo a newer one, as a write could.
+/// Tells whether the arguments of FLOTILLA change the members or the leader. A late order could
+/// undo a newer one, as a write could.
 pub(super) fn is_order(args: &[Bytes]) -> bool {
     let is = |verb: &[u8]| args.first().is_some_and(|it| it.eq_ignore_ascii_case(verb));
     is(b"CHANGE") || is(b"TRANSFER")
@@ -73,8 +75,8 @@ pub(super) fn is_order(args: &[Bytes]) -> bool {
 
 /// A host that calls none of these begins all commands, however long they have waited.
 impl<H: ConnectionHost> Connections<H> {
-    /// The host's loop has not turned for this time. The host says so before the next
-    /// [`Connections::advance`].
+    /// Reports that the host's loop has not run for the time `stood`. The host says so before the
+    /// next [`Connections::advance`].
     ///
     /// Returns whether that was long. Then the host accepts the connections that wait at its port,
     /// and reads [these sockets](Connections::take_sockets_to_read).
@@ -95,14 +97,14 @@ impl<H: ConnectionHost> Connections<H> {
         true
     }
 
-    /// The host has opened all connections that came during the standstill.
+    /// Reports that the host has opened all connections that came during the standstill.
     #[doc(hidden)]
     pub fn on_backlog_accepted(&mut self) {
         self.shared.unread.backlogs = self.shared.unread.backlogs.saturating_sub(1);
     }
 
-    /// The host reads each until it is empty or has [ended](Connections::end_input), and then calls
-    /// [`Connections::on_socket_read`].
+    /// Takes the connections whose sockets must be read. The host reads each until it is empty or
+    /// has [ended](Connections::end_input), and then calls [`Connections::on_socket_read`].
     #[doc(hidden)]
     pub fn take_sockets_to_read(&mut self) -> Vec<ConnectionId> {
         std::mem::take(&mut self.shared.unread.requests)
@@ -128,6 +130,7 @@ impl<H: ConnectionHost> Connections<H> {
 }
 
 impl<H: ConnectionHost> Connection<H> {
+    /// Holds back the connection's commands until the host has read its socket.
     fn hold(&mut self, shared: &mut Shared) {
         self.lateness = match self.lateness {
             Lateness::None => Lateness::Unread(1),
@@ -147,7 +150,7 @@ impl<H: ConnectionHost> Connection<H> {
         matches!(self.lateness, Lateness::Unread(_))
     }
 
-    /// Before a command writes.
+    /// Refuses a write if the client may have given it up during a standstill.
     pub(super) fn check_in_time(&mut self, shared: &Shared) -> Result<(), Error> {
         if self.lateness == Lateness::Ended {
             self.lateness = Lateness::Refusing;

@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 const ID: ConnectionId = ConnectionId(1);
 
-/// At level 1, it knows INCR.
+/// A mock host that can translate INCR for level 1.
 struct Host;
 
 impl ConnectionHost for Host {

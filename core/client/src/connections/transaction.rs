@@ -7,17 +7,17 @@ use flotilla_redis::{Command, Error, Run, ServerCommand, Value, database};
 use flotilla_types::Level;
 use std::collections::BTreeMap;
 
-/// More would not fit into one entry of the log.
+/// The size limit of a transaction. More would not fit into one entry of the log.
 const MAX_BYTES: u64 = 32 << 20;
 
-/// For a watched key or a word.
+/// The overhead in bytes that is counted for a watched key or a word.
 const ITEM_MEMORY: usize = 128;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transaction {
-    /// Set between MULTI and EXEC.
+    /// The queued commands, between MULTI and EXEC.
     open: Option<Queued>,
-    /// By database and key.
+    /// What WATCH saw, by database and key.
     watched: BTreeMap<(u8, Bytes), Seen>,
     watched_bytes: usize,
     /// Why EXEC will fail.
@@ -29,14 +29,14 @@ struct Queued {
     /// See [`Purpose::Exec`].
     commands: Vec<Option<Words>>,
     operations: Vec<Operation>,
-    /// After SELECT.
+    /// The database that a queued SELECT has chosen.
     database: Option<u8>,
     bytes: usize,
     words: usize,
 }
 
 impl Transaction {
-    /// How many commands wait for EXEC. `None` before MULTI.
+    /// Returns how many commands wait for EXEC. `None` before MULTI.
     pub fn queued(&self) -> Option<usize> {
         self.open.as_ref().map(|queued| queued.commands.len())
     }
@@ -45,10 +45,10 @@ impl Transaction {
         self.open = Some(Queued::default());
     }
 
-    /// A key that is watched already keeps what was seen first.
+    /// Adds watched keys. A key that is watched already keeps what was seen first.
     pub fn watch(&mut self, database: u8, keys: &[Bytes], seen: Vec<Seen>) {
         for (key, seen) in keys.iter().zip(seen) {
-            // The key would keep the buffer of its command from being freed.
+            // Copy the key, which would otherwise keep its command's buffer from being freed.
             self.watched
                 .entry((database, Bytes::copy_from_slice(key)))
                 .or_insert_with(|| {
@@ -58,7 +58,7 @@ impl Transaction {
         }
     }
 
-    /// Roughly.
+    /// Estimates the transaction's memory in bytes.
     pub fn memory(&self) -> usize {
         let queued = self
             .open
@@ -71,7 +71,8 @@ impl Transaction {
         self.fail("WATCH failed");
     }
 
-    /// A command was refused at once. Between MULTI and EXEC, that dooms the transaction.
+    /// Notes that a command was refused at once. Between MULTI and EXEC, that dooms the
+    /// transaction.
     pub fn refused(&mut self) {
         if self.open.is_some() {
             self.fail("of previous errors");
@@ -84,7 +85,7 @@ impl Transaction {
         )));
     }
 
-    /// Only between MULTI and EXEC.
+    /// Queues a command. Call it only between MULTI and EXEC.
     pub fn add(
         &mut self,
         row: &'static Command,
@@ -101,6 +102,7 @@ impl Transaction {
         } else if given > limit {
             return Err(Error::new("so much data can't be part of a transaction"));
         }
+
         queued.bytes += command.size();
         queued.words += command.words.len();
         if let Run::Server(server) = row.run {
@@ -118,6 +120,7 @@ impl Transaction {
             queued.commands.push(None);
             queued.operations.push(Operation::Redis(command));
         }
+
         Ok(Value::status("QUEUED"))
     }
 

@@ -24,8 +24,8 @@ pub(super) fn waits(row: &Command, words: &[Bytes]) -> bool {
     changes_subscriptions(row) || row.flags.contains(&Flag::Blocking) && blocking(words).is_some()
 }
 
-/// For the keys of a wait and the names of subscriptions, which this server handles before the
-/// cluster can refuse.
+/// Limits the number of keys in a wait, or of names in a subscription. This server handles those
+/// before the cluster could refuse them.
 fn check_count(count: usize, shared: &Shared) -> Result<(), Error> {
     let (given, limit) = (count as u64, shared.limits.config.batch_operations);
     match given > limit {
@@ -70,7 +70,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// Ends all that it waits for.
+    /// Ends the connection's blocking command and its subscriptions.
     pub(super) fn leave(&mut self, shared: &mut Shared) {
         self.end_wait(shared);
         self.unsubscribe_all(shared);
@@ -97,11 +97,11 @@ impl<H: ConnectionHost> Connection<H> {
             Ok(Some(answer)) => vec![plain(answer, self.version, shared.level)],
             Err(error) => vec![Value::from(Error::from(error)).encoded(self.version)],
         };
-        // Later replies would be taken for its own.
+        // Without a reply, close: the client would take the next reply for this command's.
         if reply.is_empty() {
             self.closing.get_or_insert(Closing::Finished);
         }
-        // The wait is no slowness of the server.
+        // The time spent blocked does not count as the command's duration.
         self.slot(number).began = shared.now;
         self.finish_in_pieces(number, reply, shared.now);
     }
@@ -147,7 +147,7 @@ impl<H: ConnectionHost> Connection<H> {
                 let (kind, rest) = as_push(array, version);
                 self.push_in_pieces(Vec::from_iter(kind), rest, now);
             }
-            // It follows the replies that are there, and does not wait for the others.
+            // Otherwise the message follows the finished replies, and overtakes the others.
             Delivery::Message(array) => {
                 self.release_replies();
                 let (kind, rest) = as_push(array, version);
@@ -185,7 +185,8 @@ impl<H: ConnectionHost> Connection<H> {
     }
 }
 
-/// RESP3 has a type of its own for messages, which differs from an array only in its first byte.
+/// Turns an encoded array into a message. In RESP3 that is a push, which differs only in its first
+/// byte, so the rest can be shared.
 fn as_push(array: Bytes, version: Version) -> (Option<Bytes>, Bytes) {
     match version {
         Version::Resp2 => (None, array),
@@ -193,8 +194,8 @@ fn as_push(array: Bytes, version: Version) -> (Option<Bytes>, Bytes) {
     }
 }
 
-/// RESP2 can't tell replies from messages, so a subscriber has few commands. `None` for those that
-/// run as usual.
+/// Returns the reply to a subscriber's command in RESP2, or `None` if the command runs as usual.
+/// Few are allowed, because RESP2 can't tell replies from messages.
 pub(super) fn reply_to_subscriber(row: &Command, words: &[Bytes]) -> Option<Outcome> {
     use ServerCommand::{Quit, Reset, Subscribe, Unsubscribe};
     match (row.run, row.name, &words[1..]) {
@@ -210,7 +211,7 @@ pub(super) fn reply_to_subscriber(row: &Command, words: &[Bytes]) -> Option<Outc
     }
 }
 
-/// For the arguments of CLIENT.
+/// Tells whether the arguments of CLIENT begin with UNBLOCK.
 pub(super) fn is_unblock(args: &[Bytes]) -> bool {
     args[0].eq_ignore_ascii_case(b"UNBLOCK")
 }

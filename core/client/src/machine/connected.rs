@@ -1,5 +1,5 @@
-//! What a client can do better over connections, which duplicate nothing and lose nothing without
-//! ending.
+//! What a client does differently over reliable connections such as TCP's, which duplicate nothing,
+//! and lose nothing unless they end.
 //!
 //! - It does not repeat a request that is on its way to the leader. To a timer, an overloaded
 //!   leader looks like a lost request, and each copy would be one more entry to replicate.
@@ -15,7 +15,7 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Connected {
     release: Release,
-    /// The one from which the client's own server hears.
+    /// The leader that the client's own server follows.
     leader: Option<NodeId>,
     /// The newest write that was given up, and may still be applied.
     uncertain: Option<(SessionId, Sequence)>,
@@ -24,8 +24,8 @@ pub(super) struct Connected {
 }
 
 impl Client {
-    /// The host duplicates no request, and calls [`Client::on_disconnected`] if it may have lost
-    /// one, or an answer.
+    /// Promises that the host duplicates no request, and calls [`Client::on_disconnected`] if it
+    /// may have lost one, or an answer.
     pub(crate) fn trust_connections(&mut self, release: Release) {
         self.connected = Some(Connected {
             release,
@@ -33,7 +33,7 @@ impl Client {
         });
     }
 
-    /// Tells whether the client trusts its connections, and has the mend of that behavior.
+    /// Tells whether the client trusts its connections, and its release no longer has `former`.
     pub(super) fn is_connected_without(&self, former: FormerBehavior) -> bool {
         self.connected
             .as_ref()
@@ -54,7 +54,8 @@ impl Client {
         !sent.pausing && self.leader() == Some(sent.asked)
     }
 
-    /// How much longer the client waits for a slow answer. `None` if it asks another server.
+    /// Returns how much longer the client waits for a slow answer. `None` if it asks another
+    /// server.
     pub(super) fn further_wait(&self, now: Instant, sent: &InFlight) -> Option<Duration> {
         if self.is_on_its_way(sent) {
             return Some(self.config.timeout);
@@ -62,7 +63,8 @@ impl Client {
         (self.nearby_for(now, sent) == Some(sent.asked)).then(|| self.nearby_timeout())
     }
 
-    /// Without connections, a duplicate of a copy that was turned away may still arrive.
+    /// Tells whether a write may have been applied, or may still be. Without connections, a
+    /// duplicate of a copy that was turned away may still arrive.
     pub(super) fn may_be_applied(&self, sent: &InFlight) -> bool {
         match self.connected {
             Some(_) => sent.may_be_applied(),
@@ -87,21 +89,21 @@ impl Client {
         }
     }
 
-    /// The request of a write that has failed, if its answer will still come.
+    /// Takes the request number of a write that was given up, if its answer will still come.
     pub(crate) fn take_given_up(&mut self, call: CallId) -> Option<u64> {
         self.connected.as_mut()?.given_up.remove(&call)
     }
 
-    /// Whether a write that was given up could be applied after the next one, which may be of the
-    /// same connection. The next one prevents that by acknowledging past it, which it can once all
-    /// earlier ones are over.
+    /// Tells whether a write that was given up could be applied after the next one, which may be of
+    /// the same connection. The next one prevents that by acknowledging past it, which it can once
+    /// all earlier ones are over.
     pub(super) fn must_wait_for_order(&self, session: SessionId) -> bool {
         let uncertain = self.connected.as_ref().and_then(|it| it.uncertain);
         uncertain.is_some_and(|(of, number)| of == session && self.acknowledged(of) <= number)
     }
 
-    /// The cluster has rejected the request because its session has expired. Returns false if that
-    /// is its end.
+    /// Queues a write again after its session has expired. Returns false if it can't be repeated,
+    /// for example because a copy may have been applied.
     pub(super) fn send_in_new_session(
         &mut self,
         now: Instant,
@@ -132,7 +134,7 @@ impl Client {
         true
     }
 
-    /// Whether a call waits for a session, or for earlier writes.
+    /// Tells whether a call waits for a session, or for earlier writes.
     pub(crate) fn has_waiting(&self) -> bool {
         !self.waiting.is_empty()
     }

@@ -30,7 +30,7 @@ impl Client {
         nearby.awaited = earlier.or_else(|| Some((replica.awaited_read_index()?, now)));
     }
 
-    /// The client's own server, if the next attempt of this request goes there.
+    /// Returns the client's own server, if the next attempt of this request goes there.
     pub(super) fn nearby_for(&self, now: Instant, sent: &InFlight) -> Option<NodeId> {
         let nearby = self.nearby.filter(|it| it.server != self.target)?;
         let suits = match self.is_connected_without(FormerBehavior::SlowReadsPassedOn) {
@@ -44,7 +44,8 @@ impl Client {
         (is_read && suits).then_some(nearby.server)
     }
 
-    /// Tells whether the server has lacked a read index for long, or this read is much older.
+    /// Tells whether the server has long been behind a read index, or this read has waited far
+    /// longer.
     fn lags(&self, now: Instant, nearby: Nearby, sent: &InFlight) -> bool {
         let patience = Duration((self.config.timeout.0 / 2).min(self.config.deadline.0 / 8));
         nearby
@@ -53,7 +54,8 @@ impl Client {
             || (sent.attempts > 0 && now.since(sent.first_sent) >= patience.times(4))
     }
 
-    /// After this time, the client decides again whether a read stays at its own server.
+    /// Returns the time after which the client decides again whether a read stays at its own
+    /// server.
     pub(super) fn nearby_timeout(&self) -> Duration {
         self.config.backoff_max.min(self.config.timeout)
     }

@@ -41,8 +41,9 @@ impl Client {
         }
     }
 
-    /// The server that did not answer may be down, so the following requests go to another one. A
-    /// deadline may be shorter than the time after which the client repeats a request.
+    /// Removes an unanswered request. The server that did not answer may be down, so the following
+    /// requests go to another one. A deadline may be shorter than the time after which the client
+    /// repeats a request.
     fn abandon(&mut self, request: u64) -> Option<InFlight> {
         let sent = self.requests.get(&request)?;
         if !sent.pausing && !self.is_on_its_way(sent) {
@@ -74,7 +75,7 @@ impl Client {
         }
     }
 
-    /// When to send a keep-alive. `None` while other requests keep the session alive.
+    /// Returns when to send a keep-alive. `None` while other requests keep the session alive.
     pub(super) fn keep_alive_at(&self) -> Option<Instant> {
         let open = self.session.filter(|_| !self.shutting_down)?;
         let busy = |sent: &InFlight| sent.purpose.session() == Some(open.id);

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use flotilla_cache::Scope;
 use flotilla_redis::matches;
 
-/// What clients subscribe to, without the sign. Only the first two get messages.
+/// Sentinel's channels, without their leading `+` or `-`. Only the first two get messages.
 const EVENTS: [&str; 7] = [
     "switch-master",
     "sdown",
@@ -17,8 +17,8 @@ const EVENTS: [&str; 7] = [
     "replica-reconf-done",
 ];
 
-/// On the clients' port, a wider pattern such as `*` belongs to an application, which expects only
-/// its own messages.
+/// Tells whether a channel or pattern is one of Sentinel's. On the clients' port, a wider pattern
+/// such as `*` belongs to an application, which expects only its own messages.
 fn is_of_sentinel(scope: Scope, name: &[u8]) -> bool {
     let signs: &[&str] = match scope {
         Scope::Channel => &["+", "-"],
@@ -38,7 +38,7 @@ impl Subscribing {
 }
 
 impl<W> Subscriber<W> {
-    /// Whether the cluster knows nothing of it.
+    /// Tells whether the cluster knows nothing of this subscriber.
     pub(super) fn is_local(&self) -> bool {
         self.session.is_none() && self.pending.is_none()
     }

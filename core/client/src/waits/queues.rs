@@ -1,4 +1,5 @@
-//! The waits of each key, and which of them can succeed. Only keys that have changed are looked at.
+//! The queue of blocked commands (waits) for each key, and which of them can succeed. Only keys
+//! that have changed are examined. `waits.rs` explains attempts and claims.
 
 use bytes::Bytes;
 use flotilla_cache::{Cache, Collection, EntryId, Kind, StreamId};
@@ -21,7 +22,7 @@ pub(super) struct Claim(pub(super) Key, u64);
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Unclaimed {
     pub(super) count: usize,
-    /// Of the key.
+    /// The version of the key.
     pub(super) version: u64,
 }
 
@@ -55,7 +56,8 @@ impl Key {
         found.filter(|collection| collection.kind() == self.kind)
     }
 
-    /// How many elements there are to take. `None` if the collection or the group is absent.
+    /// Returns how many elements there are to take. `None` if the collection or the group is
+    /// absent.
     fn elements(&self, cache: &Cache) -> Option<u64> {
         let collection = self.collection(cache)?;
         Some(match &self.group {
@@ -74,7 +76,7 @@ impl Key {
 }
 
 impl Queue {
-    /// Its first wait, if an attempt can end that.
+    /// Returns the first wait, if an attempt can end it.
     fn ready(&self, key: &Key, cache: &Cache) -> Option<u64> {
         let (seen, number) = self.waits.first()?;
         let is_ready = match (key.kind, &key.group) {
@@ -105,7 +107,7 @@ impl Queues {
         }
     }
 
-    /// `count` is small enough for any sum.
+    /// Reserves `count` elements for an attempt. With 32 bits each, the sum can't overflow.
     pub(super) fn claim(&mut self, key: Key, count: u32) -> Claim {
         self.change(&key, |queue| queue.claimed += u64::from(count));
         Claim(key, count.into())
@@ -162,7 +164,7 @@ impl Queues {
         self.changed.insert(key);
     }
 
-    /// Its waits are not ready until it changes.
+    /// Ignores a key's waits until it is marked as changed again.
     pub(super) fn skip(&mut self, key: &Key) {
         self.changed.remove(key);
     }
@@ -176,8 +178,8 @@ impl Queues {
         })
     }
 
-    /// A wait that can succeed, and the key at which. It stays the next one until it is removed or
-    /// skipped.
+    /// Returns a wait that can succeed, with the key at which it can. It stays the next one until
+    /// it is removed or skipped.
     pub(super) fn next_ready(&mut self, cache: &Cache) -> Option<(u64, Key)> {
         loop {
             let key = self.changed.first()?;

@@ -1,4 +1,4 @@
-//! What is special about waiting for the entries of a stream.
+//! The parts of blocking that only XREAD and XREADGROUP need.
 
 use super::{Phase, Purpose, Wait, Waits};
 use crate::{Answers, Asked};
@@ -7,8 +7,8 @@ use flotilla_cache::{Answer, Found, StreamId};
 use flotilla_redis::Value;
 use flotilla_types::{Duration, Index, Instant};
 
-/// No notice says that a group was set back, or has gone with or without its key. So the groups for
-/// which clients wait are looked at this long after any entry, once for all entries of that time.
+/// How long after an applied entry the awaited groups are checked, once for all entries of that
+/// time. They must be polled, because no notice says that a group was set back or removed.
 const REVIEW_DELAY: Duration = Duration::millis(100);
 
 #[derive(Clone, Debug, Default)]
@@ -30,7 +30,8 @@ impl<W> Waits<W> {
         }
     }
 
-    /// XREAD begins with an attempt, once each `$` is replaced by the newest id of its stream.
+    /// Begins an XREAD: replaces each `$` by the newest id of its stream, and then makes an
+    /// attempt.
     pub(super) fn begin_reading(&mut self, number: u64) {
         let Some(wait) = self.all.get_mut(&number) else {
             return;
@@ -51,7 +52,7 @@ impl<W> Waits<W> {
         }
         wait.phase = Phase::Trying;
         let after = wait.after;
-        self.ask((number, Purpose::LastIds), Asked::Read(queries), after);
+        self.ask(number, Purpose::LastIds, Asked::Read(queries), after);
     }
 
     pub(super) fn on_last_ids(&mut self, number: u64, answers: Answers) {
@@ -72,13 +73,13 @@ impl<W> Waits<W> {
 }
 
 impl<W> Wait<W> {
-    /// The ids of XREAD are its last words.
+    /// Returns the position of the first id of XREAD, whose ids are its last words.
     fn first_id(&self) -> usize {
         self.command.words.len() - self.keys.len()
     }
 }
 
-/// In an answer to XREVRANGE. `None` if that has failed.
+/// Extracts the id from an answer to XREVRANGE. `None` if that has failed.
 fn newest_id(answer: &Answer) -> Option<Bytes> {
     let reply = match answer {
         Answer::Reply(reply) => Value::decode(&mut &reply[..]),

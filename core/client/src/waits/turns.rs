@@ -13,11 +13,11 @@ use super::queues::{Key, Unclaimed};
 use flotilla_types::{Duration, Fingerprint, Instant};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many keys it remembers. A key replaces the one that has its place.
+/// The number of slots in the table of keys. A key replaces another one with the same slot.
 const PLACES: u64 = 4_096;
 
-/// After so many of its own turns, it leaves one more element. The number doubles each time that
-/// was in vain.
+/// After this many of its own turns, a server tries leaving one more element. The number doubles
+/// each time that was in vain.
 const TRIAL_GAP_MIN: u32 = 4;
 const TRIAL_GAP_MAX: u32 = 128;
 
@@ -50,7 +50,7 @@ struct Turn {
 }
 
 impl Turns {
-    /// Whether the elements are left to other servers for now.
+    /// Decides whether the elements are left to other servers for now.
     pub(super) fn leave(&mut self, now: Instant, key: &Key, elements: Unclaimed) -> bool {
         let print = Fingerprint::of(key);
         let turn = self.by_place.get_mut(&(print % PLACES));
@@ -69,7 +69,8 @@ impl Turns {
         turn.left.is_some()
     }
 
-    /// A client that had slept has got an element, by a pop that `took` so long.
+    /// Updates a key's turns after a blocked client has got an element, by a pop that `took` so
+    /// long.
     pub(super) fn on_served(&mut self, now: Instant, key: &Key, took: Duration) {
         let key = Fingerprint::of(key);
         let turn = self.by_place.entry(key % PLACES).or_default();
@@ -99,7 +100,7 @@ impl Turns {
         self.timers.first().map(|(at, _)| *at)
     }
 
-    /// A key whose elements were left long enough.
+    /// Takes a key whose elements were left long enough.
     pub(super) fn next_expired(&mut self, now: Instant) -> Option<Key> {
         self.deadline().filter(|at| *at <= now)?;
         self.timers.pop_first().map(|(_, key)| key)

@@ -8,7 +8,7 @@ use flotilla_cache::Scope;
 use flotilla_redis::{Command, Error, Outcome, Run, ServerCommand, Value};
 
 impl Sentinel {
-    /// `None` for a command that runs as on the clients' port.
+    /// Returns this port's reply to a command, or `None` if that runs as on the clients' port.
     pub fn reply_at_own_port(&self, row: &Command) -> Option<Outcome> {
         use Scope::{Channel, Pattern};
         use ServerCommand::{Auth, Client, Hello, Info, Quit, Reset, Subscribe, Unsubscribe};

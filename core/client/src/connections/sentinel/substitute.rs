@@ -7,13 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// How long one member is named at least. Some clients ask twice, and compare the answers.
 const TURN: Duration = Duration::secs(1);
-/// Counted from the latest announcement of any member, since a server that is cut off hears none.
+/// A member counts as recently heard within this time of the latest announcement of any member. The
+/// present time would not do, since a server that is cut off hears none.
 const RECENTLY: Duration = Duration(2 * PeerReport::PAUSE.0);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Substitutes {
     heard_at: BTreeMap<NodeId, Instant>,
-    /// With the start of its turn.
+    /// The member that is being named, with the start of its turn.
     current: Option<(NodeId, Instant)>,
     turns: usize,
     named: BTreeSet<NodeId>,
@@ -24,8 +25,9 @@ impl Substitutes {
         self.heard_at.insert(server, now);
     }
 
-    /// `others` are the other members, in the order of their turns. A turn begins only when a
-    /// client asks, so one that asks at a fixed interval does not always get the same member.
+    /// Picks the member to name. `others` are the other members, in the order of their turns. A
+    /// turn begins only when a client asks, so one that asks at a fixed interval does not always
+    /// get the same member.
     pub fn name(&mut self, now: Instant, others: &[NodeId], majority: usize) -> Option<NodeId> {
         if let Some((member, since)) = self.current
             && now.since(since) < TURN
@@ -48,7 +50,7 @@ impl Substitutes {
         Some(member)
     }
 
-    /// The server has a leader again. Returns the members that it has named meanwhile.
+    /// Ends the turns when the server has a leader again. Returns the members that it has named.
     pub fn end(&mut self) -> BTreeSet<NodeId> {
         (self.current, self.turns) = (None, 0);
         std::mem::take(&mut self.named)
