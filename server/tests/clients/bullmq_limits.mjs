@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-// Its folder is in the environment, because it is not installed beside this file.
+// NODE_MODULES names the packages' folder, because they are not installed beside this file.
 const require = createRequire(`${process.env.NODE_MODULES}/`);
 const { FlowProducer, Queue, Worker } = require('bullmq');
 const Redis = require('ioredis');

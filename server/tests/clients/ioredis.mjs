@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 
-// Its folder is in the environment, because it is not installed beside this file.
+// NODE_MODULES names the packages' folder, because they are not installed beside this file.
 const require = createRequire(`${process.env.NODE_MODULES}/`);
 const { Redis } = require('ioredis');
 

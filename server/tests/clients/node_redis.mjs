@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 
-// Its folder is in the environment, because it is not installed beside this file.
+// NODE_MODULES names the packages' folder, because they are not installed beside this file.
 const require = createRequire(`${process.env.NODE_MODULES}/`);
 const { createClient, createClientPool, RESP_TYPES, WatchError } = require('redis');
 
-// A message that never comes would let it wait forever.
+// A message that never comes would make this test wait forever.
 setTimeout(() => assert.fail('it waits for something'), 120_000).unref();
 
 const urls = process.argv.slice(2).map((port) => `redis://127.0.0.1:${port}`);

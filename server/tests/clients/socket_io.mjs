@@ -5,14 +5,14 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 
-// Their folder is in the environment, because they are not installed beside this file.
+// NODE_MODULES names the packages' folder, because they are not installed beside this file.
 const require = createRequire(`${process.env.NODE_MODULES}/`);
 const { createAdapter } = require('@socket.io/redis-adapter');
 const { createClient } = require('redis');
 const { Server } = require('socket.io');
 const { io: connect } = require('socket.io-client');
 
-// A message that never comes would let it wait forever.
+// A message that never comes would make this test wait forever.
 setTimeout(() => assert.fail('it waits for something'), 120_000).unref();
 
 /** A Socket.IO server, and one browser's connection to it. */

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-// Its folder is in the environment, because it is not installed beside this file.
+// NODE_MODULES names the packages' folder, because they are not installed beside this file.
 const require = createRequire(`${process.env.NODE_MODULES}/`);
 const [library, database, authority, password, ...ports] = process.argv.slice(2);
 const sentinels = ports.map((port) => ({ host: '127.0.0.1', port: Number(port) }));

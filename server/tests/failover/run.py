@@ -29,7 +29,7 @@ PATIENCE = 90
 
 
 class Application:
-    """Each has a database of its own, by which CLIENT LIST shows the server that it uses."""
+    """A running application. Each has its own database, by which CLIENT LIST shows the server that it uses."""
 
     def __init__(self, library: str, database: int, store: Store) -> None:
         self.library, self.database = library, database
