@@ -1,7 +1,7 @@
 //! Types that all crates share: ids, log positions, time, settings, seeded randomness, digests, and
 //! collections with cheap clones.
 //!
-//! Start with `ids.rs` and `time.rs`. The other parts are independent of each other:
+//! Start with `ids.rs` and `time.rs`. Read the other parts as you need them:
 //!
 //! - Determinism: `rng.rs` draws seeded numbers, and `fingerprint.rs` hashes alike on every target.
 //! - Data: `collections/` has ordered maps and lists, and `rope.rs` bytes that arrive in pieces.
