@@ -1,4 +1,4 @@
-//! What a model learns about a key that may be evicted.
+//! A key that the leader asks the eviction model to score.
 
 use super::command::EntryId;
 use super::eviction::Features;

@@ -1,13 +1,12 @@
-//! All replicated settings, by their names. Which names and values a change accepts depends on the
-//! level.
+//! Reads and changes the replicated settings by name. Which names and values are accepted depends
+//! on the cluster's feature level.
 
 use crate::config::{AddedConfig, CAPACITIES, Config, level_needed};
 use crate::policy::EvictionPolicy;
 use crate::{NamedSettings, Refusal};
 use flotilla_types::{ConfigError, Level, Settings, check_range, nearest};
 
-/// As the value of `capacity_bytes`, from level 3 on: the capacity is `maxmemory`, and at least
-/// 1 GiB.
+/// A value of `capacity_bytes`, from level 3 on, that makes it `maxmemory`, but at least 1 GiB.
 pub const AUTO_CAPACITY: &str = "auto";
 const MIN_AUTO_CAPACITY: u64 = 1 << 30;
 
@@ -21,9 +20,10 @@ const MAX_OPERATIONS_AT_LEVEL_TWO: u64 = 65_536;
 pub struct ClusterSettings {
     pub config: Config,
     pub added: AddedConfig,
-    /// See [`AUTO_CAPACITY`]. `config` has the number that follows from it.
+    /// Whether the capacity is [`AUTO_CAPACITY`]. `config` then has the resulting number.
     pub has_auto_capacity: bool,
-    /// A policy that [`Config`] can't have. It has the [nearest](EvictionPolicy::nearest) one then.
+    /// The policy, if it is too new for [`Config`], which then has the
+    /// [nearest](EvictionPolicy::nearest) one.
     pub(crate) later_policy: Option<EvictionPolicy>,
 }
 
@@ -49,7 +49,7 @@ impl AddedConfig {
     }
 }
 
-/// The policy that a list names, if only level 4 has it.
+/// Returns the policy that a list names, if that needs level 4.
 #[must_use]
 pub fn later_policy(named: &[(String, String)]) -> Option<EvictionPolicy> {
     named.iter().find_map(later_policy_in)
@@ -71,15 +71,16 @@ pub fn with_policy_of(level: Level, mut named: NamedSettings) -> NamedSettings {
     named
 }
 
-/// A list without the settings that need a higher level, and with a policy that the level has.
+/// Returns a list without the settings that need a higher level, and with a policy that the level
+/// has.
 #[must_use]
 pub fn known_at(level: Level, mut named: NamedSettings) -> NamedSettings {
     named.retain(|(name, _)| level_needed(name).is_none_or(|needed| needed <= level));
     with_policy_of(level, named)
 }
 
-/// The level whose settings the stored list of a founding or a server has. The list does not store
-/// that level, but it has the order of the table, so its last name needs the highest.
+/// Infers the level for which a stored list of settings was written. The list has the order of
+/// `config/table.rs`, so its last name needs the highest level.
 #[must_use]
 pub fn level_of_list(named: &[(String, String)]) -> Level {
     let last = named.last().and_then(|(name, _)| level_needed(name));
@@ -95,7 +96,7 @@ impl ClusterSettings {
         later.unwrap_or(self.config.policy.into())
     }
 
-    /// As they were given, so that [`ClusterSettings::with`] restores them.
+    /// Lists the settings as they were given, so that [`ClusterSettings::with`] restores them.
     #[must_use]
     pub fn named(&self) -> NamedSettings {
         let mut named = self.in_force(Level::NEWEST);
@@ -107,15 +108,15 @@ impl ClusterSettings {
         named
     }
 
-    /// The same without the added settings that have their defaults, so it is also right for
-    /// level 2.
+    /// Like `named`, but omits the added settings that have their defaults, so that the list is
+    /// valid at level 2 too.
     pub(crate) fn stored(&self) -> NamedSettings {
         let (mut named, defaults) = (self.named(), AddedConfig::default().named());
         named.retain(|setting| !defaults.contains(setting));
         named
     }
 
-    /// As a client reads them: the capacity is a number.
+    /// Lists the settings as a client reads them: the capacity is a number.
     #[must_use]
     pub fn in_force(&self, level: Level) -> NamedSettings {
         let mut named = self.config.named();
@@ -126,6 +127,8 @@ impl ClusterSettings {
         known_at(level, named)
     }
 
+    /// Returns a copy with the changes applied.
+    ///
     /// # Errors
     /// The first setting that this level lacks, that can't be read, or that is out of its range.
     pub fn with(&self, level: Level, changes: &[(String, String)]) -> Result<Self, Refusal> {
@@ -161,8 +164,7 @@ impl ClusterSettings {
             return self.added.set(name, value);
         }
         self.config.set(name, value).map_err(|mut error| {
-            // The text is the result of an entry, so it names the nearest setting as every release
-            // does.
+            // This text is the result of a log entry, so every release must suggest the same name.
             let nearest = nearest(name, self.config.settings().iter().map(|it| it.name));
             if nearest != name {
                 error.accepted = format!("a known name, perhaps {nearest}");
@@ -191,7 +193,7 @@ impl Config {
         }
     }
 
-    /// The nearest settings that a level accepts.
+    /// Returns the nearest settings that a level accepts.
     #[must_use]
     pub fn nearest_at(&self, level: Level) -> Config {
         let mut config = self.clone();

@@ -1,5 +1,5 @@
-//! The forms in which commands are stored and sent. They never change, so some commands have the
-//! bytes of an older one, which only this file knows.
+//! The encoding of commands in log entries and requests. It never changes, so some newer commands
+//! are stored as a special case of an older one. Only this file knows that.
 
 use crate::eviction::Parameters;
 use crate::log_command::{LogCommand, Raise, StampedCommand};
@@ -31,9 +31,9 @@ pub struct DecodeError {
     pub(crate) len: usize,
 }
 
-/// More than most commands need besides their data, in bytes.
+/// The bytes to reserve for a command besides its keys and values. Few need more.
 const MOST_METADATA: usize = 32;
-/// The same for each of their operations.
+/// The bytes to reserve for each operation besides its key and value.
 const OPERATION_METADATA: usize = 24;
 
 /// [`LogCommand::Compare`] is [`Command::Advance`] with this byte behind it.
@@ -44,7 +44,7 @@ pub(crate) const PARAMETERS_SETTING: &str = "eviction_parameters";
 const LEVEL_SETTING: &str = "level";
 
 impl StampedCommand {
-    /// The payload of a log entry; never empty.
+    /// Encodes the command as the payload of a log entry, which is never empty.
     #[must_use]
     pub fn encode(&self) -> Bytes {
         let data = match &self.command {
@@ -97,6 +97,7 @@ impl StampedCommand {
 }
 
 impl Parameters {
+    /// Encodes the eviction parameters as one pseudo-setting.
     pub(crate) fn named(self) -> NamedSettings {
         let numbers = [
             self.small_percent,
@@ -137,7 +138,7 @@ impl From<Raise> for Operation {
 }
 
 impl Raise {
-    /// `None` for any other operation.
+    /// Recognizes an operation that raises the level. Returns `None` for any other.
     #[must_use]
     pub fn of(operation: &Operation) -> Option<Raise> {
         let level = match operation {

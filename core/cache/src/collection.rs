@@ -26,12 +26,12 @@ use packed::Slot;
 use serde::{Deserialize, Serialize};
 use tree::Tree;
 
-/// What a collection needs without items, and an item in a tree besides its bytes. They decide what
-/// is evicted, so they change only with the level.
+/// The bytes that an empty collection counts, and the overhead of each item in a tree. They decide
+/// what is evicted, so they change only with the cluster's level.
 const EMPTY_BYTES: u64 = 192;
 const ITEM_BYTES: u64 = 56;
 
-/// A smaller collection is freed at once.
+/// The most items of a collection that is freed at once, and not in steps.
 const FREED_AT_ONCE: usize = 256;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -45,7 +45,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// As TYPE says it.
+    /// Returns the name that TYPE replies.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -57,8 +57,8 @@ impl Kind {
         }
     }
 
-    /// What so many items count towards the capacity, if their names and values have `bytes`
-    /// together.
+    /// Returns the bytes that `items` items count towards the capacity, if their names and values
+    /// total `bytes`.
     #[must_use]
     pub fn size(self, items: usize, bytes: u64) -> u64 {
         let trees = if self == Kind::SortedSet { 2 } else { 1 };
@@ -66,22 +66,22 @@ impl Kind {
     }
 }
 
-/// Cloning is cheap.
+/// A hash, list, set, sorted set or stream. Cloning is cheap.
 ///
 /// Lists and streams pack their items. A method that returns `&Item` keeps an unpacked copy of
 /// them, so use those that return [`ItemRef`] for these two kinds.
 #[derive(Clone, Debug)]
 pub struct Collection {
     kind: Kind,
-    /// A list in its order, a stream in that of its ids, and the others in that of the hashes of
-    /// their names.
+    /// The items: a list's in list order, a stream's by id, and the others' by the hash of the
+    /// name.
     items: Tree,
     /// The members of a sorted set again, by score; or the [records] of a stream.
     second: Tree,
     last_id: StreamId,
-    /// Of all names and values, and the whole size of the records.
+    /// The bytes of all names and values, plus the whole size of the records.
     bytes: u64,
-    /// Counts what a command does. It is 0 in the cache.
+    /// Counts the changes that the running command has made. Between commands it is 0.
     pub(crate) changes: u64,
 }
 
@@ -116,19 +116,19 @@ impl Collection {
         self.len() == 0
     }
 
-    /// Whether a key can have it. Only a stream stays when it is empty.
+    /// Tells whether a key with this collection exists. Only a stream stays when it is empty.
     #[must_use]
     pub fn exists(&self) -> bool {
         !self.is_empty() || self.last_id != StreamId::MIN || self.second.len() > 0
     }
 
-    /// What it counts towards the capacity.
+    /// Returns the bytes that the collection counts towards the capacity.
     #[must_use]
     pub fn size(&self) -> u64 {
         EMPTY_BYTES + self.kind.size(self.len(), self.bytes)
     }
 
-    /// The highest id that a stream has ever had.
+    /// Returns the highest id that a stream has ever had.
     #[must_use]
     pub fn last_id(&self) -> StreamId {
         self.last_id
@@ -141,7 +141,8 @@ impl Collection {
         }
     }
 
-    /// Ranks count from 0. Hashes and sets have an order, too, which is the same on all servers.
+    /// Iterates over the items with these ranks. Ranks count from 0. Hashes and sets have an order,
+    /// too, which is the same on all servers.
     #[must_use]
     pub fn items(
         &self,
@@ -160,7 +161,7 @@ impl Collection {
         self.ranked().slot(rank).map(Slot::item)
     }
 
-    /// Like [`Collection::items`].
+    /// Like [`Collection::items`], but without unpacking lists and streams.
     #[must_use]
     pub fn read(
         &self,
@@ -179,7 +180,7 @@ impl Collection {
         self.ranked().slot(rank).map(Slot::read)
     }
 
-    /// Of a stream.
+    /// Looks up an entry of a stream.
     #[must_use]
     pub fn read_entry(&self, id: StreamId) -> Option<ItemRef<'_>> {
         place(&self.items, id.milliseconds, &id.name())
@@ -187,47 +188,48 @@ impl Collection {
             .map(Slot::read)
     }
 
+    /// Returns the number by which an item of this name is sorted in `items`.
     fn order(&self, name: &[u8]) -> u64 {
         match self.kind {
             Kind::Stream => StreamId::named(name).milliseconds,
-            // It is the cursor of a scan, which JavaScript must be able to hold.
+            // The hash is also a scan's cursor, so it has 52 bits, which JavaScript can hold.
             _ => StableHash::default().bytes(name).finish() >> 12,
         }
     }
 
-    /// Not for a list.
+    /// Looks up an item by name. It does not work for lists.
     #[must_use]
     pub fn find(&self, name: &[u8]) -> Option<&Item> {
         place(&self.items, self.order(name), name).1.map(Slot::item)
     }
 
-    /// Of a member of a sorted set.
+    /// Returns the rank of a member of a sorted set.
     #[must_use]
     pub fn rank(&self, name: &[u8]) -> Option<usize> {
         let order = score_order(self.find(name)?.score());
         Some(place(&self.second, order, name).0)
     }
 
-    /// How many members have a lower score, or with `or_equal` no higher one.
+    /// Returns how many members have a lower score, or with `or_equal` no higher one.
     #[must_use]
     pub fn below_score(&self, score: f64, or_equal: bool) -> usize {
         self.second.search(score_order(score), &|_| or_equal).0
     }
 
-    /// How many entries have a lower id.
+    /// Returns how many entries have a lower id.
     #[must_use]
     pub fn below_id(&self, id: StreamId) -> usize {
         place(&self.items, id.milliseconds, &id.name()).0
     }
 
-    /// How many entries have no higher id.
+    /// Returns how many entries have no higher id.
     #[must_use]
     pub fn up_to_id(&self, id: StreamId) -> usize {
         id.next().map_or(self.len(), |next| self.below_id(next))
     }
 
-    /// The items from this [cursor](Item::cursor) on. An item keeps its cursor, and several may
-    /// have the same one.
+    /// Returns the items from this [cursor](Item::cursor) on. An item keeps its cursor, and several
+    /// may have the same one.
     pub fn scan(&self, cursor: u64) -> impl Iterator<Item = &Item> {
         let (first, _) = self.items.search(cursor, &|_| false);
         self.items.items(first..self.len())
@@ -259,12 +261,12 @@ impl Collection {
         is_new
     }
 
-    /// `score` is a number. Returns whether the member is new.
+    /// Sets a member's score, which must not be NaN. Returns whether the member is new.
     pub fn put_score(&mut self, member: &[u8], score: f64) -> bool {
         self.put(member, &score.to_le_bytes())
     }
 
-    /// `id` is above the [last one](Collection::last_id).
+    /// Appends to a stream. `id` must be above the [last one](Collection::last_id).
     pub fn put_entry(&mut self, id: StreamId, fields: &[Bytes]) {
         let value = postcard::to_stdvec(fields).expect("bytes can be encoded");
         self.last_id = id;
@@ -282,7 +284,7 @@ impl Collection {
         self.items.insert_and_pack(rank, item, packed);
     }
 
-    /// Not for a list. Returns whether the name was there.
+    /// Removes an item by name, and returns whether it was there. It does not work for lists.
     pub fn remove(&mut self, name: &[u8]) -> bool {
         let (rank, Some(_)) = place(&self.items, self.order(name), name) else {
             return false;
@@ -291,7 +293,7 @@ impl Collection {
         true
     }
 
-    /// Does nothing if there is no such rank.
+    /// Removes the item with this rank, if there is one.
     pub fn remove_at(&mut self, rank: usize) {
         match self.kind {
             _ if rank >= self.len() => {}
@@ -309,7 +311,7 @@ impl Collection {
         self.changes += 1;
     }
 
-    /// For an item that has left `items`.
+    /// Updates the size and the index by score after an item was removed from `items`.
     fn forget(&mut self, gone: &Item) {
         self.bytes -= gone.len();
         if self.kind == Kind::SortedSet {
@@ -323,7 +325,7 @@ impl Collection {
         self.changes += 1;
     }
 
-    /// A large collection is freed in steps.
+    /// Hands a large collection to `garbage`, which frees it in steps.
     pub(crate) fn discard(&self, garbage: &mut Leaves) {
         if self.rows() > FREED_AT_ONCE {
             garbage.add(&self.items);
@@ -331,7 +333,7 @@ impl Collection {
         }
     }
 
-    /// For a snapshot: the items, and the second tree.
+    /// Returns the leaves of both trees, for a snapshot.
     pub(crate) fn leaves(&self) -> [Leaves; 2] {
         [&self.items, &self.second].map(|tree| {
             let mut leaves = Leaves::default();
@@ -340,7 +342,8 @@ impl Collection {
         })
     }
 
-    /// `None` if that is impossible.
+    /// Creates an empty collection to restore into. Returns `None` if `last_id` doesn't fit the
+    /// kind.
     pub(crate) fn restored(kind: Kind, last_id: StreamId) -> Option<Collection> {
         (kind == Kind::Stream || last_id == StreamId::MIN).then(|| Collection {
             last_id,
@@ -369,7 +372,7 @@ impl Collection {
     }
 }
 
-/// The rank that an item has or would have in a sorted tree, and the item if it is there.
+/// Returns the rank that an item has or would have in a sorted tree, and the item if it is there.
 fn place<'a>(tree: &'a Tree, order: u64, name: &[u8]) -> (usize, Option<Slot<'a>>) {
     let (rank, item) = tree.search(order, &|item| item.name() < name);
     let is_it = |slot: &Slot<'_>| slot.read().order == order && slot.read().name == name;
@@ -386,7 +389,7 @@ impl PartialEq for Collection {
 
 impl Eq for Collection {}
 
-/// The same in every release.
+/// Hashes the same bytes in every release.
 impl Hash for Collection {
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write(self.kind.name().as_bytes());

@@ -65,6 +65,7 @@ pub struct Configure {
     pub capacity: Option<u64>,
 }
 
+/// A client's request: an operation, and the numbers by which duplicates are detected.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Apply {
     pub session: SessionId,
@@ -154,7 +155,7 @@ pub enum Operation {
         key: Bytes,
         seen: Seen,
     },
-    /// Changes those of the request's session. Level 2.
+    /// Changes the subscriptions of the request's session. Level 2.
     Subscriptions(Box<SubscriptionChange>),
 }
 
@@ -172,7 +173,7 @@ pub struct RedisCommand {
 }
 
 impl RedisCommand {
-    /// For database 0, in RESP2.
+    /// Creates a command for database 0, in RESP2.
     #[must_use]
     pub fn new(words: Vec<Bytes>) -> RedisCommand {
         RedisCommand {
@@ -183,7 +184,7 @@ impl RedisCommand {
         }
     }
 
-    /// Whether the eviction policy learns of the keys that it reads.
+    /// Tells whether the command's reads count as uses for the eviction policy.
     #[must_use]
     pub fn touches(&self) -> bool {
         !self.no_touch
@@ -193,13 +194,13 @@ impl RedisCommand {
                 .is_some_and(|name| name.eq_ignore_ascii_case(b"TOUCH"))
     }
 
-    /// The bytes of its arguments.
+    /// Returns the bytes of its arguments.
     #[must_use]
     pub fn size(&self) -> usize {
         self.words.iter().skip(1).map(Bytes::len).sum()
     }
 
-    /// Roughly how many keys it names, and at least 1.
+    /// Estimates how many keys the command names, at least 1.
     #[must_use]
     pub fn count(&self) -> usize {
         (self.words.len() / 2).max(1)
@@ -220,7 +221,7 @@ pub enum Expiry {
     Kept,
     Never,
     After(TimeToLive),
-    /// Level 2.
+    /// At a calendar time. Level 2.
     At(CalendarTime),
 }
 
@@ -239,7 +240,7 @@ pub(super) struct Parts<'a> {
 }
 
 impl Operation {
-    /// The operations of a batch or a series.
+    /// Returns the operations of a batch or a series.
     pub(super) fn inner(&self) -> Option<&[Operation]> {
         match self {
             Operation::Batch(operations) | Operation::Series(operations) => Some(operations),
@@ -247,7 +248,8 @@ impl Operation {
         }
     }
 
-    /// `None` for operations that are not about one key.
+    /// Returns the key, value and time to live, or `None` for operations that are not about one
+    /// key.
     pub(super) fn parts(&self) -> Option<Parts<'_>> {
         let (key, value, ttl) = match self {
             Operation::Put { key, value, ttl }
@@ -278,7 +280,7 @@ impl Operation {
         Some(Parts { key, value, ttl })
     }
 
-    /// `None` for a listing or an empty batch. Of a Redis command, the first argument.
+    /// Returns the first key, if there is one. For a Redis command, that is its first argument.
     #[must_use]
     pub fn key(&self) -> Option<&Bytes> {
         if let Some(operations) = self.inner() {
@@ -303,7 +305,7 @@ impl Operation {
         self.key().into_iter().cloned().collect()
     }
 
-    /// How many keys it concerns, and at least 1.
+    /// Counts the keys that the operation concerns, at least 1.
     #[must_use]
     pub fn count(&self) -> usize {
         match self {
@@ -318,7 +320,7 @@ impl Operation {
         .max(1)
     }
 
-    /// Bytes of its keys and values.
+    /// Returns the bytes of the operation's keys and values.
     #[must_use]
     pub fn size(&self) -> u64 {
         if let Some(operations) = self.inner() {
@@ -382,7 +384,7 @@ pub enum Answer {
     },
     Configured,
     Refused(Refusal),
-    /// `bytes` is the length of the whole value.
+    /// The value was appended. `bytes` is the length of the whole value.
     Appended {
         bytes: u64,
         version: u64,
@@ -391,7 +393,7 @@ pub enum Answer {
     AsExpected,
     /// The answers of the operations of a series that were executed.
     Series(Vec<Answer>),
-    /// To a Redis command, encoded.
+    /// The encoded reply to a Redis command.
     Reply(Bytes),
 }
 
@@ -409,7 +411,7 @@ impl Serialize for Answer {
 }
 
 impl Answer {
-    /// Bytes of what its reads found.
+    /// Returns the size of the read results in this answer, in bytes.
     #[must_use]
     pub fn found_bytes(&self) -> u64 {
         match self {
@@ -420,7 +422,7 @@ impl Answer {
         }
     }
 
-    /// The log index of the write, if the operation wrote something.
+    /// Returns the log index of the write, if the operation wrote something.
     #[must_use]
     pub fn version(&self) -> Option<u64> {
         match self {

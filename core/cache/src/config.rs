@@ -12,7 +12,7 @@ use flotilla_types::{ConfigError, Settings};
 pub(crate) use table::level_needed;
 pub use table::{AddedConfig, Config, HIGHEST_TTL_MAX};
 
-/// More than the options of a command with one key and one value have.
+/// The bytes allowed for options, in a command that has the longest key and the longest value.
 const OPTION_BYTES: u64 = 64;
 
 fn check_database(given: u8) -> Option<Refusal> {
@@ -29,8 +29,8 @@ impl Config {
         self.check_ranges()
     }
 
-    /// The answer to an operation that the limits forbid, whatever the cache contains. A batch has
-    /// limits of its own, and each of its operations has the usual ones.
+    /// Returns the answer to an operation that the limits forbid, whatever the cache contains. A
+    /// batch has limits of its own, and each of its operations has the usual ones.
     #[must_use]
     pub fn rejection(&self, operation: &Operation) -> Option<Answer> {
         if let Some(refusal) = self.refusal(operation) {
@@ -47,7 +47,7 @@ impl Config {
         })
     }
 
-    /// The limit that an operation exceeds; for a batch, only the limits of the whole.
+    /// Returns the limit that an operation exceeds; for a batch, only the limits of the whole.
     fn refusal(&self, operation: &Operation) -> Option<Refusal> {
         if let Some(operations) = operation.inner() {
             let nested = |inner: &Operation| match (operation, inner) {
@@ -76,7 +76,7 @@ impl Config {
             .or_else(|| self.check_ttl(ttl))
     }
 
-    /// The limit that a read exceeds.
+    /// Returns the limit that a read exceeds.
     #[must_use]
     pub fn query_refusal(&self, query: &Query) -> Option<Refusal> {
         match query {
@@ -103,7 +103,8 @@ impl Config {
         }
     }
 
-    /// Which of its words are keys, and which values, shows only when it runs.
+    /// Returns the limit that a Redis command exceeds. Which arguments are keys is not known until
+    /// it runs, so each gets the larger of the limits for keys and values.
     fn command_refusal(&self, command: &RedisCommand) -> Option<Refusal> {
         let one_key = self.key_bytes + self.value_bytes + OPTION_BYTES;
         let (given, limit) = (command.size() as u64, self.batch_bytes.max(one_key));
@@ -129,7 +130,7 @@ impl Config {
         (!accepted).then_some(Refusal::PageSize { given, limit })
     }
 
-    /// The limit that a change of the configuration exceeds.
+    /// Returns the limit that a change of the configuration exceeds.
     #[must_use]
     pub fn configure_refusal(change: &Configure) -> Option<Refusal> {
         let given = change
@@ -174,7 +175,7 @@ impl Config {
         }
     }
 
-    /// `nested` says which operations cannot be in it.
+    /// Checks the size of a batch or series. `nested` says which operations it must not contain.
     fn check_batch(
         &self,
         operations: &[Operation],

@@ -18,7 +18,7 @@ use super::subscriptions::Subscriptions;
 use core::hash::Hasher;
 use flotilla_types::{Fingerprint, NumberMap};
 
-/// What it costs to reach a key, an item or another row, as so many bytes.
+/// The fixed cost of reading a row (a key, an item, a session and so on), counted as bytes.
 const ROW_WORK: u64 = 64;
 
 /// The keys, sessions, scripts and subscriptions of a cache at one entry. It shares them with that
@@ -53,7 +53,8 @@ struct Rows {
 }
 
 impl Rows {
-    /// `kind` and the lengths keep different rows from having the same bytes.
+    /// Adds a row to the digest. `kind` and the lengths keep different rows from having the same
+    /// bytes.
     fn add(&mut self, kind: u8, numbers: &[u64], texts: &[&[u8]]) {
         self.digest.write_u8(kind);
         for number in numbers {
@@ -69,7 +70,7 @@ impl Rows {
 }
 
 impl FrozenContents {
-    /// Reads nothing yet.
+    /// Captures the cache's contents, without reading them yet.
     #[must_use]
     pub fn of(cache: &Cache) -> FrozenContents {
         let (state, mut rows) = (&cache.state, Rows::default());
@@ -84,13 +85,13 @@ impl FrozenContents {
         }
     }
 
-    /// About the [work](FrozenContents::work) of reading all keys of this cache.
+    /// Estimates the [work](FrozenContents::work) of reading all keys of this cache.
     #[must_use]
     pub fn work_for(cache: &Cache) -> u64 {
         cache.bytes() + ROW_WORK * cache.len() as u64
     }
 
-    /// The bytes that it has read, and 64 more for each row.
+    /// Returns the work done so far: the bytes read, plus 64 for each row.
     #[must_use]
     pub fn work(&self) -> u64 {
         self.rows.work
@@ -248,7 +249,7 @@ mod tests {
         FrozenContents::of(cache).read(u64::MAX).unwrap()
     }
 
-    /// Servers of different releases compare it.
+    /// Servers of different releases compare this digest.
     #[test]
     fn the_digest_of_level_3_never_changes() {
         assert_eq!(

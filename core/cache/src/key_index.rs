@@ -31,23 +31,24 @@ impl core::fmt::Debug for HashSecret {
     }
 }
 
-/// In the order of the hashes.
+/// Hashes with their entries, in the order of the hashes.
 type Shard = EcoVec<(u64, EntryId)>;
 
-/// Cloning is cheap: a change copies one shard if a clone has it too.
+/// A hash table from key hashes to entries. Cloning is cheap: a change copies one shard if a clone
+/// has it too.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KeyIndex {
-    /// By the last bits of their hashes; numbered from 0 without gaps.
+    /// The shards, by the last bits of their hashes; numbered from 0 without gaps.
     shards: NumberMap<Shard>,
     len: usize,
 }
 
-/// Hashes are spread evenly, so this is near the place of a hash.
+/// Estimates the index of a hash in its shard by interpolation, as hashes are spread evenly.
 fn guess(shard: &[(u64, EntryId)], hash: u64) -> usize {
     (((hash >> 32) * shard.len() as u64) >> 32) as usize
 }
 
-/// The first place whose hash is at least this one.
+/// Returns the first place whose hash is at least this one.
 fn place(shard: &[(u64, EntryId)], hash: u64) -> usize {
     if shard.len() > 4 * PER_SHARD {
         return shard.partition_point(|(known, _)| *known < hash);
@@ -68,7 +69,7 @@ fn entries_with(shard: &[(u64, EntryId)], hash: u64) -> impl Iterator<Item = Ent
 }
 
 impl KeyIndex {
-    /// The number of the shard that has a hash.
+    /// Returns the number of the shard that has a hash.
     fn shard_of(&self, hash: u64) -> u64 {
         let shards = self.shards.len() as u64;
         let mask = shards.next_power_of_two() - 1;
@@ -85,7 +86,7 @@ impl KeyIndex {
             .map_or(&[], |shard| shard)
     }
 
-    /// The first entry of each hash that has one. See [`prefetch`].
+    /// Returns the first entry of each hash that has one. See [`prefetch`].
     pub(super) fn get_all(&self, hashes: &[u64]) -> impl Iterator<Item = EntryId> {
         let numbers = Vec::from_iter(hashes.iter().map(|hash| self.shard_of(*hash)));
         let shards = self.shards.get_all(&numbers).into_iter().zip(hashes);
@@ -97,7 +98,7 @@ impl KeyIndex {
         shards.filter_map(|(shard, hash)| entries_with(shard, hash).next())
     }
 
-    /// Almost always one entry, or none.
+    /// Returns the entries with this hash: almost always one, or none.
     pub(super) fn get(&self, hash: u64) -> impl Iterator<Item = EntryId> {
         entries_with(self.shard(hash), hash)
     }
@@ -111,7 +112,7 @@ impl KeyIndex {
         }
     }
 
-    /// The entry must be there.
+    /// Removes an entry, which must be in the index.
     pub(super) fn remove(&mut self, hash: u64, entry: EntryId) {
         let shard = self.shard_mut(hash);
         let at = (place(shard, hash)..shard.len()).find(|at| shard[*at].1 == entry);
@@ -127,15 +128,15 @@ impl KeyIndex {
         self.shards.get_or_insert_with(number, Shard::new)
     }
 
-    /// The new shard takes about half of the one whose number differs from its own in the first
-    /// bit.
+    /// Splits a shard. The new one takes about half of the shard whose number differs from its own
+    /// in the highest bit.
     fn add_shard(&mut self) {
         let new = self.shards.len() as u64;
         let bit = 1 << new.ilog2();
         let both = self.shards[new ^ bit].clone();
         for number in [new ^ bit, new] {
             let half = both.iter().filter(|(hash, _)| hash & bit == number & bit);
-            // With its header, it takes 512 bytes: allocators have room of that size.
+            // With its header, a shard takes 512 bytes, which is a size class of allocators.
             let mut shard = Shard::with_capacity(PER_SHARD - 1);
             shard.extend(half.copied());
             self.shards.insert(number, shard);

@@ -1,5 +1,5 @@
-//! What the log decides from level 2 on: the level, the settings, and how log time relates to the
-//! calendar.
+//! The log entries that set a cluster's feature level, its settings, and how log time relates to
+//! the calendar. They exist from level 2 on. This file also says which level each command needs.
 
 use super::cluster_settings::ClusterSettings;
 use super::codec::Command;
@@ -27,13 +27,13 @@ pub struct Founding {
     /// The calendar time at which log time was 0.
     pub epoch: CalendarTime,
     pub settings: NamedSettings,
-    /// At least 2. In a log entry, a higher one follows the encoded command as one byte, so that a
-    /// release which lacks the level can't decode the entry, and stops before it.
+    /// The level, at least 2. In a log entry, a higher one follows the encoded command as one byte,
+    /// so that a release which lacks the level can't decode the entry, and stops before it.
     #[serde(skip, default = "lowest_founded")]
     pub level: Level,
 }
 
-/// At level 2, as in release 0.2.0: its recordings have digests of events with foundings.
+/// At level 2, the hash must equal that of release 0.2.0, whose recordings have digests of it.
 impl Hash for Founding {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.id, self.epoch, &self.settings).hash(state);
@@ -66,7 +66,7 @@ impl Restarted {
 const FOUNDING_PREFIX: [u8; 3] = [0, 0, 7];
 
 impl Founding {
-    /// For level 2.
+    /// Creates a founding for level 2.
     #[must_use]
     pub fn new(id: u64, epoch: CalendarTime, config: &Config) -> Founding {
         let settings = config.named();
@@ -78,12 +78,13 @@ impl Founding {
         }
     }
 
-    /// What follows the encoded command in its entry.
+    /// Returns the byte that follows the encoded command in its entry, for a level above 2.
     pub(super) fn suffix(&self) -> Option<u8> {
         (self.level > lowest_founded()).then_some(self.level.number())
     }
 
-    /// `None` if the suffix names no level that this version knows.
+    /// Sets the level from the bytes after the command. Returns `None` if the suffix names no level
+    /// that this version knows.
     pub(super) fn read_suffix(&mut self, suffix: &[u8]) -> Option<()> {
         self.level = match suffix {
             [] => lowest_founded(),
@@ -93,8 +94,9 @@ impl Founding {
         Some(())
     }
 
-    /// `None` for the payload of any other entry. A level that this version does not know reads as
-    /// 2: the server needs the identity to follow the leader up to that entry.
+    /// Decodes a founding, or returns `None` for the payload of any other entry. A level that this
+    /// version does not know reads as 2: the server needs the identity to follow the leader up to
+    /// that entry.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Founding> {
         let rest = bytes.strip_prefix(&FOUNDING_PREFIX)?;
@@ -115,7 +117,7 @@ pub struct Calendar {
 }
 
 impl Calendar {
-    /// The log time at which the calendar shows `time`.
+    /// Returns the log time at which the calendar shows `time`.
     #[must_use]
     pub fn log_time(self, time: CalendarTime) -> LogTime {
         LogTime((time + self.ahead).since(self.epoch).0)
@@ -138,7 +140,7 @@ impl Config {
         all.map(|one| (one.name.into(), one.given)).collect()
     }
 
-    /// The settings whose values differ from those of `other`.
+    /// Returns the settings whose values differ from those of `other`.
     #[must_use]
     pub fn differences(&self, other: &Config) -> NamedSettings {
         if self == other {
@@ -149,7 +151,8 @@ impl Config {
         named
     }
 
-    /// This part of [`ClusterSettings::with`], at the newest level.
+    /// Applies changes as [`ClusterSettings::with`] does at the newest level, and returns the
+    /// `Config`.
     ///
     /// # Errors
     /// The first setting that is unknown, can't be read, or is out of its range.
@@ -160,7 +163,7 @@ impl Config {
 }
 
 impl Command {
-    /// The lowest level whose servers all know it.
+    /// Returns the lowest level whose servers all know the command.
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
@@ -176,8 +179,8 @@ impl Command {
 }
 
 impl Operation {
-    /// The lowest level whose servers can all decode it. A Redis command may need a higher one, by
-    /// its row.
+    /// Returns the lowest level whose servers can all decode the operation. The table of Redis
+    /// commands may demand a higher one.
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
@@ -201,7 +204,7 @@ impl Operation {
 }
 
 impl Query {
-    /// The lowest level whose servers all know it.
+    /// Returns the lowest level whose servers all know the query.
     #[must_use]
     pub fn level(&self) -> Level {
         match self {

@@ -4,8 +4,45 @@
 //! [`Cache::apply`] applies the commands of the log in order. Log indexes are its version numbers
 //! and log time is its clock. It does not know terms, servers or wall-clock time.
 //!
-//! Start with `log_command.rs`, `command.rs` and `query.rs`, then `state.rs`, `session.rs` and
-//! `snapshot.rs`. Redis commands get their meaning from an [`Interpreter`], and see a [`Keyspace`].
+//! # Where to start
+//!
+//! `log_command.rs` says what a log entry contains, and `command.rs` and `query.rs` what clients
+//! can ask. Then follow a write from `Cache::apply_entry_with` in `state.rs`:
+//!
+//! 1. Log time advances to the entry's stamp, and some expired keys and sessions are removed.
+//! 2. `session.rs` looks up the request's number. A duplicate gets its first answer again.
+//! 3. `config.rs` checks the limits, and `state/operations.rs` executes the operation.
+//! 4. A Redis command runs in an [`Interpreter`], which `flotilla-redis` supplies. It reads and
+//!    writes through a [`Keyspace`] (`state/keyspace.rs`).
+//! 5. `state/room.rs` evicts keys if needed, and `state/entries.rs` writes the value.
+//!
+//! Most reads bypass the log, through `Cache::find` or `Cache::read`.
+//!
+//! # Terms
+//!
+//! - An *entry* of the cache is a key with its value. Its `EntryId` lasts until it is removed.
+//! - *Log time* is the latest time that a leader has stamped on an applied log entry. Keys expire
+//!   by it, and so at the same point of the log on every server.
+//! - A *batch* is atomic, like MULTI and EXEC. A *series* only packs independent operations into
+//!   one log entry.
+//! - The cluster's *level* selects the features and rules in force. Anything that changes a result
+//!   needs a new level, so that servers of different releases agree.
+//! - *Work* is a deterministic measure of a command's cost, used in place of elapsed time.
+//!
+//! # The other parts
+//!
+//! | subject | files |
+//! |---|---|
+//! | Keys and their indexes | `store.rs`, `key_index.rs` |
+//! | Hashes, lists, sets, sorted sets, streams | `collection.rs` |
+//! | Rollback and WATCH | `state/undo.rs`, `store/undo.rs`, `state/watch.rs` |
+//! | Scripts, Pub/Sub, waking blocked clients | `scripts.rs`, `subscriptions.rs`, `notice.rs` |
+//! | Eviction, and the model that scores keys | `policy.rs`, `eviction/`, `model/` |
+//! | Replicated settings and levels | `config/table.rs`, `cluster_settings.rs`, `level.rs` |
+//! | Snapshots, and the digest that servers compare | `snapshot.rs`, `frozen.rs` |
+//! | Encoding of commands | `codec.rs`, `nesting.rs`, `redis_command.rs` |
+//! | A reference implementation, and known bugs | `naive.rs`, `mutants.rs` |
+//! | The interface of earlier releases | `released.rs` |
 
 mod candidate;
 mod cluster_settings;

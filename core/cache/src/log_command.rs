@@ -44,14 +44,14 @@ open! {
         /// Servers compare their [contents](crate::FrozenContents) at this entry. The cache only
         /// advances time. Level 3.
         Compare,
-        /// All servers evict by them, if the policy [has parameters](crate::Cache::parameters)
-        /// then. Level 3.
+        /// Sets the eviction parameters on all servers, if the policy [has
+        /// any](crate::Cache::parameters). Level 3.
         SetParameters(Parameters),
     }
 }
 
 impl StampedCommand {
-    /// A command without a stamp: no time passes, and no reads are counted.
+    /// Creates a command without a stamp: no time passes, and no reads are counted.
     #[must_use]
     pub fn without_stamp(command: LogCommand) -> StampedCommand {
         StampedCommand {

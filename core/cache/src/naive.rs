@@ -65,7 +65,7 @@ enum Stop {
     Unknown,
 }
 
-/// From level 2 on, a command may name a time in the past.
+/// Tells whether a command may set an expiry in the past, which is possible from level 2 on.
 fn may_name_past(command: &LogCommand) -> bool {
     let stored: Option<crate::Command> = command.clone().convert();
     stored.is_none_or(|command| command.level() > Level::ONE)
@@ -103,7 +103,8 @@ impl NaiveCache {
         sizes.sum()
     }
 
-    /// `removed` is what the real cache removed with this command.
+    /// Applies a command, and returns the answer that the real cache must give. `removed` is what
+    /// the real cache removed with this command.
     ///
     /// # Errors
     /// If that was wrong, or if the answer can't be known. Nothing can be compared from then on.
@@ -123,6 +124,7 @@ impl NaiveCache {
         if self.calendar.is_some() && self.settings.config.maxmemory > 0 {
             return Err(Incomparable::Unknown);
         }
+
         let mut evicted = Evicted::new();
         for one in removed {
             match one.why {
@@ -138,6 +140,7 @@ impl NaiveCache {
                 }
             }
         }
+
         let answer = self.execute_command(index, &stamped.command, &mut evicted)?;
         match evicted.front() {
             Some(_) if self.settings.config.maxmemory > 0 && self.calendar.is_some() => {
@@ -272,7 +275,7 @@ impl NaiveCache {
             .retain(|_, cached| cached.expires.is_none_or(|expires| expires > time));
     }
 
-    /// Whether a read may find this at the log time `now`.
+    /// Tells whether `found` is a correct result of the read at log time `now`.
     #[must_use]
     pub fn may_find(&self, query: &Query, now: LogTime, found: &Found) -> bool {
         match (query, found) {
@@ -310,11 +313,13 @@ impl NaiveCache {
         let Some(known) = self.sessions.get_mut(&session.0) else {
             return refuse(Refusal::SessionExpired { session: *session });
         };
+
         known.active = (time, index);
         let below = acknowledged.0.min(sequence.0).saturating_sub(1);
         known.acknowledged = known.acknowledged.max(below);
         let forgotten = known.acknowledged;
         known.answers.retain(|number, _| *number > forgotten);
+
         if let Some(answer) = known.answers.get(&sequence.0) {
             return Ok(answer.clone());
         }
@@ -337,6 +342,7 @@ impl NaiveCache {
         if bytes > limit && sequence.0 > forgotten + 1 {
             return refuse(Refusal::AnswersTooLarge { bytes, limit });
         }
+
         let answer = match self.settings.config.rejection(operation) {
             Some(answer) => Ok(answer),
             None => self.execute(index, operation, evicted),
@@ -346,6 +352,7 @@ impl NaiveCache {
             Err(Stop::Unknown) => return Err(Incomparable::Unknown),
             Err(Stop::NoRoom) => return Err(Incomparable::wrong(TOO_FULL)),
         };
+
         let known = self.sessions.get_mut(&session.0).expect("looked up above");
         known.answers.insert(sequence.0, answer.clone());
         Ok(answer)
@@ -355,7 +362,8 @@ impl NaiveCache {
         ttl.map(|ttl| self.time + Duration::micros(ttl.0))
     }
 
-    /// The real cache makes room before it writes, and the former value counts until then.
+    /// Replays the real cache's evictions until a write of `given` bytes fits. That cache makes
+    /// room before it writes, so the former value still counts.
     fn make_room(
         &mut self,
         (key, given): (&Bytes, u64),
@@ -388,7 +396,7 @@ impl NaiveCache {
         self.calendar.is_some() && self.settings.config.policy.refuses()
     }
 
-    /// What a policy that refuses may evict for a write to `key`.
+    /// Lists the keys that `noeviction` or a volatile policy may evict for a write to `key`.
     fn evictable(&self, key: &Bytes) -> impl Iterator<Item = (&Bytes, &VersionedValue)> {
         let evicts = self.settings.config.policy == PolicyKind::VolatileTtl;
         self.keys

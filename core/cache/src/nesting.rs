@@ -23,7 +23,7 @@ const BATCH_NOT_DONE: u32 = 10;
 const SERIES_OF_ANSWERS: u32 = 17;
 
 impl Operation {
-    /// Whether it has more levels than can be decoded.
+    /// Tells whether the operation is nested too deeply to be decoded.
     #[must_use]
     pub fn is_too_deep(&self) -> bool {
         fn exceeds(operation: &Operation, levels: u8) -> bool {

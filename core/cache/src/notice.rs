@@ -1,30 +1,32 @@
-//! What an entry means for clients that wait: in a blocking command, or for messages.
+//! Notices: what an applied log entry means for clients that wait in a blocking command, or for
+//! published messages.
 
 use super::command::{EntryId, SessionId};
 use super::subscriptions::{Scope, SubscriptionChange};
 use bytes::Bytes;
 
-/// Every server gets the same ones, in the order of the log. What is undone or a duplicate gives
-/// none.
+/// A change that may wake a client. Every server gets the same notices, in log order. Undone writes
+/// and duplicate requests cause none.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Notice {
     /// A list, a sorted set or a stream was written.
     Written {
         entry: EntryId,
-        /// False if it had something to take before. Then clients wait for it only behind other
-        /// ones.
+        /// False if the key already had elements to take. Clients then wait for it only behind
+        /// others.
         may_end_waits: bool,
     },
-    /// Only if the message has a subscriber.
+    /// A message was published, and has at least one subscriber.
     Published {
         scope: Scope,
         channel: Bytes,
-        /// Those that match the channel.
+        /// The subscribed patterns that match the channel.
         patterns: Vec<Bytes>,
         message: Bytes,
     },
-    /// Also if that has changed nothing, and when a session with subscriptions ends.
+    /// A change of subscriptions was applied, even if without effect, or a session with
+    /// subscriptions has ended.
     Subscriptions(SessionId, SubscriptionChange),
     /// This server has installed a snapshot, so it lacks the notices of some entries.
     Skipped,

@@ -48,25 +48,25 @@ released! {
 }
 
 impl EvictionPolicy {
-    /// Its name in files.
+    /// Returns the name that settings use.
     #[must_use]
     pub fn name(self) -> &'static str {
         self.into()
     }
 
-    /// The one of levels 1 to 3 that may evict the same keys.
+    /// Returns the policy of levels 1 to 3 that may evict the same keys.
     #[must_use]
     pub fn nearest(self) -> PolicyKind {
         self.convert().expect("each has one")
     }
 
-    /// Whether levels 1 to 3 lack it.
+    /// Tells whether the policy needs level 4.
     #[must_use]
     pub fn is_later(self) -> bool {
         self != self.nearest().into()
     }
 
-    /// What a cluster of this level uses in its place.
+    /// Returns the policy that a cluster of this level uses for this one.
     #[must_use]
     pub fn at(self, level: Level) -> EvictionPolicy {
         match level >= Level::FOUR {
@@ -75,12 +75,14 @@ impl EvictionPolicy {
         }
     }
 
-    /// Those that a setting may name at this level.
+    /// Lists the policies that a setting may name at this level.
     pub fn all_at(level: Level) -> impl Iterator<Item = EvictionPolicy> {
         let all = EvictionPolicy::VARIANTS.iter().copied();
         all.filter(move |policy| policy.at(level) == *policy)
     }
 
+    /// Parses the exact name of a policy.
+    ///
     /// # Errors
     /// The names that this level accepts.
     pub fn read(level: Level, text: &str) -> Result<EvictionPolicy, String> {
@@ -90,7 +92,7 @@ impl EvictionPolicy {
         named.ok_or_else(|| format!("one of {}", names()))
     }
 
-    /// A name as people type it: in any case, or that of Redis.
+    /// Parses a name as people type it: in upper or lower case, or as Redis calls the policy.
     ///
     /// # Errors
     /// The names of the policies.
@@ -103,7 +105,7 @@ impl EvictionPolicy {
         }
     }
 
-    /// For a policy of Redis that Flotilla lacks, one that may evict the same keys.
+    /// Returns a substitute that may evict the same keys, for a Redis policy that Flotilla lacks.
     #[must_use]
     pub fn substitute_for(name: &str) -> Option<EvictionPolicy> {
         match &*name.trim().to_ascii_lowercase() {
@@ -121,16 +123,16 @@ impl fmt::Display for EvictionPolicy {
 }
 
 impl PolicyKind {
-    /// Those that may evict any key.
+    /// The policies that may evict any key.
     pub const ALL: &[PolicyKind] = &[PolicyKind::Lru, PolicyKind::S3Fifo, PolicyKind::Learned];
 
-    /// Whether it refuses a write rather than evict some keys.
+    /// Tells whether the policy protects some keys, and refuses a write rather than evict them.
     #[must_use]
     pub fn refuses(self) -> bool {
         !PolicyKind::ALL.contains(&self)
     }
 
-    /// The policy that keeps track of uses. At level 1, it also evicts.
+    /// Returns the policy that tracks uses for this one. At level 1, that policy also evicts.
     pub(super) fn tracked(self) -> PolicyKind {
         if self.refuses() {
             PolicyKind::S3Fifo
@@ -139,7 +141,7 @@ impl PolicyKind {
         }
     }
 
-    /// Its name in files.
+    /// Returns the name that settings use.
     #[must_use]
     pub fn name(self) -> &'static str {
         self.into()

@@ -44,11 +44,12 @@ pub enum Query {
     Expiry {
         key: Bytes,
     },
-    /// Level 2.
+    /// The cluster's level and settings. Level 2.
     Settings,
     /// Commands that only read, at one point of the log. Only outside the log. Level 2.
     Redis(Vec<RedisCommand>),
-    /// For [`Operation::Unchanged`](super::Operation::Unchanged). Only outside the log. Level 2.
+    /// The state of keys for WATCH, which [`Operation::Unchanged`](super::Operation::Unchanged)
+    /// checks later. Only outside the log. Level 2.
     Watch {
         database: u8,
         keys: Vec<Bytes>,
@@ -58,7 +59,7 @@ pub enum Query {
 }
 
 impl Query {
-    /// Empty for a listing, and for Redis commands.
+    /// Returns the keys that the query names. Listings and Redis commands have none here.
     #[must_use]
     pub fn keys(&self) -> &[Bytes] {
         match self {
@@ -73,7 +74,7 @@ impl Query {
         }
     }
 
-    /// How many keys it names, roughly.
+    /// Estimates how many keys the query names.
     #[must_use]
     pub fn count(&self) -> usize {
         match self {
@@ -82,7 +83,7 @@ impl Query {
         }
     }
 
-    /// Bytes of its keys and prefixes.
+    /// Returns the bytes of the query's keys and prefixes.
     #[must_use]
     pub fn size(&self) -> usize {
         match self {
@@ -102,9 +103,9 @@ impl Query {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Found {
-    /// `None` if the key is absent.
+    /// The value, or `None` if the key is absent.
     Value(Option<VersionedValue>),
-    /// In the order of the request; `None` for absent keys.
+    /// The values in the order of the request; `None` for absent keys.
     Values(Vec<Option<VersionedValue>>),
     Page {
         /// Keys in order, with their versions.
@@ -112,7 +113,7 @@ pub enum Found {
         /// Whether more keys follow.
         more: bool,
     },
-    /// In the order of the request; `None` for absent keys.
+    /// The descriptions in the order of the request; `None` for absent keys.
     Described(Vec<Option<Description>>),
     Counted {
         keys: u64,
@@ -122,12 +123,12 @@ pub enum Found {
         /// Where the next page starts, if there is one.
         next: Option<EntryId>,
     },
-    /// `None` if the key is absent, and `Some(None)` if it does not expire.
+    /// The expiry time: `None` if the key is absent, and `Some(None)` if it does not expire.
     Expiry(Option<Option<CalendarTime>>),
     Settings(Level, NamedSettings),
-    /// To the first commands, encoded. The others were not run, because these took long or found
-    /// much. Each is in pieces, so that it shares long values with the cache until its client reads
-    /// it.
+    /// The encoded replies to the first commands. The rest were not run if these reached the limit
+    /// of work or bytes. Each reply is in pieces, so that it shares long values with the cache
+    /// until its client reads it.
     Replies(Vec<Vec<Bytes>>),
     Watched(Vec<Seen>),
     Copies(u64),
@@ -171,6 +172,6 @@ impl Found {
 pub struct VersionedValue {
     pub value: Bytes,
     pub version: u64,
-    /// `None` if it does not expire.
+    /// When the key expires, or `None` if it does not expire.
     pub expires: Option<LogTime>,
 }

@@ -1,4 +1,4 @@
-//! The encoding of a [`RedisCommand`]. Its switches share the byte in which level 2 has only
+//! The encoding of a [`RedisCommand`]. Its flags share one byte, which at cluster level 2 held only
 //! `resp3`, so a command of that level keeps its bytes and its hash.
 
 use crate::RedisCommand;
@@ -10,7 +10,7 @@ use std::sync::Arc;
 const RESP3: u8 = 1;
 const NO_TOUCH: u8 = 2;
 
-/// For formats with names, such as JSON.
+/// The representation for formats with names, such as JSON.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "RedisCommand")]
 struct Named {

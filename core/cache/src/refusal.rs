@@ -95,7 +95,7 @@ pub enum Refusal {
     NoInterpreter,
     #[error("there is no database {given}: they are numbered from 0 to 15")]
     NoDatabase { given: u8 },
-    /// In the words of Redis.
+    /// The key holds another type. The message is that of Redis.
     #[error("Operation against a key holding the wrong kind of value")]
     WrongType,
     #[error(
@@ -105,7 +105,7 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// The settings that have the limit, as an operator names them.
+    /// Returns the names of the settings whose limit caused the refusal, if any.
     #[must_use]
     pub fn setting(&self) -> Option<&'static str> {
         Some(match self {

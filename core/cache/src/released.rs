@@ -1,5 +1,5 @@
-//! The entries of release 0.3.0, whose commands are in their stored form, and the functions that
-//! take them.
+//! The interface of release 0.3.0, kept for its callers. Its log entries hold commands in their
+//! stored form, and are converted to the current (*open*) types of `log_command.rs`.
 
 use crate::codec::PARAMETERS_SETTING;
 use crate::eviction::Parameters;
@@ -31,7 +31,7 @@ released! {
 }
 
 impl StampedCommand {
-    /// A command without a stamp: no time passes, and no reads are counted.
+    /// Creates a command without a stamp: no time passes, and no reads are counted.
     #[must_use]
     pub fn without_stamp(command: Command) -> StampedCommand {
         StampedCommand {
@@ -41,14 +41,14 @@ impl StampedCommand {
         }
     }
 
-    /// The payload of a log entry; never empty.
+    /// Returns the payload of a log entry; never empty.
     #[must_use]
     pub fn encode(&self) -> Bytes {
         self.to_open().encode()
     }
 
-    /// The payload of an entry at which servers compare their [contents](crate::FrozenContents). It
-    /// needs level 3.
+    /// Returns the payload of an entry at which servers compare their
+    /// [contents](crate::FrozenContents). It needs level 3.
     ///
     /// # Panics
     /// The command is not [`Command::Advance`].
@@ -63,7 +63,8 @@ impl StampedCommand {
         .encode()
     }
 
-    /// Whether [`StampedCommand::encode_comparison`] wrote the payload that this was decoded from.
+    /// Tells whether [`StampedCommand::encode_comparison`] wrote the payload that this was decoded
+    /// from.
     #[must_use]
     pub fn is_comparison(&self, payload: &[u8]) -> bool {
         self.command == Command::Advance
@@ -93,7 +94,8 @@ impl Cache {
         self.apply_with(index, stamped, None).0
     }
 
-    /// Also returns the [work](crate::MAX_WORK) of the entry's Redis commands.
+    /// Like `apply`, but runs Redis commands with `interpreter`. Also returns the
+    /// [work](crate::MAX_WORK) of the entry's Redis commands.
     pub fn apply_with(
         &mut self,
         index: Index,
@@ -136,7 +138,8 @@ impl Cache {
 }
 
 impl NaiveCache {
-    /// `removed` is what the real cache removed with this command.
+    /// Applies a command, and returns the answer that the real cache must give. `removed` is what
+    /// the real cache removed with this command.
     ///
     /// # Errors
     /// If that was wrong, or if the answer can't be known. Nothing can be compared from then on.
@@ -151,7 +154,8 @@ impl NaiveCache {
 }
 
 impl Founding {
-    /// It has no stamp, so that [`Founding::decode`] can tell it from other commands at once.
+    /// Wraps the founding as a command. It has no stamp, so that [`Founding::decode`] can tell it
+    /// from other commands at once.
     #[must_use]
     pub fn stamped(self) -> StampedCommand {
         StampedCommand::without_stamp(Command::Found(Box::new(self)))
@@ -159,11 +163,11 @@ impl Founding {
 }
 
 impl Parameters {
-    /// Their name in an entry and in events. It is no setting that clients can change.
+    /// The name of the parameters in log entries and events. Clients can't set it.
     pub const SETTING: &str = PARAMETERS_SETTING;
 
-    /// Makes all servers evict by them, if the policy [has parameters](crate::Cache::parameters)
-    /// then.
+    /// Returns the command that sets these parameters on all servers, if the policy [has
+    /// any](crate::Cache::parameters).
     #[must_use]
     pub fn command(self) -> Command {
         open::LogCommand::SetParameters(self)
@@ -171,7 +175,8 @@ impl Parameters {
             .expect("it has a stored form")
     }
 
-    /// `None` unless the command comes from [`Parameters::command`].
+    /// Reads the parameters from a command. Returns `None` unless the command comes from
+    /// [`Parameters::command`].
     #[must_use]
     pub fn of(command: &Command) -> Option<Parameters> {
         match command {
@@ -188,7 +193,7 @@ impl Operation {
         Raise(level).into()
     }
 
-    /// The level that it asks for, if it comes from [`Operation::raise_to`].
+    /// Returns the level that the operation asks for, if it comes from [`Operation::raise_to`].
     #[must_use]
     pub fn raises_to(&self) -> Option<Level> {
         Raise::of(self).map(|Raise(level)| level)

@@ -3,18 +3,18 @@
 use bytes::Bytes;
 use flotilla_types::Map;
 
-/// Beyond these, the oldest script goes: first those of EVAL, then those of SCRIPT LOAD. They
-/// change only with the level.
+/// The limits of the script cache. Beyond them, the oldest scripts are dropped: first those of
+/// EVAL, then those of SCRIPT LOAD. The limits change only with the cluster's level.
 const MAX_SCRIPTS: usize = 10_000;
 const MAX_BYTES: u64 = 32 << 20;
 
-/// Whether SCRIPT LOAD has kept it, and a number that counts up.
+/// The order in which scripts are dropped: whether SCRIPT LOAD added one, then its serial number.
 pub(crate) type Rank = (bool, u64);
 
-/// Cloning is cheap.
+/// The replicated script cache. Cloning is cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Scripts {
-    /// By name.
+    /// Each script's rank and source, by name.
     sources: Map<Bytes, (Rank, Bytes)>,
     names: Map<Rank, Bytes>,
     bytes: u64,
@@ -38,7 +38,8 @@ impl Scripts {
         self.bytes
     }
 
-    /// `is_loaded`: for SCRIPT LOAD.
+    /// Adds a script, and drops old ones to make room. `is_loaded` says that it comes from SCRIPT
+    /// LOAD.
     pub(crate) fn keep(&mut self, name: &[u8], source: &[u8], is_loaded: bool) {
         match self.sources.get(name) {
             Some(((was_loaded, _), _)) if *was_loaded || !is_loaded => return,
@@ -53,7 +54,7 @@ impl Scripts {
         self.restore(name, source, (is_loaded, self.kept));
     }
 
-    /// Returns whether name and rank are new.
+    /// Inserts a script with a given rank. Returns whether name and rank are new.
     pub(crate) fn restore(&mut self, name: &[u8], source: &[u8], rank: Rank) -> bool {
         let name = Bytes::copy_from_slice(name);
         self.bytes += source.len() as u64;
@@ -71,7 +72,7 @@ impl Scripts {
         }
     }
 
-    /// The first script from this rank on, with its name and its source.
+    /// Returns the first script from this rank on, with its name and its source.
     pub(crate) fn first_from(&self, from: Rank) -> Option<(Rank, &[u8], &[u8])> {
         let (rank, name) = self.names.range(from..).next()?;
         Some((*rank, name, self.get(name)?))

@@ -76,7 +76,8 @@ impl Session {
         Lookup::New
     }
 
-    /// The client has received all answers below `acknowledged`.
+    /// Drops the answers below `acknowledged`, which the client has received, and subtracts their
+    /// size from `memory`.
     fn forget_below(&mut self, acknowledged: Sequence, memory: &mut u64) {
         let below = acknowledged.0.saturating_sub(1);
         if below > self.forgotten {
@@ -101,13 +102,13 @@ impl Session {
         SESSION_MEMORY + self.answers.values().map(answer_memory).sum::<u64>()
     }
 
-    /// As long as it is remembered.
+    /// Returns the answer to a request, as long as it is remembered.
     #[must_use]
     pub fn answer(&self, sequence: Sequence) -> Option<&Answer> {
         self.answers.get(&sequence.0)
     }
 
-    /// The highest request number that was applied.
+    /// Returns the highest request number that was applied.
     #[must_use]
     pub fn newest(&self) -> u64 {
         self.answers
@@ -133,6 +134,7 @@ impl Session {
     }
 }
 
+/// The overhead that `maxmemory` assumes for a session and for an answer, in bytes.
 const SESSION_MEMORY: u64 = 256;
 const ANSWER_MEMORY: u64 = 64;
 
@@ -150,7 +152,6 @@ fn answer_memory(answer: &Answer) -> u64 {
         }
 }
 
-/// Encoded bytes.
 pub(super) fn encoded_size(answer: &Answer) -> u64 {
     let size = postcard::serialize_with_flavor(answer, postcard::ser_flavors::Size::default());
     size.expect("every answer can be encoded") as u64
@@ -164,7 +165,7 @@ pub(super) struct Sessions {
     open: NumberMap<Session>,
     /// The session that was silent for longest comes first.
     order: Set<(LogTime, u64, SessionId)>,
-    /// Of all sessions, by the formula of `maxmemory`.
+    /// The memory of all sessions, by the formula of `maxmemory`.
     memory: u64,
 }
 
@@ -179,7 +180,7 @@ impl Sessions {
         Some(silent)
     }
 
-    /// The log index `index` names the session.
+    /// Opens a session, whose id is the log index `index`.
     pub(super) fn open(&mut self, (time, index): (LogTime, u64)) -> SessionId {
         let id = SessionId(index);
         self.insert(id, Session::new((time, index)));
@@ -203,7 +204,7 @@ impl Sessions {
         true
     }
 
-    /// Records a sign of the client; false if the session is not open.
+    /// Renews a session's timeout. Returns false if the session is not open.
     pub(super) fn record_activity(&mut self, id: SessionId, (time, index): (LogTime, u64)) -> bool {
         let Some(session) = self.open.get_mut(id.0) else {
             return false;
@@ -261,13 +262,13 @@ impl Sessions {
         Some(id)
     }
 
-    /// When the next session expires if its client stays silent.
+    /// Returns when the next session expires if its client stays silent.
     pub(super) fn next_expiry(&self, config: &Config) -> Option<LogTime> {
         let (active, _, _) = self.order.first()?;
         Some(*active + config.session_timeout)
     }
 
-    /// Whether it has expired, closed or not.
+    /// Tells whether a session is closed, or has timed out and waits to be closed.
     pub(super) fn is_expired(&self, id: SessionId, time: LogTime, config: &Config) -> bool {
         let session = self.open.get(id.0);
         session.is_none_or(|session| session.active + config.session_timeout <= time)
@@ -285,7 +286,7 @@ impl Sessions {
         self.open.len()
     }
 
-    /// The sessions after `last`, in order.
+    /// Lists the sessions after `last`, in order.
     pub(super) fn after(
         &self,
         last: Option<SessionId>,

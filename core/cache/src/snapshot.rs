@@ -31,16 +31,16 @@ use flotilla_types::{Level, LogTime, NumberMap};
 use serde::{Deserialize, Serialize, Serializer};
 use std::sync::Arc;
 
-/// The rows of level 1, with the keys in their own order. Each level has one of the formats above
-/// this one, so a snapshot's format stores the level, and a release refuses the snapshots of a
-/// level that it lacks.
+/// The old format that has the rows of level 1, sorted by key. Level n uses this number plus n, so
+/// a snapshot's format stores the level, and a release refuses the snapshots of a level that it
+/// lacks.
 const ORDERED_BY_KEY: u16 = 4;
 
 fn format_of(level: Level) -> u16 {
     ORDERED_BY_KEY + u16::from(level.number())
 }
 
-/// `None` if this version does not read the format.
+/// Returns the level of a format, or `None` if this version does not read the format.
 fn level_of(format: u16) -> Option<Level> {
     match format {
         former::FORMAT | ORDERED_BY_KEY => Some(Level::ONE),
@@ -48,10 +48,11 @@ fn level_of(format: u16) -> Option<Level> {
     }
 }
 
-/// See [`Store::prefetch`].
+/// How many restored keys are inserted together, so that their cache misses overlap. See
+/// [`Store::prefetch`].
 const KEYS_AT_ONCE: usize = 128;
 
-/// The former format has other types for `E`, `K` and `N`.
+/// One row of a snapshot. Format 3 has other types for `E`, `K` and `N`.
 #[derive(Serialize, Deserialize)]
 enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
     Head {
@@ -67,9 +68,9 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
     },
     Session(SessionId, Session),
     Remnant(Remnant),
-    /// With the number of keys.
+    /// The last row, with the number of keys.
     End(N),
-    /// Follows the head, from level 2 on.
+    /// The replicated settings. This row follows the head, from level 2 on.
     Settings(Calendar, NamedSettings),
     /// A key of another database than 0.
     KeyIn {
@@ -78,8 +79,8 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
         key: KeyRow<'a>,
         kept: K,
     },
-    /// Follows the settings once a Redis command was applied. `scripts` counts all that were ever
-    /// kept.
+    /// The removed keys that WATCH remembers. This row follows the settings once a Redis command
+    /// was applied. `scripts` counts all that were ever kept.
     Commands {
         removed: Vec<(u64, u64)>,
         forgotten: u64,
@@ -134,7 +135,7 @@ struct KeyRow<'a> {
     expires: Option<LogTime>,
 }
 
-/// Serde would write them one by one.
+/// Serializes a slice in one call. Serde would write its bytes one by one.
 fn as_bytes<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
     to.serialize_bytes(bytes)
 }
@@ -160,12 +161,13 @@ enum Place {
 /// Writes a snapshot of the cache as it was at the call of [`SnapshotWriter::new`].
 #[derive(Clone, Debug)]
 pub struct SnapshotWriter {
-    /// Without its store. A snapshot needs no index, and each new key would copy a shard of it.
+    /// The state without its store. A snapshot needs no key index, and while it shared one, each
+    /// new key would copy a shard of it.
     state: State,
-    /// Without the collections whose turn has come.
+    /// The entries. A collection moves from here to `items` when it is written.
     entries: NumberMap<Entry>,
     keys: u64,
-    /// Of keys and values.
+    /// The total size of keys and values.
     bytes: usize,
     items: ItemWriter,
     config: Config,
@@ -197,8 +199,8 @@ impl SnapshotWriter {
         }
     }
 
-    /// The next piece, of `max_bytes` unless it is the last one; `None` after that. Encodes at most
-    /// one row beyond its end.
+    /// Returns the next piece, of `max_bytes` unless it is the last one; `None` after that. Encodes
+    /// at most one row beyond its end.
     pub fn next_piece(&mut self, max_bytes: usize) -> Option<Bytes> {
         let max_bytes = max_bytes.max(1);
         if self.encoded.len() < max_bytes {
@@ -214,7 +216,7 @@ impl SnapshotWriter {
         (!piece.is_empty()).then_some(piece)
     }
 
-    /// Whether the last piece was returned.
+    /// Tells whether the last piece was returned.
     #[must_use]
     pub fn is_done(&self) -> bool {
         self.place == Place::Nothing && self.encoded.is_empty()
@@ -398,6 +400,8 @@ impl SnapshotReader {
         }
     }
 
+    /// Reads the next piece of the snapshot.
+    ///
     /// # Errors
     /// The bytes are not what the writer wrote there. The reader is useless then.
     pub fn push(&mut self, piece: &[u8]) -> Result<(), RestoreError> {
@@ -480,6 +484,7 @@ impl SnapshotReader {
             former::FORMAT => former::read(row, self.keys_read())?,
             _ => postcard::take_from_bytes::<Row>(row).ok()?,
         };
+
         let stage = match &row {
             Row::Head { .. } => Stage::Head,
             Row::Key { .. }
@@ -495,6 +500,8 @@ impl SnapshotReader {
             Row::End(_) => Stage::End,
             Row::Settings(..) => Stage::Settings,
         };
+
+        // Rows come in the order of `Stage`, and items only within their collection.
         let again = stage == self.stage
             && matches!(
                 stage,
@@ -506,6 +513,7 @@ impl SnapshotReader {
         if !rest.is_empty() || !begun || !is_expected || !(stage > self.stage || again) {
             return None;
         }
+
         self.stage = stage;
         self.restore(row).then_some(())
     }
@@ -662,7 +670,7 @@ pub enum RestoreError {
 }
 
 impl Cache {
-    /// The whole snapshot in one piece; equal states give equal bytes.
+    /// Returns the whole snapshot in one piece; equal states give equal bytes.
     #[must_use]
     pub fn snapshot(&self) -> Bytes {
         let mut writer = SnapshotWriter::new(self);

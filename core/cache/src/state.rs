@@ -1,4 +1,8 @@
 //! The replicated state machine: the same commands in the same order give the same state.
+//!
+//! Start at `Cache::apply_entry_with`, which applies one log entry. `apply_once` filters out
+//! repeated requests, and `state/operations.rs` executes the others. The only clock is *log time*,
+//! the latest time that a leader has stamped on an applied entry.
 
 use super::candidate::Candidate;
 use super::command::SessionId;
@@ -44,21 +48,22 @@ pub(super) struct State {
     pub(super) eviction: Eviction,
     pub(super) sessions: Sessions,
     pub(super) level: Level,
-    /// `None` at level 1.
+    /// How log time maps to calendar time. `None` at level 1.
     pub(super) calendar: Option<Calendar>,
     pub(super) limits: Limits,
     pub(super) scripts: Scripts,
     pub(super) subscriptions: Subscriptions,
-    /// For WATCH. `None` until the first Redis command is applied.
+    /// The recently removed keys, for WATCH. `None` until the first Redis command is applied.
     pub(super) removals: Option<Removals>,
 }
 
 open! {
+    /// The result of applying one log entry.
     #[derive(Clone, Debug, PartialEq, Eq, Hash)]
     pub struct Applied {
         pub answer: Answer,
         pub execution: Execution,
-        /// Keys that no client deleted.
+        /// The keys that expired or were evicted.
         pub removed: Vec<Removed>,
         pub sessions_expired: Vec<SessionId>,
     }
@@ -68,7 +73,7 @@ open! {
 pub struct Applier<'a> {
     /// Runs Redis commands.
     pub interpreter: Option<Interpreter<'a>>,
-    /// The entry's notices are added.
+    /// Receives the entry's notices for blocked clients and subscribers.
     pub notices: &'a mut Vec<Notice>,
     pub mutants: Mutants,
     /// The [work](MAX_WORK) of the entry's Redis commands.
@@ -78,7 +83,7 @@ pub struct Applier<'a> {
 }
 
 impl<'a> Applier<'a> {
-    /// Without known bugs.
+    /// Creates an applier without known bugs.
     pub fn new(interpreter: Option<Interpreter<'a>>, notices: &'a mut Vec<Notice>) -> Applier<'a> {
         Applier {
             interpreter,
@@ -123,10 +128,10 @@ open! {
     }
 }
 
-/// More reads of one key in one entry teach a policy nothing.
+/// The most reads of one key that count in one log entry. More would teach a policy nothing.
 const MAX_READS: u32 = 4;
 
-/// Items of collections.
+/// How many items of deleted collections one call of `free_garbage` frees.
 const FREED_PER_STEP: u64 = 8_192;
 
 impl Applied {
@@ -146,10 +151,12 @@ impl Cache {
         Cache::with_secret(config, HashSecret::default())
     }
 
+    /// Creates an empty cache whose key index hashes with `secret`.
     #[must_use]
     pub fn with_secret(config: Config, secret: HashSecret) -> Cache {
         let mut store = Store::default();
         store.secret = secret;
+
         let state = State {
             time: LogTime::ZERO,
             capacity: config.capacity_bytes,
@@ -174,6 +181,7 @@ impl Cache {
         self.apply_entry_with(index, stamped, &mut Applier::new(None, &mut Vec::new()))
     }
 
+    /// Like `apply_entry`, but runs Redis commands with the interpreter of `applier`.
     #[doc(hidden)]
     pub fn apply_entry_with(
         &mut self,
@@ -181,14 +189,18 @@ impl Cache {
         stamped: &StampedCommand,
         applier: &mut Applier<'_>,
     ) -> Applied {
+        // A new leader's stamp may be earlier, but log time never goes back.
         self.state.time = self.state.time.max(stamped.time);
         let mut out = Applied::none();
         self.expire(&mut out);
+
+        // Count the reads that bypassed the log, so that all servers evict the same keys.
         for read in &stamped.reads {
             for _ in 0..read.times.min(MAX_READS) {
                 self.state.record_use(read.entry);
             }
         }
+
         let now = (self.state.time, index.0);
         out.answer = match &stamped.command {
             LogCommand::OpenSession => {
@@ -197,7 +209,7 @@ impl Cache {
                 }
                 Answer::SessionOpened(self.state.sessions.open(now))
             }
-            LogCommand::KeepAlive(session) => self.keep_alive(*session, now),
+            LogCommand::KeepAlive(session) => self.keep_alive(*session, index),
             LogCommand::CloseSession(session) => {
                 self.state.sessions.close(*session);
                 self.state.end_subscriptions(*session, applier.notices);
@@ -220,7 +232,9 @@ impl Cache {
             LogCommand::SetParameters(new) => self.change_settings(&new.named(), &mut out),
             LogCommand::Ahead(by) => self.set_ahead(*by),
         };
-        // An item takes more than a unit of work to make, so garbage can't pile up.
+
+        // Free deleted collections in proportion to the work done. Adding an item costs more than 8
+        // units, so garbage can't pile up.
         self.state.store.garbage.free(applier.work / 8);
         for session in &out.sessions_expired {
             self.state.end_subscriptions(*session, applier.notices);
@@ -228,7 +242,7 @@ impl Cache {
         out
     }
 
-    /// Frees a part of the large collections that have left. It changes no result.
+    /// Frees a part of the large collections that were removed. It changes no result.
     pub fn free_garbage(&mut self) {
         if !self.state.store.garbage.is_empty() {
             self.state.store.garbage.free(FREED_PER_STEP);
@@ -251,20 +265,27 @@ impl Cache {
         }
     }
 
-    fn keep_alive(&mut self, session: SessionId, now: (LogTime, u64)) -> Answer {
-        let expired = self.state.sessions.is_expired(session, now.0, &self.config);
-        if expired || !self.state.sessions.record_activity(session, now) {
+    fn keep_alive(&mut self, session: SessionId, index: Index) -> Answer {
+        let time = self.state.time;
+        let expired = self.state.sessions.is_expired(session, time, &self.config);
+        if expired
+            || !self
+                .state
+                .sessions
+                .record_activity(session, (time, index.0))
+        {
             return Answer::Refused(Refusal::SessionExpired { session });
         }
         Answer::SessionKept
     }
 
-    /// Saves memory if the other cache has applied almost the same log: what is equal is then there
-    /// only once.
+    /// Shares equal parts with a cache that has applied almost the same log, to save memory.
     pub fn share_with(&mut self, other: &Cache) {
         self.state.store.share_with(&other.state.store);
     }
 
+    /// Executes a client's request unless its session has seen it before (dissertation, section
+    /// 6.3).
     fn apply_once(
         &mut self,
         index: Index,
@@ -278,12 +299,14 @@ impl Cache {
             acknowledged,
             ref operation,
         } = *apply;
+
         let now = (self.state.time, index.0);
         if self.state.sessions.is_expired(session, now.0, &self.config) {
             out.execution = Execution::Refused;
             return Answer::Refused(Refusal::SessionExpired { session });
         }
         self.state.sessions.record_activity(session, now);
+
         let lookup = self
             .state
             .sessions
@@ -315,10 +338,13 @@ impl Cache {
                             compiled: Compiled::default(),
                         };
                         let answer = self.state.answer(&mut applying, operation, out);
-                        (applier.work, applier.bug) = (applying.work, applying.bug);
+                        applier.work = applying.work;
+                        applier.bug = applying.bug;
                         answer
                     }
                 };
+
+                // Refusals are remembered too, or a later copy of the request might succeed.
                 self.state
                     .sessions
                     .remember(session, sequence, answer.clone());
@@ -327,6 +353,7 @@ impl Cache {
         }
     }
 
+    /// Evicts the keys that a model chose, except those that were written since.
     fn evict_chosen(&mut self, chosen: &[Victim], out: &mut Applied) -> Answer {
         let before = out.removed.len();
         for Victim { entry, version } in chosen {
@@ -339,6 +366,7 @@ impl Cache {
                     .remove_and_report(*entry, RemovalReason::EvictedByModel, out);
             }
         }
+
         let entries = (out.removed.len() - before) as u64;
         Answer::Evicted { entries }
     }
@@ -351,7 +379,7 @@ impl Cache {
         &self.config
     }
 
-    /// Log time.
+    /// Returns the log time.
     #[must_use]
     pub fn time(&self) -> LogTime {
         self.state.time
@@ -382,7 +410,7 @@ impl Cache {
         later.find(query, (now, &self.config))
     }
 
-    /// Whether a key that the read finds now will have expired at `until`.
+    /// Tells whether a key that the read finds now will have expired at `until`.
     #[must_use]
     pub fn expires_by(&self, query: &Query, until: LogTime) -> bool {
         match query {
@@ -417,19 +445,20 @@ impl Cache {
         self.state.store.expires_between(self.state.time, until)
     }
 
-    /// In the past while expired keys wait for their removal.
+    /// Returns the earliest expiry of a key. It is in the past while expired keys wait for their
+    /// removal.
     #[must_use]
     pub fn next_expiry(&self) -> Option<LogTime> {
         self.state.store.next_expiry()
     }
 
-    /// When the next session expires if its client stays silent.
+    /// Returns when the next session expires if its client stays silent.
     #[must_use]
     pub fn next_session_expiry(&self) -> Option<LogTime> {
         self.state.sessions.next_expiry(&self.config)
     }
 
-    /// `None` if the key is absent or has expired.
+    /// Looks up a key in database 0. Returns `None` if the key is absent or has expired.
     #[must_use]
     pub fn get(&self, key: &[u8]) -> Option<&Entry> {
         self.state.live(key).map(|(_, cached)| cached)
@@ -441,37 +470,38 @@ impl Cache {
         self.state.place(database, key).1
     }
 
-    /// `None` if it has left or has expired.
+    /// Looks up an entry by its id. Returns `None` if it was removed or has expired.
     #[must_use]
     pub fn entry(&self, entry: EntryId) -> Option<&Entry> {
         self.state.live_at(entry)
     }
 
-    /// The name that the key has until it leaves the cache. `None` if it is absent or has expired.
+    /// Returns the id that a key has until it is removed, or `None` if it is absent or has expired.
     #[must_use]
     pub fn entry_of(&self, key: &[u8]) -> Option<EntryId> {
         self.state.live(key).map(|(entry, _)| entry)
     }
 
-    /// Of the keys of one batch, the first in their order. It looks at all keys.
+    /// Returns the most recently written key, or the smallest of several that one log entry wrote.
+    /// It scans all keys.
     #[must_use]
     pub fn last_written(&self) -> Option<&Entry> {
         let all = self.state.store.entries.values();
         all.max_by_key(|entry| (entry.version, Reverse(entry.key())))
     }
 
-    /// All keys in order, including expired ones that are not removed yet.
+    /// Lists all keys in order, including expired ones that are not removed yet.
     pub fn iter(&self) -> impl Iterator<Item = (EntryId, &Entry)> {
         self.state.store.with_prefix(&[]).into_iter()
     }
 
-    /// Includes expired keys that are not removed yet.
+    /// Counts the keys, including expired ones that are not removed yet.
     #[must_use]
     pub fn len(&self) -> usize {
         self.state.store.len()
     }
 
-    /// By database. Includes expired keys that are not removed yet.
+    /// Returns the key counts of each database, including expired keys that are not removed yet.
     #[must_use]
     pub fn key_counts(&self) -> &[KeyCount] {
         self.state.store.counts()
@@ -487,13 +517,13 @@ impl Cache {
         self.state.store.len() == 0
     }
 
-    /// Bytes of all keys and values.
+    /// Returns the bytes of all keys and values.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         self.state.store.bytes()
     }
 
-    /// In bytes of keys and values.
+    /// Returns the capacity, in bytes of keys and values.
     #[must_use]
     pub fn capacity(&self) -> u64 {
         self.state.capacity
@@ -516,7 +546,7 @@ impl Cache {
         self.state.store.get(entry).map(Entry::key)
     }
 
-    /// What a model learns about an entry.
+    /// Returns what a model learns about an entry.
     #[must_use]
     pub fn features(&self, entry: EntryId) -> Option<Features> {
         let cached = self.state.live_at(entry)?;
@@ -525,15 +555,16 @@ impl Cache {
         self.state.eviction.features(entry, left)
     }
 
-    /// How many uses of an entry the policy has counted, and the entry's place in its queue: higher
-    /// ones entered it later.
+    /// Returns how many uses of an entry the policy has counted, and the entry's place in its
+    /// queue: higher ones entered it later.
     #[must_use]
     pub fn usage(&self, entry: EntryId) -> Option<(u8, u64)> {
         let position = self.state.store.get(entry)?.position;
         Some((position.uses, position.place))
     }
 
-    /// The entries that the policy would evict next if no client used any key, the first one first.
+    /// Returns the entries that the policy would evict next if no client used any key, the first
+    /// one first.
     #[must_use]
     pub fn next_victims(&self, count: usize) -> Vec<EntryId> {
         if self.state.limits.refusing.is_some() {
@@ -543,7 +574,7 @@ impl Cache {
         self.state.eviction.next_victims(entries, count)
     }
 
-    /// The entries to ask a model about.
+    /// Returns the entries to ask a model about.
     #[must_use]
     pub fn candidates(&self, count: usize) -> Vec<Candidate> {
         let entries = &self.state.store.entries;
@@ -560,20 +591,20 @@ impl Cache {
         candidates.collect()
     }
 
-    /// The number of uses so far: the clock of the usage history.
+    /// Returns the number of uses so far: the clock of the usage history.
     #[must_use]
     pub fn uses(&self) -> u64 {
         self.state.eviction.tick()
     }
 
-    /// Whether the entry exists and its latest use was not after use number `uses`.
+    /// Tells whether the entry exists and its latest use was not after use number `uses`.
     #[must_use]
     pub fn is_unused_since(&self, entry: EntryId, uses: u64) -> bool {
         let last = self.state.eviction.last_used(entry);
         last.is_some_and(|last| last <= uses)
     }
 
-    /// A random entry, another one after each use, so that a model learns from all.
+    /// Returns a random entry, another one after each use, so that a model learns from all.
     #[must_use]
     pub fn random_entry(&self) -> Option<EntryId> {
         self.state.eviction.random_entries(1).first().copied()
@@ -595,24 +626,27 @@ impl Cache {
             .check_invariants(self.state.entries_created);
         let mut entries = self.state.store.entries.values();
         assert!(entries.all(|entry| entry.is_in_right_queue(&self.state.eviction)));
+
         // From level 2 on, limits may be lower than when a session was opened.
         let limits = (self.level() == Level::ONE).then_some(&self.config);
         self.state.sessions.check_invariants(limits);
-        let (bytes, capacity) = (self.bytes(), self.state.capacity);
+
+        let bytes = self.bytes();
+        let capacity = self.state.capacity;
         assert!(
             bytes <= capacity || self.policy().refuses(),
             "{bytes} bytes in a capacity of {capacity}"
         );
     }
 
-    /// Equal on servers with equal states.
+    /// Returns a digest of the whole state, which is equal on servers with equal states.
     #[must_use]
     pub fn digest(&self) -> u64 {
         Fingerprint::of(&self.state)
     }
 
-    /// A digest of all keys and their values, with the same encoding in every release. It reads all
-    /// of them.
+    /// Returns a digest of all keys and their values, with the same encoding in every release. It
+    /// reads all of them.
     #[must_use]
     pub fn content_digest(&self) -> u64 {
         let mut digest = Fingerprint::default();

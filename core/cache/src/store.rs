@@ -20,21 +20,21 @@ use std::sync::Arc;
 use undo::Entries;
 use value::SharedString;
 
-/// WebAssembly has no such instruction.
+/// Whether prefetching works. WebAssembly has no instruction for it.
 const CAN_PREFETCH: bool = !cfg!(target_arch = "wasm32");
 
 /// A key in the cache, with its value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// The key, then a short string: a request needs both, and waits for memory only once.
+    /// The key, followed by the value if that is a short string. Reading both costs one cache miss.
     bytes: EcoBytes,
     key_len: u32,
     database: u8,
     /// The log index of the latest write.
     pub version: u64,
-    /// `None` if it does not expire.
+    /// When the key expires, or `None` if it does not expire.
     pub expires: Option<LogTime>,
-    /// Belongs to the eviction policy.
+    /// The entry's position in the eviction policy's queues.
     pub(super) position: Position,
     /// A long string or a collection.
     pub(super) apart: Option<Arc<Apart>>,
@@ -81,8 +81,8 @@ impl Entry {
         }
     }
 
-    /// In place, if the value is as long as before and no clone has it. Otherwise returns what it
-    /// had apart.
+    /// Replaces the value with a string: in place, if it is as long as before and no clone shares
+    /// it. Otherwise returns the former long string or collection, if any.
     pub(super) fn overwrite(&mut self, content: Content<'_>) -> Option<Arc<Apart>> {
         let (value, version, expires) = content;
         let is_as_long = value.len() == self.value().len();
@@ -109,7 +109,7 @@ impl Entry {
         &self.bytes[..self.key_len as usize]
     }
 
-    /// Empty if it has a [collection](Entry::collection).
+    /// Returns the entry's string, which is empty if it has a [collection](Entry::collection).
     #[must_use]
     pub fn value(&self) -> &[u8] {
         match &self.apart {
@@ -122,13 +122,13 @@ impl Entry {
         self.apart.as_ref().filter(|it| it.string().is_some())
     }
 
-    /// `None` for a string.
+    /// Returns the entry's collection, or `None` for a string.
     #[must_use]
     pub fn collection(&self) -> Option<&Collection> {
         self.apart.as_ref()?.collection()
     }
 
-    /// As TYPE says it.
+    /// Returns the name that TYPE replies.
     #[must_use]
     pub fn type_name(&self) -> &'static str {
         self.collection().map_or("string", |it| it.kind().name())
@@ -144,7 +144,7 @@ impl Entry {
         collection.ok_or(Refusal::WrongType)
     }
 
-    /// Whether it has expired at `time`, removed or not.
+    /// Tells whether the key has expired at `time`.
     #[must_use]
     pub fn is_expired(&self, time: LogTime) -> bool {
         self.expires.is_some_and(|expires| expires <= time)
@@ -167,13 +167,13 @@ impl Entry {
         }
     }
 
-    /// Bytes that it uses of the capacity.
+    /// Returns the bytes that the entry counts towards the capacity.
     #[must_use]
     pub fn size(&self) -> u64 {
         self.bytes.len() as u64 + self.apart.as_deref().map_or(0, Apart::size)
     }
 
-    /// What an eviction policy knows of it.
+    /// Returns the size and the position, which are all that an eviction policy needs.
     pub(super) fn known(&self) -> (u64, Position) {
         (self.size(), self.position)
     }
@@ -199,7 +199,7 @@ pub const DATABASES: u8 = 16;
 #[non_exhaustive]
 pub struct KeyCount {
     pub keys: u32,
-    /// Those with an expiry.
+    /// How many of the keys have an expiry.
     pub expiring: u32,
 }
 
@@ -236,12 +236,12 @@ pub(super) struct Store {
     pub(super) patched: Set<EntryId>,
     /// See [`Cache::evicted_queues`](super::Cache::evicted_queues).
     pub(super) evicted_queues: u64,
-    /// What is not freed yet of large collections that have left.
+    /// The parts of removed large collections that are not freed yet.
     pub(super) garbage: Leaves,
 }
 
-/// Without `hashes`, `secret`, `written`, `patched`, `evicted_queues` and `garbage`, which depend
-/// on the server and on how the keys came there.
+/// Compares without `hashes`, `secret`, `written`, `patched`, `evicted_queues` and `garbage`, which
+/// depend on the server and on how the keys came there.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
         (&*self.entries, &self.expiries, self.bytes)
@@ -257,7 +257,7 @@ impl Hash for Store {
     }
 }
 
-/// The entries after this one, oldest first.
+/// Lists the entries after this one, oldest first.
 pub(super) fn entries_after(
     entries: &NumberMap<Entry>,
     last: EntryId,
@@ -361,7 +361,7 @@ impl Store {
         (entry, size)
     }
 
-    /// The entry has a long string.
+    /// Applies a partial write to an entry, which must have a long string.
     pub(super) fn patch(&mut self, id: EntryId, patch: Patch<'_>) {
         let len_before = self.entries.patch(id.0, patch);
         self.bytes = self.bytes - len_before + patch.len as u64;
@@ -408,7 +408,7 @@ impl Store {
         }
     }
 
-    /// The keys with a prefix, in their order. It looks at all keys.
+    /// Returns the keys with a prefix, in their order. It looks at all keys.
     pub(super) fn with_prefix(&self, prefix: &[u8]) -> Vec<(EntryId, &Entry)> {
         let all = entries_after(&self.entries, EntryId(0));
         let mut found: Vec<_> = all
@@ -418,7 +418,7 @@ impl Store {
         found
     }
 
-    /// Includes expired keys that are not removed yet.
+    /// Counts the keys. Includes expired keys that are not removed yet.
     pub(super) fn len(&self) -> usize {
         self.entries.len()
     }
@@ -427,12 +427,12 @@ impl Store {
         self.bytes
     }
 
-    /// In the past while expired keys wait for their removal.
+    /// Returns the earliest expiry. It is in the past while expired keys wait for their removal.
     pub(super) fn next_expiry(&self) -> Option<LogTime> {
         self.expiries.first().map(|(expires, _)| *expires)
     }
 
-    /// Expired keys that are not removed yet.
+    /// Lists the expired keys that are not removed yet.
     pub(super) fn expired(&self, time: LogTime) -> impl Iterator<Item = EntryId> {
         self.expiries
             .range(..=(time, EntryId(u64::MAX)))
@@ -443,7 +443,7 @@ impl Store {
         &self.counts
     }
 
-    /// The keys of a database that have not expired at `time`.
+    /// Counts the keys of a database that have not expired at `time`.
     pub(super) fn count(&self, database: u8, time: LogTime) -> u64 {
         let expired = self
             .expired(time)
@@ -451,14 +451,14 @@ impl Store {
         u64::from(self.counts[usize::from(database)].keys) - expired.count() as u64
     }
 
-    /// Whether a key expires after `time` and no later than `until`.
+    /// Tells whether a key expires after `time` and no later than `until`.
     pub(super) fn expires_between(&self, time: LogTime, until: LogTime) -> bool {
         let after = (time, EntryId(u64::MAX));
         let next = self.expiries.range(after..).next();
         next.is_some_and(|(expires, _)| *expires <= until)
     }
 
-    /// The keys with an expiry, the earliest first.
+    /// Lists the keys with an expiry, the earliest first.
     pub(super) fn expiring(&self) -> impl Iterator<Item = (LogTime, EntryId)> {
         self.expiries.iter().copied()
     }
@@ -470,7 +470,8 @@ impl Store {
 }
 
 impl Store {
-    /// `entries_created` is the newest entry id that was given out.
+    /// Panics if an index disagrees with the entries. `entries_created` is the newest entry id that
+    /// was given out.
     pub(super) fn check_invariants(&self, entries_created: u64) {
         let newest = self.entries.last();
         assert!(newest.is_none_or(|(newest, _)| newest <= entries_created));

@@ -9,9 +9,10 @@ use bytes::Bytes;
 use flotilla_types::{Map, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// Of the whole cluster. They decide answers, so they change only with the level.
+/// The most bytes of subscribed names in the whole cluster. These limits decide answers, so they
+/// change only with the cluster's level.
 const MAX_NAME_BYTES: usize = 32 << 20;
-/// Different ones. Each message is compared with all of them.
+/// The most distinct patterns. Each message is compared with all of them.
 const MAX_PATTERNS: usize = 10_000;
 
 /// The bytes of a session's number and a subscriber's.
@@ -26,24 +27,26 @@ pub enum Scope {
     Shard,
 }
 
-/// A `subscriber` is a number that a server has drawn for one of its connections.
+/// A change of one session's subscriptions. A `subscriber` is a number that a server has drawn for
+/// one of its connections.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum SubscriptionChange {
-    /// All names, or none.
+    /// Subscribes to all names, or to none if that would exceed a limit.
     Add {
         server: NodeId,
         subscriber: u64,
         scope: Scope,
         names: Vec<Bytes>,
     },
-    /// Without names, all of the scope. Without a scope, all.
+    /// Unsubscribes from the names. Without names, it covers the whole scope, and without a scope,
+    /// all of the subscriber's subscriptions.
     Remove {
         subscriber: u64,
         scope: Option<Scope>,
         names: Vec<Bytes>,
     },
-    /// Removes all of a session, whose server has restarted or is no member.
+    /// Removes all subscriptions of a session whose server has restarted or is no longer a member.
     End(SessionId),
 }
 
@@ -68,12 +71,13 @@ impl SubscriptionChange {
     }
 }
 
-/// Cloning is cheap. The keys of both maps are bytes, so that all that begin alike are one range.
+/// All subscriptions of the cluster. Cloning is cheap. The keys of both maps are concatenated
+/// bytes, so a common prefix is one range.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Subscriptions {
-    /// The server of each, by session, subscriber, scope and name.
+    /// The server of each subscription, by session, subscriber, scope and name.
     servers: Map<Bytes, u64>,
-    /// By scope and name.
+    /// The number of subscribers, by scope and name.
     counts: Map<Bytes, u64>,
     patterns: usize,
     name_bytes: usize,
@@ -97,24 +101,24 @@ fn with_prefix(map: &Map<Bytes, u64>, prefix: Bytes) -> impl Iterator<Item = (&B
 }
 
 impl Subscriptions {
-    /// How many subscribers the name has.
+    /// Returns how many subscribers the name has.
     #[must_use]
     pub fn count(&self, scope: Scope, name: &[u8]) -> u64 {
         self.counts.get(&key(&[], scope, name)).map_or(0, |it| *it)
     }
 
-    /// In order, with the numbers of their subscribers.
+    /// Lists the subscribed names in order, with the numbers of their subscribers.
     pub fn names(&self, scope: Scope) -> impl Iterator<Item = (Bytes, u64)> {
         with_prefix(&self.counts, key(&[], scope, &[])).map(|(key, count)| (key.slice(1..), *count))
     }
 
-    /// How many different ones there are.
+    /// Counts the distinct patterns.
     #[must_use]
     pub fn patterns(&self) -> usize {
         self.patterns
     }
 
-    /// The sessions that have subscriptions, with their servers.
+    /// Returns the sessions that have subscriptions, with their servers.
     #[must_use]
     pub fn sessions(&self) -> Vec<(SessionId, NodeId)> {
         let (mut all, mut from) = (Vec::new(), Some(0));
@@ -126,26 +130,28 @@ impl Subscriptions {
         all
     }
 
-    /// Once for each subscription.
+    /// Lists the subscribers of a session, once for each subscription.
     pub fn subscribers(&self, session: SessionId) -> impl Iterator<Item = u64> {
         let prefix = Bytes::copy_from_slice(&session.0.to_be_bytes());
         with_prefix(&self.servers, prefix).map(|(key, _)| number(&key[size_of::<u64>()..]))
     }
 
-    /// For snapshots.
+    /// Returns the first subscription at or after `key`, with its server, for snapshots and
+    /// digests.
     pub(crate) fn first_from(&self, key: Vec<u8>) -> Option<(&[u8], u64)> {
         let (key, server) = self.servers.range(Bytes::from(key)..).next()?;
         Some((key, *server))
     }
 
-    /// Returns its session, unless the subscription is impossible.
+    /// Restores a subscription of a snapshot. Returns its session, or `None` if it is invalid.
     pub(crate) fn restore(&mut self, key: &[u8], server: u64) -> Option<SessionId> {
         let has_scope = *key.get(OWNER_BYTES)? <= Scope::Shard as u8;
         (has_scope && self.insert(Bytes::copy_from_slice(key), server))
             .then(|| SessionId(number(key)))
     }
 
-    /// Returns how many subscriptions it has looked at. After a refusal, nothing has changed.
+    /// Applies a change. Returns how many subscriptions it has looked at. After a refusal, nothing
+    /// has changed.
     pub(crate) fn change(
         &mut self,
         session: SessionId,
@@ -187,7 +193,7 @@ impl Subscriptions {
         Ok(change.names().len())
     }
 
-    /// Returns how many subscriptions the session had.
+    /// Removes all subscriptions of a session, and returns their number.
     pub(crate) fn end(&mut self, session: SessionId) -> usize {
         self.remove_all(Bytes::copy_from_slice(&session.0.to_be_bytes()))
     }
@@ -203,7 +209,7 @@ impl Subscriptions {
         })
     }
 
-    /// Returns whether it is new.
+    /// Adds a subscription. Returns whether it is new.
     fn insert(&mut self, key: Bytes, server: u64) -> bool {
         let name = key.slice(OWNER_BYTES..);
         let is_new = self.servers.insert(key, server).is_none();

@@ -1,4 +1,4 @@
-//! Requests as a person would write them.
+//! Formats requests as a person would write them.
 
 use super::command::{Condition, Expiry, Operation, RedisCommand, TimeToLive};
 use super::query::Query;
@@ -7,12 +7,13 @@ use core::fmt::{Display, Formatter, Result};
 use flotilla_types::Duration;
 use flotilla_types::Instant;
 
-/// How many parts of a list are told.
+/// How many parts of a list are shown.
 const TOLD: usize = 3;
-/// How many characters of a key or a value are told.
+/// How many characters of a key or a value are shown.
 const TEXT: usize = 40;
 
-/// A key or a value, or its beginning.
+/// Formats a key or a value. A long one is cut short, and one that is not UTF-8 shows only its
+/// size.
 #[must_use]
 pub fn text(bytes: impl AsRef<[u8]>) -> String {
     let bytes = bytes.as_ref();
@@ -183,7 +184,7 @@ impl Display for RedisCommand {
     }
 }
 
-/// The first few keys.
+/// Formats the first few keys.
 fn first(keys: &[Bytes]) -> String {
     let told: Vec<String> = keys.iter().take(TOLD).map(text).collect();
     let more = if keys.len() > TOLD { ", …" } else { "" };

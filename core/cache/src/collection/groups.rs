@@ -1,7 +1,7 @@
 //! The consumer groups of a stream, read from and written to its [records](super::records).
 //!
-//! Finding, counting or changing takes logarithmic time. Only removing a consumer or a group passes
-//! its pending entries. Times are milliseconds since 1970.
+//! Finding, counting or changing takes logarithmic time. Only removing a consumer or a group visits
+//! all its pending entries. Times are milliseconds since 1970.
 
 use super::records::{Section, numbers, record_size};
 use super::{Collection, Item, ItemRef, StreamId};
@@ -53,9 +53,9 @@ pub struct GroupMut<'a> {
 #[derive(Clone, Copy, Debug)]
 pub struct ConsumerId(Section);
 
-/// Only for a stream.
+/// These methods are only for streams.
 impl Collection {
-    /// In the order of their names.
+    /// Lists the groups in the order of their names.
     #[must_use]
     pub fn groups(&self) -> impl ExactSizeIterator<Item = Group<'_>> {
         let records = self.second.items(self.section(Section::GROUPS));
@@ -89,7 +89,7 @@ impl Collection {
 }
 
 impl<'a> Group<'a> {
-    /// What a group counts towards the capacity, without its consumers and pending entries.
+    /// Returns what a group counts towards the capacity, without its consumers and pending entries.
     #[must_use]
     pub fn size(name: &[u8]) -> u64 {
         record_size(name.len(), 4)
@@ -109,14 +109,14 @@ impl<'a> Group<'a> {
         }
     }
 
-    /// The entries after the last delivered one.
+    /// Returns the entries after the last delivered one.
     #[must_use]
     pub fn undelivered(self) -> impl ExactSizeIterator<Item = ItemRef<'a>> {
         let stream = self.stream;
         stream.read(stream.up_to_id(self.last_delivered)..stream.len())
     }
 
-    /// In the order of their names.
+    /// Lists the consumers in the order of their names.
     #[must_use]
     pub fn consumers(self) -> impl ExactSizeIterator<Item = Consumer<'a>> {
         let records = self.stream.second.items(self.stream.section(self.section));
@@ -151,7 +151,7 @@ impl<'a> Group<'a> {
 }
 
 impl<'a> Consumer<'a> {
-    /// What a consumer counts towards the capacity, without its pending entries.
+    /// Returns what a consumer counts towards the capacity, without its pending entries.
     #[must_use]
     pub fn size(name: &[u8]) -> u64 {
         record_size(name.len(), 3) + record_size(name.len(), 0)
@@ -182,7 +182,7 @@ impl<'a> Consumer<'a> {
 }
 
 impl<'a> Pending<'a> {
-    /// What one counts towards the capacity.
+    /// The bytes that a pending entry counts towards the capacity.
     pub const SIZE: u64 = record_size(16, 3) + record_size(16, 0);
 
     fn read(stream: &'a Collection, id: StreamId, record: Option<&Item>) -> Pending<'a> {
@@ -196,7 +196,7 @@ impl<'a> Pending<'a> {
         }
     }
 
-    /// The name of the consumer that has it.
+    /// Returns the name of the consumer that owns the entry.
     #[must_use]
     pub fn consumer(self) -> &'a [u8] {
         let (_, record) = self.stream.second.search(self.consumer.0, &|_| false);
@@ -204,7 +204,7 @@ impl<'a> Pending<'a> {
     }
 }
 
-/// The group or consumer that a record's value begins with.
+/// Returns the section of a group or consumer, which is the first number in a record's value.
 fn owner(record: &Item) -> Section {
     let [section] = numbers(Some(record));
     Section(section)
@@ -254,7 +254,7 @@ impl GroupMut<'_> {
         self.stream.put_record(consumer.pending(), &name, []);
     }
 
-    /// Returns whether the id was pending.
+    /// Removes an id from the pending entries. Returns whether the id was pending.
     pub fn remove_pending(&mut self, id: StreamId) -> bool {
         let Some(gone) = self
             .stream
@@ -267,7 +267,7 @@ impl GroupMut<'_> {
         true
     }
 
-    /// With its pending entries.
+    /// Removes a consumer with its pending entries.
     pub fn remove_consumer(&mut self, name: &[u8]) {
         if let Some(gone) = self.stream.remove_record(self.section, name) {
             self.clear_consumer(owner(&gone));

@@ -7,6 +7,8 @@ use core::ops::RangeInclusive;
 use ecow::EcoBytes;
 use serde::{Deserialize, Serialize};
 
+/// One item of a collection, stored as a name and a value.
+///
 /// | in a | the name is | the value is |
 /// |---|---|---|
 /// | hash | the field | its value |
@@ -18,7 +20,7 @@ pub struct Item {
     /// The name, then the value.
     bytes: EcoBytes,
     name_len: u32,
-    /// A sorted tree is in this order, and then in that of the names.
+    /// The sort key in a sorted tree. Names break ties.
     pub(super) order: u64,
 }
 
@@ -56,7 +58,7 @@ impl StreamId {
         self.number().checked_sub(1).map(StreamId::of)
     }
 
-    /// As the name of an [`Item`].
+    /// Encodes the id as the name of an [`Item`].
     #[must_use]
     pub fn name(self) -> [u8; 16] {
         self.number().to_be_bytes()
@@ -94,7 +96,7 @@ impl Item {
         }
     }
 
-    /// The same bytes, for the other tree of a sorted set.
+    /// Returns a copy that sorts by score, for the second tree of a sorted set.
     pub(super) fn by_score(&self) -> Item {
         Item {
             order: score_order(self.score()),
@@ -112,7 +114,7 @@ impl Item {
         &self.bytes[self.name_len as usize..]
     }
 
-    /// The member of a set has the score 1, as in ZUNION.
+    /// Returns the score. A member of a plain set has the score 1, as in ZUNION.
     #[must_use]
     pub fn score(&self) -> f64 {
         self.read().score()
@@ -123,14 +125,13 @@ impl Item {
         StreamId::named(self.name())
     }
 
-    /// Each field is followed by its value.
+    /// Returns the fields of a stream entry, each followed by its value.
     #[must_use]
     pub fn fields(&self) -> Vec<Bytes> {
         self.read().fields()
     }
 
-    /// For an item of [`Collection::scan`](super::Collection::scan): where a scan begins to find
-    /// it.
+    /// Returns the cursor from which [`Collection::scan`](super::Collection::scan) finds this item.
     #[must_use]
     pub fn cursor(&self) -> u64 {
         self.order
@@ -176,7 +177,7 @@ impl<'a> ItemRef<'a> {
     }
 }
 
-/// Whole numbers in the order of the scores. Both zeros are the same.
+/// Maps a score to an integer that sorts the same way. Adding 0.0 turns -0 into 0.
 pub(super) fn score_order(score: f64) -> u64 {
     let bits = (score + 0.0).to_bits();
     if bits >> 63 == 1 {

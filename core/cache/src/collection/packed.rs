@@ -1,4 +1,5 @@
-//! A full leaf of a list or a stream in one block. An item then takes one byte besides its own.
+//! Packs a full B+tree leaf of a list or a stream into one allocation. An item then has only one
+//! byte of overhead.
 
 use super::{Item, ItemRef, Kind, StreamId};
 use ecow::EcoVec;
@@ -10,12 +11,13 @@ pub(super) struct Packed {
     bytes: Box<[u8]>,
     len: u8,
     kind: Kind,
-    /// Only for callers that need a reference to an [`Item`].
+    /// An unpacked copy, made only when a caller needs a reference to an [`Item`].
     unpacked: OnceLock<EcoVec<Item>>,
 }
 
 impl Packed {
-    /// `None` if an item is so long that it would save little, or is none of this kind.
+    /// Packs the items. Returns `None` if one doesn't belong to this kind, or has more than 255
+    /// bytes, where packing would save little.
     pub(super) fn of(items: &[Item], kind: Kind) -> Option<Packed> {
         let suits = |item: &Item| match kind {
             Kind::List => item.order == 0,
@@ -70,7 +72,7 @@ impl Packed {
             .collect()
     }
 
-    /// They stay in memory as long as the block.
+    /// Returns the unpacked items, which then stay in memory as long as the block.
     fn items(&self) -> &[Item] {
         self.unpacked.get_or_init(|| self.unpack())
     }
@@ -98,7 +100,7 @@ impl<'a> Leaf<'a> {
     }
 }
 
-/// Where an item is.
+/// A reference to an item, packed or not.
 #[derive(Clone, Copy)]
 pub(super) enum Slot<'a> {
     Item(&'a Item),

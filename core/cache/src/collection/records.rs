@@ -10,7 +10,7 @@
 //! | 0 | empty | the [`Counters`] |
 //! | 1 | a group | its first section, the last delivered id, the entries read |
 //! | a group's first | a consumer | its first section, when it was seen, when it was active |
-//! | a group's second | a pending id | the consumer's first section, the time of delivery, the deliveries |
+//! | a group's second | a pending id | the consumer's first section, delivery time and count |
 //! | a consumer's first | the consumer | empty |
 //! | a consumer's second | a pending id | empty |
 //!
@@ -26,13 +26,13 @@ impl Section {
     const COUNTERS: Section = Section(0);
     pub(super) const GROUPS: Section = Section(1);
 
-    /// The second section of a group or a consumer.
+    /// Returns the second section of a group or a consumer.
     pub(super) fn pending(self) -> Section {
         Section(self.0 | 1)
     }
 }
 
-/// All are 0 while the stream lacks this record.
+/// The statistics of a stream. All are 0 while the stream lacks this record.
 struct Counters {
     /// The entries that were added and are gone.
     removed: u64,
@@ -41,12 +41,13 @@ struct Counters {
     owners: u64,
 }
 
-/// What a record counts towards the capacity.
+/// Returns what a record counts towards the capacity.
 pub(super) const fn record_size(name_bytes: usize, numbers: u64) -> u64 {
     ITEM_BYTES + name_bytes as u64 + 8 * numbers
 }
 
-/// The counters are free, so that deleting an entry needs no room.
+/// Returns what a record counts towards the capacity. The counters count nothing, so that deleting
+/// an entry needs no room.
 fn size(record: &Item) -> u64 {
     match Section(record.order) {
         Section::COUNTERS => 0,
@@ -54,27 +55,28 @@ fn size(record: &Item) -> u64 {
     }
 }
 
+/// Decodes a record's value. Missing numbers are 0.
 pub(super) fn numbers<const N: usize>(record: Option<&Item>) -> [u64; N] {
     let (words, _) = record.map_or(&[][..], Item::value).as_chunks();
     core::array::from_fn(|at| words.get(at).copied().map_or(0, u64::from_le_bytes))
 }
 
-/// Only for a stream.
+/// These methods are only for streams.
 impl Collection {
-    /// How many entries it has ever had. Those that were removed below level 3 don't count.
+    /// Counts the entries that were ever added, except those removed below level 3.
     #[must_use]
     pub fn entries_added(&self) -> u64 {
         self.counters().removed.wrapping_add(self.len() as u64)
     }
 
-    /// The highest id that was deleted, and not trimmed.
+    /// Returns the highest id that was deleted, and not trimmed.
     #[must_use]
     pub fn max_deleted_id(&self) -> StreamId {
         self.counters().max_deleted
     }
 
-    /// `entries_added` is at least its length. From then on it [exists](Collection::exists),
-    /// whatever its last id is.
+    /// Sets the counters. `entries_added` must be at least the stream's length. From then on the
+    /// stream [exists](Collection::exists), whatever its last id is.
     pub fn set_history(&mut self, entries_added: u64, max_deleted: StreamId) {
         self.set_counters(&Counters {
             removed: entries_added.wrapping_sub(self.len() as u64),
@@ -83,7 +85,7 @@ impl Collection {
         });
     }
 
-    /// No entry has a higher id.
+    /// Sets the stream's last id. No entry may have a higher one.
     pub fn set_last_id(&mut self, id: StreamId) {
         self.last_id = id;
     }
@@ -112,7 +114,7 @@ impl Collection {
         self.put_record(Section::COUNTERS, &[], numbers);
     }
 
-    /// The first of two unused sections.
+    /// Allocates two sections, and returns the first.
     pub(super) fn new_sections(&mut self) -> Section {
         let mut counters = self.counters();
         counters.owners = counters.owners.wrapping_add(1);
@@ -124,20 +126,20 @@ impl Collection {
         place(&self.second, section.0, name).1.map(Slot::item)
     }
 
-    /// The ranks of its records.
+    /// Returns the ranks of a section's records.
     pub(super) fn section(&self, section: Section) -> Range<usize> {
         let rank = |is_end: bool| self.second.search(section.0, &|_| is_end).0;
         rank(false)..rank(true)
     }
 
-    /// The ranks of the records with these ids as their names.
+    /// Returns the ranks of the records with these ids as their names.
     pub(super) fn between(&self, section: Section, ids: RangeInclusive<StreamId>) -> Range<usize> {
         let (start, _) = self.second.search(section.0, &|it| it.id() < *ids.start());
         let (end, _) = self.second.search(section.0, &|it| it.id() <= *ids.end());
         start..end
     }
 
-    /// Returns the record that it replaces.
+    /// Writes a record, and returns the one that it replaces.
     pub(super) fn put_record<const N: usize>(
         &mut self,
         section: Section,
@@ -178,9 +180,9 @@ impl Collection {
     }
 }
 
-/// For any collection.
+/// These methods work for any collection.
 impl Collection {
-    /// From this rank on. The [cursor](Item::cursor) of a record is its section.
+    /// Lists the records from this rank on. The [cursor](Item::cursor) of a record is its section.
     pub(crate) fn records(&self, first: usize) -> impl ExactSizeIterator<Item = &Item> {
         let end = if self.kind == Kind::Stream {
             self.second.len()
@@ -190,7 +192,7 @@ impl Collection {
         self.second.items(first..end)
     }
 
-    /// Its items and its records.
+    /// Counts the items and records, each of which is a row in a snapshot.
     pub(crate) fn rows(&self) -> usize {
         self.len() + self.records(0).len()
     }

@@ -1,5 +1,5 @@
-//! A B+tree of items that knows their ranks. Clones share their nodes, and a change copies one
-//! path.
+//! A counted B+tree, which finds an item by its rank (its position) or by its sort key. Clones
+//! share their nodes, and a change copies one path.
 
 use super::packed::{Leaf, Packed, Slot};
 use super::{Item, ItemRef, Kind};
@@ -56,7 +56,7 @@ impl Tree {
         self.len
     }
 
-    /// The leaf that has this rank, and the rank of its first item.
+    /// Finds the leaf that has this rank, and the rank of its first item.
     fn leaf(&self, rank: usize) -> (Leaf<'_>, usize) {
         let (mut tree, mut within) = (self, rank);
         loop {
@@ -93,8 +93,8 @@ impl Tree {
         self.slots(ranks).map(Slot::item)
     }
 
-    /// In a sorted tree, the first item that is not below `order`, and its rank. `is_below` decides
-    /// for items of that very order.
+    /// Finds the first item of a sorted tree that is not below `order`, and its rank. `is_below`
+    /// decides for items whose order is equal.
     pub(super) fn search(
         &self,
         order: u64,
@@ -137,7 +137,8 @@ impl Tree {
         self.insert_and_pack(rank, item, None);
     }
 
-    /// With the kind of a list or a stream, it packs a full leaf that a split leaves behind.
+    /// Inserts an item. If `kind` is given, for a list or a stream, it also packs the full leaf
+    /// that a split leaves behind.
     pub(super) fn insert_and_pack(&mut self, rank: usize, item: Item, kind: Option<Kind>) {
         // A list or a stream grows at an end, and leaves full nodes behind.
         let cut = match rank {
@@ -151,7 +152,8 @@ impl Tree {
         }
     }
 
-    /// Returns the new right neighbor, if this node was split.
+    /// Inserts into this subtree, and splits full nodes at `cut`. Returns the new right neighbor,
+    /// if this node was split.
     fn insert_below(
         &mut self,
         mut rank: usize,
@@ -182,7 +184,7 @@ impl Tree {
         right
     }
 
-    /// `item` has the order of the one that it replaces.
+    /// Replaces the item at `rank` with one of the same order, and returns the old one.
     pub(super) fn replace(&mut self, mut rank: usize, item: Item) -> Item {
         match self.node.unpacked() {
             NodeMut::Leaf(items) => core::mem::replace(&mut items.make_mut()[rank], item),
@@ -262,7 +264,8 @@ impl Node {
     }
 }
 
-/// The child that has the rank, or else the last one. The rank becomes that within the child.
+/// Returns the index of the child that has the rank, or else of the last one. Makes `rank` relative
+/// to that child.
 fn child_at(children: &[Tree], rank: &mut usize) -> usize {
     let mut at = 0;
     while at + 1 < children.len() && *rank >= children[at].len {
@@ -272,7 +275,7 @@ fn child_at(children: &[Tree], rank: &mut usize) -> usize {
     at
 }
 
-/// A vector would grow by itself, but beyond a full node.
+/// Makes room for `more` items. Unlike a vector's own growth, this never exceeds a full node.
 fn reserve<T: Clone>(node: &mut EcoVec<T>, more: usize) -> &mut EcoVec<T> {
     let needed = node.len() + more;
     if needed > node.capacity() {
@@ -322,7 +325,7 @@ impl Leaves {
         self.0.is_empty()
     }
 
-    /// In the order of the tree that was added last.
+    /// Takes the next leaf of the tree that was added last.
     pub(crate) fn next_leaf(&mut self) -> Option<EcoVec<Item>> {
         loop {
             match self.0.pop()?.node {
@@ -333,7 +336,7 @@ impl Leaves {
         }
     }
 
-    /// Frees about so many items. What another tree shares is left to that one.
+    /// Frees about `items` items. Nodes that another tree shares are skipped.
     pub(crate) fn free(&mut self, items: u64) {
         for _ in 0..items.div_ceil(FULL as u64) {
             let Some(tree) = self.0.pop() else {

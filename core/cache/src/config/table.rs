@@ -10,8 +10,8 @@ use flotilla_types::{Duration, Level, settings};
 /// limit for Redis commands.
 pub const HIGHEST_TTL_MAX: Duration = Duration::secs(36_600 * 86_400);
 
-/// [`Config`] is closed and is encoded by position, so the rows under a level are fields of
-/// [`AddedConfig`].
+/// Declares both structs of settings. [`Config`] is encoded by position and can't grow, so the rows
+/// under a level become fields of [`AddedConfig`].
 macro_rules! cache_settings {
     (
         { $($first:tt)* }

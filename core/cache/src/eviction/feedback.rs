@@ -1,4 +1,5 @@
-//! Samples for the model: what happened to entries that the leader observed.
+//! Collects training samples for the eviction model. Time is in *ticks*: one for each use of the
+//! cache.
 //!
 //! The leader notes the features of some entries, and sees whether a client requests the key again
 //! while it observes it. It does not matter whether the entry was evicted meanwhile, so the model
@@ -45,6 +46,7 @@ pub enum Outcome {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Feedback {
     last_number: u64,
+    /// The observations, by the key's hash and a serial number.
     pending: Map<(u64, u64), Observation>,
     /// The end of each observation, with its key.
     ends: Set<(u64, u64, u64)>,
@@ -80,7 +82,7 @@ impl Feedback {
             .insert((key_hash, self.last_number), observation);
     }
 
-    /// A client requested a key, whether the cache had it or not. Ends all observations of the key.
+    /// Ends all observations of a key that a client has requested, whether the cache had it or not.
     pub fn end_requested(&mut self, key_hash: u64, tick: u64) -> Vec<Sample> {
         let observation = self.pending.range((key_hash, 0)..=(key_hash, u64::MAX));
         let numbers: Vec<u64> = observation.map(|((_, number), _)| *number).collect();

@@ -1,5 +1,5 @@
-//! What snapshots of format 3 have in other forms: the usage history of every key, whatever the
-//! policy.
+//! Converts the eviction state of snapshots in the old format 3, which stored the usage history of
+//! every key, whatever the policy.
 
 use super::history::{History, Usage};
 use super::{ActivePolicy, Eviction, Kept, PolicyKind, Position};

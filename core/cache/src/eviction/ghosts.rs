@@ -1,4 +1,5 @@
-//! Remembers the keys of entries that were evicted recently.
+//! The ghost queue of S3-FIFO, which remembers recently evicted keys. A *place* is a key's serial
+//! number in it.
 
 use flotilla_types::{Map, NumberMap};
 use serde::{Deserialize, Serialize};
@@ -27,7 +28,7 @@ impl Ghosts {
         }
     }
 
-    /// The first key at `place` or after it: its place, hash and size.
+    /// Returns the first key at `place` or after it: its place, hash and size.
     pub(super) fn at_or_after(&self, place: u64) -> Option<(u64, (u64, u64))> {
         let mut rest = self.order.range(place..=u64::MAX);
         rest.next().map(|(place, ghost)| (place, *ghost))
@@ -61,7 +62,8 @@ impl Ghosts {
         true
     }
 
-    /// Forgets the oldest keys beyond so many `bytes` or `keys`, but at most `at_once`.
+    /// Forgets the oldest keys until the limits `bytes` and `keys` hold, but at most `at_once` of
+    /// them.
     pub(super) fn shrink(&mut self, (bytes, keys): (u64, u64), at_once: u64) {
         let kept = self.len().saturating_sub(at_once);
         while self.len() > kept && (self.bytes > bytes || self.len() > keys) {

@@ -7,7 +7,7 @@ use crate::EntryId;
 use flotilla_types::{Map, NumberMap, Set};
 use serde::{Deserialize, Serialize};
 
-/// The number of remembered gaps between returns, the latest ones.
+/// How many of the latest gaps between *returns* (uses after a pause) are remembered.
 pub const GAPS: usize = 3;
 /// Ghosts for each live entry, and their minimum.
 const GHOSTS_PER_ENTRY: usize = 4;
@@ -15,8 +15,7 @@ const MIN_GHOSTS: usize = 4_096;
 /// At this number of uses, the counts and the age of a key are halved. So old uses count less and
 /// less, and what a model learned about counts stays true as a cache gets older.
 const USES_TO_HALVE: u32 = 64;
-/// Uses of a key count as one return if fewer uses of other keys lie between them than this part of
-/// the live entries.
+/// Uses of a key count as one return if they are at most `live entries / BURST_PART` ticks apart.
 const BURST_PART: u64 = 64;
 
 /// What the model learns about an entry. Ticks count uses of the whole cache.
@@ -100,8 +99,9 @@ impl Past {
 }
 
 impl Usage {
-    /// Entries of a class differ in little but recency. The class is the octave of the size and the
-    /// number of uses (one, two, three to seven, more).
+    /// Returns the entry's key in `History::classes`. Entries of a class differ in little but
+    /// recency. The class is the octave of the size and the number of uses (one, two, three to
+    /// seven, more).
     fn place(&self, entry: EntryId) -> (u8, u64, EntryId) {
         let octave = self.size.max(1).ilog2() as u8;
         let uses = match self.past.frequency {
@@ -188,12 +188,13 @@ impl History {
         }
     }
 
-    /// Ticks within which uses count as one return.
+    /// Returns the number of ticks within which uses count as one return.
     fn burst(&self) -> u64 {
         self.live.len() as u64 / BURST_PART
     }
 
-    /// By the formula of `maxmemory`. The ghosts that even an empty cache has don't count.
+    /// Returns the bytes that count towards `maxmemory`: a fixed estimate for each entry and ghost.
+    /// The first `MIN_GHOSTS` are free.
     pub(super) fn memory(&self) -> u64 {
         192 * self.live.len() as u64 + 144 * self.ghosts.len().saturating_sub(MIN_GHOSTS) as u64
     }
@@ -219,8 +220,9 @@ impl History {
         })
     }
 
-    /// The least recently used entry of each class, which is the best victim of its class. The list
-    /// starts at another class at each tick, so that a short list covers all classes in turn.
+    /// Returns the least recently used entry of each class, which is the best victim of its class.
+    /// The list starts at another class at each tick, so that a short list covers all classes in
+    /// turn.
     pub(super) fn oldest_of_classes(&self) -> Vec<EntryId> {
         let mut found = Vec::new();
         let mut from = (0, 0, EntryId(0));
@@ -238,7 +240,7 @@ impl History {
         found
     }
 
-    /// Random live entries, others at each tick; the same one may occur twice.
+    /// Draws live entries at random, seeded by the tick. The same one may occur twice.
     pub(super) fn random_entries(&self) -> impl Iterator<Item = EntryId> {
         let slots = self.slots.len() as u64;
         let draws = (0..slots).map(move |draw| {
@@ -294,7 +296,7 @@ impl History {
         past.first <= past.last && past.last <= self.tick && counts
     }
 
-    /// Whether the slots have consecutive numbers.
+    /// Tells whether the slots have consecutive numbers.
     pub(super) fn is_whole(&self) -> bool {
         let last = self.slots.last().map(|(slot, _)| slot);
         last.is_none_or(|last| last == self.slots.len() as u64 - 1)

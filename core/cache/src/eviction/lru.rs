@@ -11,7 +11,7 @@ pub(super) struct Lru {
     queue: Queue,
 }
 
-/// The other fields say nothing here.
+/// Returns the position for a place in the queue. LRU has one queue, and counts no uses.
 fn at(place: u64) -> Position {
     Position {
         queue: 0,

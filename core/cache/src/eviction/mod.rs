@@ -51,48 +51,49 @@ pub struct Position {
 
 /// The entries of a cache, as a policy sees them.
 pub trait Entries {
-    /// The bytes of key and value, and the position.
+    /// Returns an entry's size (the bytes of key and value) and its position.
     fn known(&self, entry: EntryId) -> (u64, Position);
-    /// Recognizes a key that returns.
+    /// Returns the hash by which an evicted key is recognized when it returns.
     fn key_hash(&self, entry: EntryId) -> u64;
     fn set_position(&mut self, entry: EntryId, position: Position);
 }
 
+/// The bytes that a remembered evicted key (a ghost) counts towards `maxmemory`.
 const GHOST_MEMORY: u64 = 64;
-/// From level 3 on, so much of the usage history does not count towards `maxmemory`.
+/// The bytes of usage history that don't count towards `maxmemory`, from level 3 on.
 const UNCOUNTED_HISTORY: u64 = 32 << 20;
 
 /// An eviction policy.
 trait Policy {
-    /// Returns the position of a new entry.
+    /// Adds an entry, and returns its position.
     fn insert(&mut self, entry: EntryId, key_hash: u64, size: u64) -> Position;
-    /// Returns the position after a use.
+    /// Counts a use, and returns the new position. `known` is the entry's size and position.
     fn access(&mut self, entry: EntryId, known: (u64, Position)) -> Position;
     fn resize(&mut self, position: Position, from: u64, to: u64);
-    /// The entry was evicted, deleted, or has expired.
+    /// Removes an entry that was evicted or deleted, or has expired.
     fn remove(&mut self, known: (u64, Position));
     /// Chooses the entry to evict. Called again before that entry is removed, it returns the same
     /// one.
     fn victim(&mut self, entries: &mut dyn Entries) -> Option<EntryId>;
-    /// The capacity in bytes may influence the choice.
+    /// Sets the capacity in bytes, which may influence the choice of victims.
     fn set_capacity(&mut self, capacity: u64);
 
     /// Restores an entry of a snapshot; false if its position is impossible.
     fn restore(&mut self, entry: EntryId, known: (u64, Position)) -> bool;
-    /// What the policy remembers of other keys, piece by piece: each piece comes with the start of
-    /// the next one, and the first start is 0.
+    /// Returns the next record of an evicted key for a snapshot, and the `from` of the following
+    /// call. The first call passes 0.
     fn remnant_from(&self, _from: u64) -> Option<(u64, Remnant)> {
         None
     }
-    /// Restores such a piece; false if it is impossible.
+    /// Restores a record of `remnant_from`. Returns false if it is invalid.
     fn remember(&mut self, _remnant: &Remnant) -> bool {
         false
     }
-    /// How many keys that left it remembers.
+    /// Counts the evicted keys that the policy remembers.
     fn ghosts(&self) -> u64 {
         0
     }
-    /// Whether the restored pieces are consistent.
+    /// Tells whether the restored pieces are consistent.
     fn is_whole(&self) -> bool {
         true
     }
@@ -105,7 +106,8 @@ pub struct Eviction {
     kind: PolicyKind,
     capacity: u64,
     active: ActivePolicy,
-    /// Only if a model scores keys: it costs as much as the rest.
+    /// The usage history. It is kept only if a model scores keys, because it costs as much as the
+    /// rest.
     history: Option<History>,
 }
 
@@ -114,7 +116,7 @@ enum ActivePolicy {
     Lru(Lru),
     S3Fifo(S3Fifo),
     Learned(S3Fifo<Parameters>),
-    /// From level 4 on. [`Eviction::kind`] is LRU then.
+    /// LRU among the keys with an expiry, from level 4 on. [`Eviction::kind`] is LRU then.
     VolatileLru(VolatileLru),
 }
 
@@ -161,7 +163,7 @@ impl Eviction {
         self.kind
     }
 
-    /// Returns the position of a new entry. `size` is the bytes of key and value.
+    /// Adds an entry, and returns its position. `size` is the bytes of key and value.
     pub fn insert(&mut self, entry: EntryId, key_hash: u64, size: u64) -> Position {
         if let Some(history) = &mut self.history {
             history.insert(entry, key_hash, size);
@@ -169,7 +171,7 @@ impl Eviction {
         self.active.policy().insert(entry, key_hash, size)
     }
 
-    /// Returns the position of the entry after a use.
+    /// Counts a use, and returns the entry's new position.
     pub fn access(&mut self, entry: EntryId, known: (u64, Position)) -> Position {
         if let Some(history) = &mut self.history {
             history.access(entry);
@@ -184,7 +186,7 @@ impl Eviction {
         self.active.policy().resize(position, from, to);
     }
 
-    /// The entry will be evicted or deleted, or has expired. It must still be there.
+    /// Removes an entry from the policy. It must still be in `entries`.
     pub fn remove(&mut self, entry: EntryId, entries: &mut dyn Entries) {
         if let Some(history) = &mut self.history {
             history.remove(entry);
@@ -202,7 +204,7 @@ impl Eviction {
         self.active.policy().victim(entries)
     }
 
-    /// The next victims if no client used any key, the first one first.
+    /// Returns the next victims if no client used any key, the first one first.
     #[must_use]
     pub fn next_victims<E: Entries + Clone>(&self, entries: &E, count: usize) -> Vec<EntryId> {
         let (mut active, mut entries) = (self.active.clone(), entries.clone());
@@ -215,8 +217,8 @@ impl Eviction {
         next.take(count).collect()
     }
 
-    /// The entries to ask the model about, each once: a quarter are the next victims, then come the
-    /// least recently used entries of each class, then random ones.
+    /// Returns the entries to ask the model about, each once: a quarter are the next victims, then
+    /// come the least recently used entries of each class, then random ones.
     #[must_use]
     pub fn candidates<E: Entries + Clone>(&self, entries: &E, count: usize) -> Vec<EntryId> {
         let Some(history) = &self.history else {
@@ -234,33 +236,36 @@ impl Eviction {
             .collect()
     }
 
-    /// Random entries, others at each tick: the leader observes them so that the model learns.
+    /// Returns random entries, others at each tick: the leader observes them so that the model
+    /// learns.
     #[must_use]
     pub fn random_entries(&self, count: usize) -> Vec<EntryId> {
         let random = self.history.iter().flat_map(History::random_entries);
         random.take(count).collect()
     }
 
-    /// What the model learns about an entry. `time_to_expiry` is in microseconds of log time.
+    /// Returns what the model learns about an entry. `time_to_expiry` is in microseconds of log
+    /// time.
     #[must_use]
     pub fn features(&self, entry: EntryId, time_to_expiry: Option<u64>) -> Option<Features> {
         self.history.as_ref()?.features(entry, time_to_expiry)
     }
 
-    /// The tick of the entry's latest use. A caller that asks the model notes [`Eviction::tick`]:
-    /// the model did not know about later uses, so an entry used since then should stay.
+    /// Returns the tick of the entry's latest use. A caller that asks the model notes
+    /// [`Eviction::tick`]: the model did not know about later uses, so an entry used since then
+    /// should stay.
     #[must_use]
     pub fn last_used(&self, entry: EntryId) -> Option<u64> {
         self.history.as_ref()?.last_used(entry)
     }
 
-    /// The number of uses so far: the clock of the usage history.
+    /// Returns the number of uses so far: the clock of the usage history.
     #[must_use]
     pub fn tick(&self) -> u64 {
         self.history.as_ref().map_or(0, History::tick)
     }
 
-    /// What it needs beyond a place for each entry, by the formula of `maxmemory`.
+    /// Returns the bytes that ghosts and the usage history count towards `maxmemory`.
     pub(super) fn memory(&self, level: Level) -> u64 {
         let uncounted = if level >= Level::THREE {
             UNCOUNTED_HISTORY
@@ -302,7 +307,7 @@ impl Eviction {
         }
     }
 
-    /// Does nothing if the policy has none.
+    /// Sets the parameters, if the policy has any.
     pub(super) fn set_parameters(&mut self, parameters: Parameters) {
         if let ActivePolicy::Learned(active) = &mut self.active {
             active.learned = parameters;

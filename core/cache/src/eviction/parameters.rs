@@ -3,19 +3,21 @@
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
-/// The default is S3-FIFO as it was published.
+/// The tunable values of S3-FIFO. The default is S3-FIFO as it was published.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Parameters {
     /// The small queue's share of the cache.
     pub small_percent: u8,
-    /// With so many uses, a key moves from the small queue to the main one.
+    /// How many uses move a key from the small queue to the main one.
     pub uses_to_stay: u8,
     /// Whether evicted keys are remembered.
     pub has_ghosts: bool,
-    /// Uses don't count in the newest quarter of the small queue: a burst says little about later.
+    /// Whether uses in the newest quarter of the small queue are ignored. A burst says little about
+    /// later use.
     pub ignores_bursts: bool,
-    /// A key gets one use for each halving of the mean size, and needs one more for each doubling.
+    /// Whether size counts: a key is credited one use for each halving of the mean size, and needs
+    /// one more for each doubling.
     pub prefers_small: bool,
 }
 

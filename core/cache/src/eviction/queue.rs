@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// Entries in order of arrival, the oldest first. Cloning is cheap.
 ///
-/// Places only grow, so that removal from the middle needs no search.
+/// Each entry gets a serial number, its *place*, so that removal from the middle needs no search.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Queue {
     #[serde(skip)]

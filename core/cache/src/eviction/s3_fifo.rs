@@ -25,10 +25,11 @@ const MAIN: u8 = 1;
 
 /// The most uses that a key gets or needs for its size.
 const USES_FOR_SIZE: u8 = 8;
-/// New parameters may have no room for any ghost, and no step may take long.
+/// The most ghosts that the learned policy drops in one call. New parameters may leave no room for
+/// any, and no step may take long.
 const FORGOTTEN_AT_ONCE: u64 = 256;
 
-/// In the place of [`Parameters`] that never change. It adds nothing to a snapshot or a digest.
+/// Stands in for the [`Parameters`] of plain S3-FIFO. It adds nothing to a snapshot or a digest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Fixed;
 
@@ -51,7 +52,7 @@ pub(super) struct S3Fifo<P = Fixed> {
 }
 
 impl S3Fifo {
-    /// The same queues.
+    /// Converts to the learned policy, and keeps the queues.
     pub(super) fn with_parameters(self) -> S3Fifo<Parameters> {
         S3Fifo {
             capacity: self.capacity,
@@ -118,8 +119,8 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
             .shrink((u64::MAX, self.ghosts.len() / 2), u64::MAX);
     }
 
-    /// The uses that a key of this size gets, and those that it needs in addition. One of both
-    /// is 0.
+    /// Returns the uses that a small key is credited, and the extra uses that a large key needs. At
+    /// least one of the two is 0.
     fn uses_for(&self, size: u64) -> (u8, u8) {
         if !self.parameters().prefers_small {
             return (0, 0);

@@ -21,7 +21,8 @@ use serde::{Deserialize, Serialize};
 
 const COUNT: usize = 10;
 
-/// The usual ones, and then from those that favor frequent keys to those that favor recent ones.
+/// The parameters of the shadow caches: first plain S3-FIFO (the *usual* ones), then from those
+/// that favor frequent keys to those that favor recent ones.
 const TRIED: [Parameters; COUNT] = {
     const fn with(small_percent: u8, has_ghosts: bool, ignores_bursts: bool) -> Parameters {
         Parameters {
@@ -56,22 +57,22 @@ const USUAL: usize = 0;
 /// The sample is halved when the usual shadow cache has more keys, or all together remember more.
 const MAX_KEYS: u64 = 4_096;
 const MAX_REMEMBERED: u64 = 50_000;
-/// It is doubled when they are full with fewer.
+/// The sample is doubled when the shadow caches are full with fewer keys than this.
 const MIN_KEYS: usize = 512;
-/// With this many, the share of any limit is 0.
+/// The most halvings of the sample. By then, its share of any limit is 0.
 const MAX_HALVINGS: u8 = 48;
 
 /// The choice is reviewed whenever misses have replaced this part of a shadow cache.
 const REVIEWED_PART: u64 = 8;
 const MIN_MISSES: u64 = 16;
 
-/// Cloning is cheap.
+/// The shadow caches and their scores. Cloning is cheap.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "stored::Stored", try_from = "stored::Stored")]
 pub struct Shadows {
     /// The sample has the keys whose hashes end with so many zero bits.
     halvings: u8,
-    /// By their hashes, which are also their ids. At least one shadow cache has each.
+    /// The keys that at least one shadow cache has, by their hashes, which are also their ids.
     keys: Map<u64, Key>,
     policies: [S3Fifo<Parameters>; COUNT],
     scores: Scores,
@@ -108,7 +109,8 @@ impl Entries for KeysOf<'_> {
 }
 
 impl Shadows {
-    /// For a cache with so many keys. Its parameters stay until others prove better.
+    /// Creates empty shadows for a cache with `keys` keys. `present` stays chosen until other
+    /// parameters prove better.
     #[must_use]
     pub fn new(present: Parameters, keys: u64) -> Shadows {
         let chosen = TRIED.iter().position(|tried| *tried == present);
@@ -125,20 +127,20 @@ impl Shadows {
         TRIED[self.scores.chosen]
     }
 
-    /// The parameters of each shadow cache, and how many of a thousand recent requests it has
-    /// missed.
+    /// Returns the parameters of each shadow cache, and how many of a thousand recent requests it
+    /// has missed.
     pub fn miss_ratios(&self) -> impl Iterator<Item = (Parameters, u32)> {
         TRIED.into_iter().zip(self.scores.miss_ratios())
     }
 
-    /// Whether requests for this key count.
+    /// Tells whether a key is in the sample.
     #[must_use]
     pub fn samples(&self, key_hash: u64) -> bool {
         mix(key_hash).trailing_zeros() >= self.halvings.into()
     }
 
-    /// A client has found or written a key of `size` bytes. A miss counts through the write that
-    /// follows it.
+    /// Records that a client has found or written a key of `size` bytes. A miss counts through the
+    /// write that follows it.
     pub fn request(&mut self, key_hash: u64, size: u64, limits: &Config) {
         if !self.samples(key_hash) {
             return;
@@ -167,7 +169,7 @@ impl Shadows {
         }
     }
 
-    /// The key was deleted, or has expired.
+    /// Removes a key that was deleted or has expired.
     pub fn remove(&mut self, key_hash: u64) {
         let key = self.keys.remove(&key_hash).unwrap_or_default();
         for (policy, position) in self.policies.iter_mut().zip(key.positions) {
@@ -177,7 +179,7 @@ impl Shadows {
         }
     }
 
-    /// 0 means no limit.
+    /// Scales a limit down to the sample. A limit of 0 means none.
     fn share(&self, limit: u64) -> u64 {
         if limit == 0 {
             u64::MAX
@@ -190,7 +192,7 @@ impl Shadows {
         self.keys.len() as u64 + self.policies.iter().map(Policy::ghosts).sum::<u64>()
     }
 
-    /// Afterwards all shadow caches have the key. Returns what they had before.
+    /// Uses or inserts the key in every shadow cache, and returns its former state.
     fn use_key(&mut self, key_hash: u64, size: u32) -> Key {
         let before = self.keys.get(&key_hash).copied().unwrap_or_default();
         let (entry, bytes) = (EntryId(key_hash), u64::from(size));
@@ -206,7 +208,7 @@ impl Shadows {
         before
     }
 
-    /// Returns whether a key had to go.
+    /// Evicts from one shadow cache until it fits. Returns whether it evicted anything.
     fn make_room(&mut self, shadow: usize, limits: &Config) -> bool {
         let (bytes, memory) = (
             self.share(limits.capacity_bytes),

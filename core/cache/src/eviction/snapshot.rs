@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Kept {
     pub(crate) position: Position,
-    /// Only if a model scores keys.
+    /// The usage history, only if a model scores keys.
     pub(super) usage: Option<Usage>,
 }
 
@@ -48,7 +48,7 @@ impl Eviction {
         }
     }
 
-    /// The next remnant, and the cursor after it.
+    /// Returns the next remnant, and the cursor after it.
     pub(crate) fn remnant(&self, cursor: Cursor) -> Option<(Cursor, Remnant)> {
         let from = match cursor {
             Cursor::OfPolicy(from) => match self.active.as_policy().remnant_from(from) {
@@ -87,7 +87,7 @@ impl Eviction {
         }
     }
 
-    /// Whether the restored parts are consistent.
+    /// Tells whether the restored parts are consistent.
     pub(crate) fn is_whole(&self) -> bool {
         let learned = self.kind == PolicyKind::Learned;
         self.history.is_some() == (learned && self.parameters().is_none())
@@ -98,7 +98,7 @@ impl Eviction {
 }
 
 impl ActivePolicy {
-    /// Whether `kind` uses this policy.
+    /// Tells whether `kind` uses this policy.
     fn is_of(&self, kind: PolicyKind) -> bool {
         match self {
             ActivePolicy::Learned(_) => kind == PolicyKind::Learned,

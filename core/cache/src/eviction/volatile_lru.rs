@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 const PERSISTENT: u8 = 0;
 const EXPIRING: u8 = 1;
 
-/// Both queues are in the order of the latest use. The entries without an expiry have one for a
-/// later policy's sake.
+/// Two queues in the order of the latest use: one for entries without an expiry, and one for those
+/// with one. The former only keeps the order for a later change of policy.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct VolatileLru {
     queues: [Queue; 2],
@@ -47,7 +47,8 @@ impl Policy for VolatileLru {
         self.queue(position.queue).remove(position.place, size);
     }
 
-    /// Only for a change of the policy. The cache evicts from [`Eviction::expiring_by_use`].
+    /// Chooses a victim, only for a change of the policy. The cache evicts from
+    /// [`Eviction::expiring_by_use`].
     fn victim(&mut self, _: &mut dyn Entries) -> Option<EntryId> {
         self.queues.iter().rev().find_map(Queue::oldest)
     }
@@ -61,7 +62,7 @@ impl Policy for VolatileLru {
 }
 
 impl Position {
-    /// Under [`VolatileLru`].
+    /// Tells whether the entry is in the queue of expiring keys. Only valid under [`VolatileLru`].
     pub(crate) fn has_expiry(self) -> bool {
         self.queue == EXPIRING
     }
@@ -98,8 +99,8 @@ impl Eviction {
     ) -> Position {
         match &mut self.active {
             ActivePolicy::VolatileLru(active) if has_expiry => {
-                // Snapshots and digests hold the places, and there every new entry uses up one of
-                // this queue.
+                // Snapshots and digests contain the places, so for compatibility every new entry
+                // uses up one of the persistent queue.
                 active.queue(PERSISTENT).skip_place();
                 active.push(EXPIRING, entry, size)
             }
@@ -107,7 +108,8 @@ impl Eviction {
         }
     }
 
-    /// After a write, returns the position of the entry.
+    /// Moves an entry to the other queue if a write added or removed its expiry. Returns its
+    /// position.
     pub(crate) fn note_expiry(
         &mut self,
         entry: EntryId,
@@ -123,7 +125,8 @@ impl Eviction {
         }
     }
 
-    /// The entries with an expiry, the least recently used one first. `None` under another policy.
+    /// Returns the entries with an expiry, the least recently used one first. `None` under another
+    /// policy.
     pub(crate) fn expiring_by_use(&self) -> Option<impl Iterator<Item = EntryId>> {
         match &self.active {
             ActivePolicy::VolatileLru(active) => Some(active.queues[usize::from(EXPIRING)].iter()),

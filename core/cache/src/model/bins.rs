@@ -1,4 +1,4 @@
-//! Which weights apply to an entry.
+//! Maps the features of a cache entry to the weights of the eviction model that apply to it.
 //!
 //! Each table crosses two features, because the meaning of a long wait depends on how often the key
 //! has returned. A bin is half an octave wide, so bins are finer where a tick or a byte matters.
@@ -14,7 +14,7 @@ pub(super) const WEIGHTS: usize = TABLES * TABLE;
 /// The bin for a missing gap.
 const NO_GAP: usize = SIDE - 1;
 
-/// The half octave of a number: 0, 1, 2, 3, 4 to 5, 6 to 7, 8 to 11, 12 to 15, ...
+/// Returns a number's bin on a logarithmic scale, with two bins for each doubling of `value + 1`.
 fn half_octave(value: u64) -> usize {
     let value = value.saturating_add(1);
     let octave = value.ilog2();
@@ -22,12 +22,13 @@ fn half_octave(value: u64) -> usize {
     (octave as usize * 2 + usize::from(upper_half)).min(SIDE - 2)
 }
 
-/// Whole octaves, because gaps vary by more than half an octave anyway.
+/// Returns the bin of a gap, in whole octaves, because gaps vary by more than half an octave
+/// anyway.
 fn gap(gap: Option<u32>) -> usize {
     gap.map_or(NO_GAP, |gap| half_octave(u64::from(gap)) / 2)
 }
 
-/// One weight from each table.
+/// Returns the index of one weight from each table.
 pub(super) fn bins(features: &Features) -> [usize; TABLES] {
     let recency = half_octave(features.recency);
     let uses = half_octave(u64::from(features.frequency));

@@ -4,7 +4,7 @@ use super::bins::WEIGHTS;
 use super::{MAX_WEIGHT, Model, Weight};
 use thiserror::Error;
 
-/// Changes with the format, and with the tables and their bins.
+/// The version of the encoding. It changes with the format, and with the tables and their bins.
 const FORMAT: u16 = 1;
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -17,8 +17,8 @@ pub enum DecodeError {
 }
 
 impl Model {
-    /// The format, the number of samples, and each weight that has ever moved. Equal models give
-    /// equal bytes.
+    /// Encodes the format, the number of samples, and each weight that has ever moved. Equal models
+    /// give equal bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let weights = self.weights.iter().enumerate();

@@ -2,7 +2,7 @@
 
 pub(super) const ONE: i64 = 1 << 16;
 
-/// `log2`; 0 counts as 1. The error is below 0.01.
+/// Returns the binary logarithm, with an error below 0.01. A value of 0 counts as 1.
 pub(super) fn log2(value: u64) -> i64 {
     let value = value.max(1);
     let whole = value.ilog2();
@@ -11,7 +11,7 @@ pub(super) fn log2(value: u64) -> i64 {
     i64::from(whole) * ONE + fraction * (88_246 - fraction * 22_710 / ONE) / ONE
 }
 
-/// 2 to the given power, which is clamped to -16..=16.
+/// Returns 2 to the given power, which is clamped to -16..=16.
 pub(super) fn exp2(power: i64) -> i64 {
     let power = power.clamp(-16 * ONE, 16 * ONE);
     let fraction = power.rem_euclid(ONE);

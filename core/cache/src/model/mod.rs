@@ -40,17 +40,18 @@ const SAMPLES_TO_TRUST: u64 = 8_192;
 const STEP: i64 = ONE / 8;
 /// Errors count up to this, so that one surprise does not undo what many samples taught.
 const MAX_ERROR: i64 = 2 * ONE;
-/// In fixed point, in both directions.
+/// The largest magnitude of a weight, in fixed point.
 const MAX_WEIGHT: i64 = 12 * ONE;
 /// Score points for each doubling of the cost per hit. Rates from 2^-36 to 2^14 and sizes up to
 /// 2^40 bytes fit into the range, far beyond what occurs.
 const POINTS_PER_OCTAVE: i64 = 12_000;
+/// Shifts the cost, so that costs down to 2^-8 still get a positive score.
 const OCTAVES_BELOW_ZERO: i64 = 8 * ONE;
 
-/// Cloning is cheap.
+/// The learned weights. Cloning is cheap.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Model {
-    /// [`WEIGHTS`] in number.
+    /// The [`WEIGHTS`] weights of all tables.
     weights: List<Weight>,
     samples: u64,
 }
@@ -73,7 +74,7 @@ impl Default for Model {
 }
 
 impl Model {
-    /// Knows nothing yet, and prefers to keep small entries.
+    /// Creates an untrained model, which prefers to keep small entries.
     #[must_use]
     pub fn new() -> Model {
         Model::default()
@@ -84,7 +85,7 @@ impl Model {
         self.samples
     }
 
-    /// The logarithm of the requests per tick, in fixed point.
+    /// Returns the logarithm of the requests per tick, in fixed point.
     fn rate(&self, features: &Features) -> i64 {
         let weights = bins(features).map(|bin| i64::from(self.weights[bin].value));
         prior(features, self.samples) + weights.into_iter().sum::<i64>()
@@ -109,8 +110,8 @@ impl Model {
         self.samples += 1;
     }
 
-    /// From 0 (keep the entry) to [`MAX_SCORE`] (evict it first): the logarithm of the cost of
-    /// keeping the entry, in bytes times ticks for each hit.
+    /// Scores an entry from 0 (keep the entry) to [`MAX_SCORE`] (evict it first): the logarithm of
+    /// the cost of keeping the entry, in bytes times ticks for each hit.
     #[must_use]
     pub fn score(&self, features: &Features) -> u32 {
         let cost = log2(features.size) - self.rate(features) + OCTAVES_BELOW_ZERO;
@@ -119,9 +120,9 @@ impl Model {
     }
 }
 
-/// The initial guess of the rate, as a logarithm: how often clients requested the key since it came
-/// (hyperbolic caching: Blankstein and others, ATC 2017). It helps while the weights know little
-/// and disturbs once they know more, so it fades.
+/// Returns the initial guess of the rate, as a logarithm: how often clients requested the key since
+/// it came (hyperbolic caching: Blankstein and others, ATC 2017). It helps while the weights know
+/// little and disturbs once they know more, so it fades.
 fn prior(features: &Features, samples: u64) -> i64 {
     let there = features.age.max(features.recency) + ADDED_AGE;
     let guess = log2(u64::from(features.frequency)) - log2(there);

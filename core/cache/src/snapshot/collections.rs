@@ -1,5 +1,5 @@
-//! A collection is a row for its key, and one for each item and record, so that no piece depends on
-//! its size.
+//! Collections in snapshots. Each has a row for its key, and one for each item and each record of a
+//! stream's groups, so that a large collection can span many pieces.
 
 use super::{KeyRow, Row, encode};
 use crate::collection::Leaves;
@@ -7,14 +7,15 @@ use crate::eviction::Kept;
 use crate::{Collection, Entry, EntryId, Item};
 use ecow::EcoVec;
 
-/// Lets go of what it has written: if the key was deleted meanwhile, it is freed in steps.
+/// Writes the rows of one collection. It releases each leaf once written, so a key that was deleted
+/// meanwhile is freed in steps.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ItemWriter {
     leaves: [Leaves; 2],
     leaf: EcoVec<Item>,
     written: usize,
     has_records: bool,
-    /// Rows after so many more are records.
+    /// How many items are still to write. The rows after them are records.
     items_left: usize,
 }
 
@@ -28,7 +29,7 @@ impl ItemWriter {
         }
     }
 
-    /// Returns false after the last one.
+    /// Encodes the next item or record. Returns false after the last one.
     pub(super) fn encode_item(&mut self, out: &mut Vec<u8>) -> bool {
         if self.written == self.leaf.len() {
             let [items, second] = &mut self.leaves;
@@ -68,7 +69,7 @@ pub(super) struct OpenKey {
     pub(super) entry: Entry,
     pub(super) kept: Kept,
     pub(super) collection: Collection,
-    /// When all are read.
+    /// The number of items and records to expect.
     pub(super) len: u64,
 }
 

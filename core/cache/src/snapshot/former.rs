@@ -1,5 +1,5 @@
-//! Reads format 3. It has the usage history of every key, whatever the policy, and does not say how
-//! many keys there are.
+//! Reads snapshots of the old format 3. It has the usage history of every key, whatever the policy,
+//! and does not say how many keys there are.
 
 use super::Row;
 use crate::eviction::{FormerEviction, FormerKept};
@@ -8,7 +8,8 @@ pub(super) const FORMAT: u16 = 3;
 
 type FormerRow<'a> = Row<'a, FormerEviction, FormerKept, ()>;
 
-/// Reads a row after those of `keys` keys. Returns it with the bytes behind it.
+/// Decodes a row into the current form, and returns it with the remaining bytes. `keys` counts the
+/// keys read so far.
 pub(super) fn read(row: &[u8], keys: usize) -> Option<(Row<'_>, &[u8])> {
     let (row, rest) = postcard::take_from_bytes::<FormerRow>(row).ok()?;
     let row = match row {

@@ -9,7 +9,7 @@ use flotilla_types::{CalendarTime, Duration, Level, LogTime};
 use std::borrow::Cow;
 use std::sync::Arc;
 
-/// About what a change copies of a collection that a snapshot has.
+/// An estimate of the bytes that a change copies, if a snapshot shares the collection.
 const COPIED_BYTES: u64 = 512;
 
 /// A key that was looked up for a write.
@@ -29,8 +29,8 @@ enum Former {
 pub(super) enum NewValue<'a> {
     String(Cow<'a, [u8]>),
     Apart(Arc<Apart>),
-    /// A change of the key's long string, which it keeps in case the key itself is evicted for the
-    /// write.
+    /// A partial write of a long string. It holds the string in case the key itself is evicted to
+    /// make room for the write.
     Patched(Arc<Apart>, Patch<'a>),
 }
 
@@ -54,7 +54,7 @@ impl<'a> NewValue<'a> {
         }
     }
 
-    /// The string for an [`Entry`], and what stands in its place.
+    /// Returns the complete value for an [`Entry`]: as a string, or as a separate allocation.
     fn whole(self) -> (Cow<'a, [u8]>, Option<Arc<Apart>>) {
         match self {
             NewValue::String(string) => (string, None),
@@ -72,7 +72,8 @@ impl State {
         ttl.map(|ttl| self.time + Duration::micros(ttl.0))
     }
 
-    /// A time in the past is accepted, and the key is gone at once.
+    /// Converts an expiry to log time, and checks it against `ttl_max`. A time in the past is
+    /// accepted, and the key is gone at once.
     pub(super) fn expiry_at(&self, at: CalendarTime, config: &Config) -> Result<LogTime, Refusal> {
         let expires = self.calendar.unwrap_or_default().log_time(at);
         let (given, limit) = (expires.since(self.time).0, config.ttl_max.0);
@@ -82,7 +83,7 @@ impl State {
         }
     }
 
-    /// Where a write to the key goes, and what the key has now, unless that has expired.
+    /// Looks up a key for a write. Also returns its entry, unless that has expired.
     pub(super) fn place<'a>(&self, database: u8, key: &'a [u8]) -> (Place<'a>, Option<&Entry>) {
         let found = self.store.find(database, key);
         let live = found
@@ -106,13 +107,13 @@ impl State {
         )
     }
 
-    /// `None` if the key is absent or has expired.
+    /// Looks up a key in database 0. Returns `None` if the key is absent or has expired.
     pub(super) fn live(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
         let found = self.store.find(0, key);
         found.filter(|(_, cached)| !cached.is_expired(self.time))
     }
 
-    /// `None` if the entry is absent or has expired.
+    /// Looks up an entry by its id. Returns `None` if the entry is absent or has expired.
     pub(super) fn live_at(&self, entry: EntryId) -> Option<&Entry> {
         let cached = self.store.get(entry);
         cached.filter(|cached| !cached.is_expired(self.time))
@@ -129,6 +130,7 @@ impl State {
         self.write_value(place, value, (version, expires), WhenFull::default(), out)
     }
 
+    /// Stores a value under a key, and evicts to make room unless `when_full` defers that.
     pub(super) fn write_value(
         &mut self,
         place: Place<'_>,
@@ -149,11 +151,13 @@ impl State {
             Former::Absent | Former::Expired(_) => (Size::of_key(given), None),
         };
         self.check_room(given, more, own, when_full)?;
+
         // A clone keeps a long string only once, however many patches follow.
         let is_counted = matches!(value, NewValue::Patched(..))
             && self.level >= Level::FIVE
             && own.is_some_and(|id| !self.store.patched.insert(id));
         self.store.written += Size::of_key(if is_counted { more.bytes } else { given }).memory();
+
         // A new write to an expired key gets a new entry id.
         let known = match place.former {
             Former::Expired(entry) => {
@@ -168,6 +172,7 @@ impl State {
             }
             Former::Absent => None,
         };
+
         if let Some(id) = known {
             self.replace_value(id, value, (version, expires));
         } else {
@@ -197,7 +202,7 @@ impl State {
     ) {
         let mut former = None;
         let (entry, before) = if let NewValue::Patched(long, patch) = value {
-            // With this reference, the string would be copied.
+            // Drop this reference first, or patching would copy the string.
             drop(long);
             let before = self.store.entries[id.0].size();
             self.store.patch(id, patch);
@@ -220,8 +225,8 @@ impl State {
         }
     }
 
-    /// See [`Keyspace::change`](super::Keyspace::change). Returns the number of changes. Room is
-    /// made afterwards, because the policy may evict this very key.
+    /// Changes a collection in place. See [`Keyspace::change`](super::Keyspace::change). Returns
+    /// the number of changes. Room is made afterwards, because the policy may evict this very key.
     pub(super) fn change(
         &mut self,
         id: EntryId,
@@ -239,6 +244,7 @@ impl State {
             let given = self.store.entries[id.0].size() + growth;
             self.check_room(given, more, Some(id), when_full)?;
         }
+
         let (mut changes, mut exists) = (0, true);
         let (entry, before) = self.store.update(id, |entry| {
             let Some(Apart::Collection(collection)) = entry.apart.as_mut().map(Arc::make_mut)
@@ -254,11 +260,13 @@ impl State {
                 entry.version = version;
             }
         });
+
         let after = entry.size();
         debug_assert!(after <= before + growth, "{before} + {growth} < {after}");
         self.eviction.resize(id, entry.position, (before, after));
         entry.position = self.eviction.access(id, entry.known());
         self.store.written += growth + COPIED_BYTES;
+
         if !exists {
             self.remove(id);
         } else if after > before && !when_full.defers {
@@ -267,7 +275,7 @@ impl State {
         Ok(changes)
     }
 
-    /// Returns whether the key existed.
+    /// Deletes a key. Returns whether the key existed.
     pub(super) fn delete(&mut self, database: u8, key: &[u8], out: &mut Applied) -> bool {
         let known = self.store.find(database, key);
         let known = known.map(|(entry, cached)| (entry, cached.is_expired(self.time)));
@@ -321,7 +329,7 @@ impl State {
         }
     }
 
-    /// Does nothing if the entry has left.
+    /// Tells the eviction policy that an entry was used, unless it has been removed.
     pub(crate) fn record_use(&mut self, id: EntryId) {
         let entries = &mut self.store.entries;
         let Some(entry) = entries.get(id.0) else {

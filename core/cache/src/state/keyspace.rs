@@ -31,26 +31,26 @@ pub const MAX_WORK: u64 = 100_000_000;
 /// After this much work, the other commands of a series or a read wait for a later step.
 pub(super) const STEP_WORK: u64 = 500_000;
 
-/// From level 3 on, the same for the bytes of their replies. With one more, they fit into a message
-/// between servers.
+/// The most bytes of replies in one step, from level 3 on. Even with one more reply, they fit into
+/// a message between servers.
 const STEP_BYTES: u64 = 8 << 20;
 
 const LOOKUP_WORK: u64 = 20;
 const WRITE_WORK: u64 = 50;
-/// For a key that a listing passes.
+/// The work for each key that a listing visits.
 const PASS_WORK: u64 = 2;
 const BYTES_PER_WORK: u64 = 16;
 
 /// Runs a Redis command, and returns its encoded reply.
 pub type Interpreter<'a> = &'a dyn Fn(&mut Keyspace<'_>, &RedisCommand) -> Bytes;
 
-/// All databases, of which one is selected. What takes `&self` changes nothing, and may run outside
-/// the log.
+/// All databases, of which one is selected. Methods that take `&self` change no replicated state,
+/// and may run outside the log.
 pub struct Keyspace<'a> {
     access: Access<'a>,
     config: &'a Config,
     database: u8,
-    /// At or after the time of the last entry.
+    /// The present log time, at or after the time of the last entry.
     now: LogTime,
     /// Keys that expire by this time are absent.
     expired_by: LogTime,
@@ -74,9 +74,10 @@ enum Access<'a> {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Replied {
-    /// To the first commands, and to at least one. See [`Found::Replies`](crate::Found::Replies).
+    /// The replies to the first commands, at least one. See
+    /// [`Found::Replies`](crate::Found::Replies).
     pub replies: Vec<Vec<Bytes>>,
-    /// Of each lookup that found a key.
+    /// The entry of each lookup that found a key.
     pub used: Vec<EntryId>,
     pub misses: u64,
 }
@@ -107,9 +108,9 @@ impl<'a> Keyspace<'a> {
         }
     }
 
-    /// The level by whose rules commands run. What a level changes in a reply, a cost or an effect
-    /// asks this, so that older entries are applied as they always were. It is at least 2, which is
-    /// the first with commands.
+    /// Returns the cluster's level, but at least 2, the first with Redis commands. Code whose
+    /// reply, cost or effect differs between levels asks this, so that older entries are applied as
+    /// they always were.
     #[must_use]
     pub fn level(&self) -> Level {
         self.state().level.max(Level::TWO)
@@ -141,7 +142,7 @@ impl<'a> Keyspace<'a> {
         self.refusal.take()
     }
 
-    /// Whether the command runs in the log. Otherwise all that writes panics.
+    /// Tells whether the command runs in the log. Otherwise every method that writes panics.
     #[must_use]
     pub fn is_writable(&self) -> bool {
         matches!(self.access, Access::Write(..))
@@ -174,13 +175,13 @@ impl<'a> Keyspace<'a> {
         &self.state().subscriptions
     }
 
-    /// Log time, as the calendar shows it.
+    /// Returns log time, as the calendar shows it.
     #[must_use]
     pub fn now(&self) -> CalendarTime {
         self.state().calendar.unwrap_or_default().time(self.now)
     }
 
-    /// The same on all servers that apply this entry.
+    /// Draws a random number, which is the same on all servers that apply this entry.
     #[must_use]
     pub fn random(&self) -> u64 {
         self.seed.set(StableHash::of(self.seed.get()).finish());
@@ -198,13 +199,14 @@ impl<'a> Keyspace<'a> {
         }
     }
 
-    /// For work that the limits of keys and values bound. The next charge may be refused for it.
+    /// Counts work without failing, where the size limits bound it. The next `charge` may then
+    /// fail.
     fn count(&self, work: u64) {
         self.work_left
             .set(self.work_left.get().saturating_sub(work));
     }
 
-    /// The same for copying or comparing bytes.
+    /// Counts the work of copying or comparing bytes, without failing.
     pub fn count_bytes(&self, bytes: usize) {
         self.count(bytes as u64 / BYTES_PER_WORK);
     }
@@ -220,7 +222,7 @@ impl<'a> Keyspace<'a> {
         entry.database() == self.database && !entry.is_expired(self.expired_by)
     }
 
-    /// Counts as a use of the key.
+    /// Looks up a key, and counts that as a use for eviction.
     #[must_use]
     pub fn get(&self, key: &[u8]) -> Option<&Entry> {
         let Some((id, entry)) = self.find(key) else {
@@ -231,14 +233,14 @@ impl<'a> Keyspace<'a> {
         Some(entry)
     }
 
-    /// Does not count as a use.
+    /// Looks up a key without counting a use.
     #[must_use]
     pub fn peek(&self, key: &[u8]) -> Option<&Entry> {
         self.find(key).map(|(_, entry)| entry)
     }
 
-    /// For the condition of a write. From level 4 on it counts as a use, as in Redis, so a lock
-    /// that others ask for is not evicted.
+    /// Looks up a key for the condition of a write. From level 4 on it counts as a use, as in
+    /// Redis, so a lock that others ask for is not evicted.
     #[doc(hidden)]
     #[must_use]
     pub fn before_write(&self, key: &[u8]) -> Option<&Entry> {
@@ -254,7 +256,7 @@ impl<'a> Keyspace<'a> {
         entry.expires.map(|expires| calendar.time(expires))
     }
 
-    /// What the entry counts towards `maxmemory`.
+    /// Returns what the entry counts towards `maxmemory`.
     #[must_use]
     pub fn memory(&self, entry: &Entry) -> u64 {
         super::room::Size::of_key(entry.size()).memory()
@@ -267,7 +269,7 @@ impl<'a> Keyspace<'a> {
         store.count(self.database, self.expired_by)
     }
 
-    /// The entries up to this one, youngest first. `None` stands for one that has expired, or
+    /// Lists the entries up to this one, youngest first. `None` stands for one that has expired, or
     /// belongs to another database. A key keeps its place as long as it exists.
     pub fn entries(&self, up_to: EntryId) -> impl Iterator<Item = (EntryId, Option<&Entry>)> {
         let all = self.state().store.entries.range(0..=up_to.0).rev();
@@ -292,7 +294,7 @@ impl<'a> Keyspace<'a> {
     }
 }
 
-/// Only in the log.
+/// Methods for writing. Only commands in the log may change the state.
 impl Keyspace<'_> {
     fn writable(&mut self) -> (&mut State, &mut Applied, Index) {
         match &mut self.access {
@@ -301,7 +303,7 @@ impl Keyspace<'_> {
         }
     }
 
-    /// `database` is below [`DATABASES`](crate::DATABASES).
+    /// Selects a database, which must be below [`DATABASES`](crate::DATABASES).
     pub fn select(&mut self, database: u8) {
         assert!(database < crate::DATABASES, "database {database}");
         self.database = database;
@@ -327,7 +329,7 @@ impl Keyspace<'_> {
         at.map(|at| self.state().calendar.unwrap_or_default().log_time(at))
     }
 
-    /// A time in the past deletes the key. After a refusal, nothing has changed.
+    /// Sets a string. An expiry in the past deletes the key. After a refusal, nothing has changed.
     pub fn set(
         &mut self,
         key: &[u8],
@@ -389,7 +391,8 @@ impl Keyspace<'_> {
         written.map_err(|refusal| self.refuse(refusal))
     }
 
-    /// Does nothing if the key is absent. A time in the past deletes it. WATCH notices the change.
+    /// Sets or removes the expiry of a key, if it exists. A time in the past deletes the key. WATCH
+    /// notices the change.
     pub fn set_expiry(&mut self, key: &[u8], expires: Option<CalendarTime>) {
         let expires = self.log_time(expires);
         if expires.is_some_and(|expires| expires <= self.now) {
@@ -404,7 +407,7 @@ impl Keyspace<'_> {
         }
     }
 
-    /// Returns whether the key existed.
+    /// Deletes a key. Returns whether the key existed.
     pub fn delete(&mut self, key: &[u8]) -> bool {
         self.count(WRITE_WORK);
         self.count_bytes(key.len());
@@ -413,7 +416,7 @@ impl Keyspace<'_> {
         state.delete(database, key, out)
     }
 
-    /// `is_loaded`: for SCRIPT LOAD, whose scripts stay longer than those of EVAL.
+    /// Caches a script. `is_loaded` is true for SCRIPT LOAD, whose scripts outlast those of EVAL.
     pub fn keep_script(&mut self, name: &[u8], source: &[u8], is_loaded: bool) {
         self.writable().0.scripts.keep(name, source, is_loaded);
     }
@@ -422,7 +425,7 @@ impl Keyspace<'_> {
         self.writable().0.scripts = Scripts::default();
     }
 
-    /// For the subscribers of the channel, and of these patterns.
+    /// Publishes a message for the subscribers of the channel, and of these patterns.
     pub fn publish(
         &mut self,
         scope: Scope,
@@ -447,7 +450,7 @@ impl State {
         }
     }
 
-    /// An error is `Err`, so that it undoes a transaction.
+    /// Runs a Redis command in the log. An error reply is `Err`, so that it undoes a transaction.
     pub(super) fn interpret(
         &mut self,
         applying: &mut Applying<'_>,
@@ -457,6 +460,7 @@ impl State {
         let interpreter = applying.interpreter.ok_or(Refusal::NoInterpreter)?;
         self.removals.get_or_insert_default();
         let written = self.store.written;
+
         let now = self.time;
         let seed = StableHash::of(applying.index.0)
             .number(applying.work)
@@ -473,10 +477,12 @@ impl State {
         keyspace.notices = core::mem::take(applying.notices);
         keyspace.compiled = core::mem::take(&mut applying.compiled);
         keyspace.when_full = applying.when_full;
+
         let reply = interpreter(&mut keyspace, command);
         (*applying.notices, applying.compiled) = (keyspace.notices, keyspace.compiled);
         let when_full = keyspace.when_full;
         applying.work = applying.work_limit - keyspace.work_left.get();
+
         if !command.touches() {
             keyspace.used.get_mut().clear();
         }
@@ -490,6 +496,7 @@ impl State {
                 self.record_use(id);
             }
         }
+
         if !applying.when_full.defers {
             self.end_deferral(when_full, written, out);
         }
@@ -533,6 +540,7 @@ impl Cache {
         let mut keyspace = Keyspace::new(Access::Read(&self.state), &self.config, now, seed);
         keyspace.expired_by = expired_by.max(self.state.time);
         keyspace.used.get_mut().reserve(commands.len());
+
         let (mut replies, mut bytes, mut work) = (Vec::with_capacity(commands.len()), 0, 0);
         for command in commands {
             keyspace.database = command.database;
@@ -550,6 +558,7 @@ impl Cache {
                 break;
             }
         }
+
         Replied {
             replies,
             used: keyspace.used.into_inner(),

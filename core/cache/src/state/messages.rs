@@ -4,7 +4,7 @@ use super::operations::{Applying, Executed};
 use super::{Cache, State};
 use crate::{Answer, Notice, SessionId, SubscriptionChange, Subscriptions};
 
-/// The [work](super::MAX_WORK) to add or remove one.
+/// The [work](super::MAX_WORK) to add or remove one subscription.
 const SUBSCRIPTION_WORK: u64 = 100;
 
 impl State {

@@ -1,4 +1,5 @@
-//! Executes operations, alone and in batches and series.
+//! Executes operations: alone, in a *batch*, which is atomic, or in a *series*, whose operations
+//! only share a log entry.
 
 use super::entries::NewValue;
 use super::keyspace::{Compiled, Interpreter, STEP_WORK};
@@ -9,7 +10,7 @@ use crate::{Answer, Condition, Config, Expiry, Notice, Operation, Refusal, Sessi
 use bytes::Bytes;
 use flotilla_types::{Index, KnownBug, Level, Mutants};
 
-/// `Err` if the operation changed nothing; a batch then fails as a whole.
+/// The answer to an operation. `Err` means that it failed, and so fails its batch as a whole.
 pub(super) type Executed = Result<Answer, Answer>;
 
 const TOO_FAR_ABOVE: &str =
@@ -25,11 +26,11 @@ pub(super) struct Applying<'a> {
     pub(super) mutants: Mutants,
     /// See [`Applier::bug`](super::Applier::bug).
     pub(super) bug: Option<KnownBug>,
-    /// Of its Redis commands so far.
+    /// The work of the entry's Redis commands so far.
     pub(super) work: u64,
-    /// Where the work of the present command or transaction must end.
+    /// The value of `work` at which the present command or transaction is stopped.
     pub(super) work_limit: u64,
-    /// For the commands of the present transaction.
+    /// What the present transaction's writes do when the cache is full.
     pub(super) when_full: WhenFull,
     pub(super) compiled: Compiled,
 }
@@ -172,9 +173,9 @@ impl State {
         Ok(Answer::Appended { bytes, version })
     }
 
-    /// `found_bytes` limits what all reads find together. A failed batch changes nothing: the state
-    /// goes back to a savepoint. That makes writes slower, so there is one only if an operation may
-    /// fail after another one has changed something.
+    /// Executes all operations, or none. `found_bytes` limits what all reads find together. A
+    /// failed batch changes nothing: the state goes back to a savepoint. That makes writes slower,
+    /// so there is one only if an operation may fail after another one has changed something.
     fn batch(
         &mut self,
         applying: &mut Applying<'_>,
@@ -190,14 +191,17 @@ impl State {
         let may_undo = has_commands || later.any(|operation| self.may_fail(operation));
         let savepoint = may_undo.then(|| self.begin_changes());
         let (removed, notices) = (out.removed.len(), applying.notices.len());
+
         self.prefetch(operations);
         let mut answers = Vec::with_capacity(operations.len());
         let mut found = 0;
+
         let defers = has_commands && self.level >= Level::THREE;
         // As in Redis, a transaction that begins within the limits may finish.
         let exceeds = defers && !self.is_over_limit();
         applying.when_full = WhenFull { exceeds, defers };
         let (beyond, written) = (self.beyond_excess(), self.store.written);
+
         for (operation, at) in operations.iter().zip(0..) {
             let mut done = self.execute(applying, operation, out);
             if defers && done.is_ok() && self.beyond_excess() > beyond {
@@ -228,7 +232,8 @@ impl State {
                 }
             }
         }
-        // First, so that no eviction is noted for an undo.
+
+        // End the savepoint first, so that the evictions below are not recorded for an undo.
         if let Some(savepoint) = savepoint {
             self.keep_changes(savepoint);
         }
@@ -236,8 +241,8 @@ impl State {
         Ok(Answer::Batch(answers))
     }
 
-    /// Makes the room that a script or a transaction has taken. The store had `written` so much
-    /// before.
+    /// Does the evictions that a script or a transaction has put off. `written` is the value of
+    /// `Store::written` at its start.
     pub(super) fn end_deferral(&mut self, when_full: WhenFull, written: u64, out: &mut Applied) {
         if when_full.defers && (self.level < Level::FOUR || self.store.written > written) {
             self.make_room(Size::default(), None, out);
@@ -279,6 +284,7 @@ impl State {
         }
     }
 
+    /// Executes operations one by one, and stops early at a step's limit of work or reply bytes.
     fn series(
         &mut self,
         applying: &mut Applying<'_>,
@@ -300,8 +306,8 @@ impl State {
     }
 }
 
-/// The value as a number, if an increment would write it the same way. So `+1` and `01` are not
-/// numbers, and adding 0 never changes a value.
+/// Parses the value as a number, if an increment would write it the same way. So `+1` and `01` are
+/// not numbers, and adding 0 never changes a value.
 fn parse_number(value: &[u8]) -> Option<i64> {
     // No number is longer, and the rest of a long value is not read.
     let digits = &value[..value.len().min(20)];
@@ -309,7 +315,7 @@ fn parse_number(value: &[u8]) -> Option<i64> {
     (number.to_string().as_bytes() == value).then_some(number)
 }
 
-/// The answer, unless the reads of a batch have found more than `limit` bytes so far.
+/// Returns the answer, unless the reads of a batch have found more than `limit` bytes so far.
 fn limit_found(answer: Answer, sum: &mut u64, limit: u64) -> Executed {
     *sum += answer.found_bytes();
     if *sum > limit {

@@ -171,7 +171,7 @@ fn policy() -> impl Strategy<Value = PolicyKind> {
     prop::sample::select(PolicyKind::ALL.to_vec())
 }
 
-/// Every client must find the same in both.
+/// Checks that clients find the same keys and values in both caches.
 fn same(cache: &Cache, naive: &NaiveCache) -> Result<(), TestCaseError> {
     let live = |key: &[u8]| cache.get(key).map(Entry::versioned);
     let keys = cache
@@ -188,7 +188,7 @@ fn same(cache: &Cache, naive: &NaiveCache) -> Result<(), TestCaseError> {
 }
 
 proptest! {
-    /// Includes batches; the cache never has to evict.
+    /// The commands include batches, and the cache never has to evict.
     #[test]
     fn answers_equal_those_of_the_naive_cache(commands in stamped(true), policy in policy()) {
         let config = config(1 << 20, policy);
@@ -268,7 +268,8 @@ proptest! {
         }
     }
 
-    /// Whatever the policy, and through changes of policy and capacity and evictions by a model.
+    /// This holds whatever the policy, and through changes of policy and capacity and evictions by
+    /// a model.
     #[test]
     fn a_replica_restored_from_a_snapshot_stays_equal(
         commands in stamped(true), policy in policy(), other in policy(), at in 0..70usize,

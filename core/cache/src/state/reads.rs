@@ -7,8 +7,8 @@ use bytes::Bytes;
 use flotilla_types::{Level, LogTime};
 
 impl State {
-    /// Refuses a read of several keys that finds more than `found_bytes`. `now` is the time for
-    /// which it says how long keys still live.
+    /// Answers a query, but refuses a read of several keys that finds more than `found_bytes`.
+    /// Remaining times to live count from `now`.
     pub(super) fn find(
         &self,
         query: &Query,
@@ -73,8 +73,8 @@ impl State {
         }
     }
 
-    /// At most `limit` keys and `max_bytes` bytes, but at least one entry. Expired keys count as
-    /// well, so that a page never takes long.
+    /// Returns a page of keys in the order of their creation: at most `limit` keys and `max_bytes`
+    /// bytes, but at least one entry. Expired keys count as well, so that a page never takes long.
     fn scan(&self, after: EntryId, (limit, max_bytes): (u32, u64)) -> Found {
         let (mut keys, mut bytes, mut last) = (Vec::new(), 0, after);
         for ((entry, known), passed) in entries_after(&self.store.entries, after).zip(0..) {
@@ -91,8 +91,8 @@ impl State {
         Found::Scanned { keys, next: None }
     }
 
-    /// At most `limit` keys and `max_bytes` bytes, but at least one key if there is any: a client
-    /// could not continue after an empty page.
+    /// Returns a sorted page of the keys with a prefix: at most `limit` keys and `max_bytes` bytes,
+    /// but at least one key if there is any: a client could not continue after an empty page.
     fn page(&self, prefix: &[u8], after: Option<&[u8]>, (limit, max_bytes): (u32, u64)) -> Found {
         let all = self.store.with_prefix(prefix).into_iter();
         let later = all

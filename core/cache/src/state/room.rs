@@ -1,4 +1,8 @@
-//! Whether a write fits into the cache, and which keys go to make room for it.
+//! Decides whether a write fits into the cache, and evicts keys to make room.
+//!
+//! There are two limits: the capacity counts the bytes of keys and values, and `maxmemory` adds
+//! overhead by a fixed formula. A policy that *refuses* (`noeviction`, `volatile-…`) may not evict
+//! every key, so it can reject a write.
 
 use super::{Applied, Cache, RemovalReason, State};
 use crate::command::EntryId;
@@ -16,17 +20,18 @@ const KEY_MEMORY: u64 = 200;
 /// of it, or by this if that is more.
 pub const MIN_EXCESS: u64 = 16 << 20;
 
-/// The same under a policy that evicts afterwards: a quarter of the limit, or this. It has room for
-/// the largest transaction of SETs.
+/// Under a policy that evicts afterwards, the allowed excess is a quarter of the limit, or this if
+/// that is more. It has room for the largest transaction of SETs.
 const MIN_EVICTED_EXCESS: u64 = 96 << 20;
 
 /// What a write does that does not fit. By default it evicts, and is refused if the policy can't
 /// make room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct WhenFull {
-    /// A policy that [refuses](crate::PolicyKind::refuses) accepts it.
+    /// Whether even a policy that [refuses](crate::PolicyKind::refuses) accepts the write.
     pub(super) exceeds: bool,
-    /// Room is made after its script or transaction, which may still use the keys that would go.
+    /// Whether eviction waits for the end of the script or transaction, which may still use the
+    /// victims.
     pub(super) defers: bool,
 }
 
@@ -40,7 +45,7 @@ pub(crate) struct Limits {
     pub(super) has_auto_capacity: bool,
 }
 
-/// [`Cache::digest`] is that of release 0.2.0.
+/// Hashes only the fields of release 0.2.0, so that [`Cache::digest`] stays the same.
 impl Hash for Limits {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.maxmemory, self.refusing).hash(state);
@@ -59,7 +64,7 @@ impl Limits {
     }
 }
 
-/// Some keys, and the bytes of keys and values.
+/// A number of keys, and the bytes of their keys and values.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Size {
     pub(crate) keys: u64,
@@ -71,14 +76,15 @@ impl Size {
         Size { keys: 1, bytes }
     }
 
-    /// An allocator rounds sizes up, by an eighth on average.
+    /// Estimates the memory that these keys take. An allocator rounds sizes up, by an eighth on
+    /// average.
     pub(crate) fn memory(self) -> u64 {
         self.keys * KEY_MEMORY + self.bytes + self.bytes / 8
     }
 }
 
 impl State {
-    /// What the store has with `more`, and without `less`.
+    /// Returns the store's size after adding `more` and removing `less`.
     fn size(&self, more: Size, less: Size) -> Size {
         Size {
             keys: self.store.len() as u64 + more.keys - less.keys,
@@ -110,7 +116,7 @@ impl State {
         size.bytes <= self.capacity && !self.exceeds_maxmemory(size)
     }
 
-    /// Whether [`State::check_room`] may refuse a key with this many bytes.
+    /// Tells whether [`State::check_room`] may refuse a key with this many bytes.
     pub(super) fn may_lack_room(&self, bytes: u64) -> bool {
         let is_too_large = |limit| Size::of_key(bytes).memory() > limit;
         bytes > self.capacity
@@ -142,7 +148,8 @@ impl State {
         has_room.then_some(()).ok_or(Refusal::OutOfMemory)
     }
 
-    /// For a policy that refuses.
+    /// Tells whether a policy that refuses can evict enough for `more` to fit, without evicting
+    /// `own`.
     fn can_make_room(&self, more: Size, own: Option<EntryId>) -> bool {
         let (mut freed, mut removable) = (Size::default(), self.removable(own));
         while !self.fits(self.size(more, freed))
@@ -174,7 +181,7 @@ impl State {
         beyond(size.bytes, self.capacity).max(of_memory.unwrap_or(0))
     }
 
-    /// The keys that a policy which refuses may remove, by their expiry.
+    /// Lists the keys that a policy which refuses may remove, by their expiry.
     fn removable(&self, own: Option<EntryId>) -> impl Iterator<Item = EntryId> {
         let evicts = self.limits.refusing != Some(EvictionPolicy::NoEviction);
         let allowed = self
@@ -186,7 +193,7 @@ impl State {
             .filter(move |entry| Some(*entry) != own)
     }
 
-    /// The same keys, in the order of the policy.
+    /// Lists the keys of `removable` in the order in which the policy evicts them.
     pub(super) fn evictable(&self, own: Option<EntryId>) -> impl Iterator<Item = EntryId> {
         let by_use = self.eviction.expiring_by_use();
         let by_expiry = by_use.is_none().then(|| self.removable(own));
@@ -225,7 +232,8 @@ impl State {
             return Some((self.evictable(own).next()?, RemovalReason::Evicted(policy)));
         }
         if self.exceeds_maxmemory(self.size(more, Size::default())) {
-            // The queues of a policy have shares of what the cache can hold.
+            // The policy sizes its queues as shares of its capacity, so tell it how much really
+            // fits.
             self.eviction.set_capacity(self.store.bytes());
         }
         let victim = self.eviction.victim(&mut self.store.entries)?;
@@ -234,37 +242,37 @@ impl State {
 }
 
 impl Cache {
-    /// What counts towards `maxmemory`. It is the same on all servers.
+    /// Returns what counts towards `maxmemory`. It is the same on all servers.
     #[must_use]
     pub fn memory(&self) -> u64 {
         self.state.used_memory()
     }
 
-    /// Grows by the memory of each key that is written. A clone of the cache keeps at most the
-    /// growth since then from being freed. From level 5 on, partial writes of a long string count
-    /// its whole length only once for each snapshot that a replica begins, and for each round of
-    /// digests.
+    /// Returns a counter that grows by the memory of each key that is written. A clone of the cache
+    /// keeps at most the growth since then from being freed. From level 5 on, partial writes of a
+    /// long string count its whole length only once for each snapshot that a replica begins, and
+    /// for each round of digests.
     #[must_use]
     pub fn memory_written(&self) -> u64 {
         self.state.store.written
     }
 
-    /// A clone now has the long strings, so the next partial write of each copies it, and counts
-    /// that as [written](Cache::memory_written). Real copies are not counted, because a replay
-    /// makes other ones.
+    /// Notes that a clone now has the long strings, so the next partial write of each copies it,
+    /// and counts that as [written](Cache::memory_written). Real copies are not counted, because a
+    /// replay makes other ones.
     #[doc(hidden)]
     pub fn expect_copies(&mut self) {
         self.state.store.patched = Set::new();
     }
 
-    /// How many lists and streams without an expiry were evicted since this cache was made or
-    /// restored. They are likely to be queues.
+    /// Returns how many lists and streams without an expiry were evicted since this cache was made
+    /// or restored. They are likely to be queues.
     #[must_use]
     pub fn evicted_queues(&self) -> u64 {
         self.state.store.evicted_queues
     }
 
-    /// How many bytes must go so that this share of each limit is free.
+    /// Returns how many bytes must go so that this share of each limit is free.
     #[must_use]
     pub fn bytes_to_free(&self, share_ppm: u32) -> u64 {
         let missing = |used: u64, limit: u64| {

@@ -25,19 +25,20 @@ impl Cache {
         self.state.settings(&self.config)
     }
 
-    /// The level by whose rules the next entry is applied.
+    /// Returns the level by whose rules the next entry is applied.
     #[must_use]
     pub fn level(&self) -> Level {
         self.state.level
     }
 
-    /// `None` at level 1.
+    /// Returns how log time maps to calendar time, or `None` at level 1.
     #[must_use]
     pub fn calendar(&self) -> Option<Calendar> {
         self.state.calendar
     }
 
-    /// Those of the learned policy. `None` with another policy, and if a model scores keys.
+    /// Returns the learned policy's parameters. It is `None` with another policy, or if a model
+    /// scores keys.
     #[must_use]
     pub fn parameters(&self) -> Option<Parameters> {
         self.state.eviction.parameters()
@@ -100,6 +101,8 @@ impl Cache {
         Answer::Configured
     }
 
+    /// Applies a founding entry. It raises the level, and the first one also sets the calendar and
+    /// the settings.
     pub(super) fn found(&mut self, founding: &Founding, out: &mut Applied) -> Answer {
         self.state.level = self.state.level.max(founding.level).max(Level::TWO);
         if self.state.calendar.is_some() {
@@ -107,7 +110,8 @@ impl Cache {
         }
         let (epoch, ahead) = (founding.epoch, Duration::ZERO);
         self.state.calendar = Some(Calendar { epoch, ahead });
-        // What an empty cache was made with must leave no trace.
+        // Servers may have started with different settings, which must leave no trace in an unused
+        // cache.
         if self.state.entries_created == 0
             && let Ok(config) = self.config.with(&founding.settings)
         {

@@ -1,8 +1,9 @@
-//! The state before a script or a transaction, to go back to if that fails.
+//! Savepoints, which roll back a script or a transaction that fails.
 
 use super::State;
 
-/// It ends with [`State::keep_changes`] or [`State::undo_changes`], after all that began within it.
+/// The earlier state without its keys, for which the store has an undo log. Savepoints nest, and
+/// each must end with [`State::keep_changes`] or [`State::undo_changes`], the innermost first.
 #[must_use]
 pub(super) struct Savepoint(State);
 

@@ -1,7 +1,8 @@
-//! Whether a key has changed since WATCH saw it.
+//! Decides whether a key has changed since WATCH saw it.
 //!
-//! A key that exists has a version. For one that was absent, the cache remembers the youngest keys
-//! that have left: only a key that was created since can have come and gone.
+//! An existing key is compared by its version. An absent one may have been created and removed
+//! again, so the cache remembers the removed keys with the highest entry ids. Only an id that was
+//! given out after WATCH counts.
 
 use super::State;
 use crate::EntryId;
@@ -10,14 +11,16 @@ use flotilla_types::NumberMap;
 use flotilla_types::internal::StableHash;
 use serde::{Deserialize, Serialize};
 
-/// If more keys came and went since WATCH, an absent key counts as changed.
+/// How many removed keys are remembered. If more keys came and went since WATCH, an absent key
+/// counts as changed.
 pub(super) const REMEMBERED: usize = 4_096;
 
+/// The state of a key when WATCH read it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Seen {
     Version(u64),
-    /// The key was absent, and this was the youngest entry that the cache had ever had.
+    /// The key was absent, and this was the highest entry id so far.
     Absent(EntryId),
 }
 
@@ -25,7 +28,7 @@ pub enum Seen {
 pub(crate) struct Removals {
     /// The digests of database and key, by [`EntryId`].
     pub(crate) keys: NumberMap<u64>,
-    /// The youngest entry that has left and is not in `keys`.
+    /// The highest id of a removed entry that is not in `keys`.
     pub(crate) forgotten: u64,
 }
 
@@ -48,6 +51,7 @@ impl Removals {
         }
     }
 
+    /// Tells whether the key may have been created after entry `after`, and removed again.
     fn may_have(&self, database: u8, key: &[u8], after: EntryId) -> bool {
         let wanted = digest(database, key);
         let mut later = self.keys.range(after.0.saturating_add(1)..=u64::MAX);
@@ -56,7 +60,7 @@ impl Removals {
 }
 
 impl State {
-    /// Every key that WATCH has seen absent so far counts as changed.
+    /// Forgets all removals, so that every key that WATCH has seen absent so far counts as changed.
     pub(super) fn forget_removals(&mut self) {
         self.removals = Some(Removals {
             forgotten: self.entries_created,
@@ -64,8 +68,8 @@ impl State {
         });
     }
 
-    /// These entries have come into their database, although they are old. Each is remembered under
-    /// a new id, as if it had been created there and removed.
+    /// Records that SWAPDB moved these entries into their database. Their ids are old, so each is
+    /// remembered under a new one, as if it had been created there and removed.
     pub(super) fn note_arrivals(&mut self, entries: &[EntryId]) {
         if entries.len() > REMEMBERED {
             self.entries_created += 1;

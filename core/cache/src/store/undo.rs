@@ -1,4 +1,4 @@
-//! Takes back the changes of a script or a transaction.
+//! The undo log, which rolls back the changes of a script or a transaction.
 //!
 //! A clone of the store would serve, but then each change would copy a path through every index. So
 //! the store notes the former value of each entry that changes, and is cloned only before a change
@@ -18,7 +18,7 @@ use std::sync::Arc;
 /// copied once.
 const OVERWRITTEN_DIVISOR: usize = 8;
 
-/// By [`EntryId`]. All changes pass its methods, so that none is missed.
+/// The entries, by [`EntryId`]. All changes go through its methods, so the undo log misses none.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Entries {
     all: NumberMap<Entry>,
@@ -48,11 +48,12 @@ struct FormerString {
     len: usize,
     /// Offsets with their former bytes, the oldest first.
     overwritten: Vec<(usize, EcoBytes)>,
-    /// How much more memory those may take.
+    /// How many more bytes `overwritten` may take.
     room: usize,
 }
 
-/// It identifies a string as long as a note keeps that. No result depends on the number.
+/// Returns a string's address, which identifies it while a note holds it. No result depends on the
+/// number.
 fn address(long: &Arc<Apart>) -> usize {
     Arc::as_ptr(long).addr()
 }
@@ -93,8 +94,8 @@ impl Notes {
         });
     }
 
-    /// Gives up its reference to the string, if it has one and can take the patch back. Only a
-    /// string with one reference changes in place.
+    /// Releases the note's reference to the string, if it has one and can undo the patch. Only a
+    /// string with one reference changes in place. `after_patch` takes the reference back.
     fn before_patch(&mut self, long: &Arc<Apart>, patch: Patch<'_>) -> Option<FormerString> {
         let former = self.strings.get_mut(&address(long))?;
         if !former.keep(long.string()?, patch) {
@@ -144,14 +145,14 @@ impl Entries {
 
     pub(super) fn remove(&mut self, id: u64) -> Option<Entry> {
         self.note(id);
-        // Otherwise keys that come and go would pile up.
+        // An entry that was created since the savepoint needs no note once it is removed.
         for notes in all_notes(&mut self.undo).filter(|notes| notes.entries[&id].is_none()) {
             notes.entries.remove(&id);
         }
         self.all.remove(id)
     }
 
-    /// The entry has a long string. Returns its former length.
+    /// Patches an entry's long string, and returns its former length.
     pub(super) fn patch(&mut self, id: u64, patch: Patch<'_>) -> u64 {
         self.note(id);
         let long = self.all.get_mut(id).and_then(|entry| entry.apart.as_mut());
@@ -180,13 +181,13 @@ impl Entries {
 }
 
 impl Store {
-    /// Between [`Store::begin_changes`] and their end.
+    /// Tells whether a savepoint of [`Store::begin_changes`] is open.
     #[cfg(test)]
     pub(crate) fn can_undo(&self) -> bool {
         !self.entries.undo.is_empty()
     }
 
-    /// Returns what [`Store::undo_changes`] needs besides the entries.
+    /// Opens a savepoint. Returns what [`Store::undo_changes`] needs besides the entries.
     pub(crate) fn begin_changes(&mut self) -> Store {
         self.entries.undo.push(Undo::Notes(Notes::default()));
         self.without_keys()
@@ -205,7 +206,8 @@ impl Store {
         (self.garbage, self.patched) = (before.garbage, before.patched);
     }
 
-    /// Before a change of many keys, for which a clone is cheaper than a note of each.
+    /// Replaces each savepoint's notes with a clone of the store, which is cheaper if many keys are
+    /// about to change.
     pub(crate) fn expect_many_changes(&mut self) {
         let mut all = core::mem::take(&mut self.entries.undo);
         for undo in &mut all {
@@ -226,7 +228,8 @@ impl Store {
         self.replace(self.without_keys());
     }
 
-    /// Each open savepoint has a copy, so it needs no notes.
+    /// Replaces the store, but keeps the open savepoints. Each has a copy by now, and needs no
+    /// notes.
     fn replace(&mut self, mut other: Store) {
         other.entries.undo = core::mem::take(&mut self.entries.undo);
         *self = other;

@@ -1,8 +1,8 @@
 //! Values that have an allocation of their own, and partial writes of strings.
 //!
-//! A short string stands behind its key, which saves each lookup a cache miss, and a partial write
-//! copies it. A *long* one stands apart, as a collection does. So it can move to another key, and
-//! it changes in place unless a snapshot or a reply still has it.
+//! A short string is stored right after its key, which saves each lookup a cache miss, and a
+//! partial write copies it. A *long* one is stored *apart*, as a collection is. So it can move to
+//! another key, and it changes in place unless a snapshot or a reply still shares it.
 
 use crate::Collection;
 use std::sync::Arc;
@@ -11,8 +11,8 @@ use std::sync::Arc;
 /// level.
 pub(crate) const LONG_BYTES: usize = 4_096;
 
-/// A string that grows gets this fraction of its length as spare room. The plan for memory has no
-/// room for doubling.
+/// A string that grows gets this fraction of its length as spare capacity. Doubling would exceed
+/// the memory budget.
 const SPARE_DIVISOR: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,7 +63,7 @@ pub(crate) struct Patch<'a> {
 }
 
 impl Patch<'_> {
-    /// How many bytes it writes to a string of this length.
+    /// Counts the bytes that the patch writes to a string of this length.
     pub(crate) fn bytes(self, len_before: usize) -> usize {
         let overwritten = self
             .parts
@@ -91,7 +91,7 @@ impl Patch<'_> {
             string.reserve_exact(self.len + spare - string.len());
         }
         string.resize(self.len, 0);
-        // An undo shortens it.
+        // An undo can shorten the string, and leave too much capacity.
         if string.capacity() > self.len + 2 * spare {
             string.shrink_to(self.len + spare);
         }

@@ -1,22 +1,23 @@
-//! Chooses among the shadow caches by a sign test: of two, only the requests count that one has hit
-//! and the other missed.
+//! Chooses the best of the shadow caches, which simulate different eviction parameters. It compares
+//! two by a sign test, in which only the requests count that one hit and the other missed.
 
 use super::{COUNT, USUAL};
 use serde::{Deserialize, Serialize};
 
-/// What a request counts at first. Each review takes this part away.
+/// The weight of a new request. Counts are in fixed point, so that they can decay.
 const ONE: u32 = 256;
+/// Each review reduces all counts by `1 / FADING_PART`, so that old requests matter less.
 const FADING_PART: u32 = 64;
 
-/// The lead that other parameters need, in standard deviations. The usual ones return with any
-/// lead.
+/// The lead that a challenger needs over the usual parameters (plain S3-FIFO) and over the chosen
+/// ones, in standard deviations. The usual ones return with any lead.
 const OVER_USUAL: u64 = 3;
 const OVER_CHOSEN: u64 = 1;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Scores {
     pub(super) chosen: usize,
-    /// The requests that the first has hit and the second missed.
+    /// `wins[a][b]` weighs the requests that shadow cache `a` hit and `b` missed.
     wins: [[u32; COUNT]; COUNT],
     misses: [u32; COUNT],
     requests: u32,
@@ -32,6 +33,7 @@ impl Scores {
         }
     }
 
+    /// Records one request, given which shadow caches missed it.
     pub(super) fn count(&mut self, missed: [bool; COUNT]) {
         let add = |count: &mut u32| *count = count.saturating_add(ONE);
         add(&mut self.requests);
@@ -46,7 +48,8 @@ impl Scores {
         }
     }
 
-    /// Chooses anew if there were so many misses.
+    /// Reviews the choice and decays the counts, once there were `misses` misses since the last
+    /// review, or before the counts overflow.
     pub(super) fn review_after(&mut self, misses: u64) {
         if u64::from(self.unreviewed) < misses && self.requests < u32::MAX / 2 {
             return;
@@ -71,12 +74,14 @@ impl Scores {
         self.unreviewed = 0;
     }
 
+    /// Tells whether `one` beats `other` by more than `deviations` standard deviations. Between
+    /// equals, `won - lost` has the variance `won + lost`.
     fn leads(&self, one: usize, other: usize, deviations: u64) -> bool {
         let [won, lost] = [self.wins[one][other], self.wins[other][one]].map(u64::from);
         won.saturating_sub(lost).pow(2) > deviations.pow(2) * (won + lost) * u64::from(ONE)
     }
 
-    /// In thousandths.
+    /// Returns each shadow cache's miss ratio, in thousandths.
     pub(super) fn miss_ratios(&self) -> [u32; COUNT] {
         self.misses
             .map(|misses| (1_000 * u64::from(misses) / u64::from(self.requests.max(1))) as u32)

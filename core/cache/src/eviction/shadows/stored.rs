@@ -1,5 +1,5 @@
-//! Shadow caches in a checkpoint of a recording at level 3. As in a snapshot, the queues follow
-//! from the positions.
+//! Serializes the leader's shadow caches, for the checkpoints of a recording at level 3. As in a
+//! snapshot, the queues are not stored, but rebuilt from the keys' positions.
 
 use super::{COUNT, Key, MAX_HALVINGS, Scores, Shadows};
 use crate::EntryId;

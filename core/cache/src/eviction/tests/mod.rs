@@ -317,7 +317,7 @@ fn a_returning_key_continues_its_history() {
         time_to_expiry: Some(5),
     };
     assert_eq!(known, Some(expected));
-    // Who was never here has none.
+    // A key that was never cached has no history.
     cache.insert(99, 20);
     let known = cache.eviction.features(EntryId(4), None);
     assert_eq!(known.map(|known| known.frequency), Some(1));

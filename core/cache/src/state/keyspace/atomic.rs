@@ -1,9 +1,10 @@
-//! What a script needs in order to be one step: undo, and no eviction in between.
+//! Makes a script atomic: its changes can be undone, and no key is evicted while it runs.
 
 use super::{Access, Keyspace};
 use flotilla_types::{Fingerprint, Level};
 
-/// Of the sources that count as compiled within one entry. An engine can keep that much.
+/// The most bytes of source that count as compiled within one log entry. An engine can keep that
+/// much.
 const COMPILED_BYTES: usize = 256 << 10;
 
 /// The scripts that the present entry has compiled.
@@ -37,33 +38,34 @@ impl Keyspace<'_> {
         result
     }
 
-    /// Whether the cache is above a limit, its policy can't bring it back, and no excess is
+    /// Tells whether the cache is above a limit, its policy can't bring it back, and no excess is
     /// allowed.
     #[must_use]
     pub fn is_over_limit(&self) -> bool {
         !self.when_full.exceeds && self.state().is_over_limit()
     }
 
-    /// From here on, no write is refused for lack of room under a policy that refuses. The caller
-    /// keeps the cache within a bound, by [`Keyspace::beyond_excess`].
+    /// Lets later writes exceed the limits, even under a policy that would refuse them. The caller
+    /// must bound the excess with [`Keyspace::beyond_excess`].
     pub fn allow_excess(&mut self) {
         self.when_full.exceeds = true;
     }
 
-    /// Nothing is evicted until the command has ended. The caller keeps the same bound.
+    /// Postpones eviction until the command has ended. The caller must bound the excess, as for
+    /// `allow_excess`.
     pub fn defer_eviction(&mut self) {
         self.when_full.defers = true;
     }
 
-    /// By how many bytes the cache is above a limit plus the [excess](crate::MIN_EXCESS) that it
-    /// allows.
+    /// Returns by how many bytes the cache is above a limit plus the [excess](crate::MIN_EXCESS)
+    /// that it allows.
     #[must_use]
     pub fn beyond_excess(&self) -> u64 {
         self.state().beyond_excess()
     }
 
-    /// Whether this entry has paid for compiling the script. What a server has cached does not
-    /// count.
+    /// Tells whether this entry has paid for compiling the script. What a server has cached does
+    /// not count.
     #[must_use]
     pub fn has_compiled(&self, name: &str) -> bool {
         self.compiled.names.contains(&Fingerprint::of(name))

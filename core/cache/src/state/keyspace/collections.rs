@@ -1,4 +1,5 @@
-//! The types of values: a command names the one that it expects.
+//! Typed access to keys for Redis commands. A command names the type that it expects, and gets
+//! `WrongType` for any other.
 
 use super::{Keyspace, WRITE_WORK};
 use crate::collection::EMPTY;
@@ -7,19 +8,20 @@ use crate::store::Apart;
 use crate::{Collection, Entry, Kind, Notice, Refusal};
 use flotilla_types::CalendarTime;
 
-/// For an item that is added, changed or removed.
+/// The work for an item that is added, changed or removed.
 const CHANGE_WORK: u64 = 30;
 
-/// A member of a sorted set is in two trees, and a leaf may be half empty.
+/// How many items of garbage each change frees. It is more than one, because a member of a sorted
+/// set is in two trees, and a leaf may be half empty.
 const FREED_PER_CHANGE: u64 = 8;
 
 impl Keyspace<'_> {
-    /// Counts as a use of the key.
+    /// Looks up a string. Counts as a use of the key.
     pub fn string(&self, key: &[u8]) -> Result<Option<&Entry>, Refusal> {
         self.get(key).map(Entry::as_string).transpose()
     }
 
-    /// Empty if the key is absent. Counts as a use of the key.
+    /// Returns a key's collection, which is empty if the key is absent. Counts as a use of the key.
     pub fn collection(&self, key: &[u8], kind: Kind) -> Result<&Collection, Refusal> {
         self.get(key)
             .map_or(Ok(&EMPTY), |entry| entry.as_collection(kind))
@@ -90,7 +92,8 @@ impl Keyspace<'_> {
         Ok(())
     }
 
-    /// Also frees more garbage than the changes can become, so that none piles up within an entry.
+    /// Counts the work of changes. It also frees more garbage (items of deleted collections) than
+    /// they can become, so that none piles up within a log entry.
     fn count_changes(&mut self, changes: u64) {
         self.count(CHANGE_WORK * changes);
         self.writable()
@@ -101,7 +104,7 @@ impl Keyspace<'_> {
     }
 }
 
-/// Whether a blocking command can wait for such a key.
+/// Tells whether a blocking command can wait for such a key.
 fn is_awaited(kind: Kind) -> bool {
     matches!(kind, Kind::List | Kind::SortedSet | Kind::Stream)
 }

@@ -1,4 +1,4 @@
-//! Changes of whole databases.
+//! Changes whole databases, for FLUSHDB, FLUSHALL and SWAPDB.
 
 use super::{Keyspace, LOOKUP_WORK, PASS_WORK};
 use crate::state::room::Size;

@@ -1,4 +1,5 @@
-//! Writes of strings that cost less than their length.
+//! Partial writes and moves of strings, as for SETRANGE and RENAME, which avoid copying a long
+//! value.
 
 use super::{Keyspace, WRITE_WORK};
 use crate::state::entries::NewValue;

@@ -75,7 +75,7 @@ fn one_refused_operation_undoes_the_batch() {
     }
 }
 
-/// Each operation is cached to the limits that it has alone.
+/// Each operation is held to the limits that it has alone.
 #[test]
 fn each_operation_of_a_batch_has_the_usual_limits() {
     let config = Config {

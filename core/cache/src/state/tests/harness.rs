@@ -44,7 +44,7 @@ impl Harness {
         harness
     }
 
-    /// Evicts the least recently used key.
+    /// Creates a cache that evicts the least recently used key.
     pub(super) fn of_capacity(capacity_bytes: u64) -> Harness {
         Harness::new(Config {
             capacity_bytes,
@@ -99,7 +99,7 @@ impl Harness {
         self.index
     }
 
-    /// `None` if the key is absent or has expired.
+    /// Returns a key's value, or `None` if the key is absent or has expired.
     pub(super) fn value(&self, key: &str) -> Option<String> {
         let cached = self.cache.get(key.as_bytes())?;
         Some(String::from_utf8_lossy(cached.value()).into_owned())
