@@ -1,7 +1,14 @@
 /**
- * `www` holds only what is on the screen. All that is true of a run comes from `core/view`, which runs in a worker. It
- * sends one JSON text for each frame, with what has changed, because copying objects would take longer. Long work is
- * done in parts, between which the page draws, and any other command cancels it.
+ * The entry point of the page. `www` only draws: every fact about a run comes from `core/view`, which runs as
+ * WebAssembly in a worker. The worker sends what has changed as one JSON text for each frame, because copying objects
+ * would take longer. Long work is done in parts, between which the page draws, and any other command cancels it.
+ *
+ * Start reading at `session/session.svelte.ts`, which holds the open run. Go on with `app/page.svelte.ts` for the other
+ * stores, `app/App.svelte` for the layout, and `stage/Stage.svelte` for the drawing of the cluster.
+ *
+ * A *run* is one history of a cluster: the simulation of a *scenario* file, a *recording* of real servers, or the
+ * *trace* of a user's own Raft. The *moment shown* is the time in the run that is on the screen, in microseconds. The
+ * *stage* is the area with the cluster, and the *caption* is its line of text about the current event.
  *
  * | folder | what it has |
  * |---|---|
@@ -16,6 +23,7 @@
  * | `core`, `engine` | the download of the WebAssembly, and the worker that runs it |
  * | `drawing` | positions, shapes and words, without components |
  * | `exercises` | a student's task, the teacher's form, and five exercises; their limits and goals are in `core/view/src/session/exercise.rs` |
+ * | `given-logs` | the panel in which a visitor types logs, and the run that starts from them |
  * | `rules` | the panel for the reader's own rules, which a worker of the failure search tests |
  * | `source` | the panel that shows a rule, and the titles of the rules |
  * | `stories`, `keys` | the panels of a story, of the steps after an action, and of a followed key; stories, recoveries and lessons are each a `StepList`, which `ui/Steps.svelte` draws and `app/steps.ts` goes through by keys |
@@ -47,6 +55,7 @@ import './style/base.css';
 import { leaveKeysToInputMethods } from './ui/keyboard';
 import { followTranslation } from './ui/translation';
 
+/** Loads and shows the full page, or the small one if the address has `?embed`. */
 async function start(target: HTMLElement): Promise<void> {
   const small = new URLSearchParams(location.search).has('embed');
   const { show } = await (small ? import('./embed') : import('./page'));
@@ -56,9 +65,10 @@ async function start(target: HTMLElement): Promise<void> {
 
 followTranslation(document.body);
 leaveKeysToInputMethods();
+
 const target = document.getElementById('page');
 if (target === null) throw new Error('index.html has no element #page');
-// Otherwise browser.js has said what the page needs.
+// In an unsupported browser, browser.js has already said what the page needs.
 if (!('unsupported' in document.documentElement.dataset)) {
   await start(target).catch((error: unknown) => {
     const status = document.getElementById('starting');

@@ -1,4 +1,4 @@
-/** The full page. */
+/** Mounts the full page. `embed.ts` mounts the small one for frames. */
 import { mount, unmount } from 'svelte';
 import App from './app/App.svelte';
 

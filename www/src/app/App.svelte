@@ -1,4 +1,8 @@
 <script lang="ts">
+/**
+ * The root of the full page. It creates the stores, opens the first run, and lays out the header, the stage (the
+ * area with the cluster), the panel and the time bar. On small screens, a panel is a sheet over the stage's bottom.
+ */
 import { type Component, untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
 import { COMMANDS } from '../commands/commands';
@@ -37,7 +41,7 @@ const page = setPage(new Page());
 const { session, scenarios, panel, views, lessons, tool, recovery, presenting, story } = page;
 const { playback, feedback } = session;
 recovery.follow(() => page.isAboutRecovery && !page.sequel.isOpen);
-// For the test that takes random actions.
+// The commands are published for the test that takes random actions.
 Object.assign(globalThis, {
   flotillaCommands: new Map(
     COMMANDS.map(({ id, run, isDisabled }) => [id, () => isDisabled?.(page) || run(page)]),
@@ -45,7 +49,7 @@ Object.assign(globalThis, {
 });
 const medium = new MediaQuery('max-width: 1099px');
 const low = new MediaQuery('max-height: 719px');
-/** Lessons and panels lie at the bottom, below the cluster, instead of beside it. */
+/** Whether lessons and panels lie at the bottom, below the cluster, instead of beside it. */
 const sheets = new MediaQuery(
   '(max-width: 699px) and (min-height: 500px), (max-width: 999px) and (orientation: portrait)',
 );
@@ -57,7 +61,7 @@ let Floating: Component | undefined = $state.raw();
 const isLoading = $derived(session.shown.scenario === undefined);
 /** A visitor who has done nothing yet sees the first visit again. */
 const isFirstVisit = lessons.isFirstVisit && !liveToken(location.hash);
-/** The first card is there before its run, so that the cluster is drawn where it will stay. */
+/** Whether the first card still waits for its run. It is shown early, so that the cluster is drawn where it will stay. */
 let awaitsOffer = $state(isFirstVisit);
 const atHome = $derived(panel.shown === 'home');
 const open = $derived(panel.shown !== undefined);
@@ -78,15 +82,15 @@ $effect(() => {
     if (mark === MARKS.length) clearInterval(timer);
   }, MARK_TIME);
 });
-// A sheet would cover the servers to choose from, and the caption that tells what happened.
+// Close a sheet when a fault is picked: it would cover the servers to choose from, and the caption.
 $effect(() => {
   if (!tool.fault || !sheets.current) return;
   // The steps of an action stay, so that they continue after the fault.
   untrack(() => (page.sequel.isOpen ? panel.clear() : panel.close()));
 });
-/** Another panel has taken the lesson's place. */
+/** Whether the lesson is shown in brief, because another panel has taken its place. */
 const brief = $derived(inLesson && open);
-/** On phones, the caption is above the view. */
+/** The height of the caption, which is above the view on phones, in pixels. */
 const CAPTION_HEIGHT = 60;
 const NOTICE_HEIGHT = 12;
 const captionHeight = $derived(CAPTION_HEIGHT + (feedback.notice === '' ? 0 : NOTICE_HEIGHT));
@@ -96,13 +100,13 @@ const offersSummary = $derived(
   !medium.current || session.shown.recording !== undefined || views.shown === 'summary',
 );
 const isOfWholeRun = $derived(views.shown === 'summary' || views.shown === 'compare');
-/** A comparison has many runs, and needs the room. */
+/** Whether Compare is shown. It is about many runs, and needs the room of the logs. */
 const isComparing = $derived(views.shown === 'compare');
 const hasSmallSwitch = $derived(open || inLesson || flat.current);
 const switchWidth = $derived(
   session.shown.trace ? 184 : (offersSummary ? 444 : 352) + (views.offersCompare ? 88 : 0),
 );
-/** A summary or a comparison is about no single moment, nor is a recording's list until a command is chosen. */
+/** Whether the view is about one moment. A recording's list is so only once a command is chosen. */
 const isAboutMoment = $derived(
   views.shown === 'requests' && session.shown.isReplay && !phone.current
     ? page.incidents.caption !== undefined
@@ -118,7 +122,7 @@ const isAboutLogs = $derived(
 const showsTable = $derived(Boolean(session.shown.stage?.table) && !open && !flat.current);
 /** Small screens have room for the logs only while a text is about them. */
 const showsLogs = $derived(isAboutLogs || (!isComparing && (!isSmall || showsTable)));
-/** There, the logs stay with their cluster, above or beside the text. */
+/** Whether the logs are drawn with their cluster, above or beside the text, as small screens need. */
 const logsOnStage = $derived(
   isAboutLogs && (flat.current || (phone.current && panel.shown !== 'recovery')),
 );
@@ -128,7 +132,7 @@ const hidesTime = $derived(
 );
 let logsHeight = $state(0);
 let height = $state(0);
-/** The first card leaves room for the caption only on a tall phone. */
+/** Whether a phone shows the caption during a lesson. The first card leaves room for it only on a tall phone. */
 const aboveLesson = $derived(
   phone.current && !open && (inLesson || (offersLesson && height > 560)),
 );
@@ -140,15 +144,15 @@ const sheetPart = $derived(
   !logsOnStage ? 0.54 : panel.shown === 'story' ? 0.3 : open ? 0.46 : 0.42,
 );
 const sheetHeight = $derived(Math.min(sheetPart * height, 400));
-/** An enlarged sheet that is higher covers the cluster. */
+/** The most height that the cluster gives up. A sheet that is enlarged further covers it. */
 const maxCovered = $derived(0.6 * height);
-/** With its margins. */
+/** The width of the panel with its margins, in pixels. */
 const panelWidth = $derived.by(() => {
   if (panel.shown === 'edit' && !medium.current) return 632;
   if (panel.shown === 'source' && !medium.current) return 688;
   return panel.isWide ? 452 : panel.shown === 'card' ? 352 : 372;
 });
-/** What lies on the stage, in pixels. */
+/** How much of each edge of the stage is covered by panels, lessons and logs, in pixels. */
 const covered = $derived.by(() => {
   const logs = logsOnStage ? logsHeight : 0;
   if (sheets.current) {
@@ -217,9 +221,9 @@ const address = new Address(page, start);
 if (hasOwnDraft())
   void address.arrived.then(() => story.isMissing()).then(() => panel.open('edit'));
 
-/** What the button said that was clicked last. */
+/** The text of the button that was clicked last. */
 let clicked = '';
-/** After a click, a button loses the focus, so that keys work as shortcuts again. */
+/** Takes the focus from a clicked button, so that keys work as shortcuts again. */
 function release(event: MouseEvent): void {
   panel.byKey = event.detail === 0;
   const pressed =
@@ -416,7 +420,7 @@ footer {
 footer.empty {
   padding-block: 0 8px;
 }
-/* It takes its room from the start, so that the stage keeps its size. */
+/* The footer takes its room from the start, so that the stage keeps its size. */
 footer.loading {
   visibility: hidden;
 }

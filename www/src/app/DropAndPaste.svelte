@@ -1,14 +1,14 @@
 <script lang="ts">
+/** Opens files, texts and links that are dropped or pasted anywhere on the page. */
 import { hasTrace } from '../trace/open';
 import { getPage } from './page.svelte';
 
-/** Opens files, texts and links that are dropped or pasted anywhere on the page. */
 const { scenarios } = getPage();
 let dragging = $state(false);
 
 function drop(event: DragEvent): void {
   dragging = false;
-  // The editor has taken it.
+  // The editor has handled the drop.
   if (event.defaultPrevented) return;
   event.preventDefault();
   const file = event.dataTransfer?.files[0];
@@ -17,7 +17,7 @@ function drop(event: DragEvent): void {
   else if (text !== '') void scenarios.openText(text);
 }
 
-/** Pasting into a field works as usual. */
+/** Opens a pasted file, link, scenario or trace. Pasting into a field works as usual. */
 function paste(event: ClipboardEvent): void {
   const target = event.target instanceof Element ? event.target : null;
   if (target?.closest('input, textarea, [data-editor]')) return;

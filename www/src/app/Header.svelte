@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The bar at the top of the page: the run's title and menu, the state of the checks, Find anything and Share. */
 import Check from '@lucide/svelte/icons/check';
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import ClipboardList from '@lucide/svelte/icons/clipboard-list';
@@ -19,7 +20,7 @@ const { session, panel, lessons, search } = page;
 
 const isLoading = $derived(session.shown.scenario === undefined);
 const alerts = $derived(session.shown.nodes.reduce((sum, node) => sum + node.alerts.length, 0));
-/** The first that applies. The bug of a lesson stays hidden until its question is answered. */
+/** The most urgent status that applies. The bug of a lesson stays hidden until its question is answered. */
 const status = $derived.by(() => {
   const { trace, violations } = session.shown;
   if (violations.length > 0 || trace?.failure) return { says: 'Check failed', look: 'bad' };

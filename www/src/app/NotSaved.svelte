@@ -1,11 +1,11 @@
 <script lang="ts">
+/** A warning on the stage that the browser doesn't store a changed run, with a button that saves its file. */
 import X from '@lucide/svelte/icons/x';
 import { getPage } from './page.svelte';
 
-/** Says that the browser doesn't store a changed run, and offers its file. */
 const { session, scenarios } = getPage();
 const { opened } = $derived(session.shown);
-/** The run for which the visitor has closed this. */
+/** The run for which the visitor has closed the warning. */
 let closed: number | undefined = $state();
 </script>
 

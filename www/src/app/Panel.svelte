@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The frame of the open card or panel, at the right of the stage or as a sheet below it. Home takes the whole stage. */
 import { cubicOut } from 'svelte/easing';
 import { fly } from 'svelte/transition';
 import PanelBody from '../ui/PanelBody.svelte';
@@ -8,7 +9,6 @@ import { getPage } from './page.svelte';
 
 let { height = $bindable() }: { height: number } = $props();
 
-/** What is open at the right: a card of what is selected, or a panel. Home takes the whole stage. */
 const { session, panel } = getPage();
 const shown = $derived(panel.shown);
 const loading = import('../panels/panels');
@@ -16,7 +16,7 @@ const still = matchMedia('(prefers-reduced-motion: reduce)').matches;
 let frame: HTMLElement | undefined = $state();
 let tall = $state(false);
 
-/** Focus enters a panel that was opened by a key, and returns after it is closed. */
+/** The element that gets the focus back when a panel closes that was opened by a key. */
 let before: Element | null = null;
 $effect(() => {
   void shown;
@@ -35,7 +35,7 @@ $effect(() => {
   <PanelBody label="Error"><p role="alert">{text}</p></PanelBody>
 {/snippet}
 
-<!-- It closes at once: while it faded out, its buttons would act on the state of the run before. -->
+<!-- The panel closes at once: while it faded out, its buttons would act on the state of the run before. -->
 <aside
   class="panel"
   class:floats={shown !== 'home'}

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The header while presenting: the title and the time. Its buttons show for a while after the pointer has moved. */
 import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
@@ -6,11 +7,10 @@ import { onMount } from 'svelte';
 import { formatTime } from '../drawing/words';
 import { getPage } from './page.svelte';
 
-/** While presenting: the title and the time. Its buttons show for a while after the pointer has moved. */
 const page = getPage();
 const { session, presenting } = page;
 
-/** In milliseconds. */
+/** How long the buttons stay visible, in milliseconds. */
 const HIDE_AFTER = 4_000;
 let isAwake = $state(false);
 let timer = 0;

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** A hidden section of the page that describes the stage to screen readers. */
 import {
   cutsText,
   formatCount,
@@ -9,7 +10,6 @@ import {
 } from '../drawing/words';
 import { getPage } from './page.svelte';
 
-/** Describes the stage for screen readers. */
 const { session, lessons } = getPage();
 const { shown, playback } = session;
 

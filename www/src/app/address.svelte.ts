@@ -16,7 +16,7 @@ import type { Page } from './page.svelte';
 /** The parameters of an address that say what is open. */
 const NAMES = ['home', 'lesson', 'exercise', 'scenario'] as const;
 const HOME = 'home';
-/** Browsers keep at most so many entries for a tab. */
+/** The most runs that are kept for Back and Forward. Browsers keep no more entries for a tab. */
 const MAX_LEFT_RUNS = 50;
 
 interface LeftRun {
@@ -28,11 +28,11 @@ interface LeftRun {
   lesson: LessonPlace | undefined;
 }
 
-/** The entries of one run, such as those before and after Home, have the same number as their state. */
+/** Returns the number of the current history entry's run. Entries of one run, as before and after Home, share it. */
 const runOfEntry = (): number | undefined =>
   typeof history.state === 'number' ? history.state : undefined;
 
-/** The present address, with `name` in the place of what it names. */
+/** Returns the current address, changed to name `name` (such as `lesson=election`) and to end in `fragment`. */
 function addressOf(name: string, fragment: string): string {
   const others = new URLSearchParams(location.search);
   for (const one of [...NAMES, 'step']) others.delete(one);
@@ -42,17 +42,17 @@ function addressOf(name: string, fragment: string): string {
 
 export class Address {
   readonly #page: Page;
-  /** By the numbers of their entries. */
+  /** The runs as they were left, by the numbers in their history entries. */
   readonly #left = new Map<number, LeftRun>();
   /** What the page showed when the address was written last. */
   #written = { run: 0, name: '', opened: 0, isHome: false };
   /** `session.shown.opened` of the first screen's run. */
   #firstOpened: number | undefined;
-  /** Not 0 while the page follows the address. */
+  /** The number of navigations in progress. Until they end, the page follows the address and does not write it. */
   #arriving = $state(0);
   #arrived: Promise<void> = Promise.resolve();
 
-  /** Of the run, as in its address: `lesson=election`. */
+  /** The name of the run, as in its address: `lesson=election`. */
   readonly #name: string = $derived.by(() => {
     const { lessons, session, scenarios } = this.#page;
     const { origin } = session;
@@ -78,7 +78,7 @@ export class Address {
     $effect(() => {
       if (this.#arriving > 0) return;
       this.#write();
-      // After the new entry is there, so that the one before keeps its title.
+      // The title is set after the new entry exists, so that the previous entry keeps its own.
       document.title = this.#title;
     });
     $effect(() => {
@@ -106,7 +106,7 @@ export class Address {
       });
   }
 
-  /** From now on, the present entry stands for what the page shows. */
+  /** Makes the current history entry stand for what the page shows. */
   #adoptEntry(): void {
     const { session, lessons, scenarios } = this.#page;
     const { opened } = session.shown;
@@ -125,12 +125,13 @@ export class Address {
     history.replaceState(run, '', stays ? location.href : addressOf(name, ''));
   }
 
+  /** Adds a history entry if the page now shows something with another name. */
   #write(): void {
     const [before, name, isHome] = [this.#written, this.#name, this.#isHome];
     const { opened } = this.#page.session.shown;
     if (isHome && before.isHome) return;
     if (!isHome && !before.isHome && name === before.name) {
-      // A link that was copied has taken the place of the name, and is of the run before.
+      // The address still holds a copied link to the previous run, so the name is put back.
       if (opened !== before.opened && name !== '' && location.hash !== '')
         history.replaceState(before.run, '', addressOf(name, ''));
       before.opened = opened;
@@ -143,6 +144,7 @@ export class Address {
     this.#written = { run, name, opened, isHome };
   }
 
+  /** Saves the current run and its moment for Back and Forward. */
   #remember(): void {
     const { session, lessons } = this.#page;
     const { shown, origin, isEdited: changed } = session;
@@ -165,7 +167,7 @@ export class Address {
     if (this.#left.size > MAX_LEFT_RUNS) this.#left.delete(oldest);
   }
 
-  /** Only a reload continues a scenario that the address names. A link to it begins it again. */
+  /** Opens what the address names on loading. A reload continues a named scenario, and a link begins it again. */
   async #openAtStart(): Promise<void> {
     const { session, scenarios, panel } = this.#page;
     if (session.shown.scenario === undefined) return;
@@ -180,7 +182,7 @@ export class Address {
     panel.open('home');
   }
 
-  /** Returns whether the address names a scenario or an exercise. */
+  /** Opens the scenario or exercise that `query` names, and returns whether it names one. */
   async #openNamed(query: URLSearchParams): Promise<boolean> {
     const [exercise, scenario] = [query.get('exercise'), query.get('scenario')];
     if (exercise !== null) await this.#page.scenarios.openExercise(exercise);
@@ -189,7 +191,7 @@ export class Address {
     return (exercise ?? scenario) !== null;
   }
 
-  /** After Back or Forward, and after a link that differs only in its fragment. */
+  /** Opens the current history entry: after Back or Forward, and after a link that differs only in its fragment. */
   async #openEntry(): Promise<void> {
     const { session, scenarios, lessons, panel, views } = this.#page;
     // A later entry is waiting.
@@ -208,7 +210,7 @@ export class Address {
     else if (location.hash !== '') await scenarios.openLink();
     else if (lesson !== null) await lessons.begin(lesson);
     else if (!(await this.#openNamed(query)) && run !== undefined) await this.#openFirstScreen();
-    // The browser's own buttons lead back to it.
+    // The notice is needless here, because the browser's own buttons lead back to the closed run.
     if (session.feedback.notice === RUN_CLOSED) session.feedback.notice = '';
   }
 

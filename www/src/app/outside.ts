@@ -1,12 +1,12 @@
-/** Where the page leads to. The manual lies beside it, wherever it is served. */
+/** The addresses of the manual and the source code. The manual lies beside the page, wherever that is served. */
 
-/** From the build. It is empty until `cargo xtask address` has set it. */
+/** The repository's address, which the build fills in. It is empty until `cargo xtask address` has set it. */
 declare const REPOSITORY: string;
 
 export const MANUAL = 'docs/index.html';
 export const CODE_MAP = 'docs/ARCHITECTURE.html';
 
-/** Without an address, the map of the code stands in for the code. */
+/** Returns the address of the repository, or that of the code map if there is none. */
 export const sourceCode = (): string => REPOSITORY || CODE_MAP;
 
 export const sourceLine = (path: string, line = 1): string | undefined =>

@@ -1,4 +1,4 @@
-/** The state that all components of the page share. */
+/** `Page` holds the stores that all components share, and the effects that connect them. Components call `getPage`. */
 import { createContext, untrack } from 'svelte';
 import type { MenuEntry } from '../commands/menus';
 import { FaultTool } from '../commands/tool.svelte';
@@ -34,7 +34,7 @@ import { Steps } from './steps';
 import { readSetting, writeSetting } from './stored-setting';
 import { Views } from './views.svelte';
 
-/** At a button, or where the pointer was. */
+/** A menu that is open at a button, or where the pointer was. */
 export interface OpenMenu {
   label: string;
   at: HTMLElement | Point;
@@ -63,7 +63,7 @@ export class Page {
   readonly exercises = new Exercises(this);
   readonly draft = new Draft();
   readonly editor = new ScenarioText(this.session);
-  /** There is one search at a time, and it goes on while its panel is closed. */
+  /** The failure search. There is one search at a time, and it goes on while its panel is closed. */
   readonly search = new Search();
   readonly recovery = new RecoverySteps(this.session, this.panel);
   readonly story = new Story(this.session, this.panel);
@@ -86,7 +86,7 @@ export class Page {
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
 
-  /** A client's form opens as it was left. */
+  /** The contents of each client's request form, so that it opens as it was left. */
   readonly requestForms = new Map<string, { name: string; values: FormValues }>();
 
   /** Whether the run is paused only while a message is open. */
@@ -94,11 +94,11 @@ export class Page {
   menu: OpenMenu | undefined = $state.raw();
   /** What the view says instead of the current event. */
   notice: ViewNotice | undefined = $state.raw();
-  /** Find anything. */
+  /** Whether the dialog Find anything is open. */
   finding = $state(false);
-  /** What was typed before its field was there. */
+  /** The text that was typed for Find anything before its field had loaded. */
   typed = '';
-  /** Keys and shapes. */
+  /** Whether the dialog Keys and shapes is open. */
   help = $state(false);
   /** Whether single letters are shortcuts. */
   letterKeys = $state(readSetting(LETTER_KEYS) !== 'off');
@@ -107,12 +107,12 @@ export class Page {
   /** The button of the speed menu, while that is open. */
   speedMenuAt: HTMLElement | undefined = $state.raw();
 
-  /** Of the lesson or the run. */
+  /** The title of the lesson or the run. */
   readonly title = $derived(
     this.lessons.title ?? this.#recordingTitle() ?? this.session.shown.scenario?.name ?? '',
   );
 
-  /** The scenario or the lesson is about recovery. By its name, so that a link to it counts, too. */
+  /** Whether the scenario or lesson is about recovery. Scenarios are matched by name, so that a link to one counts. */
   readonly isAboutRecovery = $derived.by(() => {
     if (this.lessons.lesson?.id === RECOVERY_LESSON) return true;
     const { builtIn } = this.scenarios;
@@ -122,7 +122,7 @@ export class Page {
     );
   });
 
-  /** A frame shows the steps of the story. A run that differs from it is shared for what was done in it. */
+  /** Whether an embedded frame would show the story's steps. A changed run is shared for its changes instead. */
   readonly embedsStory = $derived(
     this.views.shown === 'cluster' && (this.story.written?.run ?? 'changed') !== 'changed',
   );
@@ -178,7 +178,7 @@ export class Page {
     this.exercises.follow();
   }
 
-  /** A search has more checks of applications than the page. The text of its scenario says what they saw. */
+  /** Opens the description of a scenario with applications. It says what the failure search's additional checks saw. */
   async #tellOfApplications(): Promise<void> {
     const { session, panel } = this;
     const isTold =
@@ -197,14 +197,14 @@ export class Page {
     this.menu = this.menu?.at === at ? undefined : { label, at, entries };
   }
 
-  /** It begins with its servers, whatever was open. */
+  /** Opens a new cluster and shows its servers, whatever panel or view was open. */
   async openNewCluster(servers: number): Promise<void> {
     if (!(await this.scenarios.openNewCluster(servers))) return;
     this.panel.close();
     this.views.show('cluster');
   }
 
-  /** For a panel that works on a simulation. */
+  /** Opens a panel that needs a simulation. An open trace is first replaced by a new cluster. */
   async openOnSimulation(id: PanelId): Promise<void> {
     if (this.session.shown.trace) await this.openNewCluster(3);
     this.panel.open(id);
@@ -226,7 +226,7 @@ export class Page {
     if (!this.tool.clickServer(node)) this.session.select({ node: node.id });
   }
 
-  /** Simulated time stands still while a message is open. */
+  /** Opens a message's card, and pauses the run until it closes. */
   openMessage(id: number): void {
     this.playsOnLater ||= this.session.playback.playing;
     if (this.session.playback.playing) this.session.playback.togglePlay();
@@ -245,7 +245,7 @@ export class Page {
     if (this.focus.askedEvent !== undefined) this.panel.open('why');
   }
 
-  /** For the Esc key: closes or cancels one thing. */
+  /** Handles the Esc key, which closes or cancels one thing at a time. */
   escape(): void {
     const { session, tool, panel, lessons } = this;
     if (session.feedback.problem) session.feedback.problem = undefined;

@@ -1,4 +1,4 @@
-/** The panels that are open at the right of the stage. Only the last one is shown. */
+/** The stack of panels that are open at the right of the stage. Only the top one is shown. */
 import type { Session } from '../session/session.svelte';
 
 export type PanelId =
@@ -32,7 +32,7 @@ export type PanelId =
   | 'failure'
   /** The reader's own version of one of Raft's rules. */
   | 'rule'
-  /** For phones, which have no space for them below the cluster. */
+  /** The servers' logs, for phones, which have no space for them below the cluster. */
   | 'logs'
   /** The list of all topics. It takes the whole stage. */
   | 'home';
@@ -50,7 +50,7 @@ export const SECTIONS = [
 ] as const;
 export type Section = (typeof SECTIONS)[number];
 
-/** What they tell is over once another run is open. */
+/** The panels that close when another run opens. */
 const OF_ONE_RUN: readonly PanelId[] = [
   'why',
   'source',
@@ -61,6 +61,7 @@ const OF_ONE_RUN: readonly PanelId[] = [
   'messages',
 ];
 
+/** The panels that work for a trace, which is the record of a run of a user's own Raft. */
 const OF_TRACES: readonly PanelId[] = [
   'card',
   'about',
@@ -84,20 +85,20 @@ const WIDE: readonly (PanelId | undefined)[] = [
 
 export class Panel {
   #open: readonly PanelId[] = $state.raw([]);
-  /** Stays open when another server is selected next, so that they can be compared. */
+  /** The open section of a server's card. It stays when another server is selected, so that the two can be compared. */
   section: Section | undefined = $state();
   /** The entry that was clicked in the logs; the section Log shows it. */
   entry: number | undefined = $state();
   /** What a client's card shows, once the reader has chosen. */
   clientTab: 'request' | 'command' | 'workload' | undefined = $state();
-  /** The others need a simulation, and wait while a trace is open. */
+  /** The open panels that can be shown. Those that need a simulation are hidden while a trace is open. */
   readonly #usable = $derived.by(() =>
     this.#session.shown.trace ? this.#open.filter((id) => OF_TRACES.includes(id)) : this.#open,
   );
   readonly shown = $derived(this.#usable.at(-1));
   readonly isWide = $derived(this.section !== undefined || WIDE.includes(this.shown));
   readonly hasEarlier = $derived(this.#usable.length > 1 || this.section !== undefined);
-  /** The last input was a key: then an opened panel gets the focus. */
+  /** Whether the last input was a key. If so, a panel that opens gets the focus. */
   byKey = false;
   readonly #session: Session;
 
@@ -110,19 +111,19 @@ export class Panel {
     this.#open = [...this.#open.filter((known) => known !== id), id];
   }
 
-  /** Also below another. */
+  /** Tells whether a panel is open, even below another. */
   has(id: PanelId): boolean {
     return this.#open.includes(id);
   }
 
-  /** Closes what lies on a story; without one, everything. */
+  /** Closes all panels except that of a story. */
   clear = (): void => {
     const hasStory = this.has('story');
     this.close();
     if (hasStory) this.open('story');
   };
 
-  /** What Esc and a panel's button Close do. */
+  /** Handles Esc and the button Close. A story closes only if it is on top. */
   dismiss = (): void => (this.shown === 'story' ? this.close() : this.clear());
 
   toggle(id: PanelId): void {
@@ -142,7 +143,7 @@ export class Panel {
     this.#session.select(undefined);
   };
 
-  /** With their run, also below another panel. */
+  /** Closes the panels that belong to one run, even below another panel. */
   closeOfRun(): void {
     this.#open = this.#open.filter((id) => !OF_ONE_RUN.includes(id));
   }

@@ -1,4 +1,4 @@
-/** Present: the page for a projector. */
+/** The mode Present, which scales the page up for a projector. */
 import { untrack } from 'svelte';
 import { innerHeight, innerWidth } from 'svelte/reactivity/window';
 import { scale } from '../ui/scale.svelte';
@@ -26,7 +26,7 @@ export class Presenting {
     });
   }
 
-  /** A browser may refuse the full screen. Then the page fills its window. */
+  /** Starts or stops presenting. If the browser refuses the full screen, the page fills its window. */
   toggle(): void {
     this.isOn = !this.isOn;
     if (this.isOn) {

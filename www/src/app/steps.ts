@@ -1,18 +1,19 @@
-/** Goes from step to step: in the list that is open, or else in the run itself. */
+/** Moves from step to step: in the open story, lesson or recovery, or else in the run itself. */
 import { REPLACED } from '../session/replaced';
 import { seekNext, seekPrevious } from '../session/seek';
 import type { Page } from './page.svelte';
 
 /**
- * Each kind of list has its own rule for the current step. In a story, the moment shown decides. In a lesson, the
- * goals that are met do. In a recovery, several steps explain one moment.
+ * A list of steps that the reader goes through. Each kind of list has its own rule for the current step. In a
+ * story, the moment shown decides. In a lesson, the goals that are met do. In a recovery, several steps explain one
+ * moment.
  */
 export interface StepList {
   readonly titles: readonly string[];
-  /** From 0. */
+  /** The index of the current step, from 0. */
   readonly at: number;
   readonly canGoBack: boolean;
-  /** It takes the place of a step's number. */
+  /** Returns the mark that is shown in place of a step's number, if any. */
   result?(place: number): 'passed' | 'failed' | undefined;
   /** Whether earlier steps must be done first, as in a lesson. */
   isLocked?(place: number): boolean;
@@ -25,7 +26,7 @@ export interface StepList {
 const PLACE = /^(recovery\.\d+\.\d+|(own|actions)(\.\d+)+)$/;
 
 export class Steps {
-  /** A key that comes during a search would end it, and so be lost. */
+  /** The queue of moves. Without it, a key that is pressed during a search would end the search and be lost. */
   #turns: Promise<void> = Promise.resolve();
 
   constructor(private readonly page: Page) {
@@ -44,7 +45,7 @@ export class Steps {
     return this.page.lessons.lesson !== undefined || this.page.session.shown.trace !== undefined;
   }
 
-  /** For the key Enter. It gives away no solution, and goes through nothing that another panel covers. */
+  /** Goes to the next step for the key Enter, unless that gives away a solution or another panel covers the story. */
   next(): void {
     const [open, { lessons, story }] = [this.#open, this.page];
     if (open === lessons ? lessons.stepDone : open !== story || story.isShown) void open?.forward();

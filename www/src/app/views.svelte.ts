@@ -1,4 +1,4 @@
-/** What the stage shows. The address contains it: `?view=sequence` */
+/** Which view the stage shows. The address contains it, as in `?view=sequence`. */
 import type { ShownRun } from '../session/shown-run.svelte';
 
 export const VIEWS = [
@@ -8,7 +8,7 @@ export const VIEWS = [
   { id: 'charts', name: 'Charts' },
   { id: 'summary', name: 'Summary' },
 ] as const;
-/** It is among the views only after a comparison was begun. */
+/** The view Compare, which is offered only after a comparison was begun. */
 const COMPARE = { id: 'compare', name: 'Compare' } as const;
 type View = (typeof VIEWS)[number] | typeof COMPARE;
 type ViewId = View['id'];
@@ -30,7 +30,7 @@ const viewInAddress = (): string | null => new URLSearchParams(location.search).
 
 export class Views {
   #shown: ViewId = $state(findView(viewInAddress()) ?? 'cluster');
-  /** Charts compare the servers at the moment shown, instead of over time. */
+  /** Whether charts compare the servers at the moment shown, instead of over time. */
   now = $state(false);
 
   offersCompare = $state(false);
@@ -51,7 +51,7 @@ export class Views {
     if (known !== undefined && viewInAddress() === null) this.show(known);
   }
 
-  /** After Back or Forward. */
+  /** Shows the view that the address names, after Back or Forward. */
   followAddress(): void {
     this.#shown = findView(viewInAddress()) ?? 'cluster';
   }

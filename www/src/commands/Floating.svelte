@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The menus, dialogs and tips above the page. They and their library are one chunk, loaded after the first frame. */
 import Panic from '../app/Panic.svelte';
 import { getPage } from '../app/page.svelte';
 import Keys from '../panels/Keys.svelte';
@@ -7,7 +8,6 @@ import Tips from '../ui/Tips.svelte';
 import Menu from './Menu.svelte';
 import Palette from './Palette.svelte';
 
-/** What opens above the page: one chunk with the library that it needs, loaded after the first frame. */
 const page = getPage();
 </script>
 

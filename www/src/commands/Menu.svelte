@@ -1,15 +1,15 @@
 <script lang="ts">
+/** Draws whichever menu is open, at its button or where the pointer was. `menus.ts` makes the entries. */
 import Check from '@lucide/svelte/icons/check';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import { DropdownMenu } from 'bits-ui';
 import { getPage, type OpenMenu } from '../app/page.svelte';
 import type { Item } from './menus';
 
-/** Every menu of the page: at a button, or where the pointer was. */
 let { menu }: { menu: OpenMenu } = $props();
 const page = getPage();
 
-/** Only then the focus returns to the button. */
+/** Whether a key opened the menu. Only then does the focus return to the button. */
 const openedByKey = page.panel.byKey;
 let expanded: Item['expandsTo'] = $state.raw();
 let list: HTMLElement | undefined = $state();
@@ -116,7 +116,7 @@ function close(): void {
       }}
     >
       {#snippet child({ props, wrapperProps })}
-        <!-- It is outside of the page's landmarks, and a long one scrolls, which needs a stop for keys. -->
+        <!-- The menu needs a landmark of its own, and a tab stop because a long one scrolls. -->
         <section {...wrapperProps} aria-label="Menu">
           <div {...props} role="menu" tabindex="0" bind:this={list}>{@render entries()}</div>
         </section>

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The dialog Find anything (Ctrl K): a field, the best results, the matching keys, and a link to the manual. */
 import Search from '@lucide/svelte/icons/search';
 import { Dialog } from 'bits-ui';
 import { untrack } from 'svelte';
@@ -7,10 +8,9 @@ import { findKeys } from '../keys/search';
 import { findValue } from '../summary/search';
 import { manualResult, type SearchResult, search } from './search';
 
-/** Find anything: a field, at most eight results, the keys with that name, and the way to the manual. */
 const page = getPage();
 const base = $props.id();
-// Enter may have been pressed before the field was there, too.
+// Take over what was typed before the field had loaded, which may include Enter.
 const [early = '', ...entered] = page.typed.split('\n');
 page.typed = '';
 let text = $state(early);
@@ -79,7 +79,7 @@ function ready(field: HTMLInputElement): void {
       <div class="results" role="listbox" id="{base}-results" aria-label="Results">
         {#each found as one, place (`${one.name} ${place}`)}
           {@const Icon = one.icon}
-          <!-- The field keeps the focus and has the keys. -->
+          <!-- The field keeps the focus and handles the keyboard. -->
           <button
             role="option"
             tabindex="-1"

@@ -1,4 +1,4 @@
-/** What changes the cluster itself: its servers, its sites, its links and how much it holds. */
+/** The commands that change the cluster itself: its servers, its sites (data centers), its links and its data. */
 import Building from '@lucide/svelte/icons/building-2';
 import Cable from '@lucide/svelte/icons/cable';
 import Database from '@lucide/svelte/icons/database';
@@ -19,7 +19,7 @@ const SITE_NAMES = ['West', 'East', 'North', 'South'] as const;
 
 const sitesOf = ({ shown }: Session): readonly StageSite[] => shown.stage?.network.sites ?? [];
 
-/** Says why, if the members can't be changed now. */
+/** Carries out a membership change, or shows why none is possible now. */
 async function changeMembers({ actions, feedback, shown }: Session, action: Action): Promise<void> {
   const blocker = changeBlocker(shown.leader);
   if (blocker === undefined) await actions.act(action);
@@ -32,13 +32,13 @@ const addServer = (session: Session, site: string | undefined): Promise<void> =>
 export const replaceServer = (session: Session, { id }: NodeView): Promise<void> =>
   changeMembers(session, { do: 'add_server', replaces: id });
 
-/** Without a leader, that is not known. */
+/** Tells whether the leader's membership lacks this server. Without a leader, it returns false. */
 export function isRemoved({ shown }: Session, { id }: NodeView): boolean {
   const members = shown.leader?.membership;
   return members !== undefined && ![...members.voters, ...members.learners].includes(id);
 }
 
-/** 200 values of 50 kB. Watching each of these writes would take minutes. */
+/** Writes 200 values of 50 kB and skips ahead, because watching each write would take minutes. */
 export async function writeTenMegabytes(session: Session): Promise<void> {
   const done = await session.actions.carryOut({
     do: 'workload',
@@ -56,7 +56,7 @@ export async function writeTenMegabytes(session: Session): Promise<void> {
   if (done) await runUntilIdle(session);
 }
 
-/** West gets a majority, with the leader. */
+/** Divides the servers between two sites. West gets a majority, with the leader. */
 async function splitIntoSites(session: Session): Promise<void> {
   const { nodes, leader } = session.shown;
   const ids = [...new Set([leader?.id ?? 1, ...nodes.map(({ id }) => id)])];
@@ -70,6 +70,7 @@ async function splitIntoSites(session: Session): Promise<void> {
   if (done) session.select({ link: { from, to } });
 }
 
+/** Cuts or heals both directions of a link, or of all links between two sites. */
 export function setCut(
   { actions, shown }: Session,
   ends: LinkEnds,
@@ -133,7 +134,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
   },
 ];
 
-/** For the menu of a server, whose entries leave out its name. */
+/** Returns the entries of a server's menu that replace, remove or move it. Their names leave out the server. */
 export function memberItems({ session }: Page, node: NodeView): Item[] {
   const { leader, stage } = session.shown;
   const [sites, own] = [sitesOf(session), siteOf(stage?.network, node.id)];
@@ -145,6 +146,7 @@ export function memberItems({ session }: Page, node: NodeView): Item[] {
       name: servers.length > 0 ? name : `${name}, a new site`,
       run: () => session.actions.act({ do: 'set_site', name, nodes: [...servers, node.id] }),
     }));
+
   const disabled = isRemoved(session, node);
   return [
     {
@@ -167,6 +169,7 @@ export function memberItems({ session }: Page, node: NodeView): Item[] {
   ];
 }
 
+/** Returns the results about members, sites and links for Find anything. */
 export function clusterResults(page: Page): SearchResult[] {
   const { session } = page;
   const { nodes, stage } = session.shown;
@@ -188,6 +191,7 @@ export function clusterResults(page: Page): SearchResult[] {
       },
     ),
   );
+
   const links: LinkEnds[] = [
     ...(stage?.network.links.map(({ ends }) => ends).filter(isBetweenSites) ?? []),
     ...nodes.flatMap(({ id: from }) => nodes.slice(from).map(({ id: to }) => ({ from, to }))),

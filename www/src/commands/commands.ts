@@ -58,7 +58,7 @@ export interface Command {
   name: string;
   icon: Icon;
   tip?: string | undefined;
-  /** As `keyOf` writes it: `Shift G`. */
+  /** The shortcut, as `keyOf` writes it: `Shift G`. */
   key?: string;
   /** More words for Find anything. */
   keywords?: string;
@@ -68,15 +68,15 @@ export interface Command {
   isDisabled?: (page: Page) => boolean;
 }
 
-/** In microseconds. */
+/** How far Shift and an arrow key jump, in microseconds. */
 const JUMP = 20_000;
-/** Simulated time per real time. */
+/** The limits of the speed, in simulated time per real time. */
 const MIN_SPEED = 1 / 1000;
 const MAX_SPEED = 100;
 
 const ZOOM_FACTOR = 0.5;
 
-/** `Take back: n1 crashed` */
+/** Names the command that undoes an action, such as `Take back: n1 crashed`. */
 export const takeBackName = ({ label }: ActionView): string => `Take back: ${label}`;
 
 const panelCommand = (
@@ -92,7 +92,7 @@ const panelCommand = (
   ...more,
 });
 
-/** What Next and Previous go to. */
+/** The kinds of events that Next and Previous go to. */
 const EVENTS: readonly { id: string; name: string; filter: EventFilter; key?: string }[] = [
   { id: 'key', name: 'key event', filter: 'keyEvent', key: 'N' },
   { id: 'message', name: 'message', filter: 'message', key: 'M' },
@@ -582,14 +582,14 @@ export function command(id: string): Command {
   return found;
 }
 
-/** `One event back (←)` */
+/** Returns a command's name with its shortcut, such as `One event back (←)`. */
 export const nameWithKey = (id: string): string => {
   const { name, key } = command(id);
   return key ? `${name} (${key})` : name;
 };
 
 const OF_RECORDINGS: readonly string[] = ['simulate', 'what-if'];
-/** They need a scenario file. */
+/** The commands that need a scenario file. */
 const OF_SCENARIOS: readonly string[] = [
   'save',
   'edit',
@@ -607,7 +607,7 @@ const OF_SIMULATIONS: readonly string[] = [
   'hold',
 ];
 
-/** All that works for a trace. */
+/** The commands that work for a trace of a user's own Raft. */
 const OF_TRACES: readonly string[] = [
   ...[...newClusterCommands, ...seekCommands].map(({ id }) => id),
   ...['find', 'open', 'save', 'share', 'home', 'start-over', 'reopen'],
@@ -618,11 +618,11 @@ const OF_TRACES: readonly string[] = [
   ...['manual', 'source-code', 'start-from-logs'],
 ];
 
-/** In a recording, the key of a command that is not offered says what to do instead. */
+/** Tells whether a command's shortcut is active. In a recording all are, so that they can say what to do instead. */
 export const hasKey = (page: Page, id: string): boolean =>
   !page.session.shown.trace || isOffered(page, id);
 
-/** Menus and Find anything leave out what can't work in this run. */
+/** Tells whether a command can work in this run. Menus and Find anything leave out the others. */
 export function isOffered({ session }: Page, id: string): boolean {
   if (session.shown.trace) return OF_TRACES.includes(id);
   if (session.shown.exercise && ['compare-settings', 'edit', 'as-in-paper'].includes(id))

@@ -1,4 +1,4 @@
-/** What lets a visitor decide elections: held timers, the paper's rules, and given logs. */
+/** The commands that let a visitor decide elections: held timers, the paper's rules, and given logs. */
 import FileText from '@lucide/svelte/icons/file-text';
 import Table from '@lucide/svelte/icons/table';
 import TimerOff from '@lucide/svelte/icons/timer-off';
@@ -15,7 +15,7 @@ export function isAsInPaper({ shown }: Session): boolean {
   return added.every(({ given }) => given === 'false');
 }
 
-/** Runs the scenario again from its start, because a lease would outlast a later change. */
+/** Switches the paper's rules on or off. The scenario runs again, because a lease would outlast a later change. */
 export async function toggleAsInPaper(session: Session): Promise<void> {
   const isOn = !isAsInPaper(session);
   const refusal = await session.configure([{ path: 'raft.as_in_paper', value: `${isOn}` }]);

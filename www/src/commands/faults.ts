@@ -29,12 +29,12 @@ export interface Choice {
 interface FaultType<On extends string, Id extends string> {
   id: Id;
   name: string;
-  /** What its name doesn't say. */
+  /** A tooltip with what the name doesn't say. */
   tip?: string;
   key?: string;
   icon: Icon;
   on: On;
-  /** The first one is the default. */
+  /** The variants of the fault. The first one is the default. */
   choices?: readonly Choice[];
 }
 export type ServerFault = FaultType<
@@ -200,22 +200,22 @@ export interface FaultContext {
 
 const cutsAt = ({ node, cuts }: FaultContext): CutView[] =>
   cuts.filter((cut) => cut.from === node.id || cut.to === node.id);
-/** No message reaches or leaves the server. */
+/** Tells whether no message reaches or leaves the server. */
 export const isIsolated = (context: FaultContext): boolean =>
   context.servers > 1 && cutsAt(context).length >= 2 * (context.servers - 1);
 
-/** Whether its disk hangs, or a part of it. */
+/** Tells whether a server's disk hangs, or a part of it. */
 export const hasHangingDisk = (machine: StageServer | undefined): boolean =>
   machine !== undefined && (machine.diskHangs || machine.hangingParts.length > 0);
 
-/** A disk is resumed as a whole. */
+/** Returns a fault's variants. A hanging disk has none, because it is resumed as a whole. */
 export const faultChoices = (
   { id, choices }: ServerFault,
   { machine }: FaultContext,
 ): readonly Choice[] | undefined =>
   id === 'hang' && hasHangingDisk(machine) ? undefined : choices;
 
-/** Some faults are undone by using them again, so their name changes. */
+/** Returns a fault's name for this server. Some faults are undone by using them again, so their name changes. */
 export function faultName({ id, name }: ServerFault, context: FaultContext): string {
   if ((id === 'crash' || id === 'kill') && context.node.status !== 'up') return 'Restart';
   if (id === 'pause' && context.node.paused) return 'Resume';
@@ -227,7 +227,7 @@ export function faultName({ id, name }: ServerFault, context: FaultContext): str
 export const needsRunning = ({ id }: ServerFault): boolean =>
   ['pause', 'snapshot', 'time_out'].includes(id);
 
-/** Returns a text if the fault is impossible now. */
+/** Returns the actions that cause or undo a fault, or a sentence that says why that is impossible now. */
 export function serverActions(
   fault: ServerFault,
   choice: string,

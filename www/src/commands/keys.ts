@@ -1,4 +1,4 @@
-/** From a key to its command. */
+/** Keyboard shortcuts: finds and runs the command for a key press. */
 import type { Page } from '../app/page.svelte';
 import { latinKey } from '../ui/keyboard';
 import { COMMANDS, hasKey } from './commands';
@@ -11,7 +11,7 @@ const NAMES: Readonly<Record<string, string>> = {
   '=': '+',
 };
 
-/** What was pressed, as the table of commands writes it: `Shift G`, `Ctrl K`. */
+/** Returns what was pressed, as the table of commands writes it: `Shift G`, `Ctrl K`. */
 export function keyOf(event: KeyboardEvent): string {
   const latin = latinKey(event);
   const key = NAMES[latin] ?? (latin.length === 1 ? latin.toUpperCase() : latin);
@@ -24,6 +24,7 @@ export function keyOf(event: KeyboardEvent): string {
 export function onKey(event: KeyboardEvent, page: Page): void {
   if (event.defaultPrevented || event.altKey || event.isComposing) return;
   const target = event.target instanceof Element ? event.target : undefined;
+
   if (event.key === 'Escape') {
     page.escape();
     // The panel still fades out, but the next key must be a shortcut again.
@@ -31,6 +32,7 @@ export function onKey(event: KeyboardEvent, page: Page): void {
     if (left && target instanceof HTMLElement) target.blur();
     return;
   }
+
   const control = event.ctrlKey || event.metaKey;
   if (target?.closest('[role="dialog"], [role="menu"]')) return;
   if (page.presenting.isOn && !control && (event.key === 'PageDown' || event.key === 'PageUp')) {
@@ -38,8 +40,9 @@ export function onKey(event: KeyboardEvent, page: Page): void {
     page.steps.turn(event.key === 'PageDown');
     return;
   }
+
   if (!control) {
-    // It may still be loading: what is typed is meant for it.
+    // Find anything may still be loading, so keep what is typed for it.
     if (page.finding) {
       if (event.key.length === 1) page.typed += event.key;
       else if (event.key === 'Enter') page.typed += '\n';
@@ -54,6 +57,7 @@ export function onKey(event: KeyboardEvent, page: Page): void {
     if (target?.closest('[data-arrows]') && event.key.startsWith('Arrow')) return;
     if (!page.letterKeys && /^[a-z]$/i.test(latinKey(event))) return;
   }
+
   const act = action(event, page);
   if (act === undefined) return;
   event.preventDefault();
@@ -74,7 +78,7 @@ function action(event: KeyboardEvent, page: Page): (() => unknown) | undefined {
   return () => (focused === undefined ? found.run(page) : page.why(focused));
 }
 
-/** 1 to 9 select a server, with Shift a client. */
+/** Returns the action of a digit key: 1 to 9 select a server, or with Shift a client. */
 function choose(id: number, client: boolean, page: Page): (() => void) | undefined {
   const { session } = page;
   if (client) {
@@ -86,7 +90,7 @@ function choose(id: number, client: boolean, page: Page): (() => void) | undefin
   return node && (() => page.clickServer(node));
 }
 
-/** The event whose row has the focus. */
+/** Returns the event whose row has the focus. */
 function focusedEvent(event: KeyboardEvent): number | undefined {
   const target = event.target instanceof Element ? event.target : undefined;
   const id = target?.closest('[data-event]')?.getAttribute('data-event');

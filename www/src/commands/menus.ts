@@ -1,3 +1,4 @@
+/** Builds the entries of each menu, mostly from the table in `commands.ts`. `Menu.svelte` draws them. */
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import Plus from '@lucide/svelte/icons/plus';
 import type { Page } from '../app/page.svelte';
@@ -33,9 +34,9 @@ export interface Item {
   run?: () => unknown;
   disabled?: boolean;
   checked?: boolean;
-  /** Stands before it; the item looks like a button. */
+  /** A text in front of the item, which then looks like a button. */
   before?: string;
-  /** In a menu with columns, it stands below both. */
+  /** Whether the item stands below both columns, in a menu that has them. */
   wide?: boolean;
   /** A submenu. */
   entries?: readonly Item[];
@@ -55,10 +56,10 @@ const items = (page: Page, ...ids: readonly string[]): Item[] =>
 const aboutRecording = ({ began, release }: RecordingView): string =>
   `Real servers of release ${release} did this on ${new Date(began / 1000).toLocaleDateString('en', { dateStyle: 'long' })}. The page runs the same code on their inputs, and compares what it does.`;
 
-/** In a recording, in the place of faults. */
+/** Returns the items that a recording offers in place of faults. */
 const simulationItems = (page: Page): Item[] => items(page, 'what-if', 'simulate');
 
-/** What can be done to the real servers of a live recording. */
+/** Returns the menu of what can be done to the real servers of a live recording. */
 export const liveMenu = (page: Page): MenuEntry[] => [
   { heading: 'Real servers' },
   ...items(page, 'crash', 'pause'),
@@ -115,7 +116,7 @@ export function moreMenu(page: Page): MenuEntry[] {
   ];
 }
 
-/** The actions of the faults that a file calls by other names. */
+/** The names of each fault's actions in a scenario file, where they differ from the fault's id. */
 const VERBS: Readonly<Record<string, readonly Action['do'][]>> = {
   crash: ['crash', 'restart'],
   pause: ['pause', 'resume'],
@@ -137,7 +138,7 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
   spread: 'Spread timers',
 };
 
-/** Begins with the six most useful faults. An exercise has its own choice. */
+/** Returns the menu of faults: the six most useful ones, or in an exercise those that it allows. */
 export function breakMenu(page: Page): MenuEntry[] {
   const { exercise, cuts } = page.session.shown;
   if (exercise) return allFaults(page);
@@ -162,6 +163,7 @@ function allFaults(page: Page): MenuEntry[] {
       .map((id) => ({ ...item(page, id), name: SHORT_NAMES[id] ?? item(page, id).name }));
     return allowed.length > 0 ? [{ heading }, ...allowed] : [];
   };
+
   const left = [
     ...group(
       'Servers',
@@ -246,6 +248,7 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
         : { run: () => tool.useOnServer(one, node, '') }),
     };
   };
+
   const faults = SERVER_FAULTS.filter(({ id }) => isOffered(page, id) && (up || id !== 'kill'));
   const first = [{ heading: session.shown.nameOf(node.id) }, ...faults.map(fault)];
   if (session.shown.trace)
@@ -329,7 +332,7 @@ export function clientMenu(
   ];
 }
 
-/** What the sequence shows. */
+/** Returns the items that choose what the sequence shows. */
 function sequenceItems({ diagram, session }: Page): Item[] {
   const { trace } = session.shown;
   const groups = KIND_GROUPS.filter(({ name }) => !trace || !['Clients', 'Model'].includes(name));

@@ -3,7 +3,7 @@ import { wordingsOf } from './synonyms';
 
 export interface Searchable {
   name: string;
-  /** The searches for which it comes first. */
+  /** The searches for which this result comes first. */
   terms?: readonly string[];
   /** More words that find it. */
   keywords?: string;
@@ -12,7 +12,7 @@ export interface Searchable {
 /** The words of a question that say nothing about its subject. */
 const FILLER =
   /^(an?|the|of|to|in|on|for|from|with|and|is|are|be|do|does|can|i|my|it|its|if|what|when|how|why|happens?|works?|gets?)$/;
-/** "story" keeps its ending, because it would otherwise find "store". */
+/** Matches the ending of a word. "story" keeps its ending, because it would otherwise find "store". */
 const ENDING = /(?<=\p{L}{3})(ions?|ing|ie[sd]|e[sd]?|s|(?<!stor)y)$/u;
 
 /** Returns the words that matter, without their endings, so that "retries" finds "retry". */

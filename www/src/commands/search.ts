@@ -30,7 +30,7 @@ import { ranked, type Searchable } from './ranking';
 export interface SearchResult extends Searchable {
   icon: Icon;
   key?: string | undefined;
-  /** Beside the name, in a softer color. */
+  /** A description beside the name, in a softer color. */
   about?: string;
   run: () => unknown;
 }
@@ -56,6 +56,7 @@ export const SECTION_NAMES: Record<Section, { name: string; keywords: string }> 
   metrics: { name: 'Metrics', keywords: 'numbers explanations' },
 };
 
+/** Returns the results for one server: its card, its faults and the sections of its card. */
 function serverResults(page: Page, node: NodeView): SearchResult[] {
   const { session, panel, tool } = page;
   const context = session.shown.placeOf(node);
@@ -86,6 +87,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
       run: () => tool.useOnServer(fault, node, id),
     }));
   });
+
   const orders = [
     {
       name: `Make n${node.id} leader`,
@@ -99,6 +101,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
       run: () => session.actions.act({ do: 'shut_down', node: node.id }),
     },
   ];
+
   const sections = Object.entries(SECTION_NAMES).map(([id, { name, keywords }]) => ({
     name: `n${node.id}: ${name}`,
     icon: Circle,
@@ -122,7 +125,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
   ];
 }
 
-/** A trace runs none of these rules, and an exercise may ask for one. */
+/** Returns a result for each of Raft's rules, except in a trace, which runs none, or an exercise, which may ask for one. */
 function ruleResults({ session, source }: Page): SearchResult[] {
   if (session.shown.trace || session.shown.exercise) return [];
   return Object.entries(RAFT_RULES).map(([rule, { keywords }]) => ({
@@ -152,6 +155,7 @@ function allResults(page: Page): SearchResult[] {
       },
     }),
   );
+
   const clients = (session.shown.isReplay ? [] : session.shown.clients).flatMap(({ id }) =>
     [false, true].map((workload) => ({
       name: workload ? `c${id}: Workload` : `c${id}: Send a request`,
@@ -167,6 +171,7 @@ function allResults(page: Page): SearchResult[] {
     })),
   );
   const write = { name: 'Send a write', icon: Send, run: () => page.sequel.sendWrite() };
+
   const actions =
     session.shown.scenario?.actions.filter(({ id }) => id !== session.actions.lastByHand?.id) ?? [];
   const takeBack = actions.toReversed().map((action) => ({
@@ -180,6 +185,7 @@ function allResults(page: Page): SearchResult[] {
     icon: Clock,
     run: () => session.playback.goTo(time),
   }));
+
   const settings = session.shown.settings.flatMap((table) =>
     table.settings.map((one) => ({
       name: `Setting: ${settingName(one.name)}`,
@@ -192,6 +198,7 @@ function allResults(page: Page): SearchResult[] {
       },
     })),
   );
+
   const subjects = TOPICS.flatMap((topic) =>
     withNames(page, [...topic.best, ...topic.more]).map((subject, place) => ({
       name: subject.name,
@@ -215,6 +222,7 @@ function allResults(page: Page): SearchResult[] {
     about,
     run: () => page.scenarios.openExercise(id),
   }));
+
   const bugs = session.catalogue.mutants.map((one) => ({
     name: `Known bug: ${one.name.replaceAll('-', ' ')}`,
     icon: Bug,
@@ -227,6 +235,7 @@ function allResults(page: Page): SearchResult[] {
     keywords: 'eviction behavior questions lies slow silent',
     run: () => session.select({ model: true }),
   };
+
   const leader = isOffered(page, 'crash') ? session.shown.leader : undefined;
   const crash: SearchResult[] = leader
     ? [
@@ -276,6 +285,7 @@ export const manualResult = (text: string): SearchResult => ({
     window.open(`${MANUAL}?${new URLSearchParams({ search: text })}`, '_blank', 'noopener'),
 });
 
+/** Returns the best results for `text`, or recent and common commands if it is empty. */
 export function search(page: Page, text: string): SearchResult[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   if (words.length === 0) {
@@ -303,6 +313,7 @@ export function search(page: Page, text: string): SearchResult[] {
       .filter(({ name }) => !seen.has(name) && seen.add(name))
       .slice(0, MAX_RESULTS);
   }
+
   // Whoever asks for the rules gets all of them.
   const max =
     MAX_RESULTS + (/^(the )?rules?$/.test(words.join(' ')) ? ruleResults(page).length : 0);

@@ -57,7 +57,7 @@ const SYNONYMS: readonly (readonly [RegExp, ...string[]])[] = [
   [/\breboot\b/, 'restart'],
 ];
 
-/** A search with many such words has many combinations of them. */
+/** The most wordings that are tried, because a search with many synonyms has many combinations. */
 const MAX_WORDINGS = 12;
 
 /** Returns a search as it was typed, and then in Flotilla's words. `text` is in lower case. */

@@ -7,7 +7,7 @@ import { type Fault, messageAction, type ServerFault, serverActions } from './fa
 export class FaultTool {
   fault: Fault | undefined = $state.raw();
   choice = $state('');
-  /** For a partition: the servers of one side. */
+  /** The servers that were chosen for one side of a partition. */
   side: readonly number[] = $state.raw([]);
   readonly #session: Session;
   readonly #recovery: RecoverySteps;
@@ -37,7 +37,7 @@ export class FaultTool {
     this.fault = undefined;
   };
 
-  /** Returns whether the click used the fault. */
+  /** Applies the chosen fault to a clicked server. Returns whether that has handled the click. */
   clickServer(node: NodeView): boolean {
     const { fault } = this;
     if (fault?.id === 'partition') {
@@ -51,7 +51,7 @@ export class FaultTool {
     return true;
   }
 
-  /** Returns whether the click used the fault. */
+  /** Applies the chosen fault to a clicked message. Returns whether that has handled the click. */
   clickMessage(message: MessageView): boolean {
     const { fault } = this;
     if (fault?.on !== 'message') return false;

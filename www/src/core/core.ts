@@ -43,7 +43,7 @@ export {
 export { CorePanic, guard } from './panic';
 export { Playground, TracePlayground };
 
-/** A message of a trace need not name its kind. */
+/** The kind of a message. It can be `other` because a trace's message need not name its kind. */
 export type MessageKind = KnownKind | 'other';
 
 /** Functions that need no run. */

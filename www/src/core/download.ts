@@ -11,7 +11,7 @@ let received = 0;
 const watchers = new Set<(part: number) => void>();
 const part = (): number => Math.min(1, received / CORE_SIZE);
 
-/** Tells which part of the file is there, from 0 to 1, now and after each piece. The result ends that. */
+/** Reports the progress from 0 to 1, now and after each chunk. Returns a function that unsubscribes. */
 export function watchDownload(watcher: (part: number) => void): () => void {
   watchers.add(watcher);
   watcher(part());
@@ -42,5 +42,5 @@ async function download(): Promise<WebAssembly.Module> {
 }
 
 export const compiledCore: Promise<WebAssembly.Module> = download();
-// The engine reports a failure, but it may come before there is an engine.
+// The engine reports a failure. Until there is an engine, the rejection must not count as unhandled.
 compiledCore.catch(() => undefined);

@@ -1,5 +1,5 @@
 import type { EventKind, EventView } from './core';
 
-/** `EventView.kind` is any text, so a misspelled kind compiles only in a comparison without this. */
+/** Tells whether an event has one of these kinds. Unlike a comparison of strings, it lets the compiler catch typos. */
 export const hasKind = (event: EventView | undefined, ...kinds: readonly EventKind[]): boolean =>
   kinds.some((kind) => kind === event?.kind);

@@ -1,6 +1,6 @@
-/** What a worker needs to survive a panic of its core. */
+/** Lets a worker recognize a panic of the Rust core, and report its message. */
 
-/** A bug in the core. It can't be used any more, unlike after a refused action. */
+/** A bug in the core. The core can't be used afterwards, unlike after a refused action. */
 export class CorePanic extends Error {}
 
 let lastPanic = '';
@@ -17,7 +17,7 @@ export function guard<T>(call: () => T): T {
   }
 }
 
-/** The core's panic hook writes its message only to the console; the page needs it too. */
+/** Captures panic messages for the page, because the core's panic hook writes them only to the console. */
 export function keepPanicMessages(): void {
   const report = console.error.bind(console);
   console.error = (...args: unknown[]) => {

@@ -27,10 +27,10 @@ import type {
 import { MethodMissing } from './protocol';
 import { freshWorker } from './start';
 
-/** Why an engine answers nothing any more. */
+/** The error of an engine that can no longer answer. */
 export class CoreStopped extends Error {
   constructor(
-    /** In a few words, as a title. */
+    /** The reason in a few words. */
     readonly title: string,
     message: string,
   ) {
@@ -38,18 +38,18 @@ export class CoreStopped extends Error {
   }
 }
 
-/** What the page does during a long run. */
+/** The page's callbacks during a long run. */
 export interface RunObserver {
-  /** What it needs in the next update. */
+  /** Returns what the next update should contain. */
   nextOptions: () => UpdateOptions;
   onUpdate: (update: Update) => void;
-  /** In milliseconds. */
+  /** The delay before the first update, in milliseconds. */
   firstUpdateAfter: number;
 }
 
-/** If a worker owes an answer and sends nothing for this long, it is lost, in seconds. */
+/** The seconds of silence after which a worker that owes an answer counts as lost. */
 const MAX_SILENCE = 10;
-/** So much longer may it take to check the largest recording. */
+/** The extra seconds that are allowed for opening, which are enough to check the largest recording. */
 const MAX_OPENING = 120;
 
 interface PendingRequest {
@@ -64,12 +64,12 @@ export class Engine {
   readonly #onStopped: (reason: CoreStopped) => void;
   #lastId = 0;
   #stopped: CoreStopped | undefined;
-  /** In seconds. Counted only while the page is awake, so that a sleeping machine loses no worker. */
+  /** Seconds without an answer. They count only while the page is awake, so that a sleeping machine loses no worker. */
   #silence = 0;
   #silenceTimer: number | undefined;
-  /** The worker answers a `run` request. */
+  /** Whether a `run` request is in progress. */
   #running = false;
-  /** The worker waits for the page to draw. */
+  /** Whether the worker waits for the page to draw. */
   #drawing = false;
 
   /** `onStopped` is called once, before pending requests fail. */
@@ -101,15 +101,17 @@ export class Engine {
     return this.#sendForUpdate({ do: 'open', scenario, options });
   }
 
+  /** Calls a method of the open run, and returns only its result. */
   ask<M extends Method>(method: M, ...args: Args<M>): Promise<Result<M>> {
     return this.#send({ do: 'ask', method, args });
   }
 
-  /** An update of the moment shown. */
+  /** Requests an update of the moment shown. */
   update(options: UpdateOptions): Promise<Update> {
     return this.#sendForUpdate({ do: 'go', args: [], options });
   }
 
+  /** Calls a method of the open run, and returns its result with an update for the screen. */
   go<M extends Method>(
     options: UpdateOptions,
     method: M,

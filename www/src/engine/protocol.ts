@@ -48,7 +48,7 @@ export type SteppedMethod = {
       : never
     : never;
 }[Method];
-/** Its arguments without the limit. */
+/** The arguments of a `SteppedMethod`, without the limit. */
 export type SteppedArgs<M extends SteppedMethod> =
   Args<M> extends [...infer Rest, number] ? Rest : never;
 
@@ -56,11 +56,11 @@ export type SteppedArgs<M extends SteppedMethod> =
 export interface UpdateOptions {
   /** At most this many changed servers come with their details, those that waited longest first. */
   servers: number;
-  /** The selected server always comes, so that its card belongs to the moment shown. */
+  /** The selected server. Its details are always sent, so that its card matches the moment shown. */
   server?: number | undefined;
   /** The selected message. */
   message?: number | undefined;
-  /** Of very many new events, only the newest come. For moments that are replaced at once. */
+  /** Whether to send only the newest of very many events, for a moment that is replaced at once. */
   newestOnly?: boolean;
 }
 
@@ -87,7 +87,7 @@ export type CoreRequest =
     };
 export type NumberedRequest = CoreRequest & { id: number };
 
-/** Comes once. Requests that come before it wait. */
+/** The compiled core, which a worker receives once. Earlier requests wait for it. */
 export interface CoreModule {
   module: WebAssembly.Module;
 }
@@ -107,9 +107,9 @@ export interface RawUpdate<T = unknown> {
   stage: string;
   /** `LogsView` as JSON. Absent if it is the same as in the last update. */
   logs?: string;
-  /** The same for `ConnectionsView`. */
+  /** `ConnectionsView` as JSON. Absent if it is the same as in the last update. */
   connections?: string;
-  /** Absent if it is the same as in the last update. */
+  /** The scenario and its settings. Absent if it is the same as in the last update. */
   scenarioFile?: {
     toml: string;
     scenario: ScenarioView;

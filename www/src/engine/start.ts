@@ -6,7 +6,7 @@ first.onerror = () => {
   first = undefined;
 };
 
-/** The worker that was started early, or a new one if it is already in use. */
+/** Returns the worker that was started early, or a new one if it is already in use. */
 export function freshWorker(): Worker {
   const worker = first ?? start();
   first = undefined;

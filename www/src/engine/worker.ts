@@ -17,7 +17,7 @@ import type {
 } from './protocol';
 import { MethodMissing, NOT_OF_TRACES } from './protocol';
 
-/** Steps between two looks at the clock. */
+/** The number of simulation steps between two readings of the clock. */
 const STEPS_PER_CALL = 50;
 /** Other messages are let in this often, in milliseconds. */
 const YIELD_EVERY = 4;
@@ -37,7 +37,7 @@ let sentConnections = '';
 
 /** The `run` request that is being answered. */
 let currentRun: { options: UpdateOptions; drawn: boolean; halted: boolean } | undefined;
-/** Continues it, after other messages were let in. */
+/** Continues `currentRun`, after other messages were let in. */
 let resume: () => void = () => undefined;
 
 function open(source: RunSource): OpenRun {
@@ -69,7 +69,7 @@ function answer(request: Exclude<CoreRequest, { do: 'run' }>): unknown {
   }
 }
 
-/** Returns undefined if it was halted: what halted it will show another moment. */
+/** Answers a `run` request in slices of time. Returns undefined if halted, since the next command shows another moment. */
 async function run(
   id: number,
   request: CoreRequest & { do: 'run' },
@@ -80,17 +80,20 @@ async function run(
   const state = { options, drawn: true, halted: false };
   currentRun = state;
   let updateAt = performance.now() + request.firstUpdateAfter;
+
   for (;;) {
     const until = performance.now() + YIELD_EVERY;
     let done: unknown;
     do done = guard(() => call(on, request.method, args));
     while (done !== true && performance.now() < until);
     if (done === true) return guard(() => update(on, true, request.options));
+
     if (state.drawn && performance.now() >= updateAt) {
       send({ id, progress: guard(() => update(on, false, state.options)) });
       state.drawn = false;
       updateAt = performance.now() + UPDATE_EVERY;
     }
+
     const resumed = new Promise<void>((resolve) => {
       resume = resolve;
     });
@@ -105,7 +108,7 @@ declare const scheduler:
   | { postTask: (callback: () => void, options: { priority: 'background' }) => Promise<void> }
   | undefined;
 
-/** Calls it once the messages that the page has sent are handled. */
+/** Calls `callback` once the messages that the page has sent are handled. */
 function afterMessages(callback: () => void): void {
   // Chromium lets a worker's messages to itself pass those of the page, for 50 ms and more.
   if (typeof scheduler === 'object') void scheduler.postTask(callback, { priority: 'background' });
@@ -147,7 +150,7 @@ function update(on: OpenRun, result: unknown, options: UpdateOptions): RawUpdate
   return next;
 }
 
-/** Adds the scenario file if it has changed. */
+/** Like `update`, but adds the scenario file if it has changed. */
 function updateWithFile(on: OpenRun, result: unknown, options: UpdateOptions): RawUpdate {
   const next = update(on, result, options);
   const changes = on instanceof TracePlayground ? 0 : on.changes();

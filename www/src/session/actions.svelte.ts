@@ -1,4 +1,4 @@
-/** Changes the run by hand: adds actions, moves them and takes them back. */
+/** Changes the run by hand: adds the visitor's actions, such as a crash or a request, moves them and takes them back. */
 
 import type { Action, ActionView } from '../core/core';
 import { type Args, NOT_OF_TRACES } from '../engine/protocol';
@@ -8,10 +8,10 @@ import type { Feedback } from './feedback.svelte';
 import type { Playback } from './playback.svelte';
 import type { ShownRun } from './shown-run.svelte';
 
-/** An action by hand waits for what happens in the same instant: so long at most, in microseconds. */
+/** The longest that a visitor's action is delayed by other events of the same instant, in microseconds. */
 export const ACTION_WAITS = 10;
 
-/** What follows the visitor's own actions. */
+/** An observer of the visitor's actions, which opens the steps that explain their consequences. */
 export interface ActionListener {
   /** Returns further actions that must come first. */
   actionsBefore(actions: readonly Action[]): Action[];
@@ -23,11 +23,11 @@ export interface ActionListener {
 
 export class Actions {
   listener: ActionListener | undefined;
-  /** Of a live recording: carries out an action on the real cluster, or says why it can't. */
+  /** Carries out an action on the real cluster, or says why it can't. Only a live recording sets this. */
   actOnCluster: ((action: Action) => Promise<boolean>) | undefined = $state.raw();
   /** Actions that the scenario file lacks, because the core has not answered them yet. */
   pending: readonly Action[] = [];
-  /** The one of them that the core is working on. */
+  /** The pending action that the core is working on. */
   current: Action | undefined;
 
   constructor(
@@ -38,7 +38,10 @@ export class Actions {
     private readonly feedback: Feedback,
   ) {}
 
-  /** Does what the visitor has asked for, and then opens or offers its steps. */
+  /**
+   * Carries out the visitor's actions, and then opens or offers the steps that explain them. Returns whether all
+   * worked.
+   */
   async act(...actions: Action[]): Promise<boolean> {
     const first = this.listener?.actionsBefore(actions) ?? [];
     const { isReplay } = this.shown;
@@ -50,13 +53,13 @@ export class Actions {
     return true;
   }
 
-  /** Does the same without steps. Those that are open would no longer be true. */
+  /** Like `act`, but opens no steps. It closes any open ones, because they would no longer be true. */
   carryOut(...actions: Action[]): Promise<boolean> {
     this.listener?.close();
     return this.#actAll(actions);
   }
 
-  /** Makes one change by hand of several actions. Stops at the first one that fails. */
+  /** Carries out several actions as one change. Stops at the first one that fails. */
   async #actAll(actions: readonly Action[]): Promise<boolean> {
     if (this.playback.isHeld()) return false;
     this.feedback.clear();
@@ -72,6 +75,7 @@ export class Actions {
         : 'This is a recording. Continue as a simulation to change something.';
       return false;
     }
+
     const copy = withoutProxies(action);
     this.pending = [...this.pending, copy];
     this.shown.atStep = !this.playback.playing;
@@ -101,7 +105,7 @@ export class Actions {
     return done ?? false;
   }
 
-  /** The run continues without the action; the old one stays as a branch. */
+  /** Takes an action back. The run continues without it, and the old run stays as a branch. */
   removeAction(id: number): Promise<void> {
     const removed = this.shown.scenario?.actions.find((action) => action.id === id);
     const moment = removed && this.listener?.momentWithout(removed);
@@ -115,9 +119,9 @@ export class Actions {
   readonly #byHand = $derived.by(
     () => this.shown.scenario?.actions.filter((action) => action.byHand) ?? [],
   );
-  /** What was done last by hand. */
+  /** The action that the visitor added last. */
   readonly lastByHand = $derived(this.#byHand.toSorted((a, b) => a.id - b.id).at(-1));
-  /** What was done by hand after the moment shown: it happens again, unless something is changed. */
+  /** The visitor's next action after the moment shown. It happens again on Play, unless the run is changed. */
   readonly comesAgain = $derived.by(() =>
     this.#byHand.find(({ time }) => time > this.shown.time && time <= this.shown.headTime),
   );
@@ -137,7 +141,7 @@ export class Actions {
     const wanted = moment ?? this.playback.target ?? this.shown.time;
     const [{ playing }, { opened }] = [this.playback, this.shown];
     const changed = this.playback.go(method, ...args);
-    // Both at once, so that nothing is asked of the run before it has come this far again.
+    // Both commands are queued at once, so that no query reaches the run before it has come this far again.
     const shown = this.playback.goTo(wanted);
     const left = await changed;
     await shown;
@@ -150,7 +154,7 @@ export class Actions {
   }
 }
 
-/** A change in the past drops what was done by hand after it. */
+/** Returns the notice that the old run is now the branch `left`, which alone keeps the `dropped` later actions. */
 function branchNotice(left: string | undefined, dropped: readonly ActionView[] = []): string {
   if (left === undefined) return '';
   const [first, ...others] = dropped;

@@ -1,4 +1,4 @@
-/** The branches of the run, and how two of them differ. The core keeps them. */
+/** The branches of the run, and how two of them differ. The core makes a branch when the visitor changes the past. */
 
 import type { BranchComparison, BranchView, SettingChange } from '../core/core';
 import { errorText } from '../core/error-text';
@@ -18,7 +18,7 @@ export class Branches {
   /** The branch that was just left, by an action in the past. */
   readonly left = $derived.by(() => this.list.find((branch) => branch.name === this.feedback.left));
 
-  /** Another branch is being opened: the moments shown on the way are not the visitor's. */
+  /** Whether another branch is being opened. The visitor has not chosen the moments that are shown on the way. */
   switching = $state(false);
 
   constructor(
@@ -30,7 +30,6 @@ export class Branches {
     private readonly showNewRun: (first: Update) => Promise<void>,
   ) {}
 
-  /** For another run. */
   reset(): void {
     this.list = [];
     this.comparison = undefined;
@@ -72,7 +71,7 @@ export class Branches {
     this.feedback.notice = `This is "${branch.name}", where it was left.`;
   }
 
-  /** Returns why the name is refused. */
+  /** Renames a branch. Returns the reason if the core refuses the name. */
   async rename(id: number, name: string): Promise<string | undefined> {
     try {
       await this.queue.ask('renameBranch', id, name);

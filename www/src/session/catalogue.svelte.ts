@@ -1,4 +1,4 @@
-/** What the core can check, break and search for. It never changes, so it is read once. */
+/** The core's lists of checks, known bugs (mutants) and kinds of faults. They never change, so they are read once. */
 import type { CheckInfo, ModeInfo, MutantInfo } from '../core/core';
 import type { SearchOptions } from '../failure-search/protocol';
 import type { CommandQueue } from './command-queue.svelte';
@@ -37,7 +37,7 @@ export class Catalogue {
     ]);
   }
 
-  /** A search with all faults that Raft survives: without any, few bugs show. */
+  /** Returns options to search for `bug` under all faults that Raft survives, because few bugs show without faults. */
   searchFor(bug: string): SearchOptions {
     const faults = this.modes.filter((one) => one.survivable && one.name !== 'calm');
     return { modes: faults.map((one) => one.name), mutants: [bug], firstSeed: 0 };

@@ -16,7 +16,7 @@ import { type OrReplaced, REPLACED } from './replaced';
 import type { ShownRun } from './shown-run.svelte';
 
 export class CommandQueue {
-  /** Commands in progress or in the queue. */
+  /** The number of commands in progress or in the queue. */
   busy = $state(0);
 
   /** Resolves `firstRun`. */
@@ -30,11 +30,11 @@ export class CommandQueue {
   });
 
   #engine = new Engine((reason) => this.onCoreStopped(reason));
-  /** `opened` of the run on the screen, which is the one that a command is meant for. */
+  /** The value of `ShownRun.opened` for the run on the screen, which is the run that a new command is meant for. */
   #onScreen = 0;
   /** Resolves when the last command is done. */
   #queue: Promise<unknown> = Promise.resolve();
-  /** Commands that have not begun. */
+  /** The number of commands that have not begun. */
   #queued = 0;
   /** The result of the last command, if that has not begun and is meant for the run on the screen. */
   #last: Promise<unknown> | undefined;
@@ -45,7 +45,7 @@ export class CommandQueue {
     private readonly onCoreStopped: (reason: CoreStopped) => void,
   ) {}
 
-  /** For a command whose turn has come. */
+  /** The engine, for use inside a command whose turn has come. */
   get engine(): Engine {
     return this.#engine;
   }
@@ -68,7 +68,7 @@ export class CommandQueue {
     if (this.#engine.stopped) this.#engine = new Engine(this.onCoreStopped);
   }
 
-  /** Commands from now on are meant for the scenario that was opened last. */
+  /** Notes that commands from now on are meant for the scenario that was opened last. */
   onRunShown(): void {
     if (this.isOpening) this.#last = undefined;
     this.#onScreen = this.shown.opened;
@@ -102,7 +102,7 @@ export class CommandQueue {
     while (this.hasWaiting) await this.#queue;
   }
 
-  /** Commands run one after the other. A new one halts the current one. */
+  /** Runs `command` after all earlier ones, and interrupts any long work of the current one. */
   enqueue<T>(command: () => Promise<T>): Promise<T> {
     this.#engine.halt();
     this.#queued += 1;
@@ -115,7 +115,7 @@ export class CommandQueue {
     return done;
   }
 
-  /** Has no effect and returns undefined if another scenario is opened before its turn comes. */
+  /** Like `runInTurn`, but skips the command and returns undefined if another scenario opens before its turn. */
   runCommand<T>(title: string, command: () => Promise<T>): Promise<T | undefined> {
     const meantFor = this.#onScreen;
     const done = this.runInTurn(title, async (): Promise<T | undefined> => {
@@ -136,7 +136,7 @@ export class CommandQueue {
     }
   }
 
-  /** If it fails, reports a problem with this title and returns undefined. */
+  /** Queues a command. If it fails, reports a problem with this title and returns undefined. */
   async runInTurn<T>(title: string, command: () => Promise<T>): Promise<T | undefined> {
     this.busy += 1;
     try {
@@ -150,5 +150,5 @@ export class CommandQueue {
   }
 }
 
-/** Workers can't receive the proxies by which Svelte tracks changes. */
+/** Returns a plain copy, because workers can't receive the proxies by which Svelte tracks changes. */
 export const withoutProxies = <T>(value: T): T => $state.snapshot(value) as T;

@@ -11,7 +11,7 @@ export class Feedback {
   left: string | undefined = $state();
   problem: Problem | undefined = $state.raw();
 
-  /** A problem stays until the reader closes it. */
+  /** Clears the notice. A problem stays until the reader closes it. */
   clear(): void {
     this.notice = '';
     this.left = undefined;

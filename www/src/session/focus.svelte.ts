@@ -13,14 +13,14 @@ import type { Session } from './session.svelte';
 
 /** An event's number is its step times this, plus its place in the step. */
 const EVENTS_PER_STEP = 1_000;
-/** The most that the core gives. Repetitions are folded, so a few rows can take many causes. */
+/** The most causes that the core returns. Repetitions are folded, so a few rows can stand for many causes. */
 const MAX_CAUSES = 400;
 /** How many rows are shown at first. */
 const CHAIN_LENGTH = 12;
 const MAX_FAULTS = 3;
 
 export const stepOf = (event: number): number => Math.floor(event / EVENTS_PER_STEP);
-/** The first event of a step: for a message that arrives, its arrival. */
+/** Returns the first event of a step: for a message that arrives, its arrival. */
 export const firstEventOf = (step: number): number => step * EVENTS_PER_STEP;
 
 export class Focus {
@@ -34,9 +34,9 @@ export class Focus {
   /** The event whose causes are shown. */
   askedEvent: number | undefined = $state();
   answer: WhyView | undefined = $state.raw();
-  /** What `answer` answers. Not every event has a question. */
+  /** The question that `answer` answers. Not every event has one. */
   question: string | undefined = $state();
-  /** True also if the current branch has no such event: then `answer` is undefined. */
+  /** Whether the core has replied. If the current branch has no such event, `answer` is still undefined. */
   answered = $state(false);
 
   /** The faults that led to the event, newest first. */
@@ -54,7 +54,7 @@ export class Focus {
   });
 
   #selected: number | undefined = $state();
-  /** Panels that show the answer: one may open while another still closes. */
+  /** The number of panels that show the answer. One may open while another still closes. */
   #panels = $state(0);
 
   constructor(private readonly session: Session) {}
@@ -81,7 +81,7 @@ export class Focus {
     this.#maxRows += 2 * CHAIN_LENGTH;
   }
 
-  /** The answer is on the screen until the returned function is called. Only then is it read. */
+  /** Keeps the answer up to date until the returned function is called. An answer that nobody watches is not read. */
   watch(): () => void {
     this.#panels += 1;
     this.refresh();
@@ -90,7 +90,7 @@ export class Focus {
     };
   }
 
-  /** Call this after the run has changed. */
+  /** Reads the answer again, after the run has changed. */
   refresh(): void {
     if (this.#panels > 0) void this.#read();
   }

@@ -1,13 +1,14 @@
+/** Drives a playing run from the browser's animation frames. */
 import { untrack } from 'svelte';
 
-/** What moves while the run plays. */
+/** Something that advances with each frame. `now` is real time in milliseconds. */
 export interface Ticking {
-  /** Play begins: the time until now does not count. */
+  /** Called when playing begins, so that the time spent paused does not count. */
   resume(now: number): void;
   tick(now: number): void;
 }
 
-/** For a component. A page that is paused asks for no animation frames, and so leaves the processor idle. */
+/** Ticks on each frame while playing, as long as the calling component lives. A paused page leaves the processor idle. */
 export function tickWhile(isPlaying: () => boolean, ticking: Ticking): void {
   $effect(() => {
     if (!isPlaying()) return;

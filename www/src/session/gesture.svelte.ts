@@ -6,14 +6,14 @@ import { type Bends, type StrokeEffect, strokeEffect } from '../drawing/stroke';
 import { formatDuration, formatTime } from '../drawing/words';
 import type { Session } from './session.svelte';
 
-/** A shorter movement is a click, in pixels. */
+/** The distance in pixels below which a movement counts as a click. */
 const CLICK_DISTANCE = 5;
-/** Between two points of a stroke, in pixels. */
+/** The least distance between two points of a stroke, in pixels. */
 const MIN_POINT_DISTANCE = 4;
 
-/** What decides about a drag, besides its direction. */
+/** The inputs that decide the effect of a drag, besides its direction. */
 export interface DragOptions {
-  /** Alt is pressed. */
+  /** Whether Alt is pressed. */
   readonly duplicate: boolean;
   /** The moment of the timeline under the pointer. */
   readonly timelineTime: number | undefined;
@@ -46,7 +46,7 @@ export class Gesture {
     this.#session = session;
   }
 
-  /** The pointer has moved far enough to be no click. */
+  /** Whether the pointer has moved too far for a click. */
   get active(): boolean {
     return this.drag !== undefined || this.stroke !== undefined;
   }
@@ -55,12 +55,12 @@ export class Gesture {
     return this.#pressedAt !== undefined;
   }
 
-  /** With a message, it can be dragged; without, a stroke can be drawn. */
+  /** Begins a gesture: a drag if the pointer is `on` a message, and otherwise a stroke. */
   press(point: Point, on?: PressedMessage): void {
     this.#pressedAt = { point, on };
   }
 
-  /** Returns whether the gesture is active. */
+  /** Follows the pointer. Returns whether the gesture is active. */
   move(to: Point, servers: readonly Point[], options: DragOptions): boolean {
     const pressed = this.#pressedAt;
     if (pressed === undefined) return false;
@@ -93,7 +93,7 @@ export class Gesture {
     };
   }
 
-  /** Simulated time stands still during a drag. */
+  /** Pauses the run for the length of a drag. */
   #pause(): void {
     this.#wasPlaying = this.#session.playback.playing;
     if (this.#wasPlaying) this.#session.playback.togglePlay();
@@ -128,7 +128,7 @@ export class Gesture {
     }
   }
 
-  /** A partition is one action; links within a group are cut one by one. */
+  /** Cuts or heals the crossed links. A partition is one action; links within a group are cut one by one. */
   async #applyStroke({ crossed, heals, groups }: StrokeEffect): Promise<void> {
     const group = (server: number): number => groups.findIndex((one) => one.includes(server));
     const partitions = !heals && groups.length > 1;
@@ -147,7 +147,7 @@ export class Gesture {
     );
   }
 
-  /** What `release` would do. */
+  /** A description of what `release` would do. */
   readonly text = $derived.by(() => {
     if (this.drag) return dragText(this.drag.effect);
     if (this.stroke) return strokeText(this.stroke.effect);

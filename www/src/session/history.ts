@@ -1,7 +1,7 @@
 /** The events and markers that the page has received. A frame contains only new ones. */
 import type { EventKind, EventView, Frame, Marker } from '../core/core';
 
-/** The page keeps no more events; the core has them all. */
+/** The most events that the page keeps. The core has them all. */
 const MAX_EVENTS = 3_000;
 
 export interface History {
@@ -13,6 +13,7 @@ export interface History {
 
 export const EMPTY_HISTORY: History = { past: [], future: [] };
 
+/** Merges a frame's events into the history, and divides it at the frame's moment. */
 export function updateHistory(before: History, frame: Frame): History {
   const known = withoutReplacedFuture(before, frame);
   const first = frame.events[0];
@@ -36,7 +37,7 @@ export function updateHistory(before: History, frame: Frame): History {
   return { past: [...earlier, ...frame.events].slice(-MAX_EVENTS), future };
 }
 
-/** An action in the past replaces everything after it. */
+/** Drops the events beyond the frame's last step, because an action in the past replaces everything after it. */
 function withoutReplacedFuture(known: History, frame: Frame): History {
   const last = known.future.at(-1);
   if (last === undefined || last.step <= frame.headStep) return known;
@@ -51,7 +52,7 @@ export function updateMarkers(known: readonly Marker[], frame: Frame): readonly 
 
 const RANK = { story: 2, detail: 1, trace: 0 } as const;
 
-/** Shown while time runs, besides key events. */
+/** The kinds of events that the caption shows while time runs, besides key events. */
 const ALSO_SHOWN: ReadonlySet<string> = new Set<EventKind>([
   'asks',
   'committed',
@@ -59,9 +60,9 @@ const ALSO_SHOWN: ReadonlySet<string> = new Set<EventKind>([
   'connection',
 ]);
 
-/** They follow from another event of the same step, which says more. */
+/** The kinds of events that follow from a more informative event of the same step. */
 const CONSEQUENCES: readonly string[] = ['alert', 'recovered', 'restarted'] satisfies EventKind[];
-/** A rule decides these. They say more than the message or the new term that comes before them. */
+/** The kinds of events that a rule decides. They say more than the message or the new term before them. */
 const DECISIONS: ReadonlySet<string> = new Set<EventKind>([
   'pre-vote-granted',
   'pre-vote-refused',
@@ -81,7 +82,7 @@ function news({ kind }: EventView): number {
 }
 
 /**
- * The most important event of the step shown, or the last important one if time has run here. A fault that
+ * Returns the most important event of the step shown, or the last important one if time has run here. A fault that
  * concerns several servers matters more than what each of them does in the same step.
  */
 export function currentEvent(history: History, hasRun: boolean): EventView | undefined {
@@ -113,7 +114,7 @@ function importantEvent(history: History, hasRun: boolean): EventView | undefine
   return all.reduce<EventView | undefined>((best, event) => {
     if (best === undefined) return event;
     const more = RANK[event.weight] - RANK[best.weight] || news(event) - news(best);
-    // While time runs, the last one counts. A single step is told by the first.
+    // Among equals, the last event wins while time runs, and the first wins after a single step.
     return more > 0 || (more === 0 && last !== undefined) ? event : best;
   }, undefined);
 }

@@ -1,4 +1,4 @@
-/** Numbers of all servers, over time or compared with each other. */
+/** Reads the servers' metrics for the charts: as series over time, or side by side at one moment. */
 
 import { untrack } from 'svelte';
 import type { ComparisonView, SeriesView } from '../core/core';
@@ -13,11 +13,11 @@ interface Results {
 /** While time runs, the core is asked this often, in milliseconds. */
 const READ_EVERY = 250;
 
-/** To be created in a component: as long as that lives, the result follows the moment shown. */
+/** A query whose result follows the moment shown. Create it in a component, with which it ends. */
 export class Measures<K extends keyof Results> {
   result: Results[K] | undefined = $state.raw();
   #reading = false;
-  /** The moment shown has changed since the last question. */
+  /** Whether the moment shown has changed since the last query. */
   #outdated = false;
   #timer = 0;
 

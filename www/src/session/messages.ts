@@ -1,7 +1,7 @@
 import type { Frame, MessageView } from '../core/core';
 
 /**
- * The messages in flight after a frame, sorted by their numbers. An unchanged message stays the same
+ * Returns the messages in flight after a frame, sorted by their numbers. An unchanged message stays the same
  * object, so that only its position is drawn again.
  */
 export function updateMessages(

@@ -16,18 +16,18 @@ import { type CommandQueue, withoutProxies } from './command-queue.svelte';
 import type { Feedback, Problem } from './feedback.svelte';
 import type { ShownRun } from './shown-run.svelte';
 
-/** While playing, moments in between are shown if the next one takes longer, in milliseconds. */
+/** How long the core may work on a tick before moments in between are shown, in milliseconds. */
 const FIRST_UPDATE_PLAYING = 33;
-/** The same on the way to a chosen moment: each moment shown delays it. */
+/** Like `FIRST_UPDATE_PLAYING`, on the way to a chosen moment. It is longer because each update costs time. */
 const FIRST_UPDATE_RUNNING = 100;
-/** Real time that counts between two ticks, in milliseconds: a tab that slept does not jump ahead. */
+/** The most real time that counts between two ticks, in milliseconds, so that a tab that slept does not jump ahead. */
 const MAX_TICK = 100;
 /** While no message is in flight, time may pass faster by this factor. */
 const IDLE_SPEEDUP = 8;
-/** A run is first shown when its servers have started, in microseconds. */
+/** The moment at which a run is first shown, in microseconds. Its servers have started by then. */
 export const STARTED_AT = 1_000;
 
-/** A live recording grows in steps. So far behind its end, time passes evenly, in microseconds. */
+/** How far playback may lag a live recording, in microseconds. The lag hides that the recording grows in bursts. */
 const LIVE_DELAY = 400_000;
 const DEFAULT_SPEED = 1 / 50;
 
@@ -43,7 +43,7 @@ export class Playback {
   /** The moment at which playing pauses by itself, and the speed until then. */
   #stretch: { until: number; speed: number } | undefined = $state.raw();
   readonly playsTo: number | undefined = $derived(this.playing ? this.#stretch?.until : undefined);
-  /** A search or a run to `target` is in progress. `cancel` ends it. */
+  /** Whether a search or a run to `target` is in progress. `cancel` ends it. */
   underway = $state(false);
   readonly moving = $derived(this.playing || this.underway);
   /** The moment that a run in progress leads to. */
@@ -56,7 +56,7 @@ export class Playback {
     const isOpen = file && (file.answer.predictions?.length ?? 0) < file.questions.length;
     return isOpen ? Math.max(start, STARTED_AT) : undefined;
   });
-  /** Counts the commands that were refused for that. */
+  /** Counts the commands that were refused because of `heldAt`. */
   timesHeld = $state(0);
   /** Counts the calls of `goTo`. */
   seeks = 0;
@@ -64,15 +64,15 @@ export class Playback {
   speed = $state(DEFAULT_SPEED);
   /** Whether idle time passes faster. */
   hurry = $state(true);
-  /** While time runs, the moments that are shown exactly, so that the page can pause there. */
+  /** The events at which a tick ends early, so that the page can pause exactly there. */
   stops: Omit<Stops, 'message'> = { recovery: false };
-  /** The same for the replies to this client's commands. */
+  /** The client whose replies also end a tick early. */
   awaitedClient: number | undefined;
   /** Until this moment, time runs no faster than by default. */
   slowUntil = 0;
   /** Where the run to `target` began. */
   #startTime = $state(0);
-  /** From 0 to 1; undefined for a search, which does not know where it ends. */
+  /** The progress toward `target`, from 0 to 1. It is undefined for a search, whose end is unknown. */
   readonly progress = $derived.by(() => {
     if (this.target === undefined || !this.underway) return undefined;
     const part = (this.shown.time - this.#startTime) / Math.max(1, this.target - this.#startTime);
@@ -82,7 +82,7 @@ export class Playback {
   #drawing = false;
   /** The part of a microsecond that the last tick left over. */
   #remainder = 0;
-  /** Of the last `goTo`. */
+  /** The goal of the last `goTo`. */
   #goal: Goal | undefined;
 
   constructor(
@@ -91,7 +91,7 @@ export class Playback {
     private readonly feedback: Feedback,
   ) {}
 
-  /** While time runs, some details are left out. */
+  /** Returns what the next update should contain. While time runs, some details are left out. */
   updateOptions(): UpdateOptions {
     return this.shown.updateOptions(!this.moving);
   }
@@ -128,7 +128,7 @@ export class Playback {
     this.playing = false;
     this.target = undefined;
     this.feedback.problem = problem;
-    // The run that it has halted may have gone further than was shown.
+    // The failed command has interrupted the run, which may have gone further than was shown.
     this.#showAgain().catch(() => undefined);
   }
 
@@ -179,7 +179,7 @@ export class Playback {
     this.reached = undefined;
   };
 
-  /** Returns false if it was halted. `onShown` is called for each moment in between. */
+  /** Runs `method`, and calls `onShown` after showing each moment in between. Returns false if it was halted. */
   async #runAndShow<M extends SteppedMethod>(
     options: UpdateOptions,
     onShown: () => void,
@@ -246,12 +246,12 @@ export class Playback {
     if (this.heldAt !== undefined && this.shown.time > this.heldAt) await this.goTo(this.heldAt);
   }
 
-  /** Of the last command, if that is a `goTo` that has not begun. */
+  /** Returns the goal of the last command, if that is a `goTo` that has not begun. */
   #waitingGoal(): Goal | undefined {
     return this.#goal && this.queue.isLastWaiting(this.#goal.done) ? this.#goal : undefined;
   }
 
-  /** The moment shown, or the one that an earlier command leads to. */
+  /** Returns the moment shown, or the one that an earlier command leads to. */
   #comingTime(): number {
     return this.#waitingGoal()?.time ?? this.target ?? this.shown.time;
   }
@@ -284,7 +284,7 @@ export class Playback {
       this.show(await this.queue.engine.go(this.updateOptions(), 'goToStep', step));
   }
 
-  /** Shows progress only if the run takes a while. */
+  /** Runs to `time`, and returns false if it was halted. Shows progress only if the run takes a while. */
   async #runTo(time: number): Promise<boolean> {
     const showProgress = (): void => {
       if (this.underway) return;
@@ -302,7 +302,7 @@ export class Playback {
     ).finally(this.#endRun);
   }
 
-  /** Called for each animation frame; `now` is real time in milliseconds. */
+  /** Advances a playing run by one animation frame. `now` is real time in milliseconds. */
   tick(now: number): void {
     if (!this.playing || this.queue.busy > 0 || this.#drawing) return;
     this.#drawing = true;
@@ -333,6 +333,7 @@ export class Playback {
     const haltIfChanged = (): void => {
       if (!this.playing || (unlimited && this.speed !== speed)) this.queue.engine.halt();
     };
+
     // Skipping idle time ends at the next message, however slow the machine is.
     const isRecorded =
       this.shown.trace !== undefined ||
@@ -345,6 +346,7 @@ export class Playback {
       !unlimited &&
       this.shown.messages.length === 0;
     const speedup = idle ? IDLE_SPEEDUP : 1;
+
     const elapsed = Math.min(MAX_TICK, Math.max(0, now - this.#tickedAt));
     this.#tickedAt = now;
     let until = unlimited
@@ -359,6 +361,7 @@ export class Playback {
     if (stretch) until = Math.min(until, stretch.until);
     const whole = Math.floor(until);
     this.#remainder = Number.isFinite(until) ? until - whole : 0;
+
     const done = await this.#runAndShow(
       this.updateOptions(),
       haltIfChanged,
@@ -367,6 +370,7 @@ export class Playback {
       whole,
       { ...this.stops, message: idle, ...(this.awaitedClient && { reply: this.awaitedClient }) },
     );
+
     if (done && !follows && (unlimited || (ends && this.shown.time >= this.shown.endTime)))
       this.playing = false;
     if (this.playsTo !== undefined && this.shown.time >= this.playsTo) this.playing = false;

@@ -1,6 +1,6 @@
 /**
- * The recovery whose steps are open. The first three explain one moment of the run, so time stands still
- * during them; in the last one it runs until the server has caught up.
+ * Steps through a server's recovery from its disk: read, compare, decide, catch up. The first three steps explain
+ * one moment of the run, so time stands still during them. In the last one it runs until the server has caught up.
  */
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
@@ -13,7 +13,7 @@ import type { Session } from './session.svelte';
 const [READ, COMPARE, DECIDE, CATCH_UP] = [0, 1, 2, 3];
 /** After Play, each of the first steps is shown this long, in milliseconds. */
 const PHASE_TIME = 3_000;
-/** A server catches up within some ten milliseconds. */
+/** The speed of the last step. It is slow because a server catches up within tens of milliseconds. */
 const CATCH_UP_SPEED = 1 / 50;
 /** How long a server that doesn't catch up is waited for, in microseconds. */
 const MAX_WAIT = 10_000_000;
@@ -21,22 +21,22 @@ const MAX_WAIT = 10_000_000;
 export class RecoverySteps implements StepList {
   readonly #session: Session;
   readonly #panel: Panel;
-  /** Whose start, and when. On another branch, the same time may have another step. */
+  /** The server whose start is explained, and its time. On another branch, the same time may have another step. */
   #start: { server: number; time: number } | undefined = $state.raw();
   #phase = $state(READ);
-  /** The run is on its way to that start. */
+  /** Whether the run is on its way to that start. */
   #arriving = $state(false);
   #shownAt = 0;
-  /** Before it was slowed down for the last step. */
+  /** The playback speed before it was lowered for the last step. */
   #speed: number | undefined;
 
   readonly server = $derived(this.#start?.server);
-  /** Undefined unless its panel is shown. */
+  /** The open recovery. It is undefined unless its panel is shown. */
   readonly view: RecoveryView | undefined = $derived.by(() => {
     const found = this.#panel.shown === 'recovery' ? this.of(this.server) : undefined;
     return found?.time === this.#start?.time ? found : undefined;
   });
-  /** From 0. */
+  /** The index of the current step, from 0. */
   readonly at = $derived.by(() =>
     this.view && this.#session.shown.step > this.view.step
       ? this.view.phases.length - 1
@@ -50,7 +50,7 @@ export class RecoverySteps implements StepList {
     this.at === COMPARE || this.at === DECIDE ? this.view?.decision : undefined,
   );
   readonly isLast = $derived(this.at + 1 === this.view?.phases.length);
-  /** Nothing is left to show. */
+  /** Whether nothing is left to show. */
   readonly isOver = $derived(this.isLast && this.view?.isOver === true);
   /** The index at which something differs, while the disk is shown. */
   readonly focus = $derived.by(() => {
@@ -68,12 +68,12 @@ export class RecoverySteps implements StepList {
     this.#panel = panel;
   }
 
-  /** The latest recovery of a server, unless its start was an ordinary one. */
+  /** Returns the latest recovery of a server, unless its start was an ordinary one. */
   of(server: number | undefined): RecoveryView | undefined {
     return this.#session.shown.logs?.servers.find(({ id }) => id === server)?.recovery ?? undefined;
   }
 
-  /** With the known bug, all goes wrong after the first step. */
+  /** Returns the mark of a finished step. With the known bug, every step after the first one fails. */
   result(place: number): 'passed' | 'failed' | undefined {
     if (place >= this.at && !this.isOver) return undefined;
     return this.view?.trusted && place > READ ? 'failed' : 'passed';
@@ -84,12 +84,12 @@ export class RecoverySteps implements StepList {
     return this.view !== undefined && node.id === this.server && this.at < DECIDE;
   }
 
-  /** Undefined if the server is drawn as it is at the moment shown. */
+  /** Returns the log rows that the current step shows for a server, or undefined to draw its actual log. */
   rowsOf(node: NodeView): LogRow[] | undefined {
     return node.id === this.server && this.at < CATCH_UP ? this.phase?.rows : undefined;
   }
 
-  /** From now on, follows the run. While `pauses`, it stops at a recovery and opens its steps. */
+  /** Starts to watch the run. While `pauses` returns true, the run stops at a recovery and opens its steps. */
   follow(pauses: () => boolean): void {
     const session = this.#session;
     $effect(() => {
@@ -101,6 +101,7 @@ export class RecoverySteps implements StepList {
       };
       if (!catchesUp) untrack(() => this.#restoreSpeed());
     });
+
     let [before, wasOver] = [session.shown.step, false];
     $effect(() => {
       const { step, logs } = session.shown;
@@ -115,7 +116,7 @@ export class RecoverySteps implements StepList {
         [before, wasOver] = [step, isOver];
       });
     });
-    // The run has left the recovery.
+    // Close the panel when the run has left the recovery.
     $effect(() => {
       const waits = this.#arriving || session.branches.switching || session.playback.underway;
       if (this.#panel.shown === 'recovery' && !this.view && !waits) untrack(this.#panel.back);
@@ -177,7 +178,7 @@ export class RecoverySteps implements StepList {
     });
   }
 
-  /** The next step; without one, the next event. */
+  /** Goes to the next step, or to the next event if there is none. */
   async forward(): Promise<void> {
     const [session, { view, server }] = [this.#session, this];
     if (view === undefined || server === undefined || this.isOver)
@@ -195,7 +196,7 @@ export class RecoverySteps implements StepList {
     if (!session.playback.playing) session.playback.togglePlay();
   }
 
-  /** The step before; without one, the event before. */
+  /** Goes to the previous step, or to the previous event if there is none. */
   async back(): Promise<void> {
     await (this.canGoBack ? this.goTo(this.at - 1) : this.#session.playback.stepBack());
   }
@@ -206,7 +207,7 @@ export class RecoverySteps implements StepList {
     this.#speed = undefined;
   }
 
-  /** For each animation frame. After Play, the steps follow each other; returns whether time must wait. */
+  /** Advances the steps on a timer while playing. Called on each frame; returns whether simulated time must wait. */
   holdsTime(now: number): boolean {
     if (this.view === undefined || this.isLast) return false;
     if (now - this.#shownAt > PHASE_TIME) void this.forward();
@@ -223,7 +224,7 @@ export class RecoverySteps implements StepList {
     if (start === undefined) return;
     let left: string | undefined;
     await this.#arrive(async () => {
-      // Both at once, so that nothing is asked of the run before it has come this far again.
+      // Both commands are queued at once, so that no query reaches the run before it has come this far again.
       [left] = await Promise.all([
         session.playback.go('trustSnapshots', trust),
         session.playback.goTo(start.time),

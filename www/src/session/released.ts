@@ -1,4 +1,4 @@
-/** `window.flotilla`, for tests, scripts and the browser's console. It has every name that a release had. */
+/** Defines `window.flotilla`, for tests, scripts and the browser's console. It has every name that a release had. */
 
 import type { Session } from './session.svelte';
 

@@ -6,28 +6,28 @@ import { REPLACED } from './replaced';
 import type { Session } from './session.svelte';
 import { VisiblePart } from './visible-part.svelte';
 
-/** The core returns at most so many. */
+/** The most requests that one query returns. */
 const LIMIT = 500;
-/** While time runs, they are read this often, in milliseconds. */
+/** The interval between queries while time runs, in milliseconds. */
 const READ_EVERY = 250;
 /** The length shown before the first request, in microseconds. */
 const INITIAL_LENGTH = 500_000;
 
 export class RequestHistory extends VisiblePart {
   view: HistoryView | undefined = $state.raw();
-  /** Also later ones than the moment shown, if they were shown before. */
+  /** The requests to draw, including those after the moment shown that were read earlier. */
   operations: readonly LabeledRequest[] = $state.raw([]);
-  /** Only requests for this key; all if empty. */
+  /** The key by which requests are filtered, or empty for all keys. */
   key = $state('');
-  /** Only the requests of this contradiction. */
+  /** The contradiction (a set of answers that no order explains) by which requests are filtered. */
   contradiction: number | undefined = $state();
   /** How many requests have room for their names. */
   room = $state(30);
-  /** Until the reader chooses a part, the newest requests are shown. */
+  /** Whether the view fits itself to the newest requests, as it does until the reader chooses a part. */
   #fits = $state(true);
-  /** Requests that began later are not needed; undefined for the newest. */
+  /** The latest start of a request that is needed, or undefined to read the newest ones. */
   readonly until = $derived(this.#fits ? undefined : Math.ceil(this.span.to));
-  /** What `operations` belong to: others replace them. */
+  /** The run, actions and filters that `operations` were read for. If one changes, none of them are kept. */
   #basis: readonly unknown[] = [];
   #asked = 0;
   #readAt = 0;
@@ -37,7 +37,7 @@ export class RequestHistory extends VisiblePart {
     super(session, INITIAL_LENGTH);
   }
 
-  // Which part.
+  // Choosing the visible part.
 
   override remember(): void {
     super.remember();
@@ -81,7 +81,7 @@ export class RequestHistory extends VisiblePart {
     this.fit();
   }
 
-  // Data.
+  // Reading from the core.
 
   /** Reads the requests again, now or soon. */
   refresh(): void {

@@ -12,7 +12,7 @@ export const seekNext = (session: Session, filter: EventFilter): Promise<void> =
 export const seekPrevious = (session: Session, filter: EventFilter): Promise<void> =>
   showResult(session, session.playback.way('seekPrevious', filter));
 
-/** Idle: no message is in flight, and no client waits. */
+/** Runs until no message is in flight and no client waits. */
 export const runUntilIdle = (session: Session): Promise<void> =>
   showResult(session, session.playback.way('runUntilIdle'));
 

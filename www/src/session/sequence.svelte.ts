@@ -14,7 +14,7 @@ const MAX_ARROWS_AND_MARKS = 4_000;
 const FETCH_EVERY = 70;
 /** With more messages than this, heartbeats are left out. */
 const MAX_WITH_HEARTBEATS = 260;
-/** More clients have no lane at first. */
+/** The number of clients whose lanes are shown by default. */
 const CLIENT_LANES = 4;
 
 const HEARTBEATS = 'Heartbeats';
@@ -29,7 +29,7 @@ export class SequenceDiagram extends VisiblePart {
   /** Lanes that the reader hid (true) or showed (false). */
   #laneChoices: ReadonlyMap<string, boolean> = $state.raw(new Map());
   view: WindowView | undefined = $state.raw();
-  /** The core still reads a long run. */
+  /** Whether the core is still reading a long run. */
   reading = $state(false);
   #crowded = $state(false);
 
@@ -54,7 +54,7 @@ export class SequenceDiagram extends VisiblePart {
   });
 
   #fetched: { key: string; version: string; span: Span } | undefined;
-  /** The run that a question is about. If the run was replaced, no answer comes. */
+  /** The run that the pending query is about. If the run was replaced, no answer comes. */
   #askedRun: number | undefined;
   #askedAt = 0;
   #timer = 0;
@@ -84,7 +84,7 @@ export class SequenceDiagram extends VisiblePart {
     this.#laneChoices = new Map();
   }
 
-  // Data.
+  // Reading from the core.
 
   /** Reads from the core what is missing in `view`. */
   fetch(): void {
@@ -105,6 +105,7 @@ export class SequenceDiagram extends VisiblePart {
     void this.#ask(key, version);
   }
 
+  /** Tells whether the fetched data is current, and covers the visible span in enough detail. */
   #isEnough(key: string, version: string): boolean {
     const known = this.#fetched;
     if (known === undefined || known.key !== key || known.version !== version || this.reading)

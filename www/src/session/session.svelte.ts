@@ -1,7 +1,9 @@
 /**
- * The run that the page shows. This file opens runs and starts them again, also after the core has stopped.
+ * `Session` is the run that the page shows. This file opens runs and restarts them, also after the core has
+ * stopped.
  *
- * Its parts have the other jobs. Each knows only those that stand before it in the class.
+ * Its first fields have the other jobs: `shown` holds the data on the screen, `queue` talks to the core, `playback`
+ * moves through time, and `actions` changes the run. Each depends only on the fields declared before it.
  */
 
 import type { KeyName, SettingChange, SettingRefusal } from '../core/core';
@@ -71,17 +73,17 @@ export class Session {
   panic: Problem | undefined = $state.raw();
   /** What was opened, before anything was done by hand: a built-in scenario or exercise by its name, or a text. */
   origin: string | undefined = $state();
-  /** What this run has replaced, if that was changed by hand. */
+  /** The run that this one has replaced, if that was changed by hand. */
   former: FormerRun | undefined = $state.raw();
 
-  /** The run is no longer the one that its scenario describes. */
+  /** Whether the run is no longer the one that its scenario describes. */
   get changedByHand(): boolean {
     if (this.shown.exercise !== undefined) return true;
     return (
       this.#openedChanged || this.actions.lastByHand !== undefined || this.branches.list.length > 1
     );
   }
-  /** Its file has what was done by hand before it was opened again. */
+  /** Whether the file already had changes by the visitor when it was opened. */
   #openedChanged = $state(false);
 
   /** Whether the file has work of the visitor: an action, an answer, a setting, a seed or a rule. */
@@ -91,7 +93,7 @@ export class Session {
   /** The file as it was opened, and those of its story's other runs. */
   #givenFiles: (string | undefined)[] = [];
 
-  /** It was opened at a moment of its own, such as that of a link. */
+  /** Whether the run was opened at a given moment, such as that of a link. */
   hasOwnMoment = false;
   /** The recording or the trace that was opened. */
   recordingOrTrace: RunSource | undefined;
@@ -123,12 +125,12 @@ export class Session {
     );
   }
 
-  /** The run as a scenario file. After a panic, it contains the fatal action. */
+  /** Returns the run as a scenario file. After a panic, it contains the fatal action. */
   toml(): string {
     return this.#crashedToml ?? this.shown.toml;
   }
 
-  /** The same with every change that was asked for, even if the core has not answered yet. */
+  /** Like `toml`, but first waits for the changes that the core has not answered yet. */
   async finalToml(): Promise<string> {
     await this.queue.drained();
     const toml = this.panic
@@ -176,6 +178,7 @@ export class Session {
       this.changedByHand && this.isEdited && !this.shown.recording
         ? { toml: this.toml(), time, step, changed: true, origin: this.origin }
         : undefined;
+
     const loading = Promise.resolve(text);
     // If it fails, the command below handles that: until then, the error must not count as unhandled.
     loading.catch(() => undefined);
@@ -197,23 +200,24 @@ export class Session {
       return this.shown.opened;
     });
     if (opened === undefined) return false;
+
     this.former = former;
     if (at?.time !== undefined && !at.isNear)
       await this.playback.goTo(Math.min(at.time, this.playback.heldAt ?? at.time), at.step);
     else if (this.shown.exercise && this.shown.exercise.start > this.shown.time)
       await this.playback.goTo(this.shown.exercise.start);
-    // `goTo` has cleared it.
+    // The notice is set last, because `goTo` clears it.
     if (opened === this.shown.opened)
       this.feedback.notice = this.shown.scenario?.notice || (former ? RUN_CLOSED : '');
     return true;
   }
 
-  /** Adds frames to a live recording. It halts nothing. */
+  /** Adds frames to a live recording, without interrupting the current command. */
   extendRecording(frames: Uint8Array): Promise<void> {
     return this.queue.engine.ask('extendRecording', frames);
   }
 
-  /** Keeps these keys on the stage. It halts nothing. */
+  /** Keeps these keys on the stage, without interrupting the current command. */
   async showKeys(followed: KeyName | undefined, ofLesson: string): Promise<void> {
     const stage = await this.queue.ask('showKeys', followed, ofLesson);
     if (stage !== REPLACED) this.shown.showStage(stage);
@@ -289,7 +293,7 @@ export class Session {
     return this.#openBranch('openAsBranch', text, name);
   }
 
-  /** The same for a run of a comparison. */
+  /** Like `openAsBranch`, for an encoded run of a comparison. */
   openComparedRun(encoded: string, name: string): Promise<void> {
     return this.#openBranch('openComparedRun', encoded, name);
   }
@@ -308,7 +312,7 @@ export class Session {
     });
   }
 
-  /** Within a command that has left the branch with this name, unless nothing has changed. */
+  /** Offers to return to the branch `name`, unless it is still shown. Call this inside a queued command. */
   async #offerWayBack(name: string | undefined): Promise<void> {
     this.branches.list = await this.queue.engine.ask('branches');
     if (this.branches.list.some((branch) => branch.name === name && !branch.shown))
@@ -333,7 +337,7 @@ export class Session {
     });
   }
 
-  /** The same with the reader's expression for a rule; an empty one restores Raft's. */
+  /** Runs the scenario again with the reader's expression for a rule. An empty one restores Raft's rule. */
   async setRule(name: string, text: string): Promise<void> {
     const wanted = this.playback.target ?? this.shown.time;
     const { selected } = this.shown;
@@ -348,8 +352,8 @@ export class Session {
   }
 
   /**
-   * `first` is the update at time 0. The run is first shown at `time`. The card of `toClose`
-   * closes; one that was opened while the run loaded stays, if the run has its server or client.
+   * Shows a new run at `time`, given its `first` update at time 0. The card of `toClose` closes; one that was
+   * opened while the run loaded stays, if the run has its server or client.
    */
   async #showNewRun(first: Update, toClose: Selected, time: number = STARTED_AT): Promise<void> {
     this.shown.run += 1;

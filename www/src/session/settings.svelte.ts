@@ -24,10 +24,10 @@ export class Settings {
   readonly all = $derived.by(() => this.#session.shown.settings.flatMap((table) => table.settings));
   readonly changed = $derived.by(() => this.all.filter((one) => one.given !== one.default));
 
-  /** The text in the field. */
+  /** Returns the text in the field. */
   textOf = (setting: SettingView): string => this.drafts.get(setting.path) ?? setting.given;
 
-  /** A duration without a unit is in milliseconds. */
+  /** Adds `ms` to a duration that was typed without a unit. */
   complete(setting: SettingView): void {
     const text = this.textOf(setting).trim();
     const isTime = setting.kind === 'duration' || setting.kind === 'latency';
@@ -78,7 +78,7 @@ export class Settings {
     if (waits && this.drafts.size > 1) await this.#try([path]);
   }
 
-  /** Returns the path that the core refuses, if any. */
+  /** Applies the drafts at `paths` together. Returns the path that the core refuses, if any. */
   async #try(paths: string[]): Promise<string | undefined> {
     const changes = paths.map((path) => ({ path, value: this.drafts.get(path) ?? '' }));
     const refusal = await this.#session.configure(changes);
@@ -100,7 +100,7 @@ export class Settings {
     return undefined;
   }
 
-  /** Why a draft is not applied: its own refusal, or else that of another draft. */
+  /** Returns why a draft is not applied: its own refusal, or else that of another draft. */
   refusalOf(setting: SettingView): string | undefined {
     const own = this.refusals.get(setting.path);
     if (own !== undefined || !this.drafts.has(setting.path)) return own;

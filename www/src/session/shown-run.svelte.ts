@@ -1,4 +1,4 @@
-/** What is on the screen of a run. All of it comes from the core, update by update. */
+/** The state of the run at the moment shown. All of it comes from the core's updates. Times are in microseconds. */
 
 import type { FaultContext } from '../commands/faults';
 import type {
@@ -30,7 +30,7 @@ import type { Update, UpdateOptions } from '../engine/protocol';
 import { currentEvent, EMPTY_HISTORY, type History, updateHistory, updateMarkers } from './history';
 import { updateMessages } from './messages';
 
-/** What has its card open. */
+/** The object on the stage whose card is open. */
 export type Selected =
   | { node: number }
   | { message: number }
@@ -40,7 +40,7 @@ export type Selected =
   | undefined;
 /** More servers than a run can have. */
 export const ALL_SERVERS = 1_000;
-/** An opened server is read this often while time runs, in milliseconds. */
+/** While time runs, one more server's details are read this often, in milliseconds. */
 const DETAIL_EVERY = 40;
 
 export class ShownRun {
@@ -51,26 +51,27 @@ export class ShownRun {
   /** The scenario file of the moment shown. */
   toml = '';
   scenario: ScenarioView | undefined = $state.raw();
-  /** By the id of their action. */
+  /** Facts about each of the scenario's actions, by its id. */
   actionFacts: ReadonlyMap<number, ActionFacts> = $state.raw(new Map());
   settings: readonly SettingsTable[] = $state.raw([]);
-  /** Undefined unless the run began as the recording of a real cluster. */
+  /** The recording of a real cluster that the run began as, if any. */
   recording: RecordingView | undefined = $state.raw();
-  /** Undefined unless the run is the trace of a user's own Raft. */
+  /** The trace of a user's own Raft, if the run is one. */
   trace: TraceView | undefined = $state.raw();
   exercise: ExerciseView | undefined = $state.raw();
   time = $state(0);
   step = $state(0);
+  /** The latest moment that the run has reached. It is after `time` when the visitor has gone back. */
   headTime = $state(0);
   endTime = $state(0);
-  /** Going to an earlier moment takes longer: to save memory, the core keeps fewer states of it. */
+  /** The time before which the core keeps fewer states, to save memory. Going there takes longer. */
   thinnedBefore: number | undefined = $state();
   nodes: readonly NodeView[] = $state.raw([]);
   /** The rows of the log strip, and the servers' recoveries. */
   logs: LogsView | undefined = $state.raw();
   clients: readonly ClientView[] = $state.raw([]);
   connections: ConnectionsView | undefined = $state.raw();
-  /** As JSON, so that an update without a change draws nothing. */
+  /** `stage` as JSON, so that an update without a change redraws nothing. */
   #stageText = $state('');
   /** The keys and commands in the drawing. */
   readonly stage: StageView | undefined = $derived(
@@ -87,17 +88,17 @@ export class ShownRun {
   /** The result of each check, in the order of the catalogue. */
   rules: readonly CheckState[] = $state.raw([]);
   expectations: readonly Expectation[] = $state.raw([]);
-  /** Of all servers: logs, disks and so on. */
+  /** The details of each server, such as its log and its disk. */
   details: readonly NodeDetail[] = $state.raw([]);
   message: MessageDetail | undefined = $state.raw();
   selected: Selected = $state.raw();
-  /** The moment shown is what a real cluster or another Raft did, and can't be changed. */
+  /** Whether the moment shown is what a real cluster or another Raft did, and can't be changed. */
   readonly isReplay = $derived(
     this.trace !== undefined ||
       (this.recording !== undefined &&
         this.time < (this.recording.simulatedFrom ?? Number.POSITIVE_INFINITY)),
   );
-  /** The last command led to a single step, not through time. */
+  /** Whether the last command led to a single step, not through time. */
   atStep = $state(false);
   readonly present = $derived(currentEvent(this.history, !this.atStep));
   readonly selectedNode = $derived.by(() => {
@@ -115,20 +116,20 @@ export class ShownRun {
   );
   #detailsAt = 0;
 
-  /** Of a server, by its number or by an address such as `n1`. Only a trace has names that differ from these. */
+  /** Returns a server's name, given its number or an address such as `n1`. Only a trace has names of its own. */
   nameOf = (place: number | string): string => {
     const address = typeof place === 'number' ? `n${place}` : place;
     return this.trace?.names[Number(address.slice(1)) - 1] ?? address;
   };
 
-  /** What the faults need to know of a server. */
+  /** Returns what the faults need to know of a server. */
   placeOf(node: NodeView): FaultContext {
     const detail = this.details.find((known) => known.id === node.id);
     const machine = this.stage?.servers[node.id - 1];
     return { node, detail, machine, servers: this.nodes.length, cuts: this.cuts };
   }
 
-  /** With `full`, the next update shows all details; otherwise time runs on, and most are left out. */
+  /** Returns what the next update should contain: all details if `full`, and only a few while time runs. */
   updateOptions(full: boolean): UpdateOptions {
     const selected = this.selected;
     const message = selected && 'message' in selected ? selected.message : undefined;
@@ -140,7 +141,7 @@ export class ShownRun {
     return { servers: due ? 1 : 0, server, message, newestOnly: true };
   }
 
-  /** Before the first update of another run. */
+  /** Forgets the old run, before the first update of another. */
   clear(): void {
     this.nodes = [];
     this.clients = [];
@@ -165,6 +166,7 @@ export class ShownRun {
       this.settings = scenarioFile.settings;
       this.exercise = scenarioFile.exercise;
     }
+
     this.rules = frame.checks;
     this.time = frame.time;
     this.step = frame.step;
@@ -172,6 +174,7 @@ export class ShownRun {
     this.endTime = frame.endTime;
     this.thinnedBefore = frame.thinnedBefore ?? undefined;
     this.#stageText = stage;
+
     // Going back in time takes away the servers that were added.
     const servers = this.stage?.servers.length;
     this.nodes = mergeById(this.nodes, frame.nodes, servers);
@@ -194,7 +197,7 @@ export class ShownRun {
   }
 }
 
-/** Replaces what has changed; everything else stays the same object. */
+/** Replaces the changed items, and drops those above `lastId`. The others stay the same objects. */
 function mergeById<T extends { id: number }>(
   known: readonly T[],
   changed: readonly T[],

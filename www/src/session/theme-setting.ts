@@ -1,4 +1,4 @@
-/** Light or dark. The page and the manual share the reader's choice. */
+/** The color theme, light or dark. The page and the manual share the reader's choice. */
 import { readSetting, writeSetting } from '../app/stored-setting';
 
 export type Theme = 'system' | 'light' | 'dark';
@@ -11,7 +11,7 @@ export const themeNamed = (name: string | null): Theme =>
 
 export const storedTheme = (): Theme => themeNamed(readSetting(KEY));
 
-/** Also stores it. */
+/** Returns the theme after `theme`, and stores it as the reader's choice. */
 export function nextTheme(theme: Theme): Theme {
   const next = ORDER[ORDER.indexOf(theme) + 1] ?? 'system';
   writeSetting(KEY, next);

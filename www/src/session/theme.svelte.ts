@@ -1,3 +1,4 @@
+/** The reader's color theme, as reactive state. */
 import { nextTheme, showTheme, storedTheme, type Theme, themeNamed } from './theme-setting';
 
 export class ThemeChoice {
@@ -12,7 +13,7 @@ export class ThemeChoice {
     showTheme(this.theme);
   }
 
-  /** For a frame, whose article decides. It is not stored, and the reader's choice in the full page doesn't count. */
+  /** Shows a theme without storing it. In an embedded frame, the article's choice overrides the reader's. */
   showOnce(name: string | null): void {
     this.theme = themeNamed(name);
     showTheme(this.theme);

@@ -5,7 +5,7 @@ import type { Session } from './session.svelte';
 /** The moment shown stays between these shares of the length. */
 const MAX_POSITION = 0.82;
 const MIN_POSITION = 0.1;
-/** Until the reader zooms, what is visible passes in about this time when the run is played, in seconds. */
+/** The real time in seconds that playing takes to cross the visible part, until the reader zooms. */
 const SECONDS_SHOWN = 4;
 const MAX_BACK_STEPS = 50;
 
@@ -25,7 +25,7 @@ export class VisiblePart {
   }));
   readonly canGoBack = $derived(this.#back.length > 0);
 
-  /** The length shown at first is in microseconds. */
+  /** `initialLength` is the length of the span shown at first, in microseconds. */
   constructor(
     protected readonly session: Session,
     readonly initialLength: number,
@@ -33,7 +33,6 @@ export class VisiblePart {
     this.span = { from: 0, to: initialLength };
   }
 
-  /** For another run. */
   reset(): void {
     this.span = { from: 0, to: this.initialLength };
     this.#back = [];
@@ -50,13 +49,13 @@ export class VisiblePart {
     if (time < this.span.from || time > this.span.to) this.#following = false;
   }
 
-  /** For the many small steps of a wheel or a pinch: `back` does not return to each of them. */
+  /** Zooms by one of the many small steps of a wheel or a pinch, which `back` does not return to. */
   zoom(factor: number, about = this.#middle()): void {
     this.#own = true;
     this.span = zoomSpan(this.span, about, factor, this.whole);
   }
 
-  /** For keys and buttons. */
+  /** Zooms by one step of a key or a button, around the moment shown if that is visible. */
   zoomStep(factor: number): void {
     const { time } = this.session.shown;
     const visible = time >= this.span.from && time <= this.span.to;

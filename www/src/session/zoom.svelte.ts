@@ -7,11 +7,11 @@ const MARGIN = 0.1;
 /** A pointer this far above or below the timeline still points at it, in pixels. */
 const HIT_DISTANCE = 16;
 
-/** In microseconds. */
+/** The least length of a timeline that isn't zoomed, in microseconds. */
 const MIN_LENGTH = 1_000_000;
 /** The timeline grows when this share of it was played. */
 const MAX_FILLED = 0.9;
-/** It grows by these steps, so that marks stay in place for a while. */
+/** The lengths that the timeline takes, times a power of ten. It grows in steps so that marks stay in place. */
 const STEPS = [1, 1.25, 1.6, 2, 2.5, 3.2, 4, 5, 6.4, 8, 10];
 
 function lengthFor(time: number): number {
@@ -25,12 +25,12 @@ export class Zoom {
   timeline: HTMLElement | undefined = $state.raw();
   /** Where a message would be dropped that is dragged over the timeline. */
   dropTime: number | undefined = $state();
-  /** Undefined if all that was played is visible. */
+  /** The span that the reader has zoomed to, or undefined if all that was played is visible. */
   #part: Span | undefined = $state.raw();
   /** The timeline keeps this length while the pointer is on it, so that marks don't move away. */
   #heldLength = $state(0);
 
-  /** Nothing happens after the end of a recorded file or a trace. */
+  /** The fixed length of a recorded file or a trace, after whose end nothing happens. */
   readonly #recordedLength = $derived.by(() => {
     const { recording, trace, endTime } = this.session.shown;
     if (trace) return endTime;
@@ -42,7 +42,7 @@ export class Zoom {
       this.#recordedLength ??
       Math.max(this.session.shown.endTime, lengthFor(this.session.shown.headTime)),
   }));
-  /** A number of its own: the span, on which much depends, changes only with it. */
+  /** The length of `#played`. It is derived apart, so that the span, on which much depends, changes only with it. */
   readonly #playedLength = $derived.by(() => {
     const { headTime } = this.session.shown;
     return (
@@ -68,7 +68,7 @@ export class Zoom {
     this.show(zoomSpan(this.span, about, factor, this.whole));
   }
 
-  /** The time at a point of the window; undefined if it is not on the timeline. */
+  /** Returns the time at a point of the window; undefined if it is not on the timeline. */
   timeAt(x: number, y: number): number | undefined {
     const box = this.timeline?.getBoundingClientRect();
     if (box === undefined || box.width === 0) return undefined;
@@ -95,7 +95,7 @@ export class Zoom {
     this.#part = undefined;
   };
 
-  /** All that was played; if that is visible already, the whole scenario. */
+  /** Shows all that was played, or the whole scenario if that is visible already. */
   showAll(): void {
     this.#part = this.#part === undefined ? this.whole : undefined;
   }

@@ -19,7 +19,7 @@ export class Autosave {
   #last: { run: SavedRun; opened: number } | undefined;
   /** The run that was written last, as JSON. */
   #written = '';
-  /** It stays false in an article's frame, which neither saves nor continues runs. */
+  /** Whether saving has begun. It stays false in an article's frame, which neither saves nor continues runs. */
   #isOn = false;
 
   constructor(
@@ -127,7 +127,7 @@ export class Autosave {
     this.#save();
     const { pending } = this.session.actions;
     const run = pending.length > 0 && this.#current() && this.#last?.run;
-    // They join the file when the run is opened again, and are about as long there.
+    // The actions join the file when the run is opened again, where they take about as much room as in JSON.
     if (!run || tooLargeToSave(run.toml + JSON.stringify(pending))) return;
     writeRunOfTab({ ...run, pending });
     this.#written = '';

@@ -1,7 +1,7 @@
-/** Files in and out, and the clipboard. */
+/** Downloads files, reads scenario files, and writes to the clipboard. */
 import { checkFileSize, checkSavable, MAX_SCENARIO_BYTES } from './size';
 
-/** A name of a scenario as the stem of a file. */
+/** Turns a scenario's name into a file name without an extension. */
 export const stem = (name: string, otherwise = 'scenario'): string =>
   name
     .toLowerCase()
@@ -18,13 +18,13 @@ export function save(name: string, content: Blob): void {
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
 
-/** @throws Error when the page would not open the file again. */
+/** Offers a scenario file for download. Throws if it is too large for the page to open again. */
 export function saveToml(name: string, toml: string): void {
   checkSavable(toml);
   save(`${name}.toml`, new Blob([toml], { type: 'application/toml' }));
 }
 
-/** Also one that the page can't open, so that it can say why. */
+/** Tells whether a file looks like a scenario. An invalid one counts, so that the page can say what is wrong. */
 async function isScenario(file: File): Promise<boolean> {
   if (/\.toml$/i.test(file.name)) return true;
   return /flotilla["']?\s*=/.test(await file.slice(0, MAX_SCENARIO_BYTES).text());
@@ -45,7 +45,7 @@ export async function readFile(file: File): Promise<string> {
   }
 }
 
-/** True when the text is in the clipboard; without permission it is not. */
+/** Copies a text to the clipboard. Returns false if the browser refuses. */
 export async function copy(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);

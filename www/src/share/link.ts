@@ -25,20 +25,20 @@ interface SharedRun {
   time: number | undefined;
   step: number | undefined;
   lesson: LessonPlace | undefined;
-  /** What makes A and B of its comparison. */
+  /** The settings of the variants A and B, if the link opens a comparison. */
   changes?: SettingChange[];
   steps?: string | undefined;
 }
 
-/** Of the fragment, in characters. */
+/** The greatest length of the fragment, in characters. */
 const MAX_LINK_LENGTH = 64 << 10;
 
-/** No longer trace fits into a link, and deflating it would take seconds. In characters. */
+/** The longest trace that is tried, in characters. A longer one never fits, and deflating it would take seconds. */
 const MAX_LINKED_TRACE = 8 << 20;
 const VERSION = 1;
 const DAMAGED = 'The link is damaged. Copy it again, up to its end.';
 
-/** Throws if `fromFragment` would not read it. */
+/** Encodes a run. Throws if it is too long for `fromFragment` to read. */
 export function toFragment(shared: SharedRun): string {
   const text = deflate(shared.toml);
   const dictionary = strToU8(shared.toml);
@@ -60,7 +60,7 @@ export function toFragment(shared: SharedRun): string {
 
 export const isOfTrace = (fragment: string): boolean => /^#r\d+=/.test(fragment);
 
-/** Throws if `fromTraceFragment` would not read it. */
+/** Encodes a trace. Throws if it is too long for `fromTraceFragment` to read. */
 export function toTraceFragment(trace: string, time: number | undefined): string {
   const tooLong = new Error('This trace is too long for a link. Pass on its file instead.');
   if (trace.length > MAX_LINKED_TRACE) throw tooLong;
@@ -69,7 +69,7 @@ export function toTraceFragment(trace: string, time: number | undefined): string
   return fragment;
 }
 
-/** Throws an error that says what is wrong with the link. */
+/** Decodes a trace. Throws an error that says what is wrong with the link. */
 export function fromTraceFragment(fragment: string): { trace: string; time: number | undefined } {
   const [text, parameters] = split(fragment);
   return {
@@ -78,7 +78,7 @@ export function fromTraceFragment(fragment: string): { trace: string; time: numb
   };
 }
 
-/** Into its packed text and what follows. */
+/** Checks a fragment's length and version, and splits it into its packed text and its parameters. */
 function split(fragment: string): [string, URLSearchParams] {
   if (fragment.length > MAX_LINK_LENGTH) {
     throw new Error(
@@ -100,7 +100,7 @@ function split(fragment: string): [string, URLSearchParams] {
   return [text, new URLSearchParams(rest)];
 }
 
-/** Returns undefined for an empty fragment. Throws an error that says what is wrong with the link. */
+/** Decodes a run. Returns undefined for an empty fragment. Throws an error that says what is wrong with the link. */
 export function fromFragment(fragment: string): SharedRun | undefined {
   if (fragment.length < 2) return undefined;
   const [text, parameters] = split(fragment);
@@ -213,6 +213,7 @@ function inflate(
   if (!complete || size === 0) {
     throw new Error('the link is damaged: it ends too early. Was it copied to its end?');
   }
+
   const all = new Uint8Array(size);
   let at = 0;
   for (const part of parts) {

@@ -51,24 +51,24 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   'stop-color': 'rgb(0, 0, 0)',
   'stop-opacity': '1',
 };
-/** Paints what a canvas shows again, for a picture with `scale` times as many pixels. */
+/** For each canvas, a function that paints its content again with `scale` times as many pixels. */
 export const canvasPainters = new WeakMap<
   HTMLCanvasElement,
   (ctx: CanvasRenderingContext2D, scale: number) => void
 >();
 
 const SVG = 'http://www.w3.org/2000/svg';
-/** In a PNG. */
+/** The pixels of the PNG for each CSS pixel. */
 const PIXELS_PER_UNIT = 2;
 
-/** Around texts, and drawings that reach beyond their box, in pixels. */
+/** The margin around texts, and drawings that reach beyond their box, in pixels. */
 const MARGIN = 16;
 const marginOf = (element: Element): number =>
   element instanceof HTMLCanvasElement || getComputedStyle(element).overflow === 'hidden'
     ? 0
     : MARGIN;
 
-/** The visible elements with `data-picture`: drawings, and texts beside them. */
+/** Returns the visible elements with `data-picture`: drawings, and texts beside them. */
 export const findPicture = (): Element[] =>
   [...document.querySelectorAll('[data-picture]')].filter(
     (one) => one.getBoundingClientRect().width > 0,
@@ -86,7 +86,7 @@ function svgText(element: SVGSVGElement, margin: number): string {
   return new XMLSerializer().serializeToString(copy);
 }
 
-/** The part of an element that is scrolled into view, with its margin. */
+/** Returns the part of an element that is scrolled into view, with its margin. */
 function visibleBox(element: Element): DOMRect {
   const box = element.getBoundingClientRect();
   const frame = element.parentElement?.getBoundingClientRect() ?? box;
@@ -212,7 +212,7 @@ function copyColor(copy: Element, name: string, value: string): void {
 
 const hexColors = new Map<string, { color: string; alpha: number }>();
 
-/** Converts any CSS color: not all viewers of SVG know the newer notations. */
+/** Converts any CSS color to hex, because not all viewers of SVG know the newer notations. */
 function toHex(value: string): { color: string; alpha: number } {
   const known = hexColors.get(value);
   if (known !== undefined) return known;
@@ -227,7 +227,7 @@ function toHex(value: string): { color: string; alpha: number } {
   return found;
 }
 
-/** The background color behind an element. */
+/** Returns the background color behind an element. */
 function backgroundOf(element: Element | undefined): string {
   for (let at = element ?? null; at !== null; at = at.parentElement) {
     const { backgroundColor } = getComputedStyle(at);

@@ -8,11 +8,11 @@ import type { Session } from '../session/session.svelte';
 import { readTrace } from '../trace/open';
 import { readFile } from './files';
 
-/** As in the core, which would refuse a larger file only after it was read. */
+/** The core's size limit. It is repeated here so that a larger file is refused before it is read. */
 const MAX_BYTES = 300_000_000;
-/** A recording begins with this, and no other frames do. */
+/** The first bytes of a recording. The later frames of a live one never begin with them. */
 const MAGIC = 'FLOTCLU';
-/** In milliseconds. */
+/** How often a live view polls for new frames, in milliseconds. */
 const ASK_EVERY = 200;
 /** What `flotilla dev` does to a process for an action. */
 const REAL_ACTIONS: Record<string, string> = {
@@ -26,7 +26,7 @@ const REAL_ACTIONS: Record<string, string> = {
 const startsWith = (bytes: Uint8Array, text: string): boolean =>
   new TextDecoder().decode(bytes.subarray(0, text.length)) === text;
 
-/** Also one that the page can't open, so that the core says why. */
+/** Tells whether a file looks like a recording. An invalid one counts, so that the core can say what is wrong. */
 async function isRecording(file: File): Promise<boolean> {
   const start = new Uint8Array(
     await file
@@ -76,7 +76,7 @@ export function openExample(session: Session): Promise<boolean> {
   return openAnyFile(session, file, "Can't open the recording");
 }
 
-/** The token, if this is the address that `flotilla dev` has printed. */
+/** Returns the token, if this is the address that `flotilla dev` has printed. */
 export const liveToken = (fragment: string): string | undefined =>
   /^#live=([0-9a-f]+)$/.exec(fragment)?.[1];
 
@@ -121,7 +121,7 @@ async function follow(session: Session, token: string, frames: string): Promise<
           () => false,
         ));
       if (fits) continue;
-      // It has become too large, or this tab has slept. What someone looks at stays.
+      // The recording has become too large, or this tab has slept. Begin anew, unless the reader is studying it.
       if (!session.playback.playing || !session.shown.isReplay)
         throw new Error('It has no room for more. Reload the page to follow the cluster again.');
       await openLive(session, token);
@@ -153,7 +153,7 @@ async function act(session: Session, token: string, action: Action): Promise<boo
     };
     return false;
   }
-  // It happens now, not at the moment shown.
+  // The action happens now, not at the moment shown, so playback must catch up.
   session.playback.speed = Math.max(1, session.playback.speed);
   if (!session.playback.playing) session.playback.togglePlay();
   return true;

@@ -17,7 +17,7 @@ export interface SavedRun {
   changed: boolean;
   /** Actions that the core had not answered when the page closed. */
   pending: readonly Action[];
-  /** What it began as: a built-in scenario or exercise by its name, or a text. */
+  /** What the run began as: a built-in scenario or exercise by its name, or a text. */
   origin: string | undefined;
   /** The fragment of the address: a reload continues the run, another link opens its own. */
   fragment: string;
@@ -29,10 +29,10 @@ export interface SavedRun {
   at: number;
 }
 
-/** Releases up to 0.5.0 stored one run for each tab, without a name. */
+/** A run as it may be found in the storage. Releases up to 0.5.0 stored one run for each tab, without a name. */
 type StoredRun = Omit<SavedRun, 'name'> & { name?: string };
 
-/** So many runs are kept. The newest one of each exercise stays beyond that. */
+/** The number of runs that are kept. The newest one of each exercise stays beyond that. */
 const MAX_RUNS = 30;
 const TAB_KEY = 'flotilla.left';
 
@@ -52,7 +52,7 @@ const keyOf = ({ changed, origin, toml }: SavedRun): string =>
 
 function upgrade(run: StoredRun): SavedRun {
   if (run.name !== undefined) return { ...run, name: run.name };
-  // Those releases called every exercise changed. A rule is an answer too.
+  // Releases up to 0.5.0 marked every exercise as changed. A written rule counts as an answer.
   const isUntouched = isUnansweredExercise(run.toml) && !hasTable(run.toml, 'rules');
   const name = /^name = ["'](.*)["']$/m.exec(run.toml)?.[1] ?? 'A run';
   return { ...run, name, changed: run.changed && !isUntouched };

@@ -27,12 +27,12 @@ import { liveToken, openAnyFile, openLive } from './recordings';
 import { isUnansweredExercise, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size';
 
-/** These begin with seconds of writes. They open shortly before something else happens. */
+/** The opening times of scenarios that begin with seconds of writes: shortly before something else happens. */
 const OPENS_AT: Record<string, number> = {
   'another-life': 7_950_000,
   'another-life-believed': 7_950_000,
 };
-/** And they go on for seconds. */
+/** The speed of the scenarios in `OPENS_AT`, which go on for seconds. */
 const LONG_STORY_SPEED = 1 / 15;
 
 const NO_SUCH_STEPS: Problem = {
@@ -44,7 +44,7 @@ export class Scenarios {
   builtIn: readonly ScenarioInfo[] = $state.raw([]);
   /** The settings with which the link that was opened last compares its run. */
   linkedChanges: readonly SettingChange[] = $state.raw([]);
-  /** While a comparison is shown, links are of it. */
+  /** Returns the comparison that is shown, if any. A link then leads to that comparison. */
   comparison: (() => { toml: string; changes: SettingChange[] } | undefined) | undefined;
   /** Names the steps that are open, and opens them again. */
   steps: Pick<Steps, 'place' | 'resume'> | undefined;
@@ -76,12 +76,12 @@ export class Scenarios {
   }
 
   readonly #tooLarge = $derived.by(() => {
-    // It changes with the file.
+    // `toml()` is not reactive, but `scenario` changes with it.
     void this.#session.shown.scenario;
     return tooLargeToSave(this.#session.toml());
   });
 
-  /** The page still shows the run of the last visit, at the moment where it ended. */
+  /** Whether the page still shows the run of the last visit, at the moment where it ended. */
   get continued(): boolean {
     return (
       this.#continuedAt !== undefined &&
@@ -93,7 +93,10 @@ export class Scenarios {
     this.#continuedAt = undefined;
   }
 
-  /** The run of the last visit, if there is one. It is no lesson, comparison or trace, so a link to one goes first. */
+  /**
+   * Starts saving, and returns the run of the last visit. A link to a lesson, comparison, trace or live view wins
+   * over it.
+   */
   async find(): Promise<SavedRun | undefined> {
     const saved = await this.autosave.begin();
     return [isInLesson, isOfComparison, isOfTrace, liveToken].some((is) => is(location.hash))
@@ -119,7 +122,7 @@ export class Scenarios {
     return true;
   }
 
-  /** Does the same in the place of the run that the address describes. */
+  /** Like `#continue`, but first removes the link from the address. */
   openSaved(run: SavedRun): Promise<boolean> {
     this.#clearAddress();
     return this.#continue(run);
@@ -171,7 +174,7 @@ count = 2
     return opened;
   }
 
-  /** Returns whether it could be opened. */
+  /** Opens a built-in scenario. Returns whether it could be opened. */
   async openBuiltIn(id: string): Promise<boolean> {
     const text = this.#session.queue.library('scenarioText', id);
     if (!(await this.#session.open(text, undefined, id))) return false;
@@ -184,7 +187,7 @@ count = 2
     return true;
   }
 
-  /** Returns whether the address contains a run and it could be opened. */
+  /** Opens the run in a link's fragment. Returns false if there is none, or if it can't be opened. */
   async openLink(fragment = location.hash): Promise<boolean> {
     const token = liveToken(fragment);
     if (token !== undefined) return openLive(this.#session, token);
@@ -196,6 +199,7 @@ count = 2
         opened = await this.#openTrace(trace, time);
         return;
       }
+
       const found = fromFragment(fragment);
       if (found === undefined) return;
       const { toml, lesson, time = 0, step = 0 } = found;
@@ -218,7 +222,7 @@ count = 2
   }
 
   chooseFile(): void {
-    // Kept: the browser closes the dialog of an element that nothing refers to.
+    // The input is kept, because the browser closes the dialog of an element that nothing refers to.
     this.#picker ??= document.createElement('input');
     const picker = this.#picker;
     // It has no `accept`: iOS disables all files whose extensions it doesn't know.
@@ -245,7 +249,7 @@ count = 2
     );
   }
 
-  /** A failure that `test-raft` has found in its starter. */
+  /** Opens the trace of a failure that `test-raft` has found in its starter program. */
   async openExampleTrace(): Promise<void> {
     await this.openText(example);
   }
@@ -278,7 +282,7 @@ count = 2
     return opened;
   }
 
-  /** A link to this moment in the current view and lesson; with `embed`, to the small form of the page. */
+  /** Returns a link to this moment in the current view and lesson; with `embed`, to the small form of the page. */
   link(embed = false): string {
     // A frame has its trace from the address.
     if (this.#session.shown.trace && isOfTrace(location.hash))
@@ -321,12 +325,12 @@ count = 2
     });
   }
 
-  /** A file name without its extension. */
+  /** The run's file name, without an extension. */
   get stem(): string {
     return stem(this.#session.shown.scenario?.name ?? 'scenario');
   }
 
-  /** The browser does not save a trace. So that a reload opens it again, the address gets its link, if it fits. */
+  /** Clears the address. A trace, which is not saved, gets its link there if that fits, so that a reload opens it. */
   async #renewAddress(): Promise<void> {
     this.#clearAddress();
     const { shown } = this.#session;
@@ -335,7 +339,7 @@ count = 2
     if (fragment && trace === shown.trace) history.replaceState(history.state, '', fragment);
   }
 
-  /** The address no longer describes the open run. */
+  /** Removes the link from the address, because it no longer describes the open run. */
   #clearAddress(): void {
     this.dismiss();
     if (location.hash !== '')

@@ -1,8 +1,8 @@
-/** The size of a scenario file. The core reads none that is larger, so the page writes none. */
+/** The size limits of scenario files and traces. The core reads nothing larger, so the page writes nothing larger. */
 
-/** `bounds::TEXT` of the core. */
+/** The same limit as `bounds::TEXT` of the core. */
 export const MAX_SCENARIO_BYTES = 256 << 10;
-/** As in the core, which would refuse a larger one only after it was read. */
+/** The core's limit. It is repeated here so that a larger file is refused before it is read. */
 export const MAX_TRACE_BYTES = 32 << 20;
 
 export const kib = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
@@ -16,7 +16,7 @@ export function checkFileSize(name: string, size: number): void {
   }
 }
 
-/** Why a run can't be saved or shared; undefined if it can. */
+/** Says why a run can't be saved or shared; undefined if it can. */
 export function tooLargeToSave(text: string): string | undefined {
   const size = new TextEncoder().encode(text).length;
   if (size <= MAX_SCENARIO_BYTES) return undefined;

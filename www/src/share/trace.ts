@@ -4,7 +4,7 @@ import type { ExportView } from '../core/core';
 import { ofOpenRun } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 
-/** In characters. Most editors can't open larger files. */
+/** The length at which the log is cut off, in characters. Most editors can't open larger files. */
 const MAX_LENGTH = 64 << 20;
 
 interface EventLog {
@@ -13,7 +13,7 @@ interface EventLog {
   until: number | undefined;
 }
 
-/** All events up to the moment shown, one per line. */
+/** Returns all events up to the moment shown, one per line. */
 export async function traceJsonLines(session: Session): Promise<EventLog> {
   const parts: string[] = [];
   const upto = session.shown.step;
