@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The form in the view Compare, with the settings of the variants A and B. B follows A until it gets its own value. */
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../app/page.svelte';
 import type { CompareField, CompareSubject } from '../core/core';
@@ -6,7 +7,6 @@ import { capitalize, settingName } from '../drawing/words';
 import { phone } from '../ui/phone';
 import { BOTH, TEXT } from './compare.svelte';
 
-/** The values of A and B. B has the value of A until it gets its own. */
 let { subject }: { subject: CompareSubject } = $props();
 const { compare, incidents, session } = getPage();
 
@@ -17,9 +17,9 @@ const shown = $derived(
 const others = $derived(subject.fields.filter(({ path }) => !compare.paths.includes(path)));
 const groupOf = (path: string): string => /^(.*?)\./.exec(path)?.[1] ?? 'general';
 const all = $derived(session.shown.recording ? (incidents.summary?.incidents ?? []) : []);
-/** A of an incident has the recorded settings. */
+/** Whether a recording's incident is compared. A then has the recorded settings, which can't be changed. */
 const isIncident = $derived(subject.toml == null);
-/** The field that the reader is likely to type into. On a phone, its keyboard would cover the view. */
+/** The field to focus. A phone has none, because its keyboard would cover the view. */
 let wanted = $derived(phone.current ? undefined : compare.focused);
 
 function submit(event: SubmitEvent): void {

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The view Compare, which takes the stage: two variants of a run, A and B, with a chart for each measure. */
 import { getPage } from '../app/page.svelte';
 import { command } from '../commands/commands';
 import type { MeasureRow } from '../core/core';
@@ -21,7 +22,7 @@ const drawn = $derived(
 const folded = $derived(rows.filter((row) => row.isFolded));
 let isUnfolded = $state(false);
 
-/** `17 ms` if all lines agree, and else `A 17 ms, B 18 ms`. */
+/** Returns `17 ms` if all lines agree, and else `A 17 ms, B 18 ms`. */
 function inShort({ lines }: MeasureRow): string {
   const known = lines.filter(({ typical }) => typical !== '');
   const first = lines[0]?.typical ?? '';
@@ -30,7 +31,7 @@ function inShort({ lines }: MeasureRow): string {
     : known.map(({ label, typical }) => `${label} ${typical}`).join(', ');
 }
 
-/** What became of the link to this report. */
+/** The result of Copy link, which is cleared when the report changes. */
 let shared = $derived(report && '');
 async function share(): Promise<void> {
   shared = await scenarios.share().catch(errorText);

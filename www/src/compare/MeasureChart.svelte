@@ -1,16 +1,16 @@
 <script lang="ts">
+/** The chart of one measure in the view Compare, with a line for each variant and a dot for each run. */
 import type { MeasureRow, RunDot } from '../core/core';
 
-/** One measure, with a line for each side and a dot for each run. */
 let { row, onwatch }: { row: MeasureRow; onwatch: (side: number, dot: RunDot) => void } = $props();
 
-/** Neighbors take turns on these heights, so that they hide less of each other. In pixels. */
+/** The vertical offsets in pixels that neighboring dots take in turn, so that they hide less of each other. */
 const LIFTS = [0, -6, 6];
-/** Between the columns of runs with one value. */
+/** The distance between columns of dots with the same value, in pixels. */
 const COLUMN = 5;
 const MOVES: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 };
 
-/** Runs with one value stand around it, so that each can be seen and clicked. Those at 0 stay on the axis. */
+/** Returns a dot's horizontal offset. Equal dots spread around their value, but never to the left of 0. */
 function shift(dots: readonly RunDot[], at: number): number {
   const isTied = ({ value }: RunDot): boolean => value === dots[at]?.value;
   const column = (place: number): number =>
@@ -19,7 +19,7 @@ function shift(dots: readonly RunDot[], at: number): number {
   return (column(at) - middle) * COLUMN;
 }
 
-/** A line is one tab stop, and arrows move within it. */
+/** Moves the focus between dots with the arrow keys. A whole line is one tab stop. */
 function move(event: KeyboardEvent & { currentTarget: HTMLElement }): void {
   const by = MOVES[event.key];
   if (by === undefined) return;

@@ -1,8 +1,8 @@
 <script lang="ts">
+/** The buttons in the view Compare that each run a ready-made comparison. */
 import { getPage } from '../app/page.svelte';
 import type { CompareSubject } from '../core/core';
 
-/** Comparisons that run with one click. */
 let { subject }: { subject: CompareSubject } = $props();
 const { compare } = getPage();
 </script>

@@ -1,4 +1,7 @@
-/** The comparison of two variants: what is compared, the runs that workers have made, and the core's report of them. */
+/**
+ * The state of the view Compare: its subject (a scenario or a recording's incident), the settings of the variants A
+ * and B, the runs that workers have made of them, and the core's report.
+ */
 import { untrack } from 'svelte';
 import type { Page } from '../app/page.svelte';
 import type {
@@ -17,20 +20,20 @@ import { withoutProxies } from '../session/command-queue.svelte';
 import { REPLACED } from '../session/replaced';
 import { removeChangesFromAddress } from '../share/link';
 
-/** Before a path, it changes A, and B too unless that has a value of its own. */
+/** The prefix of a setting's path that changes A, and B too unless that has a value of its own. */
 export const BOTH = 'both.';
 /** The path whose value is the scenario file of B. */
 export const TEXT = 'scenario';
-/** The branches that dots have opened. */
+/** Matches the names of the branches that a click on a dot has opened. */
 const NAME_OF_RUN = /^[AB], seed \d+/;
-/** Of the branches, the newest ones are offered. */
+/** How many of the newest branches are offered for comparison. */
 const MAX_BRANCHES = 4;
 
 const isOfA = ({ path }: SettingChange): boolean => path.startsWith(BOTH);
 
 export class Compare {
   subject: CompareSubject | undefined = $state.raw();
-  /** Of a recording, by its place in the summary. */
+  /** The index of the compared incident in a recording's summary. */
   incident = $state(0);
   /** The branch that is the subject. */
   branch: number | undefined = $state();
@@ -55,7 +58,7 @@ export class Compare {
   readonly #workers = new Workers((report) => this.#onReport(report));
   #opener: Workers | undefined;
 
-  /** B has no runs until it differs. */
+  /** The number of runs to make. B has no runs until it differs. */
   readonly runs: number = $derived((this.setup?.seeds ?? 0) * (this.setup?.hasChange ? 2 : 1));
   readonly done: number = $derived(this.#outcomes.length);
   readonly branches = $derived.by(() =>
@@ -90,7 +93,7 @@ export class Compare {
       const isCurrent = this.#files.includes(session.toml()) || session.shown.recording;
       if (isShown && (this.#files.length === 0 || !isCurrent)) untrack(() => void this.#read());
     });
-    // From then on, a reload continues the reader's run instead of the link's comparison.
+    // Once the reader leaves the view, a reload continues their run instead of the link's comparison.
     $effect(() => (views.shown === 'compare' ? removeChangesFromAddress : undefined));
     scenarios.comparison = () => {
       const toml = views.shown === 'compare' ? this.subject?.toml : undefined;
@@ -190,7 +193,7 @@ export class Compare {
     }
   }
 
-  /** Compares with what the form has. */
+  /** Starts a comparison with the values in the form. */
   submit(): void {
     const { fields = [], toml } = this.subject ?? {};
     const changes = fields.flatMap(({ path, value }) => {
@@ -207,7 +210,7 @@ export class Compare {
     if (this.isEditing) this.refusal = 'Change a value of B, so that it differs from A.';
   }
 
-  /** The form gets the changes of a named question, so that the reader can go on from them. */
+  /** Runs a ready-made comparison, and puts its changes into the form so that the reader can go on from them. */
   ask(changes: SettingChange[]): void {
     this.#fillForm(changes, this.subject?.offered ?? []);
     this.#compare(changes);
@@ -257,7 +260,7 @@ export class Compare {
     void this.#readReport();
   }
 
-  /** A value may be refused because of another setting, which then gets its row. */
+  /** Adds a row for each setting that a refusal names, because a value may be refused on account of another. */
   #offerNamedIn(refusal: string): void {
     const words = new Set(refusal.match(/\w+[._][\w.]+/g));
     const table = refusal.split('.')[0];
@@ -276,14 +279,14 @@ export class Compare {
     if (setup === this.setup) this.report = report;
   }
 
-  /** Opens one run on a branch, at the moment at which what its dot measures begins. */
+  /** Opens a dot's run on a branch, at the moment at which its measurement begins. */
   watch(side: number, { seed, moment }: RunDot): void {
     const { session, views } = this.page;
     const [name, subject] = [`${'AB'[side]}, seed ${seed}`, this.subject?.encoded ?? ''];
     const show = async (report: Report): Promise<void> => {
       this.#opener?.stop();
       if (!('encodedRun' in report)) throw new Error('error' in report ? report.error : '');
-      // So that Back leads to the comparison.
+      // Add a history entry, so that Back leads to the comparison.
       history.pushState(history.state, '');
       views.show('cluster');
       await session.openComparedRun(report.encodedRun, name);

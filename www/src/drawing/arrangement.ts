@@ -42,15 +42,15 @@ const SIZES: readonly CacheSize[] = [
 export const cacheHeight = (rows: number, hasTitle: boolean): number =>
   rows * CACHE.row + 2 * CACHE.padding + (hasTitle ? CACHE.title : 0);
 
-/** With fewer keys than it has room for, a cache stays close to its server. */
+/** Returns a cache's box within its `room`. If it needs less height, it stays close to its server. */
 export function cacheBox(room: Box, height: number, server: Point): Box {
   const top = Math.max(room.top, Math.min(room.bottom - height, server.y - height / 2));
   return { ...room, top, bottom: top + height };
 }
 
 /**
- * Cards stand in the corner that the ring of servers leaves free, or in a column or a row of their own.
- * On the narrowest phones, that corner has their names.
+ * How the clients are drawn. Cards stand in the corner that the ring of servers leaves free, or in a column or a
+ * row of their own. On the narrowest phones, that corner has their names.
  */
 type Clients = 'corner' | 'column' | 'row' | 'small' | 'names';
 
@@ -58,7 +58,7 @@ interface Plan {
   size: CacheSize;
   clients: Clients;
   radius: number;
-  /** What the servers leave free for caches. */
+  /** The space that the servers leave free for caches, in pixels. */
   side: number;
   below: number;
 }
@@ -82,6 +82,7 @@ export function arrangeStage(
   return plain;
 }
 
+/** Yields the arrangements to try, best first. */
 function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Plan> {
   const sizes = SIZES.filter(({ rows, hasTitle }) =>
     names ? !hasTitle : rows === 1 || plain.nodes.length <= 5,
@@ -95,6 +96,7 @@ function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Pla
   );
   const smallest = [Math.max(20, readable * 0.8), 20];
   const brief = names && plain.clients.length <= 2;
+
   const rounds: [Clients[], number[]][] = [
     [brief ? ['names'] : cards, radii],
     [brief ? ['names'] : [], smallest],
@@ -113,7 +115,7 @@ function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Pla
     }
 }
 
-/** What the caption and other texts leave of the stage. */
+/** Returns what the caption and other texts leave of the stage. */
 export function roomOf({ width, height, left, right, top, bottom, narrow }: StageArea): Box {
   return {
     left: left + 6,
@@ -123,13 +125,14 @@ export function roomOf({ width, height, left, right, top, bottom, narrow }: Stag
   };
 }
 
-/** Empty where the stage has none. */
+/** Returns the box of the view switch, or no box if the stage has none. */
 export function viewSwitchOf(area: StageArea): Box[] {
   const room = roomOf(area);
   const left = room.right - (area.left + area.right > 0 ? 150 : 352);
   return area.narrow || area.large ? [] : [{ ...room, left, bottom: 56 }];
 }
 
+/** Places the servers and the clients according to a plan. */
 function placeActors(area: StageArea, plan: Plan, servers: number, clients: number): StageLayout {
   const spare = { side: plan.side, below: plan.below, above: 0 };
   if (plan.clients === 'small')
@@ -147,6 +150,7 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
       clientRoom: { side: 22, above: 14, below: 14 },
     };
   }
+
   const [side, half] = [CARD.width / 2, CARD.height / 2];
   const first = Math.min(...stage.nodes.map(({ x }) => x)) - stage.radius;
   const before = plan.clients === 'column' ? plan.size.width + 2 * GAP : 2 * GAP;
@@ -166,7 +170,7 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   };
 }
 
-/** Undefined unless all have room, because a server without a cache looks crashed. */
+/** Returns a box for each cache, or undefined unless all fit, because a server without a cache looks crashed. */
 function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[] | undefined {
   const { nodes, radius, clientRoom, clientSize } = stage;
   const room = roomOf(area);
@@ -174,12 +178,13 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     nodes.slice(at + 1).map((other) => [one, other] as const),
   );
   const shortest = Math.min(...links.map(([a, b]) => Math.hypot(a.x - b.x, a.y - b.y)));
-  // Messages need a way to go.
+  // Links must be long enough to show their messages.
   if (overlaps(stage) || shortest < radius * (nodes.length > 3 ? 2.8 : 3.7)) return undefined;
   const heights = nodes.map(({ y }) => y);
   // In a flatter ring, a link would run through a server.
   if (nodes.length > 2 && Math.max(...heights) - Math.min(...heights) < radius + 24)
     return undefined;
+
   const model = area.model ? [around(stage.model, 50, 30, 60)] : [];
   const notes = noteBoxes(stage, model);
   if (area.notes && notes.length === 0) return undefined;
@@ -198,6 +203,7 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     nodes.every((node) => distanceToBox(node, box) >= radius + distance) &&
     !taken.some((other) => overlap(other, box)) &&
     (mayCoverLinks || !links.some((link) => crosses(link, box)));
+
   for (const at of stage.clients) {
     const isTiny = clientSize === 'name' || clientSize === 'dot';
     const box = isTiny
@@ -207,6 +213,7 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     // A cache that touches a card reads as that client's.
     taken.push(clientSize === 'card' ? grow(box, area.narrow ? 4 : CARD_MARGIN) : box);
   }
+
   const caches: Box[] = [];
   for (const node of nodes) {
     const isOwn = (box: Box): boolean =>
@@ -221,7 +228,7 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
   return caches;
 }
 
-/** Best first: at the server's outer side, below it, above it. */
+/** Returns the candidate boxes for a server's cache, best first: at the server's outer side, below it, above it. */
 function placesAround({ x, y }: Point, stage: StageLayout, size: CacheSize, room: Box): Box[] {
   const { radius, middle, noteRoom } = stage;
   const [side, half] = [size.width / 2, cacheHeight(size.rows, size.hasTitle) / 2];
@@ -233,7 +240,7 @@ function placesAround({ x, y }: Point, stage: StageLayout, size: CacheSize, room
   return [
     ...[0, 14, -14, 28, -28].map((by) => ({ x: beside, y: y + by })),
     ...columns.map((at) => ({ x: at, y: y + radius + 16 + noteRoom + half })),
-    // In a triangle, it would seem to belong to the server at the top.
+    // With three servers, a cache above its server would seem to belong to the one at the top.
     ...(stage.nodes.length > 3 ? columns : []).map((at) => ({
       x: at,
       y: y - radius - 26 * crownScale(radius) - half,

@@ -1,14 +1,14 @@
-/** A cache as a box, with a block for each key. */
+/** Sizes, shades and labels for the map of a cache, which has a block for each key. */
 import type { CacheRowView, CollectionView } from '../core/core';
 
 export interface Block extends CacheRowView {
-  /** From 0, used least, to 4, used most. Compares keys of one cache: each level has a fifth of them. */
+  /** How much the key is used, from 0 (least) to 4 (most). Each level has a fifth of the cache's keys. */
   heat: number;
   /** Its share of the capacity. */
   share: number;
 }
 
-/** Smaller blocks would be hard to see and click. */
+/** The least share that is drawn. Smaller blocks would be hard to see and click. */
 const MIN_SHARE = 1 / 400;
 
 export function cacheBlocks(rows: readonly CacheRowView[], capacity: number): Block[] {
@@ -23,12 +23,12 @@ export function cacheBlocks(rows: readonly CacheRowView[], capacity: number): Bl
   }));
 }
 
-/** With its database in front, as in the prompt, unless that is 0. */
+/** Returns a key with its database in front, as in the prompt, unless that is 0. */
 export const keyLabel = ({ database, entry }: CacheRowView): string =>
   database > 0 ? `[${database}] ${entry.key}` : entry.key;
 
 const KINDS = { hash: 'hash', list: 'list', set: 'set', zset: 'sorted set', stream: 'stream' };
 
-/** `list of 3` */
+/** Describes a collection, such as `list of 3`. */
 export const collectionText = ({ kind, len }: CollectionView): string =>
   len > 0 ? `${KINDS[kind]} of ${len}` : `empty ${KINDS[kind]}`;

@@ -1,8 +1,8 @@
-/** The chain of an answer to "Why?", made short enough to read. */
+/** Shortens the chain of causes that the panel "Why?" shows for an event. */
 import type { CauseView, EventKind, EventView, WhyView } from '../core/core';
 import { hasKind } from '../core/event-kinds';
 
-/** A cause, and the same ones before it. */
+/** A row that stands for a cause and its earlier repetitions. */
 export interface CauseRow {
   /** The newest of them. */
   cause: CauseView;
@@ -11,10 +11,10 @@ export interface CauseRow {
   since: number;
 }
 
-/** An election that is tried again takes about this many causes each time. */
+/** The longest cycle that is folded. An election that is tried again takes about this many causes each time. */
 const MAX_ROUND = 8;
 
-/** A cause that is repeated is one row, and so is each cause of a round that is repeated. */
+/** Folds a repeated cause into one row, and a repeated cycle into one row for each of its causes. */
 export function foldRepetitions(causes: readonly CauseView[]): CauseRow[] {
   const rows: CauseRow[] = [];
   for (let at = 0; at < causes.length; ) {
@@ -27,7 +27,7 @@ export function foldRepetitions(causes: readonly CauseView[]): CauseRow[] {
   return rows;
 }
 
-/** The round that begins at `at` and saves the most rows. */
+/** Finds the cycle that begins at `at` and saves the most rows. */
 function longestRepetition(
   causes: readonly CauseView[],
   at: number,
@@ -57,8 +57,8 @@ const FAULTS: ReadonlySet<string> = new Set<EventKind>([
 export const isFault = ({ kind }: EventView): boolean => FAULTS.has(kind);
 
 /**
- * The causes back to a leader's regular heartbeat. A fault before that led to its election, and the cluster has
- * worked since.
+ * Returns the causes back to a leader's regular heartbeat. A fault before that led to its election, and the cluster
+ * has worked since.
  */
 export function recentCauses({ causes }: WhyView): readonly CauseView[] {
   const heartbeat = causes.findIndex(
@@ -69,7 +69,7 @@ export function recentCauses({ causes }: WhyView): readonly CauseView[] {
   return heartbeat < 0 ? causes : causes.slice(0, heartbeat);
 }
 
-/** Steps at which a server fell silent, and which lie further back than the answer goes. */
+/** Returns the steps at which a server fell silent, and which lie further back than the answer goes. */
 export function silencesBeyond(why: WhyView): number[] {
   const oldest = why.causes.at(-1)?.step ?? why.event.step;
   const reasons = [...why.reasons, ...recentCauses(why).flatMap((cause) => cause.leadsTo)];
@@ -77,7 +77,7 @@ export function silencesBeyond(why: WhyView): number[] {
   return [...new Set(beyond.map(({ cause }) => cause))].sort((a, b) => b - a);
 }
 
-/** In a busy cluster, some command has always set a timer last. The story starts with the fault, not with that. */
+/** Cuts the chain at the oldest fault. In a busy cluster, it would go on to whichever command last set a timer. */
 export function sinceFault(why: WhyView, faults: readonly EventView[]): WhyView {
   const oldest = why.causes.findIndex(({ step }) => step === faults.at(-1)?.step);
   return oldest < 0 ? why : { ...why, causes: why.causes.slice(0, oldest + 1), more: false };

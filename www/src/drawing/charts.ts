@@ -1,9 +1,9 @@
-/** The layout of the small charts, which the core has chosen and calculated. */
+/** Lays out the lines and names in the view Charts. The core chooses the charts and calculates their values. */
 import type { ChartView } from '../core/core';
 import type { Span } from './time-axis';
 import { formatBytes, withThousands } from './words';
 
-/** `174`, `61 kB`, `90%`, `16 ms` */
+/** Formats a value with its unit, such as `174`, `61 kB`, `90%` or `16 ms`. */
 export function measureText(value: number | null | undefined, unit: string): string {
   if (value === null || value === undefined) return '–';
   if (unit === 'bytes') return formatBytes(Math.round(value)).replace(/(\d{2,})\.\d /, '$1 ');
@@ -11,7 +11,7 @@ export function measureText(value: number | null | undefined, unit: string): str
   return unit === '%' ? `${number}%` : unit === '' ? number : `${number}\u00a0${unit}`;
 }
 
-/** The place of a moment among the spans of a series. */
+/** Returns the index of the span that contains `time`, given the ends of a series' spans. */
 export function spanAt(until: readonly number[], time: number): number {
   const place = until.findIndex((end) => end >= time);
   return place === -1 ? until.length - 1 : place;
@@ -27,7 +27,7 @@ export interface ChartLine {
 const NAME_HEIGHT = 13;
 const NAME_WIDTH = 20;
 
-/** Lines from the lower left corner up; `heightOf` also places the dot of the moment shown. */
+/** Returns a line for each server, the highest visible value, and the function that maps a value to its y. */
 export function layoutChart(
   { servers: values }: ChartView,
   until: readonly number[],
@@ -41,6 +41,7 @@ export function layoutChart(
   const most = Math.max(0, ...visible.map((value) => value ?? 0));
   const heightOf = (value: number): number => height - (height * value) / (most * 1.06 || 1);
   const x = (place: number): number => (((until[place] ?? 0) - from) / (to - from)) * width;
+
   const lines = values.map((row, at): ChartLine => {
     let path = '';
     let end = -1;
@@ -65,11 +66,12 @@ export function layoutChart(
     }
     return { server: servers[at] ?? 0, path, name };
   });
+
   separateNames(lines, height);
   return { lines, most, heightOf };
 }
 
-/** Names at the same place stand below each other, but not below the chart. */
+/** Moves overlapping names apart vertically, but not below the chart. */
 function separateNames(lines: readonly ChartLine[], height: number): void {
   const names = lines.flatMap(({ name }) => (name ? [name] : [])).sort((a, b) => a.y - b.y);
   const isNear = (a: { x: number }, b: { x: number }): boolean => Math.abs(a.x - b.x) < NAME_WIDTH;

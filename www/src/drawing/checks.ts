@@ -29,7 +29,7 @@ export function checkResults(
   });
 }
 
-/** A run that was changed by hand may end differently, so nothing is expected of it. */
+/** Returns the scenario's failed expectations. A run that was changed by hand may end differently, so it has none. */
 export const unmetExpectations = (run: {
   changedByHand: boolean;
   shown: { expectations: readonly Expectation[] };
@@ -47,11 +47,11 @@ export const isFailed = (standing: Standing): boolean =>
 
 export const standingText = (rule: CheckResult): string => STANDING_TEXTS[rule.standing];
 
-/** `At 4.170 s, n1 leads term 2 with a log that ends at 43 of term 2.` */
+/** Words a violation: `At 4.170 s, n1 leads term 2 with a log that ends at 43 of term 2.` */
 export const failureText = ({ time, sentence }: ViolationView): string =>
   `At ${formatTime(time)}, ${sentence.replace(/@t(\d+)/g, ' of term $1').replace(/\.$/, '')}.`;
 
-/** How often there was something to check. */
+/** Says how often there was something to check. */
 export const comparedText = (rule: CheckResult): string =>
   rule.compared === 0
     ? `Nothing to check yet: no ${rule.info.counted}.`

@@ -2,11 +2,11 @@
 import type { ClockView } from '../core/core';
 import { formatDuration } from './words';
 
-/** How far the clock is ahead of simulated time, in microseconds; behind if negative. */
+/** Returns how far the clock is ahead of simulated time, in microseconds; behind if negative. */
 const clockOffset = (clock: ClockView, time: number): number =>
   clock.ahead + Math.trunc(((time - clock.changedAt) * clock.driftPpm) / 1_000_000);
 
-/** `exact`, or how far it is off. */
+/** Returns `exact`, or how far the clock is off. */
 export function clockText(clock: ClockView, time: number): string {
   const off = clockOffset(clock, time);
   if (off === 0) return clock.driftPpm === 0 ? 'exact' : 'exact now';

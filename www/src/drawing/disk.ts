@@ -1,3 +1,4 @@
+/** Groups and describes the files of a server's simulated disk. */
 import type { DiskView, FileKind, FileView, NodeDetail, NodeView } from '../core/core';
 
 const GROUPS: { name: string; kinds: FileKind[] }[] = [
@@ -7,7 +8,7 @@ const GROUPS: { name: string; kinds: FileKind[] }[] = [
   { name: 'Others', kinds: ['other'] },
 ];
 
-/** Files by what they are; groups without any are left out. */
+/** Groups files by their kind, and leaves out empty groups. */
 export function groupFiles(files: readonly FileView[]): { name: string; files: FileView[] }[] {
   return GROUPS.map(({ name, kinds }) => ({
     name,
@@ -15,7 +16,7 @@ export function groupFiles(files: readonly FileView[]): { name: string; files: F
   })).filter((group) => group.files.length > 0);
 }
 
-/** The lowest and the highest index in a file. */
+/** Returns the lowest and the highest log index that a file covers. */
 export function indexRange(file: FileView): [number, number] | undefined {
   if (file.entries) return [file.entries[0], file.entries[1]];
   const covered = file.kind === 'snapshot' ? /^snapshot-0*(\d+)-/.exec(file.name) : null;
@@ -25,7 +26,7 @@ export function indexRange(file: FileView): [number, number] | undefined {
 /** From this share on, a disk is marked on its server. */
 const ALMOST_FULL = 0.9;
 
-/** `full`, `95%` or `slow`, whichever is worst; undefined if the disk is in order. */
+/** Returns `full`, `95%` or `slow`, whichever is worst; undefined if the disk is in order. */
 export function diskFault({ used, capacity, slowness }: DiskView): string | undefined {
   if (capacity != null && used >= capacity) return 'full';
   if (capacity != null && used >= capacity * ALMOST_FULL)
@@ -37,7 +38,7 @@ export function diskFault({ used, capacity, slowness }: DiskView): string | unde
 export const isDamaged = (files: readonly FileView[]): boolean =>
   files.some((file) => file.damaged && file.kind !== 'quarantine');
 
-/** `4 entries`; for a server that is down, what its next start would find. */
+/** Returns a text such as `4 entries`. For a server that is down, it counts what the next start would find. */
 export function entriesText({ status, last }: NodeView, detail: NodeDetail | undefined): string {
   const readable = status !== 'up' && isDamaged(detail?.disk.files ?? []) ? 'readable ' : '';
   const count = last === 0 ? 'no' : `${last}`;

@@ -19,11 +19,11 @@ const DROP_DISTANCE = 44;
 const MIN_DISTANCE = 6;
 /** This far forward along its route, a message is delivered, in pixels. */
 const DELIVER_DISTANCE = 24;
-/** In microseconds. */
+/** The longest delay that a drag can add, in microseconds. */
 const MAX_DELAY = 10_000_000;
 
 /**
- * The effect of a drag from one point to another. Half a route back delays by the time of flight; each
+ * Returns the effect of a drag from one point to another. Half a route back delays by the time of flight; each
  * further half doubles that, so that short drags are exact and long ones delay by seconds.
  */
 export function dragEffect(
@@ -48,13 +48,13 @@ export function dragEffect(
   return { do: 'delay', by, at: message.arrivesAt + by };
 }
 
-/** The effect of dropping a message on the timeline. It can arrive later or now, but not in between. */
+/** Returns the effect of dropping a message on the timeline. It can arrive later or now, but not in between. */
 export function timelineDropEffect(message: MessageView, time: number, now: number): DragEffect {
   if (time <= now) return { do: 'nothing' };
   const by = time - message.arrivesAt;
   return by > 0 ? { do: 'delay', by, at: time } : { do: 'deliver' };
 }
 
-/** From 0, just sent, to 1, arrived. */
+/** Returns how far a message has traveled, from 0 (just sent) to 1 (arrived). */
 export const flightProgress = (time: number, sentAt: number, arrivesAt: number): number =>
   Math.max(0, Math.min(1, (time - sentAt) / Math.max(1, arrivesAt - sentAt)));

@@ -1,6 +1,6 @@
 /**
- * Finds room on the stage for a figure about one server. It stands near that server if it covers nothing there.
- * Otherwise the cluster gives up a column on that server's side, or a strip below it.
+ * Finds room on the stage for a story's figure, which is a small card or chart about one server. It stands near
+ * that server if it covers nothing there. Otherwise the cluster gives up a column at its side, or a strip below it.
  */
 import type { Evidence, LagView } from '../core/core';
 import { arrangeStage, CACHE, cacheBox, roomOf, viewSwitchOf } from './arrangement';
@@ -17,7 +17,7 @@ import {
 import { crosses, grow } from './partition';
 import type { Group } from './sites';
 
-/** All in pixels. */
+/** A figure's server, and its size in pixels. */
 interface FigureSize {
   server: number;
   width: number;
@@ -29,13 +29,13 @@ export interface Additions {
   figure: FigureSize | undefined;
   /** How many keys the caches show. */
   keys: number;
-  /** Clients without cards need a line each, for their commands and answers. */
+  /** Whether clients without cards get a line each for their commands and answers. */
   tellsOfClients: boolean;
 }
 export interface FigurePlace {
   box: Box;
   isStrip: boolean;
-  /** From the edge of its server, or of that server's cache, to its own edge, if nothing lies between them. */
+  /** The line from the edge of the server, or of its cache, to the figure, if nothing lies between them. */
   pointer?: readonly [Point, Point] | undefined;
 }
 interface Arranged {
@@ -46,11 +46,11 @@ interface Arranged {
 
 export const CLIENT_LINE = 17;
 const MAX_CLIENT_LINES = 2;
-/** More rows of a strip stand in columns. */
+/** The rows that fit into a strip. Further rows stand in more columns. */
 export const STRIP_ROWS = 3;
 const MARGIN = 8;
 const MAX_POINTER = 130;
-/** What the cluster keeps. */
+/** The least room that the cluster keeps, in pixels. `wide` is its width on a wide stage. */
 const MIN_CLUSTER = { width: 400, wide: 760, height: 130 };
 
 export const evidenceSize = ({ server, rows, verdict }: Evidence): FigureSize => ({
@@ -66,6 +66,7 @@ export const chartSize = ({ server }: LagView): FigureSize => ({
   strip: 92,
 });
 
+/** Arranges the stage with room for a figure and for the clients' lines. */
 export function arrangeWith(
   { figure, keys, tellsOfClients }: Additions,
   area: StageArea,
@@ -83,6 +84,7 @@ export function arrangeWith(
     const above = { ...rest, names: true, bottom: rest.bottom + clientLines * CLIENT_LINE };
     return { layout: arrangeStage(above, servers, clients, groups), place, clientLines };
   };
+
   const whole = within(area);
   if (figure === undefined) return whole;
   const near = placeNear(figure, area, whole.layout, keys);
@@ -103,6 +105,7 @@ export function arrangeWith(
     const place = { box: boxAt(middle, figure), isStrip: false };
     return { ...beside, place: placeNear(figure, area, beside.layout, keys) ?? place };
   }
+
   const taken = figure.strip + MARGIN;
   if (room.bottom - room.top - taken < MIN_CLUSTER.height) return whole;
   const foot = { x: room.left + wide / 2, y: room.bottom };
@@ -120,7 +123,7 @@ export function ringHeight({ nodes, radius }: StageLayout): number {
 const boxAt = (middle: Point, { width, height }: FigureSize): Box =>
   around(middle, width / 2, height / 2, height / 2);
 
-/** The nearest free place from which a straight line leads to the server. */
+/** Finds the nearest free place from which a straight line leads to the server. */
 function placeNear(
   size: FigureSize,
   area: StageArea,
@@ -146,6 +149,7 @@ function placeNear(
     nodes.every((node) => distanceToBox(node, box) > radius + 20 + stage.noteRoom) &&
     !taken.some((other) => overlap(other, grow(box, MARGIN))) &&
     !links.some((link) => crosses(link, grow(box, 3 * MARGIN)));
+
   let best: FigurePlace | undefined;
   let shortest = radius + 2 * MAX_POINTER;
   const cache = stage.caches.length > 0 ? cards[size.server - 1] : undefined;
@@ -162,7 +166,7 @@ function placeNear(
   return best;
 }
 
-/** It ends below the figure, whose corners are round. */
+/** Returns the line from a server to its figure. It ends underneath the figure, whose corners are round. */
 function pointerTo(
   box: Box,
   server: Point,

@@ -33,6 +33,6 @@ export function wrapTo(text: string, room: number, size: number): string[] {
 
 const reversed = (text: string): string => [...text].reverse().join('');
 
-/** Keeps the end, in which names like `127.0.0.1:9001` differ. */
+/** Shortens a name to fit. Keeps the end, in which names like `127.0.0.1:9001` differ. */
 export const cutName = (name: string, room: number, size: number): string =>
   reversed(cutTo(reversed(name), room, size));

@@ -1,4 +1,4 @@
-/** Positions of servers, clients and messages on the stage. */
+/** Positions of servers, clients and messages on the stage, which is the area that shows the cluster. All are in pixels. */
 export interface Point {
   x: number;
   y: number;
@@ -7,7 +7,7 @@ export interface Point {
 /** The outline of a leader's crown, which stands on a circle that begins at y = 0. */
 export const CROWN = 'M-14-5L-17.5-18L-8-12L0-23L8-12L17.5-18L14-5Q0-9-14-5Z';
 
-/** The first visit and the first scenario have so many, so they are drawn while the core loads. */
+/** The number of servers that are drawn while the core loads, as the first visit and the first scenario have. */
 export const USUAL_SERVERS = 3;
 
 /** The stage, and how much of it a lesson (left) and a panel (right) cover, in pixels. */
@@ -18,25 +18,25 @@ export interface StageArea {
   left: number;
   right: number;
   top: number;
-  /** On phones, lessons and panels are at the bottom. */
+  /** The height that lessons and panels cover on phones, where they are at the bottom. */
   bottom: number;
   narrow: boolean;
-  /** A lesson has notes below the servers. */
+  /** Whether a lesson has notes below the servers. */
   notes?: boolean;
-  /** For a projector, servers keep their size on a lower stage. */
+  /** Whether servers keep their size on a lower stage, for a projector. */
   large?: boolean;
-  /** What clients say is written elsewhere, so their names are enough. */
+  /** Whether clients show only their names, because their commands are written elsewhere. */
   names?: boolean;
-  /** The model is drawn. */
+  /** Whether the eviction model is drawn. */
   model?: boolean;
-  /** What the servers leave free around them, for caches and cards. */
+  /** The space that the servers leave free around them, for caches and cards. */
   spare?: { side: number; above: number; below: number };
 }
 
 export interface StageLayout {
-  /** Of a server. */
+  /** The radius of a server. */
   radius: number;
-  /** What a note takes below the term of a server; 0 without notes. */
+  /** The height of a note below a server's term, or 0 without notes. */
   noteRoom: number;
   nodes: readonly Point[];
   clients: readonly Point[];
@@ -45,14 +45,14 @@ export interface StageLayout {
   /** The room for each server's cache. Empty if there is none. */
   caches: readonly Box[];
   cacheRows: number;
-  /** A card has a command and its reply. Many clients have names only, very many are dots. */
+  /** How clients are drawn. A card has a command and its reply. Many clients have names only, very many are dots. */
   clientSize: 'card' | 'full' | 'name' | 'dot';
-  /** What a client takes with its request and its button, from its middle. */
+  /** How far a client extends from its center, with its request and its button. */
   clientRoom: { side: number; above: number; below: number };
   model: Point;
   /** The horizontal center of the servers. */
   middle: number;
-  /** What lessons and panels leave free, horizontally. */
+  /** The left and right edges of the area that lessons and panels leave free. */
   left: number;
   right: number;
   /** Where a caption or a lesson above the servers ends. */
@@ -61,25 +61,25 @@ export interface StageLayout {
   bottom: number;
 }
 
-/** On phones, two clients have their requests beside them. */
+/** The width of a request beside its client, on a phone with two clients. */
 const REQUEST_WIDTH = 76;
-/** A client with the text of its request. */
+/** The width of a client with the text of its request. */
 const CLIENT_WIDTH = 132;
-/** The same above a sheet on phones, where the text has two lines. */
+/** The width of a client above a sheet on phones, where its request has two lines. */
 const SMALL_CLIENT_WIDTH = 96;
-/** On phones, the caption is above the servers. */
+/** The height of the caption, which is above the servers on phones. */
 const CAPTION_HEIGHT = 68;
 /** The height of the crown above a server and the badge below it. */
 const CROWN_AND_BADGE = 30;
-/** Of a client. */
+/** The size of a client's card. */
 export const CARD = { width: 172, height: 66 };
-/** Of the widest note. */
+/** The size of the widest note. */
 export const NOTE = { width: 128, height: 21 };
 const MIN_RADIUS = 20;
-/** On a phone held sideways, the stage is less high, and so is the caption. */
+/** The height below which a stage counts as flat, as on a phone held sideways. Its caption is lower, too. */
 const FLAT = 350;
 
-/** Servers stand on an ellipse, the first one at its top. They shrink until none overlap. */
+/** Places the servers on an ellipse, the first one at its top, and shrinks them until none overlap. */
 export function layoutStage(area: StageArea, servers: number, clients: number): StageLayout {
   const free = area.width - area.left - area.right;
   const usual = area.narrow
@@ -104,6 +104,7 @@ export function layoutStage(area: StageArea, servers: number, clients: number): 
         : clamp(Math.min(height / 580, free / 850), 1, 1.6);
   const room = (area.height - area.top - area.bottom) / (area.bottom > 0 ? 300 : 400);
   const small = clamp(Math.min(room, free / 400), 0.6, 1.3);
+
   // Panels can leave less than no room.
   let radius = Math.max(1, usual * (area.narrow ? small : grown));
   let layout = layoutWithRadius(area, radius, servers, clients);
@@ -114,7 +115,7 @@ export function layoutStage(area: StageArea, servers: number, clients: number): 
   return layout;
 }
 
-/** Without what covers the top of a wide stage. */
+/** Returns the height without what covers the top of a wide stage. */
 const openHeight = ({ height, top, narrow }: StageArea): number => (narrow ? height : height - top);
 const clamp = (value: number, low: number, high: number): number =>
   Math.max(low, Math.min(high, value));
@@ -133,6 +134,7 @@ export function overlaps({
   );
 }
 
+/** Places the servers, the clients and the model, for servers of a given radius. */
 export function layoutWithRadius(
   area: StageArea,
   radius: number,
@@ -151,6 +153,7 @@ export function layoutWithRadius(
   const free = width - left - right;
   const isFlat = openHeight(area) < FLAT;
   const taken = Math.min(1, (left + right) / 350);
+
   // Above a sheet there is no height for a row of clients.
   const aboveSheet = narrow && bottom > 0;
   const column = clients === 0 ? 0 : aboveSheet ? SMALL_CLIENT_WIDTH : narrow ? 0 : 68 * taken;
@@ -165,6 +168,7 @@ export function layoutWithRadius(
   const edge = Math.max(narrow ? 16 : 32, area.notes ? NOTE.width / 2 + 4 - radius : 0);
   const widest =
     Math.min(middle - left - beside, width - right - middle - edge) - radius - spare.side;
+
   // On a tall stage, the servers stay in the middle.
   const tallest = Math.max(2.2 * widest, 5 * radius);
   const unused = Math.max(0, low - top - tallest) / 2;
@@ -178,6 +182,7 @@ export function layoutWithRadius(
           : clamp(free / Math.max(1, tall) / 4.3, 1.16, openHeight(area) < 530 ? 1.8 : 1.32);
     return Math.max(0, narrow ? widest : Math.min(tall * flat * sine, widest));
   });
+
   const first = Math.min(...nodes.map((node) => node.x)) - radius - spare.side;
   const [full, named] = aboveSheet ? [2, 6] : narrow ? [3, 12] : [5, 12];
   const clientSize = clients <= full ? 'full' : clients <= named ? 'name' : 'dot';
@@ -212,7 +217,7 @@ export function layoutWithRadius(
   };
 }
 
-/** The point, or the one at another height, if that is farther from all servers. */
+/** Returns the point, or the one at another height, if that is farther from all servers. */
 function farthestFrom(nodes: readonly Point[], one: Point, otherHeight: number): Point {
   const room = ({ x, y }: Point): number =>
     Math.min(...nodes.map((node) => Math.hypot(node.x - x, node.y - y)));
@@ -220,7 +225,7 @@ function farthestFrom(nodes: readonly Point[], one: Point, otherHeight: number):
   return room(other) > room(one) ? other : one;
 }
 
-/** Points on an ellipse between two heights; `wide` returns its half width. */
+/** Returns points on an ellipse between two heights; `wide` returns its half width. */
 function ellipse(
   count: number,
   middle: number,
@@ -247,7 +252,7 @@ function ellipse(
 const evenlySpaced = (many: number, from: number, to: number): number[] =>
   Array.from({ length: many }, (_, at) => from + ((to - from) * (at + 0.5)) / many);
 
-/** Clients at the left, in two columns if there are many. */
+/** Places the clients at the left, in two columns if there are many. */
 function clientColumns(many: number, x: number, top: number, low: number): Point[] {
   const columns = many > 24 ? 2 : 1;
   const rows = Math.ceil(many / columns);
@@ -263,21 +268,18 @@ function clientColumns(many: number, x: number, top: number, low: number): Point
 
 export const crownScale = (radius: number): number => Math.max(0.75, radius / 64);
 
-/** The term on the lower edge of a server's circle. */
+/** Returns the size of the badge that shows the term, on the lower edge of a server's circle. */
 export const badgeOf = (radius: number): { scale: number; width: number } => ({
   scale: Math.max(1, radius / 64),
   width: radius > 40 ? 56 : 24,
 });
 
-/** What stands out of a circle: how far from its middle, to both sides and up or down. */
+/** How far a badge or a crown reaches from its circle's center: to each side, and up or down. */
 interface Extent {
   side: number;
   far: number;
 }
-/**
- * What sends and receives messages: they begin and end at this distance from its middle, or outside of its badge
- * and of the crown that it may have.
- */
+/** A sender or receiver. Its messages begin and end at `radius` from its center, or outside its badge and crown. */
 export interface Place {
   at: Point;
   radius: number;
@@ -306,12 +308,13 @@ export function cardPlace(at: Point, { width, height }: { width: number; height:
   return { at, radius: outline.far, badge: outline, crown: outline };
 }
 
+/** Returns where a line leaves a place. A badge or crown takes no more than the share `most` of the line. */
 function edge({ at, radius, badge, crown }: Place, toward: Point, most = 0.45): Point {
   const [x, y] = [toward.x - at.x, toward.y - at.y];
   const length = Math.hypot(x, y) || 1;
   const part = y > 0 ? badge : crown;
   const outside = part ? Math.min(part.side / Math.abs(x), part.far / Math.abs(y)) : 0;
-  // Places that are close to each other leave messages some way.
+  // The limit leaves messages some distance to travel between places that are close.
   const share = Math.max(radius / length, Math.min(outside, most));
   return { x: at.x + x * share, y: at.y + y * share };
 }
@@ -320,13 +323,13 @@ function edge({ at, radius, badge, crown }: Place, toward: Point, most = 0.45): 
 export interface Route {
   from: Point;
   to: Point;
-  /** Of length 1. */
+  /** The unit vector from the sender to the receiver. */
   direction: Point;
   /** The control point of a quadratic curve. */
   bend?: Point;
-  /** Instead of that, the corners of the line between two sites. */
+  /** The corners of the line between two sites, which is used instead of `bend`. */
   via?: readonly Point[];
-  /** Its link is cut here, from 0 to 1: messages are lost at this point. */
+  /** Where the link is cut, from 0 to 1. Messages are lost at this point. */
   cut?: number;
 }
 
@@ -356,7 +359,7 @@ export const distance = (a: Point, b: Point): number => Math.hypot(b.x - a.x, b.
 export const piecesOf = (points: readonly Point[]): [Point, Point][] =>
   points.slice(1).map((point, at) => [points[at] ?? point, point]);
 
-/** The straight piece of a route through a pipe on which a message is, and how far along that. */
+/** Returns the ends of the straight segment that lies at `part` of a route, and how far along it that point is. */
 function pieceOf({ from, to }: Route, via: readonly Point[], part: number): [Point, Point, number] {
   const pieces = piecesOf([from, ...via, to]);
   const lengths = pieces.map(([a, b]) => Math.hypot(b.x - a.x, b.y - a.y));
@@ -371,9 +374,10 @@ function pieceOf({ from, to }: Route, via: readonly Point[], part: number): [Poi
 
 /** How far a route bends, relative to its length. The first one that stays on the stage, away from all servers, is used. */
 const BENDS = [0.2, 0.1, 0, -0.15, -0.3, 0.4, 0.6, -0.5, 0.8, -0.7, 0.3, 0.5, -0.07, -0.22, -0.4];
-/** From the edge of a server, in pixels. */
+/** The distance that a route should keep from the edge of a server, in pixels. */
 const CLEARANCE = 12;
 
+/** Returns a curved route that avoids the `others` and the `boxes` as well as it can. */
 export function routeAround(
   from: Place,
   to: Place,
@@ -387,6 +391,7 @@ export function routeAround(
   // Both directions between two places bend upwards.
   const up =
     direction.x >= 0 ? { x: direction.y, y: -direction.x } : { x: -direction.y, y: direction.x };
+
   const routes = BENDS.map((part) => {
     const by = part * length;
     const bend = { x: (a.x + b.x) / 2 + up.x * by, y: (a.y + b.y) / 2 + up.y * by };
@@ -419,7 +424,7 @@ export const interpolate = (a: Point, b: Point, part: number): Point => ({
 export const isLost = ({ cut }: Route, progress: number): boolean =>
   cut !== undefined && progress >= cut;
 
-/** `progress` is 0 at the start of the route and 1 at its end. */
+/** Returns a message's position. `progress` is 0 at the start of the route and 1 at its end. */
 export function pointOnRoute(route: Route, progress: number): Point {
   const { from, to, bend, via, cut = 1 } = route;
   const part = Math.min(progress, cut);
@@ -443,7 +448,7 @@ export function directionOnRoute(route: Route, progress: number): Point {
 export const routePath = ({ from, to, bend, via }: Route): string =>
   `M${from.x} ${from.y}${via?.map(({ x, y }) => `L${x} ${y}`).join('') ?? ''}${bend ? `Q${bend.x} ${bend.y} ` : 'L'}${to.x} ${to.y}`;
 
-/** With a wide, round stroke, it is the area around these servers. */
+/** Returns an SVG path through these servers. A wide, round stroke turns it into the area around them. */
 export const areaPath = (places: readonly Point[]): string =>
   `M${places.map(({ x, y }) => `${x} ${y}`).join('L')}Z`;
 

@@ -3,15 +3,15 @@ import type { HitsView } from '../core/core';
 
 export interface HitRateCurve {
   path: string;
-  /** Percent in the latest spans; undefined without reads. */
+  /** The hit rate of the latest spans in percent, or undefined without reads. */
   latest: number | undefined;
-  /** Percent of all reads. */
+  /** The hit rate of all reads, in percent. */
   overall: number;
   reads: number;
 }
 
 const RECENT_SPANS = 5;
-/** A short curve does not fill the width. */
+/** The least number of spans on the axis, so that a short curve is not stretched to the whole width. */
 const MIN_SPANS = 20;
 
 export function hitRateCurve(found: HitsView, width: number, height: number): HitRateCurve {

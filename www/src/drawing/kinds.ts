@@ -50,9 +50,9 @@ const REGULAR: [MessageKind, ...MessageKind[]] = [
 ];
 export const isHeartbeat = (kind: MessageKind): boolean => REGULAR.includes(kind);
 
-/** In pixels. */
+/** The length of the tail behind a message, in pixels. */
 export const TAIL_LENGTH = 54;
-/** Around the center of a message, in pixels. */
+/** The radius for clicks around the center of a message, in pixels. */
 export const HIT_RADIUS = 16;
 
 const group = (name: string, ...kinds: [MessageKind, ...MessageKind[]]) => ({

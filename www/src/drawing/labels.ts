@@ -16,30 +16,30 @@ import { isHeartbeat } from './kinds';
 import { shorten, withoutPadding } from './words';
 
 const MAX_LETTERS = 28;
-/** In pixels. */
+/** The font size of a label. All sizes here are in pixels. */
 const FONT_SIZE = 14;
 export const LINE_HEIGHT = 18;
-/** From a message to the label beside it. */
+/** The distance from a message to the label beside it. */
 const BESIDE = 17;
 const HALF_SHAPE = 9;
-/** From a label to what covers the stage. */
+/** The least distance from a label to what covers the stage. */
 const EDGE = 4;
 /** Two labels in one line that are closer than this read as one. */
 const APART = 28;
 
 export interface Label {
   text: string;
-  /** Of its last line, relative to the message. */
+  /** The position of the label's last line, relative to the message. */
   x: number;
   y: number;
   anchor: 'start' | 'middle' | 'end';
 }
 
-/** Heartbeats have a label only if the core gives them one, and their answers have none. */
+/** Tells whether a message gets a label. A heartbeat does only if the core gives it one, and its answer never does. */
 export const hasLabel = ({ kind, label }: MessageView): boolean =>
   kind === 'heartbeat' ? label !== '' : !isHeartbeat(kind);
 
-/** The forms of a label, widest first: `no, my log ends at 3` in one line, in two, and `no`. */
+/** Returns the forms of a label, widest first: `no, my log ends at 3` in one line, in two, and `no`. */
 export function labelTexts(label: string, letters: number): readonly [string, ...string[]] {
   const whole = withoutPadding(label);
   const start = /^[a-z][^,?]*(\?(?= )|(?=, ))/.exec(whole)?.[0];
@@ -56,8 +56,8 @@ const textsOf = (message: MessageView): readonly [string, ...string[]] =>
   hasLabel(message) ? labelTexts(message.label, MAX_LETTERS) : [''];
 
 /**
- * Where a label may stand, best first: above a message that moves horizontally, else on its outer side. It is never
- * cut off.
+ * Returns where a label may stand, best first: above a message that moves horizontally, else on its outer side. It
+ * is never cut off.
  */
 function labelPlaces(
   text: string,
@@ -74,6 +74,7 @@ function labelPlaces(
     const shifted = [width / 3, -width / 3].map((by): Label => ({ ...above, x: x + by }));
     return [above, { ...above, y: below }, ...shifted];
   }
+
   const beside = (right: boolean, y: number): Label => ({
     text,
     x: right ? BESIDE : -BESIDE,
@@ -99,8 +100,8 @@ export const placeLabel = (
 ): Label => labelPlaces(textsOf(message)[0], at, direction, stage)[0];
 
 /**
- * Labels that cover no server, no client with its request, no message, none of the `others`, and no earlier label,
- * by message.
+ * Returns, by message, the labels that can be placed without covering a server, a client, a message, one of the
+ * `others` or an earlier label.
  */
 export function readableLabels(
   messages: readonly MessageView[],
@@ -112,10 +113,10 @@ export function readableLabels(
   const { nodes, clients, clientRoom, radius } = stage;
   const taken: Box[] = [
     ...others,
-    // With the words on their lower edge.
+    // A cache's box includes the words on its lower edge.
     ...stage.caches.map((box) => ({ ...box, bottom: box.bottom + 6 })),
     ...clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.below)),
-    // With a crown and a term.
+    // A server's box includes its crown and its term.
     ...nodes.map((at) => around(at, radius * 0.4, radius * 1.4, radius + 12)),
   ];
   const isFree = (box: Box): boolean =>
@@ -128,6 +129,7 @@ export function readableLabels(
         ) >=
         radius + 4,
     );
+
   const shown = new Map<number, Label>();
   const placed = messages.flatMap((message) => {
     const route = routeOf(message);
@@ -137,6 +139,7 @@ export function readableLabels(
     return [{ message, at, direction: directionOnRoute(route, progress) }];
   });
   taken.push(...placed.map(({ at }) => around(at, HALF_SHAPE, HALF_SHAPE, HALF_SHAPE)));
+
   for (const { message, at, direction } of placed) {
     const places = textsOf(message).flatMap((text) => labelPlaces(text, at, direction, stage));
     for (const label of places) {

@@ -1,4 +1,7 @@
-/** Links between servers and connections between sites: which is which, and where their pipes and words stand. */
+/**
+ * Identifies links between servers and connections between sites (data centers), and places their pipes. A pipe is
+ * the thick line, with words beside it, that shows the delay, bandwidth and loss of one of them.
+ */
 import type { CutView, LinkEnds, MessageView, StageLink, StageNetwork } from '../core/core';
 import { widthOf } from './fit';
 import { around, type Box, distance, interpolate, type Point, type StageLayout } from './geometry';
@@ -8,19 +11,19 @@ import type { Group } from './sites';
 export const isBetweenSites = (ends: LinkEnds): ends is { from: string; to: string } =>
   typeof ends.from === 'string';
 
-/** In either direction. */
+/** Tells whether two links have the same ends, in either direction. */
 export const isSameLink = (one: LinkEnds, other: LinkEnds): boolean =>
   (one.from === other.from && one.to === other.to) ||
   (one.from === other.to && one.to === other.from);
 
-/** `n1 and n2`, `West and East` */
+/** Names a link by its ends, such as `n1 and n2` or `West and East`. */
 export const linkName = (ends: LinkEnds): string =>
   isBetweenSites(ends) ? `${ends.from} and ${ends.to}` : `n${ends.from} and n${ends.to}`;
 
 export const siteOf = (network: StageNetwork | undefined, server: number): string | undefined =>
   network?.sites.find(({ servers }) => servers.includes(server))?.name;
 
-/** Both directions of all its links. */
+/** Returns both directions of a link, or of all links between two sites. */
 export function directionsOf(ends: LinkEnds, network: StageNetwork | undefined): CutView[] {
   const [one = [], other = []] = [ends.from, ends.to].map((end) =>
     typeof end === 'number' ? [end] : network?.sites.find(({ name }) => name === end)?.servers,
@@ -39,7 +42,7 @@ export const isCut = (cuts: readonly CutView[], { from, to }: CutView): boolean 
 export interface PipeLine {
   text: string;
   tone: 'values' | 'full' | 'cut';
-  /** Of the middle of its baseline. */
+  /** The middle of the text's baseline. */
   at: Point;
 }
 
@@ -82,6 +85,7 @@ export function placePipes(
     // Diagonals cross in the middle, where one pipe would hide the other.
     const shift = isBetweenSites(link.ends) && a.x !== b.x && a.y !== b.y ? spare * 0.7 : 0;
     const [from, to] = [interpolate(a, b, spare - shift), interpolate(a, b, 1 - spare - shift)];
+
     const cut = directionsOf(link.ends, network).every((one) => isCut(cuts, one));
     const isLarge = isBetweenSites(link.ends) && links.length <= MAX_WORDED;
     const thickness = isLarge ? 22 : 12;
@@ -103,6 +107,7 @@ export function placePipes(
         ? wrap(`full: ${link.filledBy}`.split(/ (?!n\d)/), room, size)
         : [];
     const texts = isWorded ? [...values, ...state] : [];
+
     const middle = { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 };
     const half = Math.max(0, ...texts.map((text) => widthOf(text, size))) / 2;
     // Beside a steep pipe, the words stand on its outer side.
@@ -123,7 +128,7 @@ export function placePipes(
   });
 }
 
-/** The link between two servers if it has limits of its own, and then the connection that it runs through. */
+/** Returns the link between two servers if it has limits of its own, and then the connection that it runs through. */
 function linksBetween(from: number, to: number, network: StageNetwork | undefined): StageLink[] {
   const sites = { from: siteOf(network, from) ?? '', to: siteOf(network, to) ?? '' };
   return [{ from, to }, sites].flatMap(
@@ -136,7 +141,7 @@ function delayOf({ ends, own }: StageLink, network: StageNetwork | undefined): n
   return own.delay ?? shared?.own.delay ?? network?.usual.delay ?? 0;
 }
 
-/** A pipe has words of its own, and room for the label of one message: the first. */
+/** Keeps only the first message in each pipe, because a pipe's own words leave room for just one label. */
 export function onePerPipe(
   messages: readonly MessageView[],
   network: StageNetwork | undefined,

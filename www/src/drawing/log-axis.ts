@@ -4,12 +4,12 @@
  */
 import type { BarView, EntriesView, LogRow } from '../core/core';
 
-/** Between two cells, in pixels. */
+/** The gap between two cells, in pixels. */
 export const GAP = 5;
 const COLUMNS = 15;
-/** Wide enough for `snapshot to 1119`. */
+/** The columns for the folded older entries, which are enough for `snapshot to 1119`. */
 const OLDER_COLUMNS = 3;
-/** The same for a snapshot and the older entries after it, side by side. */
+/** The columns for a snapshot's bar and the folded entries after it, side by side. */
 const OLDER_COLUMNS_WITH_BAR = 5;
 /** A log that ends this near to the others needs no break. */
 const NEAR = 4;
@@ -24,11 +24,11 @@ export interface LogAxis {
   newest: number;
   /** Where the axis breaks, if it does. */
   breakAt: number | undefined;
-  /** Where an index ends, with the gap after it. */
+  /** Returns the x at which an index ends, including the gap after it. */
   end(index: number): number;
 }
 
-/** What the axis has to hold. */
+/** The indexes that the axis has to hold. */
 export interface Extent {
   /** The newest entry of the running servers. */
   head: number;
@@ -43,6 +43,7 @@ export interface Extent {
 export const lastOf = ({ bars, entries }: LogRow): number =>
   Math.max(0, ...bars.map(({ last }) => last), entries.at(-1)?.last ?? 0);
 
+/** Makes the usual axis, whose cells show their indexes. */
 export function logAxis(left: number, width: number, extent: Extent): LogAxis {
   const { far, focus, shortestBar } = extent;
   const hasBars = shortestBar !== undefined;
@@ -54,12 +55,14 @@ export function logAxis(left: number, width: number, extent: Extent): LogAxis {
   const olderColumns = foldsBar ? OLDER_COLUMNS_WITH_BAR : OLDER_COLUMNS;
   const room = folds ? columns - olderColumns : columns;
   const farColumns = columns > 12 ? 3 : 2;
+
   const isHidden = (cells: number): boolean => focus !== undefined && focus <= head - cells;
   const breaks = far > Math.max(head, room) || isHidden(room);
   const cells = breaks ? room - farColumns : room;
   const last = isHidden(cells) ? (focus ?? 0) + Math.floor(cells / 2) : breaks ? head : far;
   const older = Math.max(0, last - cells);
   const newest = older + cells;
+
   const olderWidth = older > 0 || hasBars ? olderColumns * pitch : 0;
   const cellsEnd = left + olderWidth + cells * pitch;
   // What ends within a folded part leaves room for the labels before and after it.
@@ -79,7 +82,7 @@ export function logAxis(left: number, width: number, extent: Extent): LogAxis {
   };
 }
 
-/** From cell to cell, if they show their terms, in pixels. */
+/** The distance from cell to cell if they show their terms, in pixels. */
 const TERM_PITCH = { least: 22, most: 56 };
 
 /** Makes an axis with a cell for each entry, as in the paper. Returns nothing if they don't fit. */
@@ -90,15 +93,15 @@ export function wholeAxis(left: number, width: number, extent: Extent): LogAxis 
   return { left, hasCommands: false, older: 0, newest: extent.far, end, breakAt: undefined };
 }
 
-/** From cell to cell, if they have their commands, in pixels. */
+/** The distance from cell to cell if they show their commands, in pixels. */
 const COMMAND_PITCH = { least: 128, besideNarrow: 122, most: 190 };
 const OLDER_WIDTH = { entries: 56, withBar: 124 };
-/** For a bar that goes far beyond all entries. */
+/** The extra width for a bar that goes far beyond all entries. */
 const FAR_WIDTH = 16;
 /** The width of the one cell for all entries after those with commands. */
 const NEWER_WIDTH = 48;
 
-/** From cell to cell, for an entry that shows only its index. */
+/** The distance from cell to cell, for an entry that shows only its index. */
 const NARROW_PITCH = 28;
 
 /**
@@ -121,6 +124,7 @@ export function commandAxis(
   return upTo(last);
 }
 
+/** Makes an axis of cells with commands, with as many entries up to `last` as fit. */
 function cellsUpTo(
   last: number,
   left: number,
@@ -164,11 +168,11 @@ function cellsUpTo(
 export const isNarrow = ({ width }: Cell): boolean => width < NARROW_PITCH;
 
 export const textWidth = (text: string): number => text.length * LETTER;
-/** The first text that has room. */
+/** Returns the first text that fits into `width`, or an empty one. */
 export const fitting = (width: number, ...texts: string[]): string =>
   texts.find((text) => textWidth(text) + 4 <= width) ?? '';
 
-/** In a folded part, a few entries would have no width at all. */
+/** Returns the width from `x` to the end of `index`. It has a minimum, or a few folded entries would vanish. */
 const widthTo = (index: number, x: number, axis: LogAxis): number =>
   Math.max(GAP, axis.end(index) - GAP - x);
 
@@ -187,6 +191,7 @@ export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
     const text = one.look === 'unreadable' ? '?' : String(one.last);
     return { ...one, x, width: widthTo(one.last, x, axis), text, folded: false };
   };
+
   const fold = (from: number, to: number): Cell[] => {
     const those = row.entries.filter(({ first, last }) => last >= from && first <= to);
     const [oldest, newest] = [those[0], those.at(-1)];
@@ -207,6 +212,7 @@ export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
     const texts = [long, range, `to ${last}`, range.replace(' to ', '–'), `${last}`];
     return [{ ...cell, text: fitting(cell.width, ...texts), folded: true }];
   };
+
   const single = row.entries.flatMap((one) => {
     const first = Math.max(one.first, axis.older + 1);
     const length = Math.max(0, Math.min(one.last, axis.newest) - first + 1);
@@ -232,11 +238,11 @@ export interface Bar extends BarView {
   width: number;
   /** As much of its label as has room. */
   text: string;
-  /** Where the first entry lies on it, or its end. */
+  /** The x at which the first cell covers the bar, or else the bar's end. */
   free: number;
 }
 
-/** The end of a hatched bar has its index. */
+/** The room for the index at the end of a hatched bar. */
 export const INDEX_WIDTH = 44;
 
 export function placeBars(

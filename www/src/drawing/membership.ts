@@ -1,6 +1,7 @@
+/** Describes the cluster's membership in words, and computes changes to it. */
 import type { MembershipView, NodeView } from '../core/core';
 
-/** `n1, n2 and n3`, or `none` */
+/** Lists servers as `n1, n2 and n3`, or returns `none`. */
 export function serverNames(ids: readonly number[]): string {
   const all = ids.map((id) => `n${id}`);
   const last = all.pop();
@@ -8,7 +9,7 @@ export function serverNames(ids: readonly number[]): string {
   return all.length > 0 ? `${all.join(', ')} and ${last}` : last;
 }
 
-/** The leader of the newest term among those that run. */
+/** Returns the running leader with the highest term. */
 export function leaderOf(nodes: readonly NodeView[]): NodeView | undefined {
   const leading = nodes.filter((node) => node.status === 'up' && node.role === 'leader');
   return leading.reduce<NodeView | undefined>(
@@ -17,7 +18,7 @@ export function leaderOf(nodes: readonly NodeView[]): NodeView | undefined {
   );
 }
 
-/** What a membership change waits for; undefined if there is none. */
+/** Says what a membership change waits for; undefined if there is none. */
 export function changeText(members: MembershipView): string | undefined {
   if (members.outgoing.length > 0) {
     return `Joint consensus: majorities of ${serverNames(members.outgoing)} and of ${serverNames(members.voters)} must both agree.`;
@@ -37,7 +38,7 @@ export function changeText(members: MembershipView): string | undefined {
 
 export type MemberKind = 'voter' | 'learner' | 'nonMember';
 
-/** The members after one server has changed its kind. */
+/** Returns the members after one server has changed its kind. */
 export function withMemberKind(
   members: MembershipView,
   id: number,
@@ -51,7 +52,7 @@ export function withMemberKind(
   return { voters: voters.sort((a, b) => a - b), learners: learners.sort((a, b) => a - b) };
 }
 
-/** Why the members can't be changed now; undefined if they can. */
+/** Says why the members can't be changed now; undefined if they can. */
 export function changeBlocker(leader: NodeView | undefined): string | undefined {
   if (leader === undefined)
     return 'There is no leader right now, and only a leader changes the members.';

@@ -44,7 +44,7 @@ export class MessagePainter {
     return look;
   }
 
-  /** Messages from and to clients have no term, and no color. */
+  /** Paints one shape with its tail. Messages from and to clients have no term, and no color. */
   #paintLook(
     ctx: OffscreenCanvasRenderingContext2D,
     kind: MessageKind,

@@ -11,12 +11,12 @@ import {
   type StageLayout,
 } from './geometry';
 
-/** A note of two lines, beside a server. */
+/** The size of a note of two lines, beside a server. */
 const BESIDE = { gap: 8, width: 80, height: 34 };
 
 /**
- * The room for each server's note: below it, or else at its right. Empty unless all have room, because a server
- * without a note would say something, too.
+ * Returns the room for each server's note: below it, or else at its right. Empty unless all have room, because a
+ * server without a note would say something, too.
  */
 export function noteBoxes(stage: StageLayout, taken: readonly Box[] = []): Box[] {
   const { nodes, radius, noteRoom, right } = stage;
@@ -41,7 +41,7 @@ export function noteBoxes(stage: StageLayout, taken: readonly Box[] = []): Box[]
 
 export interface PlacedMajority extends Majority {
   places: readonly Point[];
-  /** Of its name. */
+  /** The box of the majority's name. */
   box: Box;
   /** Whether its name lies on its area. */
   inside: boolean;
@@ -49,7 +49,7 @@ export interface PlacedMajority extends Majority {
 
 const NAME = { width: 76, height: 34 };
 
-/** A name stands between the servers of its majority. If they are too close for that, it moves outwards. */
+/** Places each majority's name between its servers, or further out if they are too close for that. */
 export function placeMajorities(
   majorities: readonly Majority[],
   { nodes, radius }: StageLayout,

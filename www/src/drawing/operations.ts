@@ -1,7 +1,7 @@
 /** Turns a form into a request. The core decides which requests there are, and their fields. */
 import type { Action, Field, Operation, Verb } from '../core/core';
 
-/** By the name of the field: fields with the same name in other requests keep the value. */
+/** The form's texts by field name. A field keeps its value in other requests that have the same field. */
 export type FormValues = Record<string, string>;
 
 export const INITIAL_VALUES: FormValues = {
@@ -11,7 +11,7 @@ export const INITIAL_VALUES: FormValues = {
   command: 'INCR visits',
 };
 
-/** For fields whose names are not clear enough. */
+/** Labels for fields whose names are not clear enough. */
 const LABELS: Record<string, string> = {
   ttl: 'Expires after (ms)',
   expected: 'Only if version is',
@@ -25,7 +25,7 @@ const LABELS: Record<string, string> = {
   name: 'Setting',
 };
 
-/** The Redis command, if there is one. Scenario files use the names of the core. */
+/** The displayed name of each request: its Redis command, if it has one. Scenario files use the core's names. */
 const NAMES: Record<string, string> = {
   put: 'SET',
   get: 'GET',
@@ -60,7 +60,7 @@ export const readName = (choice: string): string => READS[choice] ?? choice;
 export const fieldLabel = (field: Field): string =>
   LABELS[field.name] ?? `${field.name.charAt(0).toUpperCase()}${field.name.slice(1)}`;
 
-/** The texts and numbers of a request, for the form. */
+/** Returns the texts and numbers of a request, for the form. */
 export const formValues = (request: Action): FormValues =>
   Object.fromEntries(
     Object.entries(request).flatMap(([name, value]) =>
@@ -68,7 +68,7 @@ export const formValues = (request: Action): FormValues =>
     ),
   );
 
-/** A batch always goes through the log. */
+/** The fields that have no meaning in a batch, which always goes through the log. */
 const NOT_IN_BATCH = ['node', 'path'];
 
 export function buildRequest(verb: Verb, values: FormValues, inBatch = false): Operation {

@@ -11,30 +11,30 @@ import {
 } from './geometry';
 import { noteBoxes } from './notes';
 
-/** On a piece of its group's area, which `box` adds if the label does not fit into that. */
+/** The label of one side. Its `box` extends that side's colored area if the label does not fit inside. */
 export interface GroupLabel {
   lines: readonly string[];
   box: Box;
 }
 
-/** In pixels. */
+/** The height of a label's line. All sizes here are in pixels. */
 const LINE_HEIGHT = 20;
 const HALF_MESSAGE = 11;
-/** Between two places that are tried. */
+/** The distance between two places that are tried. */
 const PITCH = 8;
-/** Around the text. */
 const PADDING = 6;
-/** The ring of a selected server, or its alert. */
+/** The room for the ring of a selected server, or its alert. */
 const AROUND_SERVER = 12;
 
-/** What is wrong with a place, in pixels that a better one may be farther from the middle of the group. */
+/** The penalty for each flaw of a place, as pixels of extra distance from the middle of the group. */
 const COSTS = { line: 4000, link: 2000, cutLink: 800, foreign: 700, outside: 50 };
 
 type Line = readonly [Point, Point];
 
 /**
- * Each label adjoins the area of its group, beside the routes of messages. It is undefined if it would cover a
- * server or a client: the color of the area says the same.
+ * Tries a grid of places for each group's label, and takes the cheapest. Each label adjoins the area of its group,
+ * beside the routes of messages. It is undefined if it would cover a server or a client: the color of the area says
+ * the same.
  */
 export function placeGroupLabels(
   groups: readonly StageSide[],
@@ -45,7 +45,7 @@ export function placeGroupLabels(
   const { nodes, clients, radius } = stage;
   const { side, above, below } = stage.clientRoom;
   const between = dividingLine(groups, stage);
-  /** An estimate, in pixels. */
+  /** The estimated width of a letter. */
   const letter = narrow ? 6.2 : 7;
   const crown = radius + (narrow ? 18 : 26);
   const taken: Box[] = [
@@ -60,6 +60,7 @@ export function placeGroupLabels(
         : around(at, 60, 70, 80),
     ),
   ];
+
   const placesOf = ({ servers }: StageSide): Point[] =>
     servers.flatMap((id) => nodes[id - 1] ?? []);
   const areas = groups.map(placesOf);
@@ -74,6 +75,7 @@ export function placeGroupLabels(
   // Of the links that a label crosses, the one that costs most counts.
   links.sort((one, other) => other.cost - one.cost);
   const areaTests = areas.map((places) => areaTest(places, radius + AREA_MARGIN));
+
   return groups.map(({ share, can, isDown }, group) => {
     if (isDown) return undefined;
     const places = areas[group] ?? [];
@@ -83,8 +85,9 @@ export function placeGroupLabels(
       x: places.reduce((sum, at) => sum + at.x, 0) / Math.max(1, places.length),
       y: places.reduce((sum, at) => sum + at.y, 0) / Math.max(1, places.length),
     };
+
     let best: GroupLabel | undefined;
-    /** The distance to the middle, in pixels, and more for each fault. */
+    /** The lowest cost so far: the distance to the middle, plus the penalties. */
     let lowest = Number.POSITIVE_INFINITY;
     for (const [shortened, lines] of texts.entries()) {
       const half = (Math.max(...lines.map(({ length }) => length)) * letter) / 2 + PADDING;
@@ -102,7 +105,7 @@ export function placeGroupLabels(
             shortened ** 2 * 60 +
             // Clients stand at the left.
             (x < middle.x ? PITCH : 0);
-          // Even without faults, it would not be better.
+          // Even without penalties, this place would not be better.
           if (away >= lowest) continue;
           const box = { left: x - half, right: x + half, top: y - tall, bottom: y };
           if (
@@ -111,6 +114,7 @@ export function placeGroupLabels(
             (between && sideOf(between, center) !== sideOf(between, middle))
           )
             continue;
+
           const edge = [
             { x: box.left, y: box.top },
             { x: box.left, y: box.bottom },
@@ -146,7 +150,7 @@ const steps = (from: number, to: number): number[] =>
     (_, step) => from + step * PITCH,
   );
 
-/** On which side of the line, however far that goes on. */
+/** Tells on which side of the infinitely extended line a point lies. */
 const sideOf = ([from, to]: Line, { x, y }: Point): boolean =>
   (to.x - from.x) * (y - from.y) > (to.y - from.y) * (x - from.x);
 
@@ -167,7 +171,7 @@ export function crosses([from, to]: Line, { left, right, top, bottom }: Box): bo
   return first <= last;
 }
 
-/** Where a message meets the line that divides the servers, or the middle of a cut link. */
+/** Returns where a route meets the dividing line, from 0 to 1, or its middle if there is no such line. */
 export function cutOnRoute({ from, to }: Route, line: Line | undefined): number {
   if (line === undefined) return 0.5;
   const [a, b] = line;
@@ -184,7 +188,7 @@ export const grow = ({ left, right, top, bottom }: Box, by: number): Box => ({
 /** How far the area of a group goes beyond its servers, in pixels. */
 export const AREA_MARGIN = 24;
 
-/** The result says whether a point is in the area around these servers, which stand in a ring. */
+/** Returns a test of whether a point is in the area around these servers, which stand in a ring. */
 function areaTest(places: readonly Point[], reach: number): (point: Point) => boolean {
   const edges = places.map((from, at): Line => [from, places[(at + 1) % places.length] ?? from]);
   const [xs, ys] = [places.map(({ x }) => x), places.map(({ y }) => y)];
@@ -202,7 +206,7 @@ export function distanceToLine([from, to]: Line, { x, y }: Point): number {
   return Math.hypot(x - from.x - dx * along, y - from.y - dy * along);
 }
 
-/** If there are two groups, and a straight line separates them: through the middles of the two gaps. */
+/** Returns the straight line between exactly two groups, through the middles of their two gaps, if one fits. */
 export function dividingLine(
   groups: readonly StageSide[],
   { nodes, radius }: StageLayout,

@@ -10,11 +10,11 @@ export interface LabeledRequest extends OperationView {
 /** How much longer than needed a part may be before it is fitted again, and the steps of its length. */
 const SLACK = 1.25;
 const STEP = 1.12;
-/** In microseconds. */
+/** The shortest span that is shown, in microseconds. */
 const MIN_LENGTH = 20_000;
 
 /**
- * The part that shows the newest requests, as many as have room. Its length changes in steps, so that it
+ * Returns the part that shows the newest requests, as many as have room. Its length changes in steps, so that it
  * seldom changes while time runs.
  */
 export function fitRequests(
@@ -44,9 +44,9 @@ export function fitRequests(
 
 export interface Bar {
   operation: LabeledRequest;
-  /** Along the time axis, and across it; all in pixels. */
+  /** Where the bar begins on the time axis. All positions are in pixels. */
   begin: number;
-  /** Beyond the axis if there is no answer yet. */
+  /** Where the bar ends, which is beyond the axis if there is no answer yet. */
   end: number;
   across: number;
 }
@@ -55,7 +55,7 @@ export interface Bar {
 export interface Label {
   operation: LabeledRequest;
   text: string;
-  /** Where it begins, or ends; `across` is the middle of its bar. */
+  /** Where the label begins on the time axis, or where it ends if `ends` is set. `across` is the middle of its bar. */
   along: number;
   across: number;
   ends: boolean;
@@ -70,7 +70,7 @@ export interface RequestChart {
   rows: Row[];
   bars: Bar[];
   labels: Label[];
-  /** Across the time axis, in pixels. */
+  /** The thickness of a bar across the time axis, in pixels. */
   thickness: number;
   gap: number;
   breadth: number;
@@ -78,20 +78,20 @@ export interface RequestChart {
   order: { operation: LabeledRequest; along: number; across: number }[];
 }
 
-/** Rows come no closer. */
+/** The least distance between rows, in pixels. */
 const MIN_GAP = 14;
 const MAX_GAP = 150;
-/** With less, labels stand in the bars; with still less, there are none. */
+/** The distances between rows that labels need to stand above the bars, and inside them. */
 const GAP_FOR_LABELS = 46;
 const GAP_FOR_INNER_LABELS = 24;
 const LETTER_WIDTH = 6.9;
-/** On phones. */
+/** The width of a letter on phones. */
 const SMALL_LETTER_WIDTH = 6.1;
 const LINE_HEIGHT = 16;
-/** A short request is still visible. */
+/** The least length of a bar, so that a short request is still visible. */
 const MIN_BAR = 7;
 
-/** `first` and `last` are where the outermost rows may be, `now` is the moment shown. */
+/** Lays out the chart. `first` and `last` are where the outermost rows may be, `now` is the moment shown. */
 export function layoutRequests(
   operations: readonly LabeledRequest[],
   axis: TimeAxis,
@@ -107,6 +107,7 @@ export function layoutRequests(
     ),
   );
   const all = counts.reduce((sum, count) => sum + count, 0);
+
   const gapWithin = (length: number): number =>
     Math.min(MAX_GAP, Math.max(MIN_GAP, length / Math.max(1, all - 1)));
   // Without labels above the bars, the rows begin earlier.
@@ -114,6 +115,7 @@ export function layoutRequests(
   const gap = gapWithin(last - begin);
   const top = Math.max(begin, (begin + last - gap * (all - 1)) / 2);
   const thickness = gap < GAP_FOR_LABELS ? Math.min(26, gap - 4) : axis.vertical ? 22 : 26;
+
   const starts = new Map<number, number>();
   const rows: Row[] = [];
   let lane = 0;
@@ -123,6 +125,7 @@ export function layoutRequests(
     rows.push({ client, across: top + (lane + (count - 1) / 2) * gap });
     lane += count;
   });
+
   /** The drawing may be moved by a part of its length before it is drawn again. */
   const margin = (axis.end - axis.begin) / 2;
   const farEnd = axis.end + margin;
@@ -153,7 +156,7 @@ export function layoutRequests(
   };
 }
 
-/** Requests of one client that overlap stand below each other. */
+/** Gives each request a lane in its client's row, so that overlapping requests stand below each other. */
 function stack(operations: readonly LabeledRequest[]): Map<LabeledRequest, number> {
   const lanes = new Map<LabeledRequest, number>();
   const busy = new Map<number, number[]>();
@@ -168,14 +171,14 @@ function stack(operations: readonly LabeledRequest[]): Map<LabeledRequest, numbe
   return lanes;
 }
 
-/** As much of it as has room: the value is left out first, then all. */
+/** Returns the longest label that fits: the full one, the one without the value, or none. */
 function fittingLabel(operation: LabeledRequest, letters: number): string {
   return (
     [operation.label.full, operation.label.short].find(({ length }) => length <= letters) ?? ''
   );
 }
 
-/** For a vertical time axis: right of the bars of a row, one below the other. */
+/** Places a row's labels for a vertical time axis: right of the bars, one below the other. */
 function labelsBeside(row: readonly Bar[], room: number): Label[] {
   const labels: Label[] = [];
   for (const { operation, begin: along, across } of row) {
@@ -186,7 +189,7 @@ function labelsBeside(row: readonly Bar[], room: number): Label[] {
   return labels;
 }
 
-/** Above the bars of a row, or in them if the rows are close. The newest come first. */
+/** Places a row's labels above its bars, or in them if the rows are close. The newest have priority. */
 function labelsAlong(row: readonly Bar[], axis: TimeAxis, gap: number, now: number): Label[] {
   if (gap < GAP_FOR_INNER_LABELS) return [];
   const inside = gap < GAP_FOR_LABELS;
@@ -215,9 +218,10 @@ function labelsAlong(row: readonly Bar[], axis: TimeAxis, gap: number, now: numb
 }
 
 /**
- * A request took effect when a server sent its answer. The check says before which answer that was at the latest:
- * if the first answer was lost, the request took effect before the second one was sent. Without any answer, all
- * moments that keep the order are possible, and the middle is easiest to see.
+ * Returns a linearization point for each request, in the order that the check has found. A request took effect when
+ * a server sent its answer. The check says before which answer that was at the latest: if the first answer was
+ * lost, the request took effect before the second one was sent. Without any answer, all moments that keep the order
+ * are possible, and the middle is easiest to see.
  */
 function orderFound(bars: readonly Bar[], axis: TimeAxis): RequestChart['order'] {
   const found = bars
@@ -251,7 +255,7 @@ export interface Reason {
   text: string;
 }
 
-/** Why the answers contradict each other, in a few words: `asked 28 ms after blue was written`. */
+/** Says why the answers contradict each other, in a few words: `asked 28 ms after blue was written`. */
 export function contradictionReason(
   contradiction: ContradictionView,
   operations: readonly LabeledRequest[],
@@ -283,7 +287,7 @@ const OUTCOMES: Record<LabeledRequest['fate'], string> = {
 
 export const outcomeText = (operation: LabeledRequest): string => OUTCOMES[operation.fate];
 
-/** For tips: `c1 asked at 0.350 s: SET color red. Answered after 21 ms: OK. …` */
+/** Describes a request for tips: `c1 asked at 0.350 s: SET color red. Answered after 21 ms: OK. …` */
 export function requestText(one: LabeledRequest): string {
   const answer =
     one.ended === undefined

@@ -1,4 +1,4 @@
-/** The ways of messages between the servers, the clients and the model. */
+/** The routes of messages on the stage, between the servers, the clients and the eviction model. */
 import type { MessageView } from '../core/core';
 import {
   around,
@@ -19,7 +19,7 @@ interface Drawn {
   stage: StageLayout;
   narrow: boolean;
   showsNotes: boolean;
-  /** Such as `n1>n2`. */
+  /** The directions that are cut, such as `n1>n2`. */
   cutLinks: ReadonlySet<string>;
   divider: ReturnType<typeof dividingLine>;
   betweenSites: ReturnType<typeof siteLines>;
@@ -54,7 +54,10 @@ function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
   return routeAround(a, b, others, stage, [...stage.caches, ...boxes, ...pipeEnds]);
 }
 
-/** Routes depend only on the layout and on cuts, so each is computed once. */
+/**
+ * Returns a function that finds a message's route. Routes depend only on the layout and on cuts, so each is
+ * computed once.
+ */
 export function routesIn(
   drawn: Drawn,
 ): (ends: Pick<MessageView, 'from' | 'to'>) => Route | undefined {

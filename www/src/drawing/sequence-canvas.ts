@@ -26,7 +26,7 @@ export interface Palette {
   faint: string;
   bad: string;
   onTerm: string;
-  /** Of terms, as fills and as lines. */
+  /** The colors of terms, as fills and as lines. */
   terms: readonly string[];
   edges: readonly string[];
 }
@@ -60,7 +60,7 @@ export interface Scene {
   /** The selected event. */
   event: number | undefined;
   hovered: Hit | undefined;
-  /** Of the answer to "Why?". */
+  /** The chain of causes in the answer to "Why?". */
   chain: readonly ReasonView[];
   /** The part that the pointer selects, in microseconds. */
   selection: { from: number; to: number } | undefined;
@@ -70,11 +70,11 @@ export interface Scene {
 const MAX_STRONG = 300;
 /** With more, they have no heads either. */
 const MAX_HEADS = 1_500;
-/** Thinner bands have no names, in pixels. */
+/** The least thickness of a band that shows its role, in pixels. A band is a server's time in one role and term. */
 const MIN_NAMED = 15;
-/** Along the axis of time, in pixels: the arrows of an overview have no labels. */
+/** The least length of a labeled arrow along the time axis, in pixels. An overview thus has no labels. */
 const MIN_LABELED = 12;
-/** If commits are nearer to each other, on average, they are thin lines, in pixels. */
+/** The average distance in pixels below which commits are drawn as thin lines. */
 const MIN_COMMIT_DISTANCE = 24;
 
 const font = (size: number, weight: number): string => `${weight} ${size}px ${CANVAS_FONT}`;
@@ -107,7 +107,7 @@ export function drawDiagram(
   drawNow(ctx, layout, scene, palette);
 }
 
-/** Keeps the names of the rows free. */
+/** Clips drawing to the time axis, which keeps the names of the rows free. */
 function clipToTime(ctx: Context, layout: DiagramLayout): void {
   const { begin, end, width, height } = layout;
   ctx.beginPath();
@@ -116,7 +116,7 @@ function clipToTime(ctx: Context, layout: DiagramLayout): void {
   ctx.clip();
 }
 
-/** A line across all rows at a moment. */
+/** Adds to the path a line across all rows at a moment. */
 function addMoment(
   ctx: Context,
   { vertical, first, last }: Pick<DiagramLayout, 'vertical' | 'first' | 'last'>,
@@ -150,7 +150,7 @@ function drawAxis(ctx: Context, layout: DiagramLayout, palette: Palette): void {
 const isDown = ({ role }: BandView): boolean =>
   role === 'down' || role === 'failed' || role === 'unrecorded';
 
-/** A line for each client, and a dotted one for a server that is down. */
+/** Draws a line for each client, and a dotted one for a server that is down. */
 function drawRows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): void {
   const line = (from: number, to: number, across: number): void =>
     drawLines(ctx, [{ from: pointAt(layout, from, across), to: pointAt(layout, to, across) }]);
@@ -188,7 +188,7 @@ interface Covered {
   to: number;
 }
 
-/** Returns where the names are. */
+/** Draws each server's roles as bands in the colors of their terms. Returns where their names are. */
 function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): Covered[] {
   const { vertical, band: thick } = layout;
   const texts: Covered[] = [];
@@ -211,6 +211,7 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
       drawOver(ctx, text, at, palette.bad, palette);
       continue;
     }
+
     const leads = band.role === 'leader';
     const color = band.term === 0 ? palette.wire : palette.terms[(band.term - 1) % TERM_COLORS];
     ctx.fillStyle = color ?? palette.wire;
@@ -223,6 +224,7 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
     ctx.roundRect(...box, Math.min(6, long / 2, thick / 2));
     ctx.fill();
     ctx.globalAlpha = 1;
+
     ctx.fillStyle = leads ? palette.onTerm : palette.ink;
     if (thick < MIN_NAMED) continue;
     ctx.font = font(12, 600);
@@ -241,7 +243,7 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
   return texts;
 }
 
-/** Text on top of lines, with an outline in the color of the background. */
+/** Draws text on top of lines, with an outline in the color of the background. */
 function drawOver(
   ctx: Context,
   text: string,
@@ -263,11 +265,11 @@ interface Line {
 
 interface Arrow extends Line {
   label: string;
-  /** A client's arrows are long: their labels stand near the client. */
+  /** The end that is a client, if any. A client's arrows are long, so their labels stand near it. */
   client: 'from' | 'to' | undefined;
 }
 
-/** The arrows by color and by how they end. */
+/** Groups the arrows by color, and by whether their messages arrive. */
 function sortArrows(
   layout: DiagramLayout,
   view: WindowView,
@@ -293,7 +295,7 @@ function sortArrows(
   return colors;
 }
 
-/** Returns those that get a label. */
+/** Draws the arrows, and returns those that may get a label. */
 function drawArrows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): Arrow[] {
   const colors = sortArrows(layout, scene.view, palette);
   const count = scene.view.arrows.id.length;
@@ -361,10 +363,10 @@ function drawLost(ctx: Context, arrows: readonly Arrow[], palette: Palette): voi
   ctx.lineCap = 'butt';
 }
 
-/** Where a label can stand on its arrow, from the place where it should. */
+/** The offsets from a label's preferred place that are tried, as shares of its arrow. */
 const ALONG = [0, -0.12, 0.12, -0.22, 0.22];
 
-/** Near the middle of their arrows, where they cover no other label, no arrowhead and no band; else left out. */
+/** Draws each label near the middle of its arrow, unless it would cover another label, an arrowhead or a band. */
 function drawLabels(
   ctx: Context,
   layout: DiagramLayout,
@@ -398,7 +400,7 @@ function drawLabels(
   }
 }
 
-/** Commits are black lines across the leader's band; other events that the reader wants are short. */
+/** Draws commits as lines across the leader's band, and the minor events that the reader asked for as short ticks. */
 function drawMarks(
   ctx: Context,
   layout: DiagramLayout,
@@ -412,6 +414,7 @@ function drawMarks(
     const ends = { vertical, first: across - reach, last: across + reach };
     addMoment(ctx, ends, pixelAt(layout, time));
   };
+
   const commits: { lane: number; time: number; index: number }[] = [];
   ctx.strokeStyle = palette.ink;
   ctx.lineWidth = 1.5;
@@ -425,6 +428,7 @@ function drawMarks(
     else if (marks.weight[place] === 0) add(time, across + (vertical ? 0 : thick / 2 - 3), 3);
   });
   ctx.stroke();
+
   const visible = commits.filter(({ time }) => layout.span.from <= time && time <= layout.span.to);
   const many = visible.length > (layout.end - layout.begin) / MIN_COMMIT_DISTANCE;
   ctx.lineWidth = many ? 1 : 2.5;
@@ -434,6 +438,7 @@ function drawMarks(
     add(time, layout.lanes[lane] ?? 0, thick / 2 + (many ? 0 : 5));
   ctx.stroke();
   ctx.lineCap = 'butt';
+
   if (vertical || many || thick < MIN_NAMED) return;
   ctx.font = font(12, 600);
   ctx.textAlign = 'left';
@@ -445,7 +450,7 @@ function drawMarks(
     const text = `commits ${index}`;
     const at = pixelAt(layout, time);
     const wide = ctx.measureText(text).width;
-    // After its line, else before it.
+    // The text goes after the commit's line, or else before it.
     const from = [at + 8, at - 8 - wide].find((left) => {
       const right = left + wide;
       const inBand = left > pixelAt(layout, band.from) && right < pixelAt(layout, band.to);
@@ -462,7 +467,7 @@ function drawMarks(
   }
 }
 
-/** Above the rows: from when to when links were cut. */
+/** Draws a dotted line above the rows for each period in which links were cut. */
 function drawCuts(ctx: Context, layout: DiagramLayout, { view }: Scene, palette: Palette): void {
   const spans = new Map<string, { from: number; to: number; ways: number[][] }>();
   for (const { from, to, fromLane, toLane } of view.cuts) {
@@ -471,6 +476,7 @@ function drawCuts(ctx: Context, layout: DiagramLayout, { view }: Scene, palette:
     known.ways.push([fromLane, toLane]);
     spans.set(key, known);
   }
+
   for (const { from, to, ways } of spans.values()) {
     const across = layout.first + (layout.vertical ? 0 : 6);
     const start = pointAt(layout, Math.max(from, layout.span.from), across);
@@ -492,7 +498,7 @@ function drawCuts(ctx: Context, layout: DiagramLayout, { view }: Scene, palette:
   }
 }
 
-/** Everything after the moment shown is pale. */
+/** Fades everything after the moment shown. */
 function fadeFuture(ctx: Context, layout: DiagramLayout, { now }: Scene, palette: Palette): void {
   const from = Math.max(layout.begin, pixelAt(layout, now));
   const long = layout.end + 2 - from;
@@ -526,7 +532,7 @@ function drawChain(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
   }
 }
 
-/** A ring around the selected event, and what the pointer is at. */
+/** Highlights the selected event, and the arrow or mark under the pointer. */
 function drawPointed(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): void {
   const { view, hovered } = scene;
   const { marks } = view;
@@ -585,7 +591,7 @@ function drawSelection(
   ctx.globalAlpha = 1;
 }
 
-/** The moment shown: the same line and dot as in the other views. */
+/** Draws the moment shown: the same line and dot as in the other views. */
 function drawNow(ctx: Context, layout: DiagramLayout, { now }: Scene, palette: Palette): void {
   const at = pixelAt(layout, now);
   if (at < layout.begin || at > layout.end) return;

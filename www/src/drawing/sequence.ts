@@ -7,7 +7,7 @@ export interface DiagramLayout extends TimeAxis {
   height: number;
   /** The position of each lane; undefined if it is hidden. */
   lanes: readonly (number | undefined)[];
-  /** Across the lanes: where lines of time begin and end. */
+  /** Where the lines that cross all lanes begin and end. */
   first: number;
   last: number;
   /** The thickness of a server's band. */
@@ -24,7 +24,7 @@ export interface DiagramSize {
 
 const MAX_BAND = 26;
 const MAX_GAP = 150;
-/** With less height, the rows have less room above and below, in pixels. */
+/** The height in pixels below which the rows get smaller margins. */
 const FLAT = 280;
 
 export function layoutDiagram(
@@ -79,11 +79,11 @@ export type Hit = { arrow: number } | { mark: number };
 
 const HIT_RADIUS = 9;
 
-/** Marks stand on the lane of their server, those of the network above all lanes. */
+/** Returns a mark's position across the lanes: on its server's lane, or above all lanes for the network. */
 export const markAcross = (layout: DiagramLayout, lane: number): number | undefined =>
   lane < 0 ? layout.first : layout.lanes[lane];
 
-/** The nearest mark, or else the nearest arrow. */
+/** Returns the nearest mark, or else the nearest arrow. */
 export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point): Hit | undefined {
   let best: Hit | undefined;
   let nearest = HIT_RADIUS;
@@ -113,7 +113,7 @@ export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point)
   return best;
 }
 
-/** From the edge of one band to that of the other. Undefined if one of its lanes is hidden. */
+/** Returns an arrow's ends, on the edges of two bands, or undefined if one of its lanes is hidden. */
 export function arrowEnds(
   layout: DiagramLayout,
   { arrows }: WindowView,
@@ -137,7 +137,7 @@ export function arrowEnds(
   };
 }
 
-/** Like an arrow; within one lane, along the edge of its band, where the band has no text. */
+/** Returns the line from a cause to its effect. Within one lane, it follows the band's edge, which has no text. */
 export function reasonEnds(
   layout: DiagramLayout,
   view: WindowView,

@@ -1,10 +1,10 @@
-/** The one line between two sites: from a link in the first, through their pipe, to a link in the second. */
+/** Routes the line between two sites (data centers): from a link in one, through the pipe between them, to the other. */
 import { type Box, interpolate, type Point, piecesOf } from './geometry';
 import { distanceToLine } from './partition';
 
 /** The height that a site leaves free for the pipe between its two neighbors. All in pixels. */
 export const BYPASS = 62;
-/** From the edge of an area to a line that follows it. */
+/** The distance from the edge of an area to a line that follows it. */
 const INSET = 6;
 /** An area has its name at the top, so its servers stand this far below its middle. */
 export const LOWERED = 10;
@@ -17,7 +17,7 @@ export const middleOf = ({ left, right, top, bottom }: Box): Point => ({
 export const linksOf = (servers: readonly Point[]): [Point, Point][] =>
   servers.flatMap((one, at) => servers.slice(at + 1).map((other): [Point, Point] => [one, other]));
 
-/** Where the pipe toward another area leaves this one. Between neighbors, it is level or upright. */
+/** Returns the gate, where the pipe to another area leaves this one. Between neighbors, pipes are level or upright. */
 export function gateOf(area: Box, toward: Box, areas: readonly Box[]): Point {
   const [left, right] = [Math.max(area.left, toward.left), Math.min(area.right, toward.right)];
   const [top, bottom] = [Math.max(area.top, toward.top), Math.min(area.bottom, toward.bottom)];
@@ -30,8 +30,8 @@ export function gateOf(area: Box, toward: Box, areas: readonly Box[]): Point {
 }
 
 /**
- * From the servers of an area to a gate. It begins on one of `links` if one is in reach, because a server at its start would
- * seem to pass on the messages of the others.
+ * Returns the line from the servers of an area to a gate. It begins on one of `links` if one is in reach, because a
+ * server at its start would seem to pass on the messages of the others.
  */
 export function lineToGate(
   gate: Point,

@@ -1,4 +1,7 @@
-/** The layout of a cluster with sites: an area for each, its servers on a ring inside, and a pipe between each two. */
+/**
+ * Lays out a cluster with sites (data centers). Each site is an area with its servers on a ring. The connection
+ * between two sites is drawn as a pipe, which leaves each area at a point called its gate.
+ */
 import type { StageNetwork } from '../core/core';
 import {
   around,
@@ -17,7 +20,7 @@ import { crosses, grow } from './partition';
 import { BYPASS, gateOf, LOWERED, lineToGate, linksOf, middleOf } from './site-lines';
 import type { Bends } from './stroke';
 
-/** A site, or without a name the servers that stand in none. */
+/** The servers of a site. The group without a name has the servers that are in no site. */
 export interface Group {
   name?: string;
   servers: readonly number[];
@@ -25,7 +28,7 @@ export interface Group {
 
 const eastward = (name: string): number => Number(/east/i.test(name)) - Number(/west/i.test(name));
 
-/** From left to right, wherever servers are moved. Empty without sites. */
+/** Returns the groups from left to right, in an order that moving servers doesn't change. Empty without sites. */
 export function groupsOf(network: StageNetwork | undefined, servers: number): Group[] {
   const sites = (network?.sites ?? [])
     .map((site) => ({ name: site.name, servers: site.servers }))
@@ -45,18 +48,18 @@ export function groupsOf(network: StageNetwork | undefined, servers: number): Gr
   return sites.length > 0 && others.length > 0 ? [...sites, { servers: others }] : sites;
 }
 
-/** All in pixels. */
+/** The space above and below the servers of an area. All sizes here are in pixels. */
 const PADDING = 7;
-/** Beside the servers, for the lines to pipes. */
+/** The space beside the servers, for the lines to pipes. */
 const MARGIN = 12;
-/** One key, without a title. */
+/** The height of a cache with one key, without a title. */
 const CACHE_HEIGHT = 30;
 const BADGE = 14;
 const MIN_RADIUS = 12;
-/** In radii, so that a few stay together in a large area. */
+/** How far three servers may spread, in their radii, so that a few stay together in a large area. */
 const MAX_SPREAD = 6;
 
-/** The column and the row of each area, from 0 to 1, by their number. More than four stand around the ninth. */
+/** The column and row of each area, from 0 to 1, by the number of areas. More than five use `RING`. */
 const CELLS: Readonly<Record<number, readonly (readonly [number, number])[]>> = {
   1: [[0, 0]],
   4: [
@@ -118,8 +121,9 @@ export function layoutSites(
     bottom: height - area.bottom,
     cacheRows: 1,
   };
+
   const largest = narrow ? 40 : area.large ? 56 : 48;
-  // Smaller servers lose their words, so the caches go first.
+  // Smaller servers lose their words, so the caches shrink first.
   for (const [cacheWidth, smallest, mayCoverLines] of [
     [120, 41, false],
     [92, narrow ? 20 : 28, false],
@@ -142,7 +146,7 @@ const CLIENT_ROOMS = {
 };
 type Clients = Pick<StageLayout, 'clients' | 'clientSize'>;
 
-/** A client is as close to one site as to the other: above their pipe, and the second below it. */
+/** Places up to two clients midway between two sites: the first above their pipe, and the second below it. */
 function clientsBetween([one]: readonly Box[], count: number, gap: number): Clients {
   const { right = 0, top = 0, bottom = 0 } = one ?? {};
   const tall = bottom - top;
@@ -183,6 +187,7 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
       return { left, right, top: room.top, bottom: room.top + tall - lifted };
     });
   }
+
   const columns = count === 1 ? 1 : count < 5 ? 2 : 3;
   const rows = count === 1 ? 1 : count < 6 ? 2 : 3;
   const [beside, below] = [gap / (columns - 1 || 1), Math.min(60, (tall * 0.16) / (rows - 1 || 1))];
@@ -199,7 +204,7 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
 
 interface Sizes {
   radius: number;
-  /** 0 without caches. */
+  /** The width of a cache, or 0 without caches. */
   cacheWidth: number;
   /** Whether caches and servers may stand on the way of messages. */
   mayCoverLines: boolean;
@@ -234,7 +239,7 @@ function placeServers(
   return { nodes, caches, fits };
 }
 
-/** The result has no `caches` if the servers or their caches don't fit. */
+/** Places the servers of one site. The result has no `caches` if the servers or their caches don't fit. */
 function placeInArea(
   count: number,
   area: Box,
@@ -264,6 +269,7 @@ function placeInArea(
   const [first, second, third] = rings[0] ?? [];
   if (count === 3 && first && second && third)
     rings.splice(1, 0, [first, { ...second, y: third.y - CACHE_HEIGHT - 4 }, third]);
+
   for (const ring of rings) {
     if (overlaps({ nodes: ring, radius, noteRoom: 0 })) continue;
     const lines = gates.map((gate) => lineToGate(gate, area, ring, radius));
@@ -273,11 +279,12 @@ function placeInArea(
     const caches = cacheWidth > 0 ? placeCaches(ring, area, drawn, sizes) : [];
     if (caches) return { ring, caches };
   }
+
   const tight = { ...grow(area, -radius - 2), top: area.top + 2 * LOWERED + radius };
   return { ring: ringIn(tight, count, 0, outward, radius) };
 }
 
-/** Below each server, or else above it if no other is closer. Undefined unless all have room. */
+/** Places each cache below its server, or else above it if no other server is closer. Returns undefined unless all fit. */
 function placeCaches(
   ring: readonly Point[],
   area: Box,
@@ -294,8 +301,9 @@ function placeCaches(
         distanceToBox(at, box) > radius + 4 && !overlap(box, around(at, 24, crown, radius + 11)),
     ) &&
     !caches.some((other) => overlap(grow(other, 2), box)) &&
-    // With the messages on them.
+    // The margin leaves room for the messages on the lines.
     !lines.some((line) => crosses(line, grow(box, 4)));
+
   for (const { x, y } of ring) {
     const columns = [x, x - half + radius, x + half - radius].map((at) =>
       Math.max(first, Math.min(last, at)),
@@ -311,7 +319,7 @@ function placeCaches(
   return caches;
 }
 
-/** Unless it is turned, a gap of the ring faces the other sites, so that no link to them crosses a server. */
+/** Places servers on a ring. With `turn` at 0, a gap faces the other sites, so that no link to them crosses a server. */
 function ringIn(box: Box, count: number, turn: number, outward: number, radius: number): Point[] {
   const angles = Array.from(
     { length: count },
@@ -337,7 +345,7 @@ function ringIn(box: Box, count: number, turn: number, outward: number, radius: 
   return xs.map((x, at) => ({ x, y: ys[at] ?? 0 }));
 }
 
-/** The lines between all sites, and the one that a message takes. It takes none within a site. */
+/** Returns the lines between all sites, and a function that finds the line between two servers of different sites. */
 export function siteLines(
   groups: readonly Group[],
   { sites, nodes, radius }: StageLayout,

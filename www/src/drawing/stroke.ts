@@ -1,4 +1,4 @@
-/** A stroke across links or around servers: what it would cut or heal. */
+/** Works out which links a stroke would cut or heal. The visitor draws one across links or around servers. */
 import type { CutView } from '../core/core';
 import { type Point, piecesOf } from './geometry';
 
@@ -10,13 +10,13 @@ export type Bends = (from: number, to: number) => readonly Point[] | undefined;
 
 export interface StrokeEffect {
   crossed: readonly Link[];
-  /** All crossed links are cut already, in both directions: the stroke heals them. */
+  /** Whether the stroke heals, because all crossed links are already cut in both directions. */
   heals: boolean;
   /** Servers that still reach each other afterwards. */
   groups: readonly (readonly number[])[];
 }
 
-/** The links between servers that a stroke crosses; the first server is number 1. */
+/** Returns the links between servers that a stroke crosses; the first server is number 1. */
 function crossedLinks(path: readonly Point[], servers: readonly Point[], bends?: Bends): Link[] {
   const pairs: Link[] = [];
   servers.forEach((from, a) => {
@@ -34,7 +34,7 @@ function crossedLinks(path: readonly Point[], servers: readonly Point[], bends?:
 /** If a stroke ends this close to its start, it goes around servers, in pixels. */
 const CLOSING_DISTANCE = 56;
 
-/** Uses the even-odd rule. */
+/** Returns the servers inside a closed stroke, by the even-odd rule. */
 function enclosedServers(path: readonly Point[], servers: readonly Point[]): number[] {
   const [first, last] = [path[0], path.at(-1)];
   if (path.length < 8 || !first || !last) return [];
@@ -50,7 +50,7 @@ function enclosedServers(path: readonly Point[], servers: readonly Point[]): num
   });
 }
 
-/** All links between two groups. */
+/** Returns all links between a group and the other servers. */
 function linksBetween(group: readonly number[], servers: number): Link[] {
   const others = Array.from({ length: servers }, (_, at) => at + 1).filter(
     (id) => !group.includes(id),
@@ -79,7 +79,7 @@ export function strokeEffect(
   return { crossed, heals, groups: connectedGroups(servers.length, apart) };
 }
 
-/** Servers that reach each other, directly or through others. */
+/** Returns the groups of servers that reach each other, directly or through others. */
 function connectedGroups(count: number, apart: (a: number, b: number) => boolean): number[][] {
   const left = new Set(Array.from({ length: count }, (_, at) => at + 1));
   const groups: number[][] = [];

@@ -10,7 +10,7 @@ export interface Span {
 
 export interface TimeAxis {
   span: Span;
-  /** Where it begins and ends, in pixels. */
+  /** Where the axis begins and ends, in pixels. */
   begin: number;
   end: number;
   vertical: boolean;
@@ -23,12 +23,12 @@ export const timeAt = ({ begin, end, span }: TimeAxis, at: number): number =>
   span.from + ((at - begin) / Math.max(1, end - begin)) * (span.to - span.from);
 
 export interface Tick {
-  /** In pixels. */
+  /** The position on the axis, in pixels. */
   at: number;
   text: string;
 }
 
-/** Round times, with enough room for their names. */
+/** Returns ticks at round times, at least `room` pixels apart. */
 export function ticks(axis: TimeAxis, room = axis.vertical ? 48 : 90): Tick[] {
   const { span, vertical } = axis;
   // A time of day is longer.
@@ -41,7 +41,7 @@ export function ticks(axis: TimeAxis, room = axis.vertical ? 48 : 90): Tick[] {
   const first = Math.ceil((span.from + shift) / every);
   return Array.from({ length: Math.floor((span.to + shift) / every) - first + 1 }, (_, place) => {
     const time = (first + place) * every - shift;
-    // On phones there is no room for all of it.
+    // Phones have no room for the whole time of day.
     const ofDay = timeOfDay(time, digits)?.slice(vertical ? (digits === 0 ? 3 : 6) : 0);
     if (ofDay !== undefined) return { at: pixelAt(axis, time), text: ofDay };
     const seconds = (time / 1_000_000).toFixed(digits);
@@ -49,7 +49,7 @@ export function ticks(axis: TimeAxis, room = axis.vertical ? 48 : 90): Tick[] {
   });
 }
 
-/** In microseconds. */
+/** The shortest span that zooming reaches, in microseconds. */
 const MIN_SPAN = 200;
 
 /** Makes a span longer or shorter; the time `about` stays at its place. */

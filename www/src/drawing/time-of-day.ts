@@ -1,6 +1,6 @@
-/** In the recording of a real cluster, moments have a time of day. */
+/** Converts the times of a real cluster's recording into times of day. */
 
-/** What the calendar showed at time 0 of the open run, in microseconds since 1970. */
+/** The wall-clock time at time 0 of the open run, in microseconds since 1970. A simulation has none. */
 let began: number | undefined;
 
 export function setCalendar(timeZero: number | undefined): void {
@@ -10,7 +10,7 @@ export function setCalendar(timeZero: number | undefined): void {
 /** How far time 0 lies after a whole minute, in microseconds. */
 export const pastMinute = (): number => (began ?? 0) % 60_000_000;
 
-/** In this browser's time zone, with so many digits of a second. Undefined in a simulation. */
+/** Formats a time in this browser's time zone, with `digits` decimals. Returns undefined in a simulation. */
 export function timeOfDay(time: number, digits: number): string | undefined {
   if (began === undefined) return undefined;
   const us = Math.round(began + time);
@@ -23,6 +23,6 @@ export function timeOfDay(time: number, digits: number): string | undefined {
   return digits > 0 ? `${whole}.${fraction}` : whole;
 }
 
-/** From level 2 on, the log time of real servers counts from 1970. */
+/** Converts a log's timestamp into the run's time. From compatibility level 2 on, real servers count from 1970. */
 export const ofLogTime = (time: number): number =>
   began !== undefined && time > began / 2 ? time - began : time;

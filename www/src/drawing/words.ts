@@ -14,10 +14,10 @@ import type {
 } from '../core/core';
 import { timeOfDay } from './time-of-day';
 
-/** `1.250 s`, or in a recording `14:02:31.250`. */
+/** Formats a moment as `1.250 s`, or in a recording `14:02:31.250`. */
 export const formatTime = (us: number): string => timeOfDay(us, 3) ?? `${(us / 1e6).toFixed(3)} s`;
 
-/** `0.4 ms`, `29 ms`, `2.1 s` */
+/** Formats a duration as `0.4 ms`, `29 ms` or `2.1 s`. */
 export function formatDuration(us: number): string {
   const ms = us / 1000;
   if (ms >= 1000) return `${(ms / 1000).toFixed(1)} s`;
@@ -30,7 +30,6 @@ export function speedText(speed: number): string {
   return `1/${Math.round(1 / speed)} speed`;
 }
 
-/** For what is drawn on a canvas. */
 export const CANVAS_FONT = '"Inter Variable", system-ui, sans-serif';
 
 export const formatCount = (many: number, one: string, more = `${one}s`): string =>
@@ -39,20 +38,20 @@ export const formatCount = (many: number, one: string, more = `${one}s`): string
 export const capitalize = (text: string): string =>
   `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 
-/** `Raft paper, section 5.2.` Nothing for files of the repository: they can't be opened from the page. */
+/** Cites a source, as in `Raft paper, section 5.2.` A file of the repository is left out: the page can't open it. */
 export const sourceText = (source: string): string =>
   source.startsWith('docs/') ? '' : `${source}.`;
 
-/** `Election by majority. Raft paper, section 5.2.` */
+/** Names a rule with its source: `Election by majority. Raft paper, section 5.2.` */
 export const ruleText = ({ name, source }: Rule): string =>
   `${name}. ${sourceText(source)}`.trimEnd();
 
 const NUMBER_WORDS = 'zero one two three four five six seven eight nine'.split(' ');
 
-/** `three`, but `12`. */
+/** Spells out numbers below ten, and leaves the others as digits. */
 export const numberWord = (many: number): string => NUMBER_WORDS[many] ?? `${many}`;
 
-/** `1.9 kB` */
+/** Formats a size, such as `1.9 kB`. */
 export function formatBytes(bytes: number): string {
   if (bytes < 1000) return formatCount(bytes, 'byte');
   return bytes < 1e6 ? `${(bytes / 1000).toFixed(1)} kB` : `${(bytes / 1e6).toFixed(1)} MB`;
@@ -61,15 +60,15 @@ export function formatBytes(bytes: number): string {
 export const shorten = (text: string, letters: number): string =>
   text.length > letters ? `${text.slice(0, letters - 1)}…` : text;
 
-/** `SET k7 v17…`: workloads fill their values up with dots. */
+/** Shortens the dots with which workloads pad their values, as in `SET k7 v17…`. */
 export const withoutPadding = (text: string): string => text.replace(/\.{4,}…?/g, '…');
 
-/** `heartbeat interval`, if the name is `heartbeat_interval`. */
+/** Turns `heartbeat_interval` into `Heartbeat interval`. */
 export const settingName = (name: string): string => capitalize(name.replaceAll('_', ' '));
 
 const BINARY = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
 
-/** A value in a larger unit or with separators; undefined if it is readable as it is. */
+/** Returns a value in a larger unit or with separators; undefined if it is readable as it is. */
 export function readableValue(kind: SettingKind, text: string): string | undefined {
   if (kind === 'duration' || kind === 'latency') {
     const seconds = Number(/^(\d{1,15})s$/.exec(text)?.[1] ?? 0);
@@ -168,7 +167,7 @@ const ROLES: Record<NodeView['role'], string> = {
   leader: 'leader',
 };
 
-/** `leader`, `down`, `vote on hold` and so on. */
+/** Names a server's state: `leader`, `down`, `vote on hold` and so on. */
 export function roleText(node: NodeView, time: number, stage?: StageView): string {
   if (node.status === 'failed') return 'stopped';
   if (node.status === 'unrecorded') return 'not recorded';
@@ -182,13 +181,13 @@ export function roleText(node: NodeView, time: number, stage?: StageView): strin
   return node.standing === 'learner' ? 'learner' : 'non-member';
 }
 
-/** `leader of term 2` */
+/** Like `roleText`, but a leader is `leader of term 2`. */
 export const roleWithTerm = (node: NodeView, time: number, stage?: StageView): string =>
   node.status === 'up' && node.role === 'leader'
     ? `leader of term ${node.term}`
     : roleText(node, time, stage);
 
-/** For screen readers: what the colors and shapes of a server show. */
+/** Describes for screen readers what the colors and shapes of a server show. */
 export function nodeText(
   node: NodeView,
   time: number,
@@ -211,7 +210,7 @@ export function nodeText(
 
 type NameOf = (server: number) => string;
 
-/** Includes an old leader that does not know yet that it was replaced. */
+/** Names the leaders, including an old one that does not know yet that it was replaced. */
 export function leadersText(nodes: readonly NodeView[], nameOf: NameOf): string {
   const leaders = nodes.filter((node) => node.status === 'up' && node.role === 'leader');
   if (leaders.length === 0) return 'There is no leader.';
@@ -219,8 +218,8 @@ export function leadersText(nodes: readonly NodeView[], nameOf: NameOf): string 
 }
 
 /**
- * The last entry that the cluster has committed: as its leader knows, or else the running servers. The disk of a
- * server that is down may have the log of another cluster.
+ * Returns the last entry that the cluster has committed: as its leader knows, or else the running servers. The disk
+ * of a server that is down may have the log of another cluster.
  */
 export function lastCommitted(nodes: readonly NodeView[]): number {
   const running = nodes.filter((node) => node.status === 'up');
@@ -237,7 +236,7 @@ export function cutsText(cuts: readonly CutView[], nameOf: NameOf): string[] {
   });
 }
 
-/** By kind, the most frequent first. */
+/** Counts the messages in flight by kind, the most frequent first. */
 export function messagesText(messages: readonly MessageView[]): string {
   if (messages.length === 0) return 'No messages in flight.';
   const kinds = new Map<MessageKind, number>();

@@ -1,4 +1,8 @@
 <script lang="ts">
+/**
+ * The caption, which is one line of text on the stage. It shows a problem, the chosen fault, progress, a message of
+ * the view, or the current event. A notice stands beside it, so that both can be read.
+ */
 import { getPage } from '../app/page.svelte';
 import type { EventView } from '../core/core';
 import { hasKind } from '../core/event-kinds';
@@ -12,15 +16,11 @@ import { phone, touch } from '../ui/phone';
 import Words from '../ui/Words.svelte';
 import Problem from './Problem.svelte';
 
-/**
- * One line: a problem, the chosen fault, progress, what the view says, or the current event. A notice stands beside
- * it, so that both can be read.
- */
 const page = getPage();
 const { session, tool, scenarios, offline, panel, focus, lessons, recovery, story } = page;
 const { shown, feedback } = session;
 
-/** In milliseconds. Its buttons need time to be read and reached. */
+/** How long a notice stays, in milliseconds. Its buttons need time to be read and reached. */
 const HIDE_NOTICE_AFTER = 12_000;
 const MIN_EVENT_TIME = 1_500;
 const REACTION_TIME = 600;
@@ -40,7 +40,7 @@ const instruction = $derived(
           : 'Click a server or press its number.',
 );
 const left = $derived(session.branches.left);
-/** On phones, there is room for one button. */
+/** Whether the notice's button replaces "Why?", because a phone has room for only one. */
 const replacesWhy = $derived(
   phone.current && feedback.notice !== '' && (left !== undefined || feedback.notice === RUN_CLOSED),
 );
@@ -54,7 +54,7 @@ $effect(() => {
   return () => clearTimeout(timer);
 });
 
-/** While time runs, each event stays long enough to be read, unless the drawing contradicts it by then. */
+/** The event that is told. While time runs, each stays long enough to be read, unless the drawing contradicts it. */
 let event: EventView | undefined = $state.raw();
 let former: EventView | undefined;
 let shownAt = 0;
@@ -78,12 +78,12 @@ $effect(() => {
   show();
   return undefined;
 });
-/** A click just after the sentence has changed means the one before. */
+/** Returns the event that "Why?" is about. A click just after the sentence has changed means the one before. */
 const asked = (): EventView | undefined =>
   session.playback.moving && performance.now() - shownAt < REACTION_TIME
     ? (former ?? event)
     : event;
-/** Instead of an event that has long passed: how the cluster stands. */
+/** The state of the cluster, which is shown at high speeds instead of an event that has long passed. */
 const summary = $derived.by(() => {
   if (
     !session.playback.playing ||
@@ -110,7 +110,7 @@ const offered = $derived.by(() => {
   const told = all.find(({ steps }) => steps.step === event?.step);
   return told ?? all.find(({ node }) => node.standing === 'voteOnHold');
 });
-/** The events of every restart would hide that something was set aside. */
+/** The text to show. A notable recovery wins over the usual events of a restart, which would hide it. */
 const sentence = $derived.by(() => {
   const isUsual = hasKind(event, 'recovered', 'restarted');
   const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
@@ -285,7 +285,7 @@ button {
 select {
   height: 32px;
 }
-/* Above the event, which keeps its place. On phones, the text is below it and the button beside it. */
+/* The notice is above the event, which keeps its place. On phones, its text is below and its button beside the event. */
 .notice {
   position: absolute;
   bottom: calc(100% + 4px);

@@ -1,9 +1,9 @@
 <script lang="ts">
+/** The progress bar of a server that is catching up. It stands above that server on the stage, unless its cache does. */
 import type { CatchUpView } from '../core/core';
 import { widthOf } from '../drawing/fit';
 import type { Point, StageLayout } from '../drawing/geometry';
 
-/** How far a server that is far behind has come. It stands where a leader has its crown, unless its cache is there. */
 interface Props {
   catchUp: CatchUpView;
   server: number;
@@ -14,7 +14,7 @@ let { catchUp, server, at, stage }: Props = $props();
 
 const { what, text, percent } = $derived(catchUp);
 const whole = $derived(what ? `${what}: ${text}` : text);
-/** Small servers stand close together. */
+/** The text takes two lines at small servers, which stand close together. */
 const lines = $derived(what && stage.radius <= 40 ? [what, text] : [whole]);
 const half = $derived(Math.max(...lines.map((line) => widthOf(line, 12))) / 2 + 2);
 const x = $derived(Math.max(stage.left + half, Math.min(stage.right - half, at.x)));

@@ -1,8 +1,8 @@
 <script lang="ts">
+/** A note on the stage about a membership change, handover or shutdown in progress. A story tells these itself. */
 import { getPage } from '../app/page.svelte';
 import { changeText, leaderOf, serverNames } from '../drawing/membership';
 
-/** A membership change, a handover or a shutdown in progress. A story tells these in its text. */
 const { session, story } = getPage();
 const leader = $derived(leaderOf(session.shown.nodes));
 const text = $derived.by(() => {
@@ -32,12 +32,12 @@ const text = $derived.by(() => {
   position: absolute;
   top: 9px;
   left: calc(var(--left) + 16px);
-  /* It ends before the first server, which stands in the middle. */
+  /* The note ends before the first server, which stands in the middle. */
   max-width: min(420px, (100% - var(--left) - var(--right)) / 2 - 44px);
   font-size: 13px;
   color: var(--soft);
 }
-/* Cards and sites begin below two lines. */
+/* The text gets at most two lines, because cards and sites begin below them. */
 p {
   display: -webkit-box;
   -webkit-box-orient: vertical;

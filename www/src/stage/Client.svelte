@@ -1,4 +1,5 @@
 <script lang="ts">
+/** A client on the stage. Depending on the room, it is a card with its last command, a box, a name or a dot. */
 import type { ClientView, PromptState, StageClient } from '../core/core';
 import { CARD, type Point, type StageLayout } from '../drawing/geometry';
 import { shorten } from '../drawing/words';
@@ -11,16 +12,16 @@ interface Props {
   at: Point;
   size: StageLayout['clientSize'];
   says: StageClient | undefined;
-  /** Without a card, its reply takes the place of its request. */
+  /** Whether a client without a card shows its reply in place of its request. */
   showsReply: boolean;
   /** The color of a lock that another client holds too. */
   conflict: string | undefined;
-  /** A story talks about it. */
+  /** Whether a story's step talks about this client. */
   marked: boolean;
   selected: boolean;
-  /** Whether the button below it is shown. */
+  /** Whether the button Send a request is shown below the client. */
   asks: boolean;
-  /** Where the request stands that it waits for. */
+  /** Where the text of the pending request stands. */
   requestAt: 'above' | 'stacked' | 'beside' | 'below';
   tabindex: 0 | -1;
   onclick: () => void;

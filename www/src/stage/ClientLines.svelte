@@ -1,11 +1,11 @@
 <script lang="ts">
+/** The clients' commands and answers as lines below the cluster, on a stage that has no room for their cards. */
 import type { StageClient } from '../core/core';
 import { CLIENT_LINE } from '../drawing/figure';
 import { cutTo } from '../drawing/fit';
 import type { StageLayout } from '../drawing/geometry';
 import { answerColor, shorten, withoutPadding } from '../drawing/words';
 
-/** Where clients have no room for cards: their commands and answers, in lines below the cluster. */
 let { clients, stage }: { clients: readonly StageClient[]; stage: StageLayout } = $props();
 </script>
 

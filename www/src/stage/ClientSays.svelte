@@ -1,10 +1,10 @@
 <script lang="ts">
+/** The text inside a client's card on the stage: its last command, and the reply. */
 import type { StageClient } from '../core/core';
 import { cutTo } from '../drawing/fit';
 import { CARD } from '../drawing/geometry';
 import { answerColor, withoutPadding } from '../drawing/words';
 
-/** The text of a client's card: its last command, and what it was told. */
 let { says, word }: { says: StageClient; word: string } = $props();
 
 const INSET = 11;

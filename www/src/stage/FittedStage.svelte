@@ -1,10 +1,10 @@
 <script lang="ts">
+/** A wrapper around `Stage` that scales it down where a small screen has no room for what a step speaks of. */
 import type { ComponentProps } from 'svelte';
 import { arrangeWith, ringHeight } from '../drawing/figure';
 import { groupsOf } from '../drawing/sites';
 import Stage from './Stage.svelte';
 
-/** Draws the stage smaller where it has no room for what a step speaks of. */
 interface Props extends ComponentProps<typeof Stage> {
   /** What needs room: the ring of servers with the step's figure, or the caches too. */
   fits: 'ring' | 'caches' | undefined;
@@ -13,9 +13,9 @@ let { fits, page, inset, ...rest }: Props = $props();
 const { shown } = $derived(page.session);
 
 const SCALES: readonly number[] = [1, 0.92, 0.85, 0.78, 0.7];
-/** In pixels: the stage of a phone. On a narrower one, caches take the place of the messages' labels. */
+/** The width of a phone's stage, in pixels. On a narrower one, caches take the place of the messages' labels. */
 const MIN_WIDTH = 372;
-/** In a lower ring, a message between two servers touches the third. */
+/** The least height of the ring, in server radii. In a lower one, a message between two servers touches the third. */
 const MIN_RING = 2.2;
 /** More than three servers need this height, in pixels. */
 const MIN_HEIGHT = 200;
@@ -26,7 +26,7 @@ const servers = $derived(shown.nodes.length);
 const clients = $derived(shown.clients.length);
 /** Only a client's card says that it holds a lock. */
 const hasLock = $derived(shown.stage?.clients.some(({ lock }) => lock));
-/** As a text, so that only a change makes a new layout. */
+/** The sites as JSON, so that only a real change causes a new layout. */
 const groups = $derived(JSON.stringify(groupsOf(shown.stage?.network, servers)));
 
 function insetAt(by: number): Props['inset'] {

@@ -1,10 +1,10 @@
 <script lang="ts">
+/** The preview of a gesture on the stage: the stroke that is being drawn, or where the dragged message will be. */
 import { flightProgress } from '../drawing/drag';
 import { pointOnRoute, routePath } from '../drawing/geometry';
 import { MESSAGE_SHAPES } from '../drawing/kinds';
 import type { Gesture } from '../session/gesture.svelte';
 
-/** The stroke that is being drawn, or where the dragged message will be. */
 let { gesture, time }: { gesture: Gesture; time: number } = $props();
 
 const drag = $derived(gesture.drag);

@@ -1,11 +1,11 @@
 <script lang="ts">
+/** A line below the cluster with the first key's value on each server, on a stage that has no room for caches. */
 import type { StageCache, StageKey } from '../core/core';
 import { cutTo } from '../drawing/fit';
 import type { StageLayout } from '../drawing/geometry';
 import { shorten, withoutPadding } from '../drawing/words';
 import { keyText } from '../keys/keys.svelte';
 
-/** Where caches have no room: the first key with its value on each server, in a line below them. */
 interface Props {
   keys: readonly StageKey[];
   caches: readonly StageCache[];

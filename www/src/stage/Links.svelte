@@ -1,23 +1,23 @@
 <script lang="ts">
+/** The links between the servers on the stage, with their cuts and a button for each direction. */
 import { getPage } from '../app/page.svelte';
 import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
 import type { Bends, Link } from '../drawing/stroke';
 
-/** The links between servers, and what is cut. */
 interface Props {
   servers: readonly Point[];
   radius: number;
-  /** A line divides the groups of a partition: cut links between them are not drawn. */
+  /** Whether a line divides the groups of a partition. The cut links between them are then not drawn. */
   divided: boolean;
   /** Links that the current gesture would cut or heal. */
   crossed: readonly Link[];
   heals: boolean;
-  /** A link between two sites runs through their pipe. */
+  /** Returns the corners of a link between two sites, which runs through the pipe that connects them. */
   bends: Bends;
-  /** Those that are cut with all others of their pipe. */
+  /** Tells whether the whole pipe between two servers' sites is cut. */
   isPipeCut: (one: number, other: number) => boolean;
-  /** Its card is open. */
+  /** The link whose card is open, such as `1-2`. */
   selected: string | undefined;
 }
 let { servers, radius, divided, crossed, heals, bends, isPipeCut, selected }: Props = $props();
@@ -57,7 +57,7 @@ const links = $derived(
 const isCrossed = (one: number, other: number): boolean =>
   crossed.some(([a, b]) => a === one && b === other);
 
-/** A point on the line from `a` to `b`: `along` is measured from its start, or from its end if negative. */
+/** Returns a point on the line from `a` to `b`: `along` is measured from its start, or from its end if negative. */
 function pointOn({ a, b }: { a: Point; b: Point }, along: number, aside: number): string {
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
   const [x, y] = [(b.x - a.x) / length, (b.y - a.y) / length];
@@ -73,7 +73,7 @@ const middle = (direction: Direction, aside: number): Point => {
     .map(Number);
   return { x, y };
 };
-/** Where the button for one direction stands. */
+/** Returns the SVG transform that places the button for one direction. */
 const buttonPosition = (direction: Direction): string => {
   const length = Math.hypot(direction.b.x - direction.a.x, direction.b.y - direction.a.y);
   const angle =
@@ -125,7 +125,7 @@ const toggleCut = ({ from, to, cut }: Direction): void => {
     <polyline class="selected" points={link.line} />
   {/if}
   {#if !link.isInPipe && !session.shown.trace}
-    <!-- The card of a server has the same as buttons, for keyboards. -->
+    <!-- For keyboards, a server's card has the same buttons. -->
     <g class="reach" data-link={link.key}>
       <line x1={link.a.x} y1={link.a.y} x2={link.b.x} y2={link.b.y} />
       {#each link.directions as direction (direction.from)}

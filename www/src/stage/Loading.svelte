@@ -1,13 +1,13 @@
 <script lang="ts">
+/** The placeholder for `Stage` until a run is open. The servers' rings fill as the core downloads. */
 import { watchDownload } from '../core/download';
 import { arrangeStage } from '../drawing/arrangement';
 import { CARD, USUAL_SERVERS } from '../drawing/geometry';
 
-/** Stands for `Stage` until a run is open. The servers' rings fill with the download of the core. */
 interface Props {
   inset: { left: number; right: number; top: number; bottom: number };
   narrow: boolean;
-  /** Its run has two clients, and the first scenario has one. */
+  /** Whether this is a first visit, whose run has two clients. The first scenario has one. */
   isFirstVisit?: boolean;
 }
 let { inset, narrow, isFirstVisit = false }: Props = $props();
@@ -72,7 +72,7 @@ const box = $derived(clientSize === 'card' ? CARD : { width: 64, height: 46 });
 .loading {
   position: absolute;
   inset: 0;
-  /* From the browser's cache, the run is there before any of this shows. */
+  /* The delay hides the placeholder when the run loads quickly from the browser's cache. */
   animation: appear 160ms 300ms backwards;
 }
 @keyframes appear {

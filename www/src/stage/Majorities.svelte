@@ -1,12 +1,12 @@
 <script lang="ts">
+/** The majorities that a lesson draws on the stage, as translucent areas in the colors of their terms. */
 import { areaPath, termClass } from '../drawing/geometry';
 import type { PlacedMajority } from '../drawing/notes';
 
-/** Each majority is an area in the color of its term. They show through each other where they share a server. */
 interface Props {
   majorities: readonly PlacedMajority[];
   radius: number;
-  /** Names lie above links and messages, and areas below them. */
+  /** The layer to draw. Names lie above links and messages, and areas below them. */
   part: 'areas' | 'names';
 }
 let { majorities, radius, part }: Props = $props();

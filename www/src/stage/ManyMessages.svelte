@@ -1,4 +1,5 @@
 <script lang="ts">
+/** A canvas over the stage that draws messages as plain shapes, when there are too many for an SVG element each. */
 import { MediaQuery } from 'svelte/reactivity';
 import { getPage } from '../app/page.svelte';
 import { HIT_RADIUS } from '../drawing/kinds';
@@ -9,7 +10,6 @@ import { shorten } from '../drawing/words';
 import { canvasPainters } from '../share/picture';
 import { canvasRatio } from '../ui/scale.svelte';
 
-/** Many messages, each only a shape. */
 interface Props {
   width: number;
   height: number;

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** A message in flight on the stage. Its shape shows its kind, and its color shows its term. */
 import type { MessageView } from '../core/core';
 import { flightProgress } from '../drawing/drag';
 import {

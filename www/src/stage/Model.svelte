@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The model on the stage, which is the service that advises the leader on evictions, with the hit rate below it. */
 import type { HitsView, ServiceView } from '../core/core';
 import type { Point } from '../drawing/geometry';
 import { hitRateCurve } from '../drawing/hits';
@@ -15,9 +16,9 @@ interface Props {
 }
 let { service, found, narrow, at, selected, tabindex, onclick }: Props = $props();
 const works = $derived(service.mode === 'works');
-/** Its upper edge. On phones, a wider model would touch the leader. */
+/** The length of the shape's upper edge. On phones, a wider model would touch the leader. */
 const edge = $derived(narrow ? 44 : 68);
-/** The hit rate says how good its advice is. Phones have room for the number alone. */
+/** The size of the hit rate's curve, which shows how good the advice is. Phones have room for the number alone. */
 const CURVE = { width: 80, height: 28 };
 const hits = $derived(found && hitRateCurve(found, CURVE.width, CURVE.height));
 </script>

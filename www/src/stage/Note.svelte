@@ -1,13 +1,13 @@
 <script lang="ts">
+/** A lesson's note at a server on the stage: a few words, and perhaps a bar for the time that is left. */
 import { type Box, NOTE } from '../drawing/geometry';
 import { shorten } from '../drawing/words';
 import type { Note } from '../lessons/lesson';
 
-/** What a lesson says about a server. */
 let { note, server, room }: { note: Note; server: number; room: Box } = $props();
 
 const MAX_LETTERS = 20;
-/** Approximate, in pixels. */
+/** The approximate width of a letter, in pixels. */
 const LETTER_WIDTH = 6.3;
 const LINE_HEIGHT = 13;
 const PADDING = 14;

@@ -1,8 +1,8 @@
 <script lang="ts">
+/** The buttons on the stage that suggest what to do next, such as Step by step. They stay in place while events pass. */
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../app/page.svelte';
 
-/** What the visitor may want next. These buttons keep their place while events pass. */
 const { session, story, sequel } = getPage();
 /** The moment of the cut whose offer was closed. */
 let closed: number | undefined = $state();

@@ -1,8 +1,8 @@
 <script lang="ts">
+/** The labels on the stage that say what each side of a partition can do. They lie underneath all messages. */
 import type { StageSide } from '../core/core';
 import type { GroupLabel } from '../drawing/partition';
 
-/** What each group can do. They lie below all messages. */
 interface Props {
   groups: readonly StageSide[];
   labels: readonly (GroupLabel | undefined)[];

@@ -1,9 +1,9 @@
 <script lang="ts">
+/** The sides of a partition on the stage: a pale area behind each, and the dividing line. Small areas lie on large ones. */
 import type { StageSide } from '../core/core';
 import { areaPath, type StageLayout } from '../drawing/geometry';
 import { AREA_MARGIN, type dividingLine } from '../drawing/partition';
 
-/** Servers that still reach each other stand on one pale area. Small groups lie on large ones, with a gap. */
 interface Props {
   groups: readonly StageSide[];
   stage: StageLayout;

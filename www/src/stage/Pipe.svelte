@@ -1,11 +1,11 @@
 <script lang="ts">
+/** A pipe on the stage: the connection between two sites, or a link with its own limits. It fills as bandwidth is used. */
 import { isBetweenSites, linkName, type PlacedPipe } from '../drawing/links';
 import { press } from '../ui/press';
 
-/** The connection between two sites, or a link with limits of its own. It fills as its bandwidth is used. */
 interface Props {
   pipe: PlacedPipe;
-  /** Among the pipes of the stage. */
+  /** The index among the pipes of the stage. */
   place: number;
   fontSize: number;
   selected: boolean;
@@ -14,7 +14,7 @@ interface Props {
 }
 let { pipe, place, fontSize, selected, tabindex, onclick }: Props = $props();
 
-/** In pixels. */
+/** The approximate length of one of the blocks that fill the pipe, in pixels. */
 const BLOCK = 44;
 const GAP = 4;
 

@@ -1,13 +1,13 @@
 <script lang="ts">
+/** A small card beside a recovering server on the stage, with the snapshot or log on its disk that matters most. */
 import type { LogRow } from '../core/core';
 import type { Box, Point } from '../drawing/geometry';
 import { lastOf } from '../drawing/log-axis';
 import Hatch from '../ui/Hatch.svelte';
 
-/** Beside a server that checks its disk: the thing on that disk which matters most. */
 interface Props {
   at: Point;
-  /** That of its cache, which it doesn't have yet. */
+  /** The box of the server's cache, which is free until it has recovered. */
   room: Box;
   rows: readonly LogRow[];
 }

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** A server on the stage: a circle in its term's color. Its ring is the election timer, and a crown marks the leader. */
 import { hasHangingDisk } from '../commands/faults';
 import type { DiskView, NodeView, StageServer, StageView } from '../core/core';
 import { diskFault } from '../drawing/disk';
@@ -11,22 +12,22 @@ import FaultBadge from './FaultBadge.svelte';
 interface Props {
   node: NodeView;
   name: string;
-  /** In a trace, the fields that its steps have. It has no timers. */
+  /** The fields that a trace reports of its servers, which have no timers. It is undefined in other runs. */
   reported: readonly string[] | undefined;
   disk: DiskView | undefined;
   machine: StageServer | undefined;
-  /** What a lesson says about it. */
+  /** What a lesson says about this server. */
   note: string | undefined;
   at: Point;
   radius: number;
   time: number;
   stage: StageView | undefined;
   selected: boolean;
-  /** One of the servers of a partition that is being chosen, or one that a story talks about. */
+  /** Whether the server is chosen for one side of a partition, or a story talks about it. */
   marked: boolean;
-  /** It reads its disk, and has not decided yet what to start with. */
+  /** Whether the server is reading its disk, and has not decided yet what to start with. */
   recovering: boolean;
-  /** They would distract from the steps of a recovery. */
+  /** Whether alerts are shown. They would distract from the steps of a recovery or a story. */
   showsAlerts: boolean;
   tabindex: 0 | -1;
   onclick: () => void;
@@ -50,7 +51,7 @@ let {
   onclick,
 }: Props = $props();
 
-/** In smaller circles there is room for the name alone. */
+/** The radius that each kind of role needs to be written out. Smaller circles show the name alone. */
 const MIN_ROLE_RADIUS = { short: 28, long: 34, candidate: 46 };
 
 const up = $derived(node.status === 'up' && !recovering);
@@ -78,13 +79,13 @@ const raised = $derived(roleLines.length > 1 ? radius * 0.17 : 0);
 const share = (part: number, whole: number): number =>
   Math.max(0, Math.min(1, part / Math.max(1, whole)));
 const timer = $derived(up && voter && !leads ? node.timer : undefined);
-/** In steps of about a pixel: finer ones would draw the server anew in each frame. */
+/** The share of the election timer that is left. It is rounded to about a pixel, to avoid a redraw in each frame. */
 const left = $derived(
   timer
     ? Math.round(share(timer.firesAt - time, timer.firesAt - timer.setAt) * 300) / 300
     : Number(reported !== undefined || stage?.areTimersHeld === true),
 );
-/** A long name is smaller, and then cut. */
+/** The width for the name. A long name is first made smaller, and then cut. */
 const nameRoom = $derived(radius * 1.6);
 const nameSize = $derived(Math.max(12, Math.min(radius * 0.47, nameRoom / widthOf(name, 1.05))));
 const lease = $derived(

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The small cache beside a server on the stage: a few keys, with the values that this server has applied. */
 import type { KeyName, StageCache, StageKey } from '../core/core';
 import { CACHE, cacheBox, cacheHeight } from '../drawing/arrangement';
 import { cutTo, widthOf } from '../drawing/fit';
@@ -7,7 +8,6 @@ import { withoutPadding } from '../drawing/words';
 import { keyText } from '../keys/keys.svelte';
 import { press } from '../ui/press';
 
-/** A few keys, with the values that one server has applied. */
 interface Props {
   cache: StageCache;
   keys: readonly StageKey[];
@@ -122,7 +122,7 @@ text {
   stroke: var(--bad);
   stroke-width: 1.5;
 }
-/* At a high speed, no frame shows the moment in which a value is new. */
+/* A changed value flashes, because at a high speed no frame shows the moment in which it is new. */
 .current .ground:has(~ .exists) {
   animation: flash 500ms;
 }

@@ -1,10 +1,10 @@
 <script lang="ts">
+/** The sites (data centers) on the stage: an area for each, with what it can do in a partition, and their lines. */
 import type { StageNetwork } from '../core/core';
 import { cutTo, widthOf, wrapTo } from '../drawing/fit';
 import { crownScale, type Point, type StageLayout } from '../drawing/geometry';
 import type { Group } from '../drawing/sites';
 
-/** The area of each site, with what it can do in a partition, and the lines between the sites. */
 interface Props {
   groups: readonly Group[];
   stage: StageLayout;
@@ -17,7 +17,7 @@ let { groups, stage, lines, network, narrow }: Props = $props();
 const [size, inset] = $derived(narrow ? [12, 9] : [14, 18]);
 const lineHeight = $derived(size + (narrow ? 4 : 5));
 
-/** One line if it fits. Otherwise the shortest label stands below the name, if there is room. */
+/** Returns a site's title in one line if it fits. Otherwise the shortest label goes below the name, if there is room. */
 function title(name: string, labels: readonly string[], width: number, height: number): string[] {
   const titles = labels.map((label) => `${name}: ${label}`);
   const whole = titles.find((one) => widthOf(one, size) <= width);
@@ -26,7 +26,7 @@ function title(name: string, labels: readonly string[], width: number, height: n
   return [cutTo(name, width, size), ...((below.length + 1) * lineHeight < height ? below : [])];
 }
 
-/** The upper edge of a server with its crown and its cache. */
+/** Returns the upper edge of a server with its crown and its cache. */
 function topOf(id: number): number {
   const crown = (stage.nodes[id - 1]?.y ?? 0) - stage.radius - 25 * crownScale(stage.radius);
   return Math.min(crown, stage.caches[id - 1]?.top ?? crown);
@@ -61,7 +61,7 @@ function topOf(id: number): number {
 g {
   pointer-events: none;
 }
-/* Several lie on each other, so it has no transparency. */
+/* The lines are opaque, because several lie on each other. */
 polyline {
   fill: none;
   stroke: var(--wire);

@@ -1,4 +1,8 @@
 <script lang="ts">
+/**
+ * The stage: the drawing of servers, clients, links and messages in the middle of the page. `drawing/` computes the
+ * positions, and this file stacks the layers. `inset` is how much panels cover; the servers move into the rest.
+ */
 import { untrack } from 'svelte';
 import { cubicInOut } from 'svelte/easing';
 import { prefersReducedMotion, Tween } from 'svelte/motion';
@@ -47,12 +51,11 @@ import ServerCache from './ServerCache.svelte';
 import Sites from './Sites.svelte';
 import TimeOutButton from './TimeOutButton.svelte';
 
-/** The cluster. `inset` is what covers the stage: the servers move into the rest. */
 interface Props {
   page: Page;
   inset: { left: number; right: number; top: number; bottom: number };
   narrow: boolean;
-  /** For first visitors, an election timer has its name. */
+  /** Whether one election timer is labeled, for first visitors. */
   explains?: boolean;
 }
 let { page, inset, narrow, explains = false }: Props = $props();
@@ -68,11 +71,11 @@ const MAX_MESSAGES = 48;
 const MAX_LABELS = 12;
 const MAX_LABELS_ON_PHONES = 4;
 const MAX_CLIENTS = 64;
-/** With its margin, in pixels. It is at the bottom, on phones at the top. */
+/** The caption's height with its margin, in pixels. It is at the bottom, or on phones at the top. */
 const CAPTION_HEIGHT = 64;
-/** At the top right of a wide stage. */
+/** The height of the view switch at the top right of a wide stage. */
 const VIEW_SWITCH_HEIGHT = 56;
-/** A notice above the caption. */
+/** The height of a notice above the caption. */
 const NOTICE_HEIGHT = 34;
 
 let width = $state(0);
@@ -83,7 +86,7 @@ const showsRecovery = $derived(recovery.view !== undefined);
 /** A run from given logs is about entries without commands, until a client writes. */
 const isAboutLogs = $derived(Boolean(shown.stage?.table) && shown.stage?.keys.length === 0);
 let hadRequest = false;
-/** Steps that are not about clients leave them out, until one has a request. */
+/** The clients to draw. Steps that are not about clients leave them out, until one has a request. */
 const clients = $derived.by(() => {
   const explainsLogs = isAboutLogs && (page.panel.has('table') || story.isShown);
   const hides = explainsLogs || showsRecovery || lessons.lesson?.hidesClients === true;
@@ -111,7 +114,7 @@ const service = $derived(
 const hasModel = $derived(service !== undefined);
 const area = $derived({ width, height, narrow, large: page.presenting.isOn, ...inset });
 const network = $derived(shown.stage?.network);
-/** As a text, so that only a change makes a new layout. */
+/** The sites as JSON, so that only a real change causes a new layout. */
 const groupsText = $derived(JSON.stringify(groupsOf(network, serverCount)));
 const groups: readonly Group[] = $derived(JSON.parse(groupsText));
 const hasSites = $derived(groups.length > 0);
@@ -128,7 +131,7 @@ const fitted = $derived(
 );
 const arranged = $derived(fitted.layout);
 const partition = $derived(network?.sides ?? []);
-/** They are new objects with each frame, and the search for places takes longer than one. */
+/** The sides as JSON. They are new objects in each frame, and placing their labels takes longer than a frame. */
 const partitionText = $derived(JSON.stringify(partition));
 const { layout, groupLabels } = $derived.by(() => {
   if (hasSites) return { layout: arranged, groupLabels: [] };
@@ -178,7 +181,7 @@ const told = $derived(
   }) ?? [],
 );
 const holders = $derived(shown.stage?.clients.filter(({ lock }) => lock).map(({ id }) => id) ?? []);
-/** Red is for a failed check. */
+/** The color of clients that hold the same lock. It is red only once a check has failed. */
 const conflict = $derived(
   holders.length < 2 ? undefined : `var(--${shown.violations.length > 0 ? 'bad' : 'warn'})`,
 );
@@ -208,7 +211,7 @@ const routeOf = (message: MessageView): Route | undefined =>
   routeBetween(forwarded.get(message.id) ?? message);
 const promptOf = (id: number): PromptState | undefined =>
   shown.connections?.prompts.find(({ client }) => client === id);
-/** To the server of its connection, or else the way of its request. */
+/** Returns the route from a client to the server of its connection, or else the route of its request. */
 function clientRoute({ id, current, lastAnswer, target }: ClientView): Route | undefined {
   const [name, prompt] = [`c${id}`, promptOf(id)];
   if (prompt?.server) return routeBetween({ from: name, to: `n${prompt.server}` });
@@ -233,7 +236,7 @@ const labels = $derived.by((): ReturnType<typeof readableLabels> => {
   const labelable = placeMessages(shown.messages, routeOf, shown.time)
     .map(({ message }) => message)
     .filter(hasLabel)
-    // The words at a pipe and at the receiver say the same for all pieces.
+    // A snapshot's pieces need no labels while a full pipe and the receiver already say the same.
     .filter(
       ({ kind }) =>
         !kind.startsWith('snapshot') || pipes.every(({ link }) => link.filledBy == null),
@@ -283,7 +286,7 @@ function onEscape(event: KeyboardEvent): void {
   gesture.cancel();
 }
 
-// One stop for the Tab key; arrows move between servers, clients and the model.
+// The selectors of what the arrow keys move between. The whole stage is one stop for the Tab key.
 const stops = $derived([
   ...session.shown.nodes.map(({ id }) => `[data-node="${id}"]`),
   ...clients.map(({ id }) => `[data-client="${id}"]`),
@@ -467,7 +470,7 @@ function onkeydown(event: KeyboardEvent): void {
       {/if}
       {#each manyMessages ? [] : shown.messages as message (message.id)}
         {@const route = routeOf(message)}
-        <!-- No story explains the questions by which a leader watches the others. -->
+        <!-- Stories hide the leader's status requests, which none of them explains. -->
         {#if route && !(story.isTold && message.kind.startsWith('status'))}
           <Message
             {message}
@@ -480,7 +483,7 @@ function onkeydown(event: KeyboardEvent): void {
           />
         {/if}
       {/each}
-      <!-- After the messages, so that none covers a value. -->
+      <!-- The caches are drawn after the messages, so that none covers a value. -->
       {#each shown.stage?.caches ?? [] as cache (cache.server)}
         {@const at = cache.server - 1}
         {@const [node, server, room] = [shown.nodes[at], stage.nodes[at], stage.caches[at]]}
@@ -591,7 +594,7 @@ svg :global(.group) {
 svg :global(.group.majority) {
   --area: color-mix(in srgb, var(--good) 9%, var(--stage));
 }
-/* No line crosses a label. */
+/* An outline behind a label keeps lines from crossing it. */
 svg :global(.over) {
   paint-order: stroke;
   stroke: var(--stage);

@@ -1,8 +1,8 @@
 <script lang="ts">
+/** The button at a server on the stage that makes it time out, while election timers are held. */
 import { getPage } from '../app/page.svelte';
 import type { Box } from '../drawing/geometry';
 
-/** The button at a server that makes it time out while timers are held. */
 let { server, room }: { server: number; room: Box } = $props();
 const { session } = getPage();
 </script>

@@ -1,9 +1,9 @@
 <script lang="ts">
+/** The switch between the views, at the top right of the stage. If `small`, it is one button with a menu. */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import { getPage } from '../app/page.svelte';
 import { viewMenu } from '../commands/menus';
 
-/** One button while something else needs the room. */
 let { small, offersSummary }: { small: boolean; offersSummary: boolean } = $props();
 const page = getPage();
 const { views } = page;

@@ -31,7 +31,7 @@ interface Drawn {
   routeOf(message: MessageView): Route | undefined;
 }
 
-/** To be called in a component, which gives the result to its drawing. */
+/** Returns the event handlers for the stage's `<svg>`. Call it in a component, because it creates effects. */
 export function pointerHandlers(
   page: Page,
   gesture: Gesture,
@@ -55,7 +55,7 @@ export function pointerHandlers(
   });
 
   const pointOf = (event: MouseEvent): Point => pointIn(drawn.element(), event);
-  /** What the pointer is on. */
+  /** Returns what the pointer is on. */
   function targetOf(event: MouseEvent): {
     message?: MessageView | undefined;
     node?: number;
@@ -68,7 +68,7 @@ export function pointerHandlers(
     const [node, client, message, link, pipe] = ['node', 'client', 'message', 'link', 'pipe'].map(
       name,
     );
-    // The messages in a full pipe would leave no place to click it.
+    // A pipe wins over its messages, which would leave no place to click a full one.
     if (pipe) return { link: drawn.pipes()[Number(pipe)]?.link.ends };
     if (message) return { message: shown.messages.find(({ id }) => id === Number(message)) };
     // Many messages are drawn as one element.
@@ -83,7 +83,7 @@ export function pointerHandlers(
     return {};
   }
 
-  /** The next click only ends a gesture. */
+  /** Whether the next click only ends a gesture, and must be ignored. */
   let ignoreClick = false;
   let longPressTimer = 0;
   let isLongPress = false;

@@ -1,4 +1,8 @@
 <script lang="ts">
+/**
+ * The view Requests as a table, for a recording or an incident: the commands around the moment shown, or the
+ * slowest. Those that a search finds are in the order of the log.
+ */
 import ArrowDown from '@lucide/svelte/icons/arrow-down';
 import KeyRound from '@lucide/svelte/icons/key-round';
 import X from '@lucide/svelte/icons/x';
@@ -17,7 +21,6 @@ import { ALL_COMMANDS } from './incidents.svelte';
 import Phrases from './Phrases.svelte';
 import Progress from './Progress.svelte';
 
-/** The commands that clients sent: around the moment shown, or the slowest. Those that a search finds are in the order of the log. */
 const { session, incidents, keys } = getPage();
 
 const query = $derived(incidents.filter?.query ?? ALL_COMMANDS);
@@ -129,7 +132,7 @@ function change(changes: Partial<SentQuery>): void {
               <td class="time num soft">
                 {formatTime(row.time)}
                 {#if row.blocks && row.took >= 1_000 && query.text !== ''}
-                  <!-- It may have got what a later command has added. -->
+                  <!-- A blocking command shows its end, because it may have got what a later command added. -->
                   <p class="small">to {formatTime(row.time + row.took)}</p>
                 {/if}
               </td>

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The button on the stage of a live cluster that replays its newest write slowly. */
 import Play from '@lucide/svelte/icons/play';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
@@ -6,11 +7,10 @@ import type { LatestWrite } from '../core/core';
 import { shorten } from '../drawing/words';
 import { REPLACED } from '../session/replaced';
 
-/** Offers to play the newest write of a live cluster slowly. */
 const { session, incidents } = getPage();
 const { playback } = session;
 
-/** Real microseconds until its reply, and from there until the last server has applied it. */
+/** How long the replay takes, in real microseconds: until the reply, and then until the last server has applied it. */
 const TO_REPLY = 6_000_000;
 const TO_LAST_SERVER = 2_000_000;
 

@@ -1,20 +1,20 @@
 <script lang="ts">
+/** A paragraph in the view Summary or above the list of commands. A count of commands in it links to their list. */
 import type { Affected, Phrase } from '../core/core';
 import { withoutPadding } from '../drawing/words';
 import { press } from '../ui/press';
 
-/** A paragraph of the summary. A number of commands in it leads to their list. */
 let {
   phrases,
   onlist,
 }: { phrases: readonly Phrase[]; onlist?: (how: Affected, text: string) => void } = $props();
 
-/** A number and its unit stay in one line. */
+/** Joins numbers to their units with a no-break space. */
 const withUnits = (text: string): string =>
   text.replace(/(\d) (?=m?s\b|connection|[KMG]iB|[kMG]?bit)/g, '$1\u00a0');
 </script>
 
-<!-- A button would split its sentence, for line breaks and for a translation. -->
+<!-- This is a span, because a button would split its sentence, for line breaks and for a translation. -->
 {#snippet link(text: string, onclick: () => void)}
   <span class="link" role="button" tabindex="0" {onclick} onkeydown={press(onclick)}>{text}</span>
 {/snippet}

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The progress bar that the views Summary, Requests and Compare show while the core reads the run. */
 import { getPage } from '../app/page.svelte';
 
 const { session } = getPage();

@@ -1,9 +1,9 @@
 <script lang="ts">
+/** The card of a client in a recording, which can't be told to do anything. */
 import { getPage } from '../app/page.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 
-/** The card of a client in a recording, which can't be told to do anything. */
 let { id }: { id: number } = $props();
 const { incidents, panel } = getPage();
 

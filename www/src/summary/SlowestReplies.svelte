@@ -1,18 +1,21 @@
 <script lang="ts">
+/**
+ * The chart in the view Summary. Each period of the run has a bar for its slowest reply, and one below for its
+ * failed commands. The highest bar of an incident has that incident's number.
+ */
 import type { SummaryView } from '../core/core';
 import { ticks } from '../drawing/time-axis';
 import { formatDuration, formatTime, withThousands } from '../drawing/words';
 import { pointIn } from '../ui/scale.svelte';
 
-/** A bar for each part of the run, and one below it for the commands that failed. Those of an incident have its number. */
 let { summary, ontime }: { summary: SummaryView; ontime: (time: number) => void } = $props();
 
 const LEFT = 56;
 const TOP = 22;
-/** For the bars of the failed commands, and for those with their name and numbers. */
+/** The height of the bars of failed commands, and that of their whole row with its title and numbers. */
 const FAILED_HEIGHT = 30;
 const FAILED_ROOM = 82;
-/** Of a number above the bars, in pixels. */
+/** The width of a number above the bars, in pixels. */
 const NUMBER_ROOM = 16;
 let width = $state(0);
 
@@ -24,13 +27,13 @@ interface Bar {
 }
 
 const mostFailed = $derived(Math.max(...summary.bars.map((bar) => bar.failed)));
-/** Where the bars of the waits stand, and where the lowest bars do. */
+/** The baseline of the upper bars. `bottom` is that of the lowest row. */
 const base = $derived(mostFailed > 0 ? 96 : 132);
 const bottom = $derived(mostFailed > 0 ? base + FAILED_ROOM : base);
 
 const pitch = $derived(Math.max(1, width - LEFT) / summary.bars.length);
 const slowest = $derived(Math.max(...summary.bars.map((bar) => bar.slowest)));
-/** A quiet run has low bars. */
+/** The top of the scale. It is at least 50 ms, so that a quiet run has low bars. */
 const most = $derived(Math.max(50_000, slowest));
 const lines = $derived.by(() => {
   const power = 10 ** Math.floor(Math.log10(most / 2));
@@ -57,7 +60,7 @@ const failures = $derived(
   }),
 );
 
-/** The highest bar of each incident, where there is room. */
+/** Returns the bars that get a number: the highest of each incident, where there is room. */
 function numbered(bars: Bar[]): Bar[] {
   const placed: Bar[] = [];
   for (const bar of bars.filter(({ incident }) => incident != null).sort((a, b) => a.top - b.top))

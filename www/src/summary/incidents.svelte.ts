@@ -5,9 +5,9 @@ import type { Affected, FailureSpan, IncidentView, SentQuery, SummaryView } from
 import { shorten } from '../drawing/words';
 import { REPLACED } from '../session/replaced';
 
-/** The core answers other questions after so many steps. */
+/** How many steps one call summarizes. The core answers other queries between calls. */
 const STEPS_PER_CALL = 10_000;
-/** While time runs, in milliseconds. */
+/** The interval between queries while time runs, in milliseconds. */
 const READ_EVERY = 1_000;
 
 export const ALL_COMMANDS: SentQuery = {
@@ -21,11 +21,11 @@ export const ALL_COMMANDS: SentQuery = {
 
 export class Incidents {
   summary: SummaryView | undefined = $state.raw();
-  /** For the timeline. They go when an action changes the run. */
+  /** The periods with failed commands, for the timeline. They are cleared when an action changes the run. */
   failures: readonly FailureSpan[] = $state.raw([]);
-  /** In a simulation, Requests lists commands only while it is set. `name` stands for its incident or connection. */
+  /** The filter of the list of commands, which a simulation shows only while this is set. `name` labels the filter. */
   filter: { query: SentQuery; name?: string | undefined } | undefined = $state.raw();
-  /** A recording is replayed to its end before anything is said of it. */
+  /** Whether a recording is still being replayed to its end, which must happen before it is summarized. */
   readonly isLoading: boolean = $derived.by(() => {
     const { recording, headTime } = this.page.session.shown;
     const { target } = this.page.session.playback;
@@ -53,7 +53,7 @@ export class Incidents {
     });
   }
 
-  /** For a component: calls `read` when more of the run is known. */
+  /** Calls `read` whenever more of the run is known, as long as the calling component lives. */
   follow(read: () => Promise<unknown>): void {
     const { session } = this.page;
     let readAt = Number.NEGATIVE_INFINITY;
@@ -99,7 +99,7 @@ export class Incidents {
     this.list({ incident: [incident, how], slowestFirst: how === 'waited', skip: 0 }, name);
   }
 
-  /** No event stands for one command of a connection, so it gets a caption of its own. */
+  /** Goes to a command's moment and gives it a caption, because no event stands for a single command. */
   async showCommand(sender: string, row: { time: number; command: string }): Promise<void> {
     const { session } = this.page;
     await session.playback.goTo(row.time);

@@ -1,4 +1,4 @@
-/** Find anything finds a value in the commands of a recording. */
+/** The result in the dialog Find anything for a value that occurs in a recording's commands. */
 import List from '@lucide/svelte/icons/list';
 import type { Page } from '../app/page.svelte';
 import type { SearchResult } from '../commands/search';

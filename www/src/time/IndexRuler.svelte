@@ -1,7 +1,7 @@
 <script lang="ts">
+/** The ruler of the log strip in a run from given logs: the indexes above the cells, and the legend for safe entries. */
 import { GAP, type LogAxis } from '../drawing/log-axis';
 
-/** The indexes above cells that show their terms, and the legend for safe entries. */
 let { axis, hasSafe }: { axis: LogAxis; hasSafe: boolean } = $props();
 
 const indexes = $derived(

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** One row of the log strip: cells for entries, and bars for snapshots and other files. It is drawn from y = 0. */
 import type { BarView, LogRow, StageEntry, StageTable } from '../core/core';
 import { cutTo } from '../drawing/fit';
 import { termClass } from '../drawing/geometry';
@@ -15,14 +16,13 @@ import {
 import { withoutPadding } from '../drawing/words';
 import CommandText from '../keys/CommandText.svelte';
 
-/** The bars and entries of one row of the log strip, from y = 0. */
 interface Props {
   row: LogRow;
   axis: LogAxis;
   height: number;
   /** The given logs of the run. A cell then shows its term, and whether it is safe. */
   table: StageTable | undefined;
-  /** No running server uses it. */
+  /** Whether the row is faded, because no running server uses it. */
   pale: boolean;
   /** The id of the pattern for data of another owner. */
   hatch: string;
@@ -30,7 +30,7 @@ interface Props {
   hovered: number | undefined;
   entryText: (index: number) => string;
   carried: ((index: number, term: number) => StageEntry | undefined) | undefined;
-  /** What a snapshot has, in ever fewer words. */
+  /** Returns descriptions of a snapshot's content, the longest first. */
   holds: (bar: BarView) => readonly string[];
   /** Whether the text beside the logs is about an entry. */
   isMarked: (index: number, term: number) => boolean;
@@ -64,7 +64,7 @@ const radius = $derived(height < 16 ? 4 : 5);
   {#each bars as bar (bar.first)}
     {@const { x, width, free, text, percent } = bar}
     {@const middle = free - Math.min(free - x, textWidth(text) + 20) / 2}
-    <!-- Entries lie on it, so it shows around them. -->
+    <!-- A bar with entries on it is a little larger, so that it shows around them. -->
     {@const around = free < x + width ? 2 : 0}
     <g
       class="bar {bar.look}"
@@ -93,7 +93,7 @@ const radius = $derived(height < 16 ? 4 : 5);
         <text x={middle} y={baseline}>{text}</text>
       {/if}
       {#if percent != null}
-        <!-- It cuts off what has not arrived, and the label changes its color there. -->
+        <!-- This nested SVG clips the bar to what has arrived, so the label changes its color there. -->
         <svg class="arrived" {x} width={(width * percent) / 100} {height} aria-hidden="true">
           <rect {width} {height} rx={radius} />
           <text x={middle - x} y={baseline}>{text}</text>
@@ -155,7 +155,7 @@ const radius = $derived(height < 16 ? 4 : 5);
 </g>
 
 <style>
-/* Each look sets some of these, and a later rule wins. */
+/* Each look sets some of these variables, and a later rule wins. */
 .bar,
 .entry {
   --outline: none;

@@ -1,4 +1,8 @@
 <script lang="ts">
+/**
+ * The log strip below the stage: the logs and snapshots of all servers, aligned by index. With `explains`, it has a
+ * legend for dashed entries, for first visitors.
+ */
 import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
 import { getPage } from '../app/page.svelte';
@@ -20,7 +24,6 @@ import Hatch from '../ui/Hatch.svelte';
 import IndexRuler from './IndexRuler.svelte';
 import LogRow from './LogRow.svelte';
 
-/** What all servers have, aligned by index. For first visitors, dashed entries are explained. */
 let { explains = false }: { explains?: boolean } = $props();
 const page = getPage();
 const { session, panel, tool, recovery, story, keys, lessons, givenLogs } = page;
@@ -33,11 +36,11 @@ const ROW_NAMES: Record<LogRowKind, string> = {
   setAside: 'set aside',
   cache: 'its cache',
 };
-/** In pixels: the ruler above the rows, and a line of text below one. */
+/** The heights in pixels of the ruler above the rows, and of a line of text below a row. */
 const RULER = 18;
 const TEXT_LINE = 15;
 const NAME_SIZE = 14;
-/** The column of notes, beside cells with and without commands. */
+/** The width of the column of notes, beside cells with and without commands. */
 const NOTES = { short: 290, long: 394 };
 /** A conflict stays in view until the logs have grown by so many entries. */
 const RECENT = 8;
@@ -46,14 +49,14 @@ let width = $state(0);
 /** Names, and the notes at the right, have columns only where there is room. */
 const narrow = $derived(width < 660);
 const hasNotes = $derived(width > 1000);
-/** The servers of a trace can have long names. */
+/** The width of the names. The servers of a trace can have long names. */
 const nameWidth = $derived(
   Math.min(
     narrow ? 60 : 72,
     Math.max(18, ...(session.shown.trace?.names ?? []).map((name) => widthOf(name, NAME_SIZE))),
   ),
 );
-/** On wide screens, the entries are as wide as the timeline. */
+/** Where the cells begin. On wide screens, they line up with the timeline. */
 const left = $derived(narrow ? nameWidth + 10 : 140);
 let hovered: number | undefined = $state();
 
@@ -64,7 +67,7 @@ const compact = $derived(count > 5);
 /** In a run from given logs, the cells show their terms, as the paper's figures do. */
 const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
 
-/** Its word is left out for an ordinary follower. */
+/** Returns the word for a server's state, and its tone. An ordinary follower gets no word. */
 function stateOf(node: NodeView): { text: string; tone: string } {
   if (recovery.checks(node)) return { text: 'recovering', tone: 'warn' };
   const text = roleText(node, session.shown.time, session.shown.stage);
@@ -73,7 +76,7 @@ function stateOf(node: NodeView): { text: string; tone: string } {
   return { text: node.role === 'leader' ? text : '', tone: 'plain' };
 }
 
-/** The ruler has the leader's terms. A server that is down names the term of a last entry that differs. */
+/** Adds the term of a row's last entry to its note if the leader's differs, since the ruler has only the leader's terms. */
 function withTerm(row: Row): Row {
   const { logs, leader } = session.shown;
   const end = row.entries.at(-1);
@@ -162,7 +165,7 @@ const marked = $derived.by((): number[] => {
   const conflicts = current.flatMap(({ entries }) => entries.find((one) => one.differs) ?? []);
   return conflicts.map(({ first }) => first).filter((first) => first > extent.head - RECENT);
 });
-/** Cells show commands, except where files are compared: the commands of those are not known. */
+/** The axis whose cells show commands. It is not used for given logs or compared files, whose commands are unknown. */
 const wideAxis = $derived.by((): LogAxis | undefined => {
   const hasForeignLog = allRows.some((row) => isForeign(row) && row.entries.length > 0);
   if (table || recovery.view || hasForeignLog) return undefined;
@@ -202,6 +205,7 @@ function linesOf(note: string): string[] {
   return [note.slice(0, middle), note.slice(middle)];
 }
 
+/** Describes the keys in a snapshot's bar, the longest text first. */
 function heldIn(server: number, { isSnapshot, last, look }: BarView): string[] {
   const snapshot = session.shown.stage?.snapshots.find(
     (one) =>
@@ -252,14 +256,14 @@ const ruler = $derived.by(() => {
 });
 
 const LEGEND = 'Narrow entries are housekeeping.';
-/** At the end of the ruler, if that has room. */
+/** The x of the legend at the end of the ruler, if it is needed and has room. */
 const legendAt = $derived.by(() => {
   const at = width - (hasNotes ? notesWidth - 24 : textWidth(LEGEND));
   const isNeeded = wideAxis && housekeeping.some((index) => index > axis.older);
   return isNeeded && ruler.every(({ x, text }) => x + textWidth(text) < at) ? at : undefined;
 });
 
-/** One line through the rows: committed up to here. */
+/** The SVG path of the line that marks each row's commit index. */
 const line = $derived.by(() => {
   let path = '';
   let bottom: number | undefined;

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The button that plays or pauses the run, in the time bar and in an embedded frame. */
 import Pause from '@lucide/svelte/icons/pause';
 import Play from '@lucide/svelte/icons/play';
 import { getPage } from '../app/page.svelte';

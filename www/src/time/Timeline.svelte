@@ -1,4 +1,8 @@
 <script lang="ts">
+/**
+ * The timeline in the time bar. A click goes to a moment, a drag of the position moves through time, and a drag
+ * from anywhere else chooses the part to show. Marks of actions can be dragged to another moment.
+ */
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { ActionView, Marker } from '../core/core';
@@ -6,17 +10,13 @@ import type { Span } from '../drawing/time-axis';
 import { formatTime } from '../drawing/words';
 import { ACTION_WAITS } from '../session/actions.svelte';
 
-/**
- * The run as a line. A click goes to a moment, a drag of the position moves through time, and a drag from
- * anywhere else chooses the part to show. Marks of actions can be dragged to another moment.
- */
 const page = getPage();
 const { session, zoom, views, diagram, incidents } = page;
 
 /** How near to the position or a mark the pointer must be, in pixels. */
 const POSITION_HIT_DISTANCE = 14;
 const MARK_HIT_DISTANCE = 7;
-/** A finger is less exact. */
+/** The distance for a finger, which is less exact. */
 const TOUCH_DISTANCE = 22;
 /** A shorter drag is a click. */
 const CLICK_DISTANCE = 5;
@@ -28,7 +28,7 @@ const NAME_OVERHANG = 12;
 const NAME_GAP = 10;
 const NAME_HEIGHT = 14;
 const SHOW_ALL_WIDTH = 76;
-/** A shorter bracket would look like a part of the position. */
+/** The least width of the bracket for the sequence diagram's span. A shorter one looks like part of the position. */
 const MIN_BRACKET = 40;
 
 /** Where marks are close, the one with the highest weight is named. */
@@ -49,7 +49,7 @@ const share = (time: number): number => Math.min(1, Math.max(0, (time - zoom.spa
 const percent = (time: number): string => `${(share(time) * 100).toFixed(3)}%`;
 const within = (time: number): boolean => time >= zoom.span.from && time <= zoom.span.to;
 
-/** The logs are new with most frames, and the marks must not be made again for that. */
+/** The marks depend on this count and not on the logs, which are new objects in most frames. */
 const recoveryCount = $derived(session.shown.logs?.keyRecoveries.length);
 const recoveries = $derived.by(() => {
   void [recoveryCount, session.shown.markers];
@@ -84,6 +84,7 @@ const marks = $derived.by((): Mark[] => {
     const name = failed ? 'check failed' : marker.label;
     return [{ time: marker.time, name, failed, weight: weightOf(marker, own), actions: own }];
   });
+
   const known = new Set(events.flatMap(({ actions }) => actions));
   const others = actions
     .filter((action) => !known.has(action))
@@ -94,12 +95,14 @@ const marks = $derived.by((): Mark[] => {
       weight: WEIGHT.request,
       actions: [action],
     }));
+
   const failures = incidents.failures.map(({ from, label }) => {
     // A stop is named with the replies that it has cost.
     const stop = session.shown.markers.find(({ kind, time }) => kind === 'crash' && time === from);
     const name = stop ? `${stop.label}: ${label}` : label;
     return { time: from, name, failed: true, weight: WEIGHT.failure, actions: [] };
   });
+
   const seen: Mark[] = [];
   for (const mark of [...events, ...others, ...failures].sort((a, b) => a.time - b.time)) {
     if (!within(mark.time)) continue;
@@ -115,7 +118,7 @@ const marks = $derived.by((): Mark[] => {
   }
   return seen;
 });
-/** What was done by hand after the moment shown: its name and a button stand above its mark. */
+/** The visitor's next action after the moment shown. Its name and a button stand above its mark. */
 const again = $derived(
   session.actions.comesAgain && within(session.actions.comesAgain.time)
     ? session.actions.comesAgain
@@ -127,10 +130,7 @@ const againFrom = $derived.by(() => {
   const middle = again ? pixelAt(again.time) : 0;
   return Math.max(0, Math.min(middle - againWidth / 2, againRoom - againWidth));
 });
-/**
- * Names only where there is room, those that matter most first, then the newest: how far each is moved from
- * above its mark.
- */
+/** The marks whose names have room, each with its name's offset. The most important go first, then the newest. */
 const names = $derived.by(() => {
   const shown = new Map<Mark, number>();
   const end = zoom.zoomed ? width - SHOW_ALL_WIDTH : width + NAME_OVERHANG;
@@ -175,7 +175,7 @@ const pointerX = (event: PointerEvent): number =>
   event.clientX - (zoom.timeline?.getBoundingClientRect().left ?? 0);
 const pixelAt = (time: number): number => share(time) * width;
 const halfWidth = ({ name }: Mark): number => (name.length * LETTER_WIDTH) / 2;
-/** The marks at the pointer, or whose names are there, the nearest first. */
+/** Returns the marks at the pointer, or whose names are there, the nearest first. */
 function marksAt(event: PointerEvent, reach = MARK_HIT_DISTANCE): Mark[] {
   const [at, rail] = [pointerX(event), zoom.timeline?.getBoundingClientRect()];
   const onNames = event.clientY < (rail?.top ?? 0) + NAME_HEIGHT;
@@ -232,7 +232,7 @@ function onpointerup(event: PointerEvent): void {
   release();
 }
 
-/** Actions can be seen, and taken back. Before the click, the menu would lie below the finger and get it. */
+/** Opens the menu of the clicked actions. If it opened on `pointerup`, it would lie under the finger and get the click. */
 function onclick(event: MouseEvent): void {
   if (clickedActions.length === 0) return;
   page.menu = {
@@ -247,7 +247,7 @@ function onclick(event: MouseEvent): void {
   };
 }
 
-/** A restart that finds a damaged or foreign disk has the steps of its recovery. */
+/** Opens an action's steps. For a restart that finds a damaged or foreign disk, these are the steps of its recovery. */
 function showSteps(action: ActionView): Promise<void> {
   const found = recoveries.find(({ server, time }) =>
     leadsTo(action, { kind: 'restart', node: server, time }),
@@ -277,7 +277,7 @@ function tipText(event: PointerEvent): string {
   return `${formatTime(mark.time)}: ${mark.name}${mark.more > 0 ? `, and ${mark.more} more` : ''}`;
 }
 
-// Arrow keys step by event, as everywhere on the page.
+// Handles Page Up and Page Down. Arrow keys step by event, as everywhere on the page.
 function onkeydown(event: KeyboardEvent): void {
   if (event.key === 'PageUp') void session.playback.goTo(session.shown.time + length / 20);
   else if (event.key === 'PageDown') void session.playback.goTo(session.shown.time - length / 20);
@@ -526,7 +526,7 @@ i {
   border-radius: 8px;
   font-size: 12px;
 }
-/* Easier to hit than they are high. */
+/* These low buttons get a larger area for clicks. */
 :is(.again button, .show-all)::after {
   content: "";
   position: absolute;

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** One chart in the view Charts: a metric over time, with a line for each server and a mark for each fault. */
 import type { ChartView, EventView } from '../core/core';
 import { layoutChart, measureText, spanAt } from '../drawing/charts';
 import { pixelAt, type Span, ticks } from '../drawing/time-axis';
@@ -16,11 +17,11 @@ interface Props {
   span: Span;
   /** The moment shown. */
   time: number;
-  /** Those within `span`. */
+  /** The faults within `span`. */
   faults: readonly EventView[];
-  /** The chosen server is down at the moment shown. */
+  /** Whether the chosen server is down at the moment shown. */
   isDown: boolean;
-  /** Of all servers, from the start to the moment shown. It takes the place of the large number. */
+  /** The value of all servers, from the start to the moment shown. It takes the place of the large number. */
   overall: number | undefined;
   ontime: (time: number) => void;
   ontable: () => void;
@@ -30,7 +31,7 @@ let { chart, until, servers, chosen, span, time, faults, isDown, overall, ontime
 
 /** Room for the names at the ends of the lines, in pixels. */
 const NAMES = 24;
-/** From one time on the axis to the next, at least. */
+/** The least distance between two ticks, in pixels. */
 const TICK_ROOM = 44;
 const SHORT_TICK_ROOM = 36;
 let boxWidth = $state(0);
@@ -39,14 +40,14 @@ const width = $derived(Math.max(1, boxWidth - NAMES));
 const drawn = $derived(layoutChart(chart, until, servers, span, { width, height }));
 const value = $derived(chart.servers[servers.indexOf(chosen)]?.[spanAt(until, time)]);
 const large = $derived(overall ?? value);
-/** A number of the last moment must not be taken for that of the run. */
+/** Says which period the large number covers, so that a current value is not taken for that of the whole run. */
 const covers = $derived.by(() => {
   if (overall === undefined) return value == null ? '' : 'now';
   return value == null ? 'overall' : `overall, ${measureText(value, chart.unit)} now`;
 });
 const axis = $derived({ span, begin: 0, end: width, vertical: false });
 const now = $derived(pixelAt(axis, time));
-/** Times with many digits need more room. */
+/** The ticks of the axis. Times with many digits need more room. */
 const times = $derived(
   // A whole time of day would leave room for one label.
   timeOfDay(0, 0)

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The values of one chart as a table, which replaces the charts after a click on a chart's title. */
 import type { SeriesView } from '../core/core';
 import { measureText } from '../drawing/charts';
 import { formatTime } from '../drawing/words';
@@ -12,7 +13,7 @@ let { series, chart = $bindable(), onclose }: Props = $props();
 
 const MAX_ROWS = 40;
 const shown = $derived(series.charts.find(({ id }) => id === chart));
-/** The newest moment, and others at equal distances before it. */
+/** The indexes of the rows: the newest moment, and others at equal distances before it. */
 const places = $derived.by(() => {
   const last = series.until.length - 1;
   const gap = Math.ceil((last + 1) / MAX_ROWS);

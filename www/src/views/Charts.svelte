@@ -1,10 +1,10 @@
 <script lang="ts">
+/** The view Charts: the metrics of all servers, over time or side by side at the moment shown. */
 import { getPage } from '../app/page.svelte';
 import Now from './Now.svelte';
 import OverTime from './OverTime.svelte';
 import ViewHeader from './ViewHeader.svelte';
 
-/** Numbers of all servers: over time, or beside each other at the moment shown. */
 const { session, views } = getPage();
 
 /** The server whose numbers are large. */

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The tab Now of the view Charts: a table of all servers' metrics, and how each differs from the leader's. */
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { CellView, ComparisonRow } from '../core/core';
@@ -9,7 +10,7 @@ const { session } = getPage();
 const measures = untrack(() => new Measures(session, 'comparison'));
 const comparison = $derived(measures.result);
 
-/** Only rows in which a server differs from the leader. */
+/** Whether to show only rows in which a server differs from the leader. */
 let onlyDifferences = $state(false);
 /** The cell under the pointer or with the focus: a line below the table has all its digits. */
 let active: { row: ComparisonRow; server: number; cell: CellView } | undefined = $state.raw();
@@ -20,7 +21,7 @@ const rows = $derived(
   ) ?? [],
 );
 
-/** Large numbers are shortened; the line below the table has all digits. */
+/** Formats a cell, and shortens large counts of bytes. The line below the table has all digits. */
 function short(cell: CellView, unit: string): string {
   const value = Number(cell.text);
   if (unit !== 'bytes' || !Number.isFinite(value) || value < 10_000) {

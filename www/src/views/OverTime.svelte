@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The tab Over time of the view Charts. The vertical line in each chart is the moment shown, and can be dragged. */
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { EventView, SeriesView } from '../core/core';
@@ -9,20 +10,19 @@ import { REPLACED } from '../session/replaced';
 import Chart from './Chart.svelte';
 import ChartTable from './ChartTable.svelte';
 
-/** Ten charts. The line in all of them is the position of the timeline, and can be dragged, too. */
 let { chosen }: { chosen: number } = $props();
 const { session, zoom } = getPage();
 const measures = untrack(() => new Measures(session, 'series'));
 
-/** Also what follows the moment shown, if it was shown before. */
+/** The data of the charts. It includes what follows the moment shown, if that was read before. */
 let series: SeriesView | undefined = $state.raw();
-/** An action has changed what follows. */
+/** Whether an action or another run has made `series` invalid. */
 let outdated = false;
 /** The chart that is shown as a table. */
 let table: string | undefined = $state();
 
 const MAX_FAULTS = 100;
-/** So many have their sentence below the charts: the last ones until the moment shown, or the first ones. */
+/** How many faults are listed below the charts: the last ones until the moment shown, or else the first ones. */
 const NAMED_FAULTS = 3;
 let allFaults: readonly EventView[] = $state.raw([]);
 const faults = $derived(

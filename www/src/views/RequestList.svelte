@@ -1,10 +1,11 @@
 <script lang="ts">
+/** The table that the view Requests shows in place of its chart, after a click on As a list. */
 import { type LabeledRequest, outcomeText } from '../drawing/request-chart';
 import { formatDuration, formatTime } from '../drawing/words';
 
 interface Props {
   operations: readonly LabeledRequest[];
-  /** The ids of those that contradict each other. */
+  /** The ids of the requests whose answers contradict each other. */
   members: ReadonlySet<number>;
   why: string | undefined;
   onpick: (one: LabeledRequest) => void;

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The view Requests: a bar for each request until its answer, and a line for one order that explains all answers. */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import List from '@lucide/svelte/icons/list';
 import { untrack } from 'svelte';
@@ -20,23 +21,22 @@ import { pointIn } from '../ui/scale.svelte';
 import RequestList from './RequestList.svelte';
 import ViewHeader from './ViewHeader.svelte';
 
-/** What each client asked, from request to answer, and one order that explains all answers. */
 const page = getPage();
 const { session } = page;
 const requests = untrack(() => new RequestHistory(session));
 
-/** So many keys are in the menu; the others have a menu of their own. */
+/** How many keys the menu lists. The others are in a submenu. */
 const KEYS_IN_MENU = 8;
-/** A request and its name need so much time axis, in pixels. */
+/** The length of axis that a request and its label need, in pixels. */
 const REQUEST_LENGTH = 110;
-/** The line through more requests is thin. */
+/** With more requests than this, the line through them is thin. */
 const MANY = 30;
 const MIN_NAMED_LENGTH = 200;
 
 let asList = $state(false);
 let width = $state(0);
 let height = $state(0);
-/** Of the whole view; `width` and `height` are those of the rows. */
+/** The size of the whole view; `width` and `height` are those of the rows. */
 let viewWidth = $state(0);
 let viewHeight = $state(0);
 const vertical = $derived(runsDown(viewWidth, viewHeight));
@@ -51,7 +51,7 @@ const times = $derived(ticks(axis));
 const room = $derived(
   vertical ? { first: 26, last: width - 84 } : { first: 64, last: height - 56 },
 );
-/** While time runs, the drawing is moved along. It is drawn anew when there are new requests. */
+/** What was laid out last. While time runs, that drawing is only shifted until new requests come. */
 let drawn = $state.raw({
   span: requests.span,
   time: session.shown.time,
@@ -73,7 +73,7 @@ const drawnAxis = $derived({ ...axis, span: drawn.span });
 const chart = $derived(layoutRequests(drawn.operations, drawnAxis, room, drawn.time));
 /** How far the drawing has moved, in pixels. */
 const shift = $derived(pixelAt(axis, drawn.span.from) - axis.begin);
-/** Many rows are drawn with less: round corners and dashes take most of the time. */
+/** Whether there are so many rows that they are drawn plainly. Round corners and dashes take most of the time. */
 const thin = $derived(chart.gap < 24);
 /** Only the rows that are scrolled into view are drawn, and some beyond them. */
 const SCROLL_STEP = 70;
@@ -90,14 +90,14 @@ const now = $derived(pixelAt(axis, session.shown.time));
 const isNowVisible = $derived(now >= axis.begin - 1 && now <= axis.end + 1);
 
 const view = $derived(requests.view);
-/** The one that was chosen, else the newest. */
+/** The contradiction that was chosen, or else the newest. */
 const contradiction = $derived(view?.contradictions.at(requests.contradiction ?? -1));
 const members = $derived(new Set(contradiction?.operations));
 const reason = $derived(contradiction && contradictionReason(contradiction, requests.operations));
 const wrong = $derived(chart.bars.find(({ operation }) => operation.id === reason?.wrong.id));
 const before = $derived(chart.bars.find(({ operation }) => operation.id === reason?.before?.id));
 
-/** The line has its name where it is longest between two requests of a row. */
+/** The position of the order line's label, on its longest stretch between two requests of a row. */
 const orderName = $derived.by(() => {
   if (vertical) return undefined;
   const parts = chart.order.flatMap(({ operation, across }, place) => {
@@ -151,7 +151,7 @@ $effect(() => {
   };
 });
 
-/** From places along and across the time axis to the drawing. */
+/** Converts a position along and across the time axis into SVG coordinates. */
 const point = (along: number, across: number): string =>
   vertical ? `${across} ${along}` : `${along} ${across}`;
 const at = (along: number, across: number): { x: number; y: number } =>
@@ -162,7 +162,7 @@ const box = (begin: number, end: number, across: number, thickness: number) => (
   height: vertical ? Math.max(0, end - begin) : thickness,
 });
 
-/** A line across all rows at a moment. */
+/** Returns the path of a line across all rows at a moment. */
 const moment = (along: number): string =>
   `M${point(along, vertical ? 26 : 12)}L${point(along, breadth - (vertical ? 60 : 22))}`;
 
@@ -597,7 +597,7 @@ circle {
 .beyond {
   stroke-dasharray: 2 6;
 }
-/* On phones. */
+/* On phones, time runs down. */
 .vertical {
   grid-template: 52px minmax(0, 1fr) / 44px minmax(0, 1fr);
 }

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The view Sequence: a diagram on a canvas, with a lane for each server and client and an arrow for each message. */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import { untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
@@ -130,7 +131,7 @@ const openMenu = (at: HTMLElement | Point): void => {
   page.menu = { label: 'Sequence', at, entries: sequenceMenu(page) };
 };
 
-/** A server, a client or the model. */
+/** Selects the server, client or model of a lane. */
 function select(name: string, lane: number): void {
   const id = Number(name.slice(1));
   const node = lane < (view?.servers ?? 0) && shown.nodes[lane];

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The visible messages and events of the view Sequence as a table, which can replace its canvas. */
 import type { WindowView } from '../core/core';
 import type { Span } from '../drawing/time-axis';
 import { formatTime, KIND_NAMES } from '../drawing/words';
@@ -9,7 +10,7 @@ interface Props {
   span: Span;
   hidden: ReadonlySet<number>;
   focus: Focus;
-  /** The label of a trace's message has its number. */
+  /** Whether the run is a trace, whose message labels already have their numbers. */
   isTrace: boolean;
 }
 let { view, span, hidden, focus, isTrace }: Props = $props();

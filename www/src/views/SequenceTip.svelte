@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The tooltip in the view Sequence for the message or event under the pointer. */
 import type { EventView, WindowView } from '../core/core';
 import type { Hit, Point } from '../drawing/sequence';
 import { formatCount, formatDuration, formatTime, KIND_NAMES } from '../drawing/words';

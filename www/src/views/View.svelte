@@ -1,7 +1,7 @@
 <script lang="ts">
+/** Shows the chosen view on the stage, in place of the cluster. Each view loads when it is first shown. */
 import { getPage } from '../app/page.svelte';
 
-/** What takes the place of the cluster. Each view loads when it is first shown. */
 const { views, session, incidents } = getPage();
 </script>
 

@@ -1,7 +1,7 @@
 <script lang="ts">
+/** The top of the views Charts and Requests: their controls, and two lines that say how to read the drawing. */
 import type { Snippet } from 'svelte';
 
-/** What a view can be set to, and two lines that say how to read its drawing. */
 let { children, explains }: { children: Snippet; explains: string } = $props();
 </script>
 
