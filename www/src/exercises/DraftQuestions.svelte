@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The part of the panel Make an exercise in which a teacher writes questions and their answers. */
 import Plus from '@lucide/svelte/icons/plus';
 import { SvelteMap } from 'svelte/reactivity';
 import { getPage } from '../app/page.svelte';

@@ -1,8 +1,8 @@
 <script lang="ts">
+/** The list of exercises on Home, with a button that opens each. */
 import { getPage } from '../app/page.svelte';
 import { EXERCISES } from './catalogue';
 
-/** The exercises on Home. */
 const { scenarios, panel } = getPage();
 
 function make(): void {

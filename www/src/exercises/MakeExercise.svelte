@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Make an exercise, which turns the open run into one. The teacher's own actions are its solution. */
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { ExerciseChoices, ExerciseFiles, ExerciseTask, GoalChoice } from '../core/core';
@@ -15,9 +16,8 @@ import { toQuestion } from './draft.svelte';
 import Option from './Option.svelte';
 import { VERB_GROUPS, verbList } from './verbs';
 
-/** Makes an exercise of the run on the screen: the teacher's own actions are its solution. */
 const { session, draft } = getPage();
-/** Earlier actions are always given to the students. */
+/** How many of the last actions can be part of the solution. Earlier actions are always given to the students. */
 const MAX_LISTED = 30;
 
 $effect(() => {
@@ -45,7 +45,7 @@ $effect(() => {
     );
   }
 });
-/** Alerts and hit rates depend on how a task is solved, so they would rule out other solutions. */
+/** Tells whether a goal is chosen. Alerts and hit rates are off by default, as they would rule out other solutions. */
 const isGoal = ({ name, isMetAnyway }: GoalChoice): boolean =>
   draft.goals[name] ?? (!isMetAnyway && !['alerts', 'hit_percent_at_least'].includes(name));
 const goals = $derived(choices.goals.filter(isGoal));
@@ -54,7 +54,7 @@ const isAllowed = ({ name, verbs }: (typeof VERB_GROUPS)[number]): boolean =>
 const ofGroups = $derived(VERB_GROUPS.filter(isAllowed).flatMap(({ verbs }) => verbs));
 const alsoNeeded = $derived(choices.verbs.filter((verb) => !ofGroups.includes(verb)));
 
-/** If exactly one known bug is on, all of its subject. */
+/** The known bugs that students choose from: if exactly one is on, all that share its subject. */
 const bugs = $derived.by(() => {
   const [on, ...more] = session.shown.scenario?.mutants ?? [];
   const subject = session.catalogue.subjects.find(({ mutants }) =>
@@ -80,7 +80,7 @@ function files(): Promise<ExerciseFiles> {
     .then(ofOpenRun);
 }
 
-/** By the `value` of their button. Each returns what to tell. */
+/** The ways to hand the exercise out, by the `value` of their button. Each returns a message for the teacher. */
 const OUTPUTS: Record<string, (made: ExerciseFiles, name: string) => Promise<string>> = {
   async teachers({ teachers }, name) {
     saveToml(`${name}-teacher`, teachers);

@@ -1,11 +1,12 @@
 <script lang="ts">
-/** A checkbox with its text, or a radio button if it belongs to a `group`. */
+/** A labeled checkbox in the forms of an exercise, or a radio button if it belongs to a `group`. */
+
 interface Props {
   group?: string;
   checked: boolean;
   onchange: (checked: boolean) => unknown;
   text: string;
-  /** After the text, in a softer color. */
+  /** A remark after the text, in a softer color. */
   note?: string;
 }
 let { group, checked, onchange, text, note = '' }: Props = $props();

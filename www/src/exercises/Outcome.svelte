@@ -1,10 +1,10 @@
 <script lang="ts">
+/** A goal or an answer in an exercise's task, marked right or wrong. `met` is undefined while nothing is decided. */
 import Check from '@lucide/svelte/icons/check';
 import Circle from '@lucide/svelte/icons/circle-dashed';
 import X from '@lucide/svelte/icons/x';
 import type { Snippet } from 'svelte';
 
-/** A goal or an answer with its mark. `met` is undefined while nothing is decided. */
 let { met, children }: { met: boolean | undefined; children: Snippet } = $props();
 </script>
 

@@ -1,10 +1,10 @@
 <script lang="ts">
+/** The questions in the panel of an exercise's task. Once they are answered, it shows the student's predictions. */
 import { getPage } from '../app/page.svelte';
 import type { Exercise } from '../core/core';
 import Option from './Option.svelte';
 import Outcome from './Outcome.svelte';
 
-/** The questions of an exercise, and then the student's predictions. */
 let { file }: { file: Exercise } = $props();
 const { session, exercises } = getPage();
 

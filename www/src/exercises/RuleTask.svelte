@@ -1,11 +1,11 @@
 <script lang="ts">
+/** The part of an exercise's task that shows the rule that a student would hand in, and how its test went. */
 import { getPage } from '../app/page.svelte';
 import { formatCount } from '../drawing/words';
 import { isSameRule } from '../rules/rules.svelte';
 import type { RuleName } from '../rules/texts';
 import Outcome from './Outcome.svelte';
 
-/** The rule that a student would hand in, and how its test went. */
 let { name }: { name: RuleName } = $props();
 const { rules, exercises } = getPage();
 const text = $derived(rules.drafts[name]);

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel of an exercise as a student sees it: the task, the questions, the goals, and the file to hand in. */
 import X from '@lucide/svelte/icons/x';
 import { tick } from 'svelte';
 import { getPage } from '../app/page.svelte';
@@ -16,7 +17,6 @@ import Questions from './Questions.svelte';
 import RuleTask from './RuleTask.svelte';
 import { verbList } from './verbs';
 
-/** An exercise as a student sees it: the task, the questions, the goals, and the file to hand in. */
 const { session, scenarios, exercises } = getPage();
 const { shown, playback } = session;
 const exercise = $derived(shown.exercise);
@@ -27,7 +27,7 @@ const own = $derived(
 const atEnd = $derived(shown.time === shown.endTime && !playback.moving);
 
 let goals: readonly Expectation[] = $state.raw([]);
-/** The goals are those at the end of the run, where they count. */
+/** Whether `goals` were read at the end of the run, where they count. */
 let areFinal = $state(false);
 let asked = 0;
 $effect(() => {
@@ -35,7 +35,7 @@ $effect(() => {
   const wasAtEnd = atEnd;
   areFinal = false;
   if (playback.moving && goals.length > 0) return;
-  // A question that waits for a command can be answered after a later one.
+  // Queries are numbered, because one that waits for a command can be answered after a later one.
   const number = ++asked;
   void session.queue.ask('goals').then((now) => {
     if (now === REPLACED || (number !== asked && goals.length > 0)) return;

@@ -4,10 +4,10 @@ import type { Question } from '../core/core';
 
 export interface DraftQuestion {
   ask: string;
-  /** One in each line. */
+  /** The choices, one in each line. */
   choices: string;
   right: string;
-  /** By choice. */
+  /** Why each wrong choice is wrong, by its text. */
   reasons: SvelteMap<string, string>;
 }
 
@@ -18,7 +18,7 @@ export class Draft {
   name = $state('');
   task = $state('');
   questions: DraftQuestion[] = $state([]);
-  /** Actions by their ids, which belong to one run. */
+  /** Which actions belong to the solution, by their ids. The ids are valid for one run. */
   solution: Switched = $state({});
   goals: Switched = $state({});
   groups: Switched = $state({});
@@ -28,7 +28,7 @@ export class Draft {
   showsAnswers = $state(false);
   #run: number | undefined;
 
-  /** Keeps the texts, and forgets what was chosen of another run. */
+  /** Forgets the solution and the goals if they were chosen for another run. The texts stay. */
   useRun(run: number): void {
     if (this.#run !== run) [this.solution, this.goals] = [{}, {}];
     this.#run = run;

@@ -1,3 +1,4 @@
+/** Loads the scenario file of a built-in exercise on demand. */
 import { EXERCISES } from './catalogue';
 
 const FILES = import.meta.glob<string>('./files/*.toml', { query: '?raw', import: 'default' });

@@ -10,7 +10,7 @@ export class Exercises {
   /** Answers that are not confirmed yet, by the place of their question. They outlast the panel. */
   readonly chosen = new SvelteMap<number, string>();
   readonly #page: Page;
-  /** Of the last exercise: its name, and the rule that it asks for. */
+  /** The name of the last exercise, and the rule that it asks for. */
   #last: { name: string; rule: RuleName | undefined } | undefined = $state.raw();
 
   constructor(page: Page) {
@@ -39,7 +39,7 @@ export class Exercises {
     this.chosen.clear();
   }
 
-  /** An exercise is open, or the run in which its rule failed has replaced it for a while. */
+  /** Whether an exercise is open, or the run in which its rule failed has replaced it for a while. */
   get hasTask(): boolean {
     const { session, rules } = this.#page;
     return (
@@ -69,7 +69,7 @@ export class Exercises {
     panel.open('rule');
   }
 
-  /** Puts the rule of the field into the run. Returns false if it is no rule; the page then says why. */
+  /** Puts the typed rule into the run. Returns false if it is invalid; the page then says why. */
   async useRule(): Promise<boolean> {
     const { session, rules } = this.#page;
     const { rule } = this;

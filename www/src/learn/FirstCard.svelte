@@ -1,14 +1,14 @@
 <script lang="ts">
+/** The welcome card beside the cluster on a first visit. It appears while the core is still loading. */
 import ArrowRight from '@lucide/svelte/icons/arrow-right';
 import Power from '@lucide/svelte/icons/power';
 import { getPage } from '../app/page.svelte';
 import { FIRST_STORIES } from '../stories/catalogue';
 
-/** What a first visitor reads, beside the cluster, already while that loads. */
 interface Props {
   height: number;
   isLoading: boolean;
-  /** An earlier click takes effect then. */
+  /** Resolves when the page has loaded. An earlier click takes effect then. */
   loaded: Promise<void>;
 }
 let { height = $bindable(), isLoading, loaded }: Props = $props();

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The goals and questions of a step, in a lesson's panel. `onlyCurrent` shows just the open one, or else the last. */
 import Check from '@lucide/svelte/icons/check';
 import { getPage } from '../app/page.svelte';
 import { isQuestion } from '../lessons/lesson';
@@ -6,7 +7,6 @@ import { goalKey } from '../lessons/lesson-state';
 import Choices from '../ui/Choices.svelte';
 import Prose from '../ui/Prose.svelte';
 
-/** The goals and questions of a lesson's step. With `onlyCurrent`, the open one, or else the last. */
 let { onlyCurrent }: { onlyCurrent: boolean } = $props();
 const { lessons } = getPage();
 
@@ -104,7 +104,7 @@ li:not([hidden]) {
 strong {
   font-weight: 600;
 }
-/* What is to do stays in sight while the text scrolls. */
+/* The goal stays in sight while the text scrolls. */
 :global(.sheets) ul:not(:has(li:not([hidden]) .question)) {
   position: sticky;
   bottom: -8px;

@@ -1,9 +1,9 @@
 <script lang="ts">
+/** An overlay on the whole page, with rings around the elements that a lesson's goal points at. */
 import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { boxOf } from '../ui/scale.svelte';
 
-/** Draws rings around the elements that a lesson highlights. */
 const { lessons } = getPage();
 
 interface Box {
@@ -15,15 +15,15 @@ interface Box {
   /** What is left out at the bottom, so that the ring does not cross the note of a server. */
   open: number;
 }
-/** Between an element and its ring, in pixels. What is drawn has its own, so that no text lies below the ring. */
+/** The gap between an element and its ring, in pixels. Shapes on the stage have their own, clear of their text. */
 const MARGIN = 4;
-/** Rows of the logs are close to each other. */
+/** A smaller gap, because rows of the logs are close to each other. */
 const ROW_MARGIN = 2;
-/** The names in the logs begin at their edge. */
+/** A wider gap, because the names in the logs begin at their edge. */
 const LOGS_SIDE_MARGIN = 6;
 
 let boxes: Box[] = $state.raw([]);
-/** Panels have been scrolled to them. Then the learner may scroll on. */
+/** The elements that were scrolled into view. That happens once, so that the learner can scroll on. */
 const revealed = new WeakSet<Element>();
 
 function measure(): Box[] {

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** Home, which covers the stage with all stories, lessons and exercises by topic. The run pauses while it is open. */
 import { onMount } from 'svelte';
 import { MANUAL } from '../app/outside';
 import { getPage, type Page } from '../app/page.svelte';
@@ -11,7 +12,6 @@ import RecentRuns from './RecentRuns.svelte';
 import TopicCard from './TopicCard.svelte';
 import { TOPICS } from './topics';
 
-/** All that there is to see, by topic. Simulated time stands still until the run is shown again. */
 const page = getPage();
 const { scenarios, panel, session } = page;
 
@@ -28,7 +28,7 @@ onMount(() => {
   };
 });
 $effect(() => {
-  // What was opened begins with its servers, whatever the last run was seen as.
+  // A new run opens in the view Cluster, whichever view the last one had.
   if (session.shown.opened !== opened && !session.shown.recording) page.views.show('cluster');
   if (
     session.shown.opened !== opened ||
@@ -48,7 +48,7 @@ function leaveFor(open: (page: Page) => unknown): void {
   <header>
     <h2>What do you want to see?</h2>
     <a class="soft" href={MANUAL}>The manual</a>
-    <!-- The page's header has no room for it. -->
+    <!-- On a phone, the page's header has no room for this button. -->
     {#if phone.current}
       <button class="link soft" onclick={() => (page.finding = true)}>Find anything</button>
     {/if}

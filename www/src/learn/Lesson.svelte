@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel of the open lesson. While another panel has its place, it is `brief`: only a box above the cluster. */
 import { getPage } from '../app/page.svelte';
 import Shadows from '../cards/Shadows.svelte';
 import { isQuestion } from '../lessons/lesson';
@@ -10,10 +11,9 @@ import Steps from '../ui/Steps.svelte';
 import Words from '../ui/Words.svelte';
 import Goals from './Goals.svelte';
 
-/** A lesson in the panel of steps. While a card or another panel has that place, its goal stands above the cluster. */
 interface Props {
   brief: boolean;
-  /** The step's text fits above the cluster, too. */
+  /** Whether the step's text fits above the cluster, too. */
   hasRoom: boolean;
   height: number;
 }
@@ -82,7 +82,7 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
     <button class="quiet push" aria-pressed={lessons.showing} onclick={() => lessons.show()}>
       Show me
     </button>
-    <!-- Where Next was: a second click must not give the solution away. -->
+    <!-- Hint stands where Next was, so that a second click does not give the solution away. -->
     {#if step?.hint}
       <button aria-expanded={hintShown} onclick={() => (hintShown = !hintShown)}>Hint</button>
     {/if}
@@ -150,7 +150,7 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
   font-size: 14px;
   line-height: 1.4;
 }
-/* Its width is the same for all buttons, so that nothing moves when the step is done. */
+/* The footer's width is the same for all buttons, so that nothing moves when the step is done. */
 footer {
   display: flex;
   flex: 0 0 160px;
@@ -176,7 +176,7 @@ footer {
   visibility: hidden;
 }
 @media (max-height: 499px) {
-  /* In the place of the caption. */
+  /* The brief lesson takes the caption's place. */
   .brief {
     inset: auto calc(var(--right) + 8px) 8px 8px;
   }

@@ -1,11 +1,14 @@
 <script lang="ts">
+/**
+ * Frames over the page around what a lesson's text talks about. One frame holds all that a selector matches, such
+ * as an entry in every log.
+ */
 import { onMount } from 'svelte';
 import { boxOf } from '../ui/scale.svelte';
 
-/** Frames what the text of a lesson talks about. One frame holds all that a selector matches: an entry in every log. */
 let { selectors }: { selectors: readonly string[] } = $props();
 
-/** In pixels. */
+/** The gap between a frame and its content, in pixels. */
 const MARGIN = 4;
 
 const frames: (HTMLElement | null)[] = $state([]);
@@ -26,7 +29,7 @@ function place(frame: HTMLElement, selector: string): void {
   });
 }
 
-// What is framed moves with the run, with panels and with the window.
+// Measure on every animation frame, because the elements move with the run, the panels and the window.
 onMount(() => {
   let request = 0;
   const draw = (): void => {

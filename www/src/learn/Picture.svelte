@@ -1,7 +1,7 @@
 <script lang="ts">
+/** The small drawing on a topic's card on Home, in the shapes and colors of the stage. */
 import { CROWN } from '../drawing/geometry';
 
-/** A small drawing of a topic, in the shapes and colors of the stage. */
 let { of }: { of: string } = $props();
 </script>
 

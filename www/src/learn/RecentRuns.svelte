@@ -1,8 +1,8 @@
 <script lang="ts">
+/** The list on Home of the runs that the visitor has changed, in any tab. Without any, it draws nothing. */
 import { getPage } from '../app/page.svelte';
 import type { SavedRun } from '../share/saved-run';
 
-/** Offers the runs that the visitor has changed, in any tab. Without any, it draws nothing. */
 const { scenarios } = getPage();
 
 const FIRST = 3;

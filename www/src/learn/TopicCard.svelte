@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The card of one topic on Home: its best stories and lessons, its chapter, and the others behind More. */
 import ArrowRight from '@lucide/svelte/icons/arrow-right';
 import Check from '@lucide/svelte/icons/check';
 import { getPage } from '../app/page.svelte';
@@ -6,7 +7,6 @@ import Picture from './Picture.svelte';
 import { openSubject, withNames } from './subjects';
 import type { Topic } from './topics';
 
-/** One topic on Home: its best subjects, its chapter, and the other subjects behind More. */
 let { topic }: { topic: Topic } = $props();
 const page = getPage();
 

@@ -1,4 +1,4 @@
-/** The leader learns how to evict. Then a model service says which keys to evict, and gives bad advice. */
+/** The lesson on eviction. The leader learns how to evict; then a model service chooses the keys, and gives bad advice. */
 import type { NodeView, ServiceMode } from '../core/core';
 import { act, all, happened, inFlight, MODEL, messageElement, PLAY, server } from './conditions';
 import type { Condition, DemoStep, Lesson, Note, RunState } from './lesson';
@@ -16,7 +16,7 @@ const countReads = (run: RunState): { hits: number; all: number } => {
   const hits = run.clients.reduce((sum, client) => sum + client.hits, 0);
   return { hits, all: hits + run.clients.reduce((sum, client) => sum + client.misses, 0) };
 };
-/** Since the goal was set; undefined before `minReads` reads. */
+/** Returns the hit rate since the goal was set, or undefined before `minReads` reads. */
 const hitRate = (
   minReads: number,
   context: { before: RunState } & RunState,
@@ -26,7 +26,10 @@ const hitRate = (
   return reads >= minReads ? (now.hits - then.hits) / reads : undefined;
 };
 
-/** Only at the leader: while time runs, the servers' details are of different moments, and equal caches would seem to differ. */
+/**
+ * Says how full the leader's cache is. Followers get no note: while time runs, the servers' details are of
+ * different moments, and equal caches would seem to differ.
+ */
 function cacheNote({ id, role }: NodeView, { details }: RunState): Note | undefined {
   const cache = details.find((detail) => detail.id === id)?.cache;
   if (cache == null || role !== 'leader') return undefined;

@@ -1,6 +1,6 @@
 import type { Action } from '../core/core';
 
-/** What to type at a prompt for a request of a lesson. A command can't choose its server or its kind of read. */
+/** Returns the Redis command for a lesson's request, if it has one. A command can't choose its server or kind of read. */
 export function commandLine(action: Action | undefined): string | undefined {
   if (action?.do === 'put')
     return `SET ${action.key} ${action.value.includes(' ') ? `"${action.value}"` : action.value}`;

@@ -1,4 +1,4 @@
-/** Majorities: how many servers can fail, and what happens when too many do. */
+/** The lesson on majorities: how many servers can fail, and what happens when too many do. */
 import {
   all,
   allConnected,

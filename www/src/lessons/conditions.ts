@@ -28,7 +28,7 @@ export const oldLeader: FindServer = (run) => {
   );
 };
 
-/** Of several servers, the one that the learner has selected. */
+/** Returns the one of `nodes` that the learner has selected. */
 const chosen = ({ selected }: RunState, nodes: readonly NodeView[]): NodeView | undefined =>
   nodes.find(({ id }) => selected !== undefined && 'node' in selected && selected.node === id);
 
@@ -84,7 +84,7 @@ export const not =
   (context) =>
     !condition(context);
 
-/** An event of this kind has happened, at this server if one is given. */
+/** Holds if an event of this kind has happened, at this server if one is given. */
 export const happened =
   (kind: EventKind, at?: FindServer): Condition =>
   (context) => {
@@ -94,14 +94,14 @@ export const happened =
     );
   };
 
-/** At least `times` events with matching facts have happened. */
+/** Holds if at least `times` events with matching facts have happened. */
 export const happenedWhere =
   (matches: (facts: Facts) => boolean, times = 1): Condition =>
   (context) =>
     context.since.filter((event) => event.facts !== undefined && matches(event.facts)).length >=
     times;
 
-/** There is such a server, and it matches. */
+/** Holds if there is such a server, and it matches. */
 export const exists =
   (find: FindServer, matches: (node: NodeView, run: RunState) => boolean = () => true): Condition =>
   (context) => {
@@ -109,23 +109,23 @@ export const exists =
     return node !== undefined && matches(node, context);
   };
 
-/** At least `count` running servers match. */
+/** Holds if at least `count` running servers match. */
 export const atLeast =
   (count: number, matches: (node: NodeView, run: RunState) => boolean): Condition =>
   (context) =>
     context.nodes.filter((node) => up(node) && matches(node, context)).length >= count;
 
-/** A leader runs that is not isolated. */
+/** Holds if the leader is running and not isolated. */
 export const leaderConnected: Condition = (context) =>
   exists(leader, (node) => !isIsolated(context, node.id))(context);
 
-/** At least `count` servers are down or isolated. */
+/** Holds if at least `count` servers are down or isolated. */
 export const downOrIsolated =
   (count: number): Condition =>
   (context) =>
     context.nodes.filter((node) => !up(node) || isIsolated(context, node.id)).length >= count;
 
-/** At least `count` servers lead at this moment, each its own term. */
+/** Holds if at least `count` servers lead at this moment, each its own term. */
 export const leadersAtOnce =
   (count: number): Condition =>
   (context) =>
@@ -133,11 +133,11 @@ export const leadersAtOnce =
       context.nodes.filter((node) => up(node) && node.role === 'leader').map((node) => node.term),
     ).size >= count;
 
-/** A server leads a later term than any server knew before. */
+/** Holds if a server leads a later term than any server knew before. */
 export const newLeaderElected: Condition = (context) =>
   (leader(context)?.term ?? 0) > Math.max(0, ...context.before.nodes.map((node) => node.term));
 
-/** Another server leads than before. */
+/** Holds if another server leads than before. */
 export const leaderChanged: Condition = (context) => {
   const [now, before] = [leader(context), leader(context.before)];
   return (
@@ -145,18 +145,18 @@ export const leaderChanged: Condition = (context) => {
   );
 };
 
-/** The server that led before is down or isolated. */
+/** Holds if the server that led before is down or isolated. */
 export const leaderDownOrIsolated: Condition = (context) => {
   const before = leader(context.before);
   const now = before && context.nodes.find((node) => node.id === before.id);
   return now !== undefined && (!up(now) || isIsolated(context, now.id));
 };
 
-/** All servers run, and no link is cut. */
+/** Holds if all servers run, and no link is cut. */
 export const allConnected: Condition = (context) =>
   context.cuts.length === 0 && context.nodes.every(up);
 
-/** All servers run, and have stored and applied the same entries. */
+/** Holds if all servers run, and have stored and applied the same entries. */
 export const allCaughtUp: Condition = ({ nodes }) => {
   const [first] = nodes;
   return (
@@ -174,13 +174,13 @@ export const allCaughtUp: Condition = ({ nodes }) => {
 
 const isWritten = (facts: Facts): boolean => facts.is === 'written' || facts.is === 'counted';
 export const writeAcknowledged: Condition = happenedWhere(isWritten);
-/** A client has asked for a value. */
+/** Holds if a client has asked for a value. */
 export const readSent: Condition = happenedWhere((facts) => facts.is === 'read');
-/** A client has read a value. */
+/** Holds if a client has read a value. */
 export const valueRead: Condition = happenedWhere(
   (facts) => facts.is === 'found' && facts.value !== undefined,
 );
-/** A client has incremented a number and got the new one. */
+/** Holds if a client has incremented a number and got the new one. */
 export const incremented: Condition = happenedWhere((facts) => facts.is === 'counted');
 
 export const checkFailed =
@@ -193,7 +193,7 @@ export const inFlight =
   (...kinds: readonly MessageKind[]): Condition =>
   (context) =>
     context.messages.some((message) => kinds.includes(message.kind));
-/** Such a message is on its way, and far enough from its sender to be seen. */
+/** Holds if such a message is on its way, and far enough from its sender to be seen. */
 export const halfway =
   (wanted: MessageKind): Condition =>
   ({ messages, time }) =>
@@ -201,7 +201,7 @@ export const halfway =
       ({ kind, sentAt, arrivesAt }) => kind === wanted && time - sentAt >= (arrivesAt - sentAt) / 3,
     );
 
-/** The learner has selected this server. */
+/** Holds if the learner has selected this server. */
 export const selected =
   (find: FindServer): Condition =>
   (context) =>
@@ -209,7 +209,7 @@ export const selected =
     'node' in context.selected &&
     context.selected.node === find(context)?.id;
 
-/** The learner went back in time. */
+/** Holds if the learner went back in time. */
 export const wentBack: Condition = (context) => context.wentBack;
 
 // Steps of "Show me".
@@ -217,7 +217,7 @@ export const wentBack: Condition = (context) => context.wentBack;
 export const act = (action: (run: RunState) => Action | undefined, until?: Condition): DemoStep =>
   until ? { act: action, until } : { act: action };
 
-/** Does nothing if there is no such server. */
+/** Applies an action to a server, or does nothing if there is no such server. */
 export const onServer = (
   find: FindServer,
   action: 'crash' | 'restart' | 'isolate' | 'take_snapshot',
@@ -239,10 +239,10 @@ export const heal: DemoStep = act(() => ({ do: 'heal' }));
 
 export const playUntil = (until: Condition): DemoStep => ({ until });
 
-/** Event by event, for moments that are over soon. */
+/** Advances event by event, for moments that are over soon. */
 export const stepUntil = (until: Condition): DemoStep => ({ until, byEvent: true });
 
-/** Drops the first message of this kind to an address that starts like this. */
+/** Drops the first message of this kind whose receiver's address starts with `to`. */
 export const dropMessage = (kind: MessageKind, to: string): DemoStep =>
   act((run) => {
     const message = run.messages.find((one) => one.kind === kind && one.to.startsWith(to));
@@ -311,12 +311,12 @@ export const THIRD_CLIENT = clientElement(3);
 export const LOGS = element('[aria-label="Logs"]');
 export const STATUS = element('[data-status]');
 export const MODEL = element('[data-model]');
-/** Its menu has Partition and Heal. */
+/** The button Break something, whose menu has Partition and Heal. */
 export const BREAK = element('[data-break]');
 
 // Notes below servers.
 
-/** A crashed server has no badge for its term, although its disk keeps that, too. */
+/** Says whom a server voted for. For a crashed one it adds the stored term, which has no badge then. */
 export function voteNote(node: NodeView): Note {
   const vote = node.votedFor == null ? 'no vote' : `voted for n${node.votedFor}`;
   return { text: up(node) ? vote : `term ${node.term}, ${vote}` };

@@ -1,10 +1,13 @@
-/** The two majorities that keep a write. The leader may crash at any moment, so they are read from the run. */
+/**
+ * The two overlapping majorities that `story-crash.ts` draws. They are read from the run, because the learner may
+ * crash the leader at any moment.
+ */
 
 import type { NodeView } from '../core/core';
 import { leader } from './conditions';
 import type { Majority, Note, RunState } from './lesson';
 
-/** The servers by which the last entry before the election was committed, and those that voted in it. */
+/** Returns the servers by which the last entry before the election was committed, and those that voted in it. */
 export function majorities(run: RunState): readonly Majority[] {
   const elected = leader(run);
   const commit = run.stage?.inherited;

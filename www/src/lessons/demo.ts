@@ -15,7 +15,7 @@ export class Demo {
   readonly #steps: readonly DemoStep[];
   readonly #controls: DemoControls;
   #at = 0;
-  /** The current step has acted, and waits until its condition is true. */
+  /** Whether the current step has acted, and waits until its condition is true. */
   #acted = false;
 
   constructor(steps: readonly DemoStep[], controls: DemoControls) {
@@ -23,7 +23,7 @@ export class Demo {
     this.#controls = controls;
   }
 
-  /** To be called for each moment shown until the goal is met. */
+  /** Advances the demo. Call it for each moment shown, until the goal is met. */
   update(context: GoalContext): void {
     for (let step = this.#steps[this.#at]; step !== undefined; step = this.#steps[this.#at]) {
       if (!this.#acted) {
@@ -41,7 +41,7 @@ export class Demo {
     this.#controls.play();
   }
 
-  /** Returns whether the run has changed: then `context` is outdated. */
+  /** Carries out a step. Returns whether that has changed the run, so that `context` is outdated. */
   #act(step: DemoStep, context: GoalContext): boolean {
     const node = step.select?.(context);
     if (node !== undefined) this.#controls.select({ node: node.id });

@@ -1,4 +1,4 @@
-/** Elections: timers, votes, terms, heartbeats, and going back in time. */
+/** The lesson on elections: timers, votes, terms, heartbeats, and going back in time. */
 import {
   act,
   any,
@@ -22,7 +22,7 @@ import {
 } from './conditions';
 import type { FindServer, Lesson } from './lesson';
 
-/** The election may be over when the learner clicks. */
+/** Finds the candidate, or the leader if the election is already over when the learner clicks. */
 const firstToAsk: FindServer = (run) => candidate(run) ?? leader(run);
 
 export const lesson: Lesson = {

@@ -1,4 +1,4 @@
-/** Sessions and numbers: a request that is sent twice is done once. */
+/** The lesson on sessions and request numbers: a request that is sent twice is applied once. */
 import {
   all,
   CLIENT,

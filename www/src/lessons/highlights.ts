@@ -1,16 +1,16 @@
-/** What the page points at while a goal waits. */
+/** Chooses the elements that get a ring while a lesson's goal is open. */
 import { isIsolated, PLAY } from './conditions';
 import { type Goal, isQuestion, type Question, type RunState } from './lesson';
 
-/** CSS selectors. */
+/** Returns the CSS selectors of the elements to highlight. */
 export function highlightsOf(goal: Goal | Question | undefined, run: RunState): string[] {
   if (goal === undefined || isQuestion(goal)) return [];
   return (goal.highlight ?? []).flatMap((find) => inCard(find(run), goal, run) ?? []);
 }
 
 /**
- * While the card of a highlighted server is open: the button in it that does what the goal waits for. The same
- * button would undo it, so after that it is Play.
+ * Moves the highlight from a server to the button that meets the goal, if its card is open. Once the server is
+ * isolated, the highlight moves to Play, because the same button would undo that.
  */
 function inCard(selector: string | undefined, goal: Goal, run: RunState): string | undefined {
   const node = run.nodes.find(({ id }) => selector === `[data-node="${id}"]`);

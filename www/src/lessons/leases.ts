@@ -1,4 +1,4 @@
-/** Majority reads and lease reads, and the clocks that a lease relies on. */
+/** The lesson on majority reads and lease reads, and the clocks that a lease relies on. */
 import { formatDuration } from '../drawing/words';
 import {
   act,
@@ -46,7 +46,7 @@ const followerAt =
 /** The shortest election timer of the scenario, in microseconds. It is a full bar, for the lease too. */
 const FULL_BAR = 300_000;
 
-/** How long a leader's lease lasts, and how long every other server votes for no new one. */
+/** Says how long a leader's lease lasts, and how long every other server votes for no new one. */
 const timeLeft: NonNullable<Step['note']> = ({ status, role, lease, stickiness }, { time }) => {
   if (status !== 'up') return undefined;
   const leads = role === 'leader';

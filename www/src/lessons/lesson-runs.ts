@@ -7,10 +7,10 @@ import type { Session } from '../session/session.svelte';
 import type { Lesson } from './lesson';
 import type { Moment } from './place';
 
-/** Each is loaded when a lesson needs it. */
+/** The lessons' scenario files. Each is loaded when a lesson needs it. */
 const SCENARIOS = import.meta.glob<string>('./stages/*.toml', { query: '?raw', import: 'default' });
 
-/** How often a key may stop a run that has just been opened on its way. */
+/** How often the way to a new run's first moment is resumed after a key press has interrupted it. */
 const MAX_INTERRUPTIONS = 20;
 
 export async function scenarioText(name: string): Promise<string> {
@@ -19,7 +19,7 @@ export async function scenarioText(name: string): Promise<string> {
   return load();
 }
 
-/** The step that opens the run of step `at`. */
+/** Returns the step that opens the run of step `at`. */
 export const openerOf = ({ steps }: Lesson, at: number): number =>
   Math.max(
     0,
@@ -39,28 +39,28 @@ export class LessonRuns {
   constructor(
     private readonly session: Session,
     private readonly lesson: Lesson,
-    /** After the last request, or after one whose scenario doesn't open. */
+    /** Called after the last request, or after one whose scenario doesn't open. */
     private readonly onDone: (failed: boolean) => void,
   ) {}
 
-  /** What the session shows is not yet what the lesson has asked for. */
+  /** Whether the session has yet to show what the lesson has asked for. */
   get moving(): boolean {
     return this.#requests > 0;
   }
 
-  /** The session has opened a run that is not the lesson's. Unknown while the lesson opens one. */
+  /** Whether the session has opened a run that is not the lesson's. Unknown while the lesson opens one. */
   get replaced(): boolean {
     return this.#shown !== undefined && this.#shown.opened !== this.session.shown.opened;
   }
 
-  /** No request has an effect any more. */
+  /** Cancels all queued and future requests. */
   close(): void {
     this.#closed = true;
   }
 
   /**
-   * Shows the run of a step at a moment; a run that has to be opened, else where its opening says. With
-   * `toml`, the run is that file.
+   * Shows the run of step `at`, at `moment`. Without a moment, a newly opened run starts where its `Opening` says.
+   * With `toml`, the run is that file.
    */
   show(at: number, moment: Moment | undefined, toml?: string): Promise<void> {
     return this.request(async () => {
@@ -86,7 +86,7 @@ export class LessonRuns {
     });
   }
 
-  /** Does something in its turn, if the lesson still has the session then. It returns whether it worked. */
+  /** Queues an action, which returns whether it worked. It is skipped if the lesson no longer has the session by then. */
   request(action: () => Promise<boolean>): Promise<void> {
     this.#requests += 1;
     this.arrived = this.arrived.then(async () => {

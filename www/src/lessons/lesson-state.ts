@@ -8,25 +8,25 @@ import { type GoalContext, isQuestion, type Lesson, type RunState, type Step } f
 /** The right choice of a question. */
 export interface Answer {
   readonly choice: number;
-  /** By "Show me", not by the learner. */
+  /** Whether "Show me" gave the answer, and not the learner. */
   readonly shown: boolean;
 }
 
 export const goalKey = (step: number, goal: number): string => `${step}.${goal}`;
 
-/** Each change is a new object. */
+/** How far the learner has come. Each change is a new object. */
 export interface Progress {
   /** The step that is open. */
   readonly at: number;
   /** How many goals of each step are met; they are met in order. */
   readonly met: readonly number[];
-  /** By `goalKey`. */
+  /** The answered questions, by `goalKey`. */
   readonly answers: Readonly<Record<string, Answer>>;
-  /** All steps are done. */
+  /** Whether all steps are done. */
   readonly over: boolean;
 }
 
-/** By then all servers have started, in microseconds. */
+/** The time by which all servers have started, in microseconds. */
 const STARTED_AT = 1_000;
 /** How many events are remembered for one goal. */
 const MAX_EVENTS = 2_000;
@@ -54,7 +54,7 @@ export class LessonState {
     this.progress = { at: 0, met: lesson.steps.map(() => 0), answers: {}, over: false };
   }
 
-  /** Where a link says. The lesson may have had other steps and goals when the link was made. */
+  /** Restores the progress of a link. The lesson may have had other steps and goals when the link was made. */
   static resumed(lesson: Lesson, { at, met, answers }: Omit<Progress, 'over'>): LessonState {
     const state = new LessonState(lesson);
     const fitted = lesson.steps.map((step, place) => Math.min(met[place] ?? 0, step.goals.length));
@@ -95,7 +95,7 @@ export class LessonState {
   #isOpen = (step: Step, place: number): boolean =>
     (this.progress.met[place] ?? 0) < step.goals.length;
 
-  /** This goal and all later ones are no longer met. */
+  /** Marks this goal and all later ones as not met. */
   reopen(step: number, goal: number): void {
     const met = this.progress.met.map((count, place) =>
       place < step ? count : place === step ? goal : 0,
@@ -110,12 +110,12 @@ export class LessonState {
     this.#before = undefined;
   }
 
-  /** The current goal is set anew at the next update. */
+  /** Makes the next update the new start of the current goal. */
   restartGoal(): void {
     this.#before = undefined;
   }
 
-  /** Returns whether the current goal is met now. */
+  /** Checks the current goal against the run. If it is met, moves on to the next one and returns true. */
   update(run: RunState): boolean {
     const previous = this.#latest ?? run;
     const context = this.contextOf(run);
@@ -127,7 +127,7 @@ export class LessonState {
     return true;
   }
 
-  /** Adds what has changed since the current goal was set. */
+  /** Returns the run together with what has changed since the current goal was set. */
   contextOf(run: RunState): GoalContext {
     const before = this.#before ?? this.#setGoal(run);
     this.#dropFutureEvents(run.step);
@@ -146,7 +146,7 @@ export class LessonState {
     return run;
   }
 
-  /** After going back in time, later events have not happened yet. */
+  /** Forgets the events after `step`, which have not happened yet after going back in time. */
   #dropFutureEvents(step: number): void {
     if ((this.#since.at(-1)?.step ?? 0) > step) {
       this.#since = this.#since.filter((event) => event.step <= step);
@@ -191,7 +191,7 @@ export class LessonState {
     return true;
   }
 
-  /** The next goal is set at the previous update, because one update can meet several goals. */
+  /** Marks the goal as met. The next one counts from the previous update, because one update can meet several goals. */
   #completeGoal(previous: RunState): void {
     const { at, met } = this.progress;
     const now = met.map((count, place) => (place === at ? count + 1 : count));

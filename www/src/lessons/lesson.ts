@@ -47,7 +47,7 @@ export interface GoalContext extends RunState {
 
 export type Condition = (context: GoalContext) => boolean;
 export type FindServer = (run: RunState) => NodeView | undefined;
-/** Returns a CSS selector. */
+/** A function that returns the CSS selector of an element to highlight or mark. */
 export interface FindElement {
   (run: RunState): string | undefined;
   /** Finds the element's index, if it is an entry. The logs must give that one a cell. */
@@ -56,7 +56,7 @@ export interface FindElement {
 
 /** A step of "Show me": first it does something, then time runs. */
 export interface DemoStep {
-  /** Does nothing if it returns undefined. */
+  /** Returns the action to carry out, or undefined for none. */
   readonly act?: (run: RunState) => Action | undefined;
   readonly select?: FindServer;
   readonly selectModel?: boolean;
@@ -64,7 +64,7 @@ export interface DemoStep {
   readonly back?: number;
   /** Time runs until this is true, or until the goal is met. */
   readonly until?: Condition;
-  /** Event by event, because the moment is short. */
+  /** Whether to advance event by event, because the moment is short. */
   readonly byEvent?: boolean;
 }
 
@@ -76,7 +76,7 @@ export interface Goal {
   /** How "Show me" does it; without steps, time only has to run. */
   readonly show?: readonly DemoStep[];
   readonly highlight?: readonly FindElement[];
-  /** It was done right, but chance was against it: what to say then, beside "Try again". */
+  /** A near miss, in which chance was against the learner, and what to say then beside "Try again". */
   readonly missed?: { readonly when: Condition; readonly says: string };
 }
 
@@ -106,7 +106,7 @@ export interface Majority {
   readonly term: number;
   /** The index of the entry that they have stored. */
   readonly entry?: number;
-  /** What they did. */
+  /** The two lines of the label that says what they did. */
   readonly lines: readonly [string, string];
 }
 
@@ -116,17 +116,17 @@ export interface Step {
   readonly text: readonly string[];
   readonly goals: readonly (Goal | Question)[];
   readonly hint?: string;
-  /** `Raft paper, section 5.2` */
+  /** A citation, such as `Raft paper, section 5.2`. */
   readonly source?: string;
   /** Simulated time per real time. */
   readonly speed?: number;
-  /** The text is about logs, entries or snapshots: phones show the logs, too. */
+  /** Whether the text is about logs, entries or snapshots, so that even phones show the logs. */
   readonly logs?: boolean;
-  /** The leader's shadow caches stand below the text. */
+  /** Whether the leader's shadow caches stand below the text. */
   readonly shadows?: boolean;
-  /** The caches on the stage show this key first. */
+  /** The key that the caches on the stage show first. */
   readonly key?: string;
-  /** What stands below each server. */
+  /** Returns the note to draw below a server. */
   readonly note?: (node: NodeView, run: RunState) => Note | undefined;
   readonly majorities?: (run: RunState) => readonly Majority[];
   /** What the text talks about. Unlike what a goal highlights, it stays marked when the step is done. */
@@ -140,7 +140,7 @@ export interface Step {
 /** A built-in scenario and where it begins. */
 export interface Opening {
   readonly scenario: string;
-  /** In microseconds; if undefined, at the start. */
+  /** The moment to open at, in microseconds. The default is the start. */
   readonly at?: number;
 }
 
@@ -148,9 +148,9 @@ export interface Lesson {
   readonly id: string;
   readonly title: string;
   readonly opening: Opening;
-  /** It is about the server that a client asks, its retries, or checks of its answers. So a client's card opens on Request. */
+  /** Whether a client's card opens on Request, as lessons about its server, its retries or its answers need. */
   readonly needsRequests?: boolean;
-  /** The stage leaves out the clients until one has a request. */
+  /** Whether the stage leaves out the clients until one has a request. */
   readonly hidesClients?: boolean;
   readonly steps: readonly Step[];
   /** What the learner should remember, shown at the end. */

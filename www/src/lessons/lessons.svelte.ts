@@ -34,11 +34,11 @@ interface DoneGoal {
 export class Lessons implements StepList {
   lesson: Lesson | undefined = $state.raw();
   progress: Progress | undefined = $state.raw();
-  /** "Show me" is running. */
+  /** Whether "Show me" is running. */
   showing = $state(false);
   /** CSS selectors of elements to highlight. */
   highlights: readonly string[] = $state.raw([]);
-  /** What was almost right. */
+  /** The message for a near miss of the current goal. */
   missed: string | undefined = $state();
   /** The last answer, if it was wrong. */
   wrong: number | undefined = $state();
@@ -62,12 +62,12 @@ export class Lessons implements StepList {
   readonly met = $derived(this.progress?.met[this.progress.at] ?? 0);
   readonly goal = $derived(this.step?.goals[this.met]);
   readonly stepDone = $derived(this.step !== undefined && this.goal === undefined);
-  /** The last step is open, and done. */
+  /** Whether the last step is open, and done. */
   readonly isOver: boolean = $derived(
     this.progress?.over === true && this.step === this.lesson?.steps.at(-1),
   );
   readonly title: string | undefined = $derived(this.lesson && lessonEntry(this.lesson.id)?.name);
-  /** The learner has to find the bug that is on. */
+  /** Whether the learner has to find the bug that is on. */
   readonly hidesBug = $derived(this.lesson?.id === 'mistake' && this.progress?.over !== true);
 
   readonly picture: LessonPicture;
@@ -110,14 +110,14 @@ export class Lessons implements StepList {
     this.picture = new LessonPicture(session, this, () => this.#run());
   }
 
-  /** What the caption tells. */
+  /** The event that the caption tells. */
   get present(): EventView | undefined {
     return this.#ending.event ?? this.#session.shown.present;
   }
 
   /** Starts the lesson in the address, or offers the first one unless there was a visit before. */
   async startPage(visitedBefore: boolean): Promise<void> {
-    // A link has opened it.
+    // A link has already opened a lesson.
     if (this.lesson !== undefined) return;
     const id = new URLSearchParams(location.search).get('lesson');
     if (id === null) {
@@ -139,7 +139,7 @@ export class Lessons implements StepList {
     return !asks && !this.memory.greeted && this.memory.done.length === 0;
   }
 
-  /** Downloads the scenario of the first lesson beside the core. The result opens it, without the lesson. */
+  /** Starts to download the first visit's scenario while the core loads. Returns a function that opens it. */
   prepareFirst(): () => Promise<boolean> {
     const text = scenarioText('lesson-crash');
     // `open` reports a failure.
@@ -166,7 +166,7 @@ export class Lessons implements StepList {
     const runs = this.#start(new LessonState(lesson));
     await runs.show(0, undefined);
     if (this.#runs !== runs) return;
-    // Going to the moment at which the lesson begins has cleared it.
+    // Going to the lesson's first moment has cleared this notice.
     if (this.#session.former) this.#session.feedback.notice = RUN_CLOSED;
   }
 
@@ -207,7 +207,7 @@ export class Lessons implements StepList {
     return this.#runs === runs;
   }
 
-  /** Undefined also if another lesson is asked for meanwhile. */
+  /** Loads a lesson. Returns undefined if that fails, or if another lesson is asked for meanwhile. */
   async #load(id: string): Promise<Lesson | undefined> {
     const entry = lessonEntry(id);
     if (entry === undefined) return undefined;
@@ -281,7 +281,7 @@ export class Lessons implements StepList {
     return earlier.some(({ goals }, at) => (this.progress?.met[at] ?? 0) < goals.length);
   }
 
-  /** The next step; until this one is done, "Show me". */
+  /** Goes to the next step if this one is done, and otherwise runs "Show me". */
   async forward(): Promise<void> {
     if (this.isOver || this.showing) return;
     await (this.stepDone ? this.go(1) : this.show());
@@ -295,7 +295,7 @@ export class Lessons implements StepList {
     return place < this.at || (place === this.at && this.stepDone) ? 'passed' : undefined;
   }
 
-  /** The request to a client that the current goal waits for. */
+  /** Returns the request to a client that the current goal waits for. */
   requestTo(client: number): Action | undefined {
     const { goal } = this;
     if (goal === undefined || isQuestion(goal)) return undefined;
@@ -333,7 +333,7 @@ export class Lessons implements StepList {
     void this.#runs?.show(state.progress.at, start, start.toml);
   }
 
-  /** "Show me" */
+  /** Runs "Show me", which meets the current goal for the learner. */
   async show(): Promise<void> {
     const { goal } = this;
     if (goal === undefined) return;
@@ -343,7 +343,7 @@ export class Lessons implements StepList {
       if ((await this.#stateOnArrival())?.reveal(this.#runNow())) this.#onAnswered();
       return;
     }
-    // It begins with the first update, and none comes before the run has arrived.
+    // The demo begins with the first update, and none comes before the run has reached its moment.
     this.#demo = new Demo(goal.show ?? [], {
       act: (action) => {
         if (session.playback.playing) session.playback.togglePlay();
@@ -374,7 +374,7 @@ export class Lessons implements StepList {
     if (!state.stepDone) this.#session.playback.speed = speedOf(state.step);
   }
 
-  /** They belong to one run. */
+  /** Forgets the learner's actions, which belong to one run. */
   #forgetActions(): void {
     this.#places.clear();
     this.#done = [];
@@ -390,7 +390,7 @@ export class Lessons implements StepList {
     return untrack(() => this.#run());
   }
 
-  /** An effect that reads this runs for each moment shown. */
+  /** Returns the state of the run. An effect that reads this runs for each moment shown. */
   #run(): RunState {
     const { time, step, nodes, clients, messages, cuts, violations } = this.#session.shown;
     const { service, details, history, selected, stage } = this.#session.shown;
@@ -413,6 +413,7 @@ export class Lessons implements StepList {
     };
   }
 
+  /** Checks the goals against the moment shown, and updates the demo and the highlights. */
   #update(run: RunState): void {
     const [state, runs] = [this.#state, this.#runs];
     const acted = this.#session.actions.lastByHand !== undefined;
@@ -426,10 +427,12 @@ export class Lessons implements StepList {
       this.#switched = true;
       return;
     }
+
     const actions = (this.#session.shown.scenario?.actions ?? []).map(
       ({ time, label }) => `${time} ${label}`,
     );
     this.#followActions(state, actions);
+
     let met = false;
     while (!state.stepDone) {
       const { at } = state.progress;
@@ -440,6 +443,7 @@ export class Lessons implements StepList {
       this.#done = [...this.#done, { step: at, goal, actions: done }];
       met = true;
     }
+
     const { goal, goalKey: key } = state;
     const { time, step } = run;
     if (this.#goalStart?.key !== key) {
@@ -448,6 +452,7 @@ export class Lessons implements StepList {
     }
     if (met) this.#onGoalMet();
     else if (!state.stepDone) this.#demo?.update(state.contextOf(run));
+
     const missed = goal === undefined || isQuestion(goal) ? undefined : goal.missed;
     this.missed = missed?.when(state.contextOf(run)) ? missed.says : undefined;
     const highlights = highlightsOf(goal, run);
@@ -455,8 +460,8 @@ export class Lessons implements StepList {
   }
 
   /**
-   * If the learner deletes what met a goal, the lesson returns to that goal; with another branch, to where it was
-   * on that.
+   * Returns to a goal if the learner has taken back the action that met it. After a switch of branches, restores
+   * the progress that the learner had on that branch.
    */
   #followActions(state: LessonState, actions: readonly string[]): void {
     const before = this.#actions;
@@ -494,7 +499,7 @@ export class Lessons implements StepList {
     if (state.progress.over) this.complete(state.lesson.id);
   }
 
-  /** A step begins where the one before has ended. A question needs no time, so it ends where it was asked. */
+  /** Records that step `at` begins where the one before ended. A question takes no time, so it ends where it was asked. */
   #setBeginOf(at: number): void {
     const next = this.lesson?.steps[at];
     if (next === undefined || next.open !== undefined || this.#goalStart === undefined) return;
@@ -507,7 +512,7 @@ export class Lessons implements StepList {
     return this.memory.done.some((done) => (storyOfLesson(done) ?? done) === id);
   }
 
-  /** Remembers that the visitor has completed what has this id. */
+  /** Remembers that the visitor has completed this lesson or story. */
   complete(id: string): void {
     if (!this.memory.done.includes(id))
       this.#remember({ done: [...this.memory.done, id], greeted: true });

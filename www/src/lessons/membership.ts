@@ -1,4 +1,4 @@
-/** Adding and removing servers: learners, joint consensus, a leader that is removed. */
+/** The lesson on adding and removing servers: learners, joint consensus, a leader that is removed. */
 import type { NodeView } from '../core/core';
 import {
   act,
@@ -19,20 +19,20 @@ import type { DemoStep, FindServer, Lesson, Note, RunState } from './lesson';
 
 const voters = (run: RunState): readonly number[] => leader(run)?.membership.voters ?? [];
 
-/** `change` returns the new voters. */
+/** Makes a demo step that changes the voters to those that `change` returns. */
 const changeVoters = (change: (now: readonly number[], run: RunState) => number[]): DemoStep =>
   act((run) => ({ do: 'change_membership', voters: change(voters(run), run) }));
 
 const leaving: FindServer = (run) =>
   run.nodes.find(({ id }) => voters(run).includes(id) && id !== leader(run)?.id);
 
-/** No membership change is in progress. */
+/** Tells whether no membership change is in progress. */
 function noChange(run: RunState): boolean {
   const members = leader(run)?.membership;
   return members?.outgoing.length === 0 && members.committed && !members.nextVoters;
 }
 
-/** In which lists of voters the leader has a server. */
+/** Says whether a server is among the old voters, the new ones or both, during joint consensus. */
 function listNote({ id }: NodeView, run: RunState): Note | undefined {
   const members = leader(run)?.membership;
   if (members === undefined || members.outgoing.length === 0) return undefined;

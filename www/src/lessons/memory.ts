@@ -3,11 +3,11 @@ import { readSetting, writeSetting } from '../app/stored-setting';
 
 const KEY = 'flotilla.lessons';
 
-/** Stored in this form: browsers have it from earlier versions of the page. */
+/** The stored progress. Its form must stay, because browsers have it from earlier versions of the page. */
 export interface LessonMemory {
   /** Ids of completed lessons. */
   readonly done: readonly string[];
-  /** The first lesson was offered, and taken or declined. */
+  /** Whether the first lesson was offered, and taken or declined. */
   readonly greeted: boolean;
 }
 
@@ -36,7 +36,7 @@ export function mergeMemory(memory: LessonMemory): LessonMemory {
   };
 }
 
-/** Returns false if the browser doesn't store it. */
+/** Stores the progress. Returns false if the browser doesn't store it. */
 export function saveMemory(memory: LessonMemory): boolean {
   return writeSetting(KEY, JSON.stringify(memory));
 }

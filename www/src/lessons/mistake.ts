@@ -1,4 +1,4 @@
-/** These servers have a known bug: the learner makes it show and names it. */
+/** The lesson Find the bug. Its servers have a known bug, which the learner exposes and names. */
 import {
   act,
   any,

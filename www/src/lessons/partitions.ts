@@ -1,4 +1,4 @@
-/** Partitions: a leader on the smaller side, and a cluster without any majority. */
+/** The lesson on partitions: a leader on the smaller side, and a cluster without any majority. */
 import {
   act,
   allCaughtUp,
@@ -20,7 +20,7 @@ import {
 } from './conditions';
 import type { Condition, Lesson, RunState } from './lesson';
 
-/** Servers that can exchange messages in both directions, directly or through others. */
+/** Returns the groups of servers that can exchange messages in both directions, directly or through others. */
 function groups(run: RunState): number[][] {
   const cut = (one: number, other: number): boolean =>
     run.cuts.some(
@@ -36,7 +36,7 @@ function groups(run: RunState): number[][] {
   return found;
 }
 
-/** The leader is on the side with two servers. */
+/** Holds if the leader is on the side with two servers. */
 const leaderInMinority: Condition = (run) => {
   const old = leader(run.before)?.id ?? 0;
   const sides = groups(run);
@@ -133,7 +133,7 @@ export const lesson: Lesson = {
           show: [
             act((run) => {
               const side = groups(run).find((one) => one.length === 2);
-              // It has stepped down if the learner has let time run.
+              // The old leader has stepped down if the learner has let time run.
               const node = oldLeader(run)?.id ?? side?.toSorted()[0];
               return node === undefined ? undefined : { do: 'get', client: 1, key: 'color', node };
             }),

@@ -15,12 +15,12 @@ export class LessonPicture {
     this.#lessons = lessons;
   }
 
-  /** For the whole lesson, so that the servers keep their places from step to step. */
+  /** Whether any step of the lesson has notes. Their room is then kept, so that servers don't move between steps. */
   get hasNotes(): boolean {
     return this.#lessons.lesson?.steps.some(({ note }) => note) ?? false;
   }
 
-  /** In the order of the servers. */
+  /** The step's notes, in the order of the servers. */
   get notes(): readonly (Note | undefined)[] {
     const { step } = this.#lessons;
     return step?.note
@@ -37,7 +37,7 @@ export class LessonPicture {
     return this.#lessons.step?.marks?.flatMap((mark) => mark.findIndex?.(this.#run()) ?? []) ?? [];
   }
 
-  /** CSS selectors. */
+  /** The CSS selectors of the elements that the step marks. */
   get marks(): readonly string[] {
     return this.#lessons.step?.marks?.flatMap((find) => find(this.#run()) ?? []) ?? [];
   }

@@ -12,7 +12,7 @@ export interface LessonPlace {
   readonly at: number;
   /** How many goals of each step are met. */
   readonly met: readonly number[];
-  /** By `goalKey`. */
+  /** The answered questions, by `goalKey`. */
   readonly answers: Readonly<Record<string, Answer>>;
   /** When each goal was set, by `goalKey`. */
   readonly begins: Readonly<Record<string, Moment>>;
@@ -22,7 +22,7 @@ export interface LessonPlace {
   readonly goalStart: Moment & { readonly toml: string };
 }
 
-/** Throws if the text is not a `LessonPlace` as JSON. */
+/** Parses a `LessonPlace` from JSON, and throws if the text is not one. */
 export function parsePlace(json: string): LessonPlace {
   const { id, at, met, answers, begins, runs, goalStart } = fields(JSON.parse(json));
   return withAddedStep({
@@ -36,7 +36,10 @@ export function parsePlace(json: string): LessonPlace {
   });
 }
 
-/** Links of 0.1.0 and 0.2.0 count five steps in the lesson on eviction, without today's first one. */
+/**
+ * Renumbers the steps of an old link. Links of 0.1.0 and 0.2.0 count five steps in the lesson on eviction, without
+ * today's first one.
+ */
 function withAddedStep(place: LessonPlace): LessonPlace {
   if (place.id !== 'advisor' || place.met.length !== 5) return place;
   const movedKey = (key: string): string => key.replace(/^\d+/, (step) => `${Number(step) + 1}`);

@@ -1,4 +1,4 @@
-/** "Your turn" after the story "A follower catches up". */
+/** The short lesson "Your turn" after the story "A follower catches up". */
 
 import type { NodeView } from '../core/core';
 import { hasKind } from '../core/event-kinds';
@@ -43,14 +43,14 @@ const receiver: FindServer = (run) => {
   return run.nodes.find((node) => node.id === part?.node && node.status === 'up');
 };
 
-/** The leader has dropped the next entry that the server that is down needs. */
+/** Tells whether the leader `node` has dropped the next entry that the crashed server needs. */
 const entryDropped = (node: NodeView, run: RunState): boolean => {
   const down = downServer(run);
   const known = node.progress.find((progress) => progress.node === down?.id);
   return known !== undefined && node.first > known.matched + 1;
 };
 
-/** Where the leader's log begins, and the next entry of a server that is down or needs an earlier one. */
+/** Says where the leader's log begins, and the next entry of a server that is down or needs an earlier one. */
 function gapNote(node: NodeView, run: RunState): Note | undefined {
   const leads = leader(run);
   if (node.id === leads?.id) return { text: `log starts at ${node.first}` };

@@ -1,4 +1,4 @@
-/** "Your turn" after the story "An entry is overwritten". */
+/** The short lesson "Your turn" after the story "An entry is overwritten". */
 import {
   all,
   CLIENT,

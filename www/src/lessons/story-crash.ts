@@ -1,4 +1,4 @@
-/** "Your turn" after the story "The leader crashes". */
+/** The short lesson "Your turn" after the story "The leader crashes". */
 import {
   all,
   candidate,

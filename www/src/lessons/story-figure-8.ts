@@ -1,4 +1,4 @@
-/** "Your turn" after the story "Figure 8 of the paper". */
+/** The short lesson "Your turn" after the story "Figure 8 of the paper". */
 
 import type { NodeView } from '../core/core';
 import { hasKind } from '../core/event-kinds';
@@ -17,7 +17,7 @@ import {
 import type { Lesson, Note } from './lesson';
 
 const oldEntry = entryElement(() => 4);
-/** Elections compare this first. */
+/** Shows the term of a server's last entry, which elections compare first. */
 const lastTermNote = ({ lastTerm }: NodeView): Note => ({ text: `last entry: term ${lastTerm}` });
 
 export const lesson: Lesson = {

@@ -1,4 +1,4 @@
-/** "Your turn" after the story "A snapshot is reconciled". */
+/** The short lesson "Your turn" after the story "A snapshot is reconciled". */
 import {
   act,
   all,

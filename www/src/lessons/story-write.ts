@@ -1,4 +1,4 @@
-/** "Your turn" after the story "A write is replicated". */
+/** The short lesson "Your turn" after the story "A write is replicated". */
 import {
   all,
   CLIENT,

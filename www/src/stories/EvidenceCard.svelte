@@ -1,13 +1,13 @@
 <script lang="ts">
+/** A card on the stage, for a story's step or "Why?": what a server asked itself, compared and decided. */
 import type { Evidence } from '../core/core';
 import { STRIP_ROWS } from '../drawing/figure';
 import { termClass } from '../drawing/geometry';
 import { formatTime } from '../drawing/words';
 
-/** What a server asked itself, what it compared, and what it decided. */
 interface Props {
   evidence: Evidence;
-  /** When that was, unless it is now. */
+  /** When the server decided, unless that is the moment shown. */
   time: number | undefined;
   isStrip: boolean;
 }

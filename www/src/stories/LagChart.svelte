@@ -1,8 +1,8 @@
 <script lang="ts">
+/** A story's chart on the stage, with two lines: what the cluster has committed, and what one server has stored. */
 import type { LagPoint, LagView } from '../core/core';
 import { formatDuration } from '../drawing/words';
 
-/** Two lines up to the moment shown: what the cluster has committed, and what one server has stored. */
 interface Props {
   lag: LagView;
   now: number;
@@ -12,7 +12,7 @@ interface Props {
 let { lag, now, width, height }: Props = $props();
 
 type Line = 'committed' | 'stored';
-/** In pixels. The names of the lines stand at their ends. */
+/** The margins in pixels. The right one holds the names of the lines. */
 const MARGIN = { left: 12, right: 108, top: 12, bottom: 19 };
 const LINE_HEIGHT = 14;
 

@@ -1,10 +1,10 @@
 <script lang="ts">
+/** The frame of an `EvidenceCard` or a `LagChart` on the stage, with a line to its server. */
 import { getPage } from '../app/page.svelte';
 import type { FigurePlace } from '../drawing/figure';
 import EvidenceCard from './EvidenceCard.svelte';
 import LagChart from './LagChart.svelte';
 
-/** The frame of a figure on the stage, with a line to its server. */
 let { place }: { place: FigurePlace } = $props();
 const { figure, session } = getPage();
 

@@ -1,10 +1,10 @@
 <script lang="ts">
+/** The question and the text of a story's current step, in the story's panel or in an embedded frame. */
 import { getPage } from '../app/page.svelte';
 import TraceStep from '../trace/TraceStep.svelte';
 import Choices from '../ui/Choices.svelte';
 import Prose from '../ui/Prose.svelte';
 
-/** The question and the text of a story's current step. */
 const { story, session } = getPage();
 const isChanged = $derived(story.view?.run === 'changed');
 </script>
@@ -34,7 +34,7 @@ const isChanged = $derived(story.view?.run === 'changed');
     {/if}
   {/if}
   {#if story.isReached && story.generated}
-    <!-- It quotes commands, which are no markup. -->
+    <!-- A generated text quotes commands, which must not be read as markup. -->
     <p style:overflow-wrap="anywhere">{text}</p>
   {:else if story.isReached}
     <Prose {text} />

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel with the steps of a story, of an incident or of what follows an action, and the buttons that lead on. */
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { TURNS } from '../lessons/catalogue';
@@ -31,7 +32,7 @@ $effect(() => {
 const hasEnded = $derived(sequel.isOpen && story.isOver);
 const repeat = $derived(session.shown.trace?.failure?.repeat);
 
-/** The notice shows it, because it comes from a foreign file. */
+/** Copies a command, and shows it in the notice because it comes from an untrusted file. */
 async function copyCommand(command: string): Promise<void> {
   session.feedback.notice = `${(await copy(command)) ? 'Copied' : 'Run'}: ${command}`;
 }

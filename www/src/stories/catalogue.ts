@@ -6,7 +6,7 @@ export const FIRST_STORIES = [
   { id: 'story-reconcile', name: 'A snapshot is reconciled' },
 ] as const;
 
-/** Each ends with the next one. */
+/** The order of the stories. Each ends with a button for the next one. */
 export const STORY_ORDER: readonly string[] = [
   ...FIRST_STORIES.map(({ id }) => id),
   'story-conflict',

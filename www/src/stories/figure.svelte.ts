@@ -1,4 +1,4 @@
-/** What the stage draws in addition for a story's step or for Why?: what a server compared, or a chart. */
+/** Chooses the figure on the stage for a story's step or for "Why?": evidence (what a server compared), or a chart. */
 import { untrack } from 'svelte';
 import type { Panel } from '../app/panel-state.svelte';
 import type { EventView, Evidence, LagView } from '../core/core';
@@ -17,7 +17,7 @@ export class Figure {
     const causes = answer?.causes.flatMap(({ events }) => events);
     return causes?.find(({ id }) => id === event) ?? answer?.event;
   });
-  /** It has its room already on the way to its step, so that nothing moves when it appears. */
+  /** The evidence of the step being approached. Its room is reserved early, so that nothing moves when it appears. */
   readonly #coming: Evidence | undefined = $derived.by(() => {
     const { isShown, asks, current, single } = this.story;
     const { shown, playback } = this.session;

@@ -1,6 +1,6 @@
 /**
- * The steps that follow an action. The core chooses them, and the story's panel shows them. This
- * file decides when they open, and which actions they follow.
+ * A sequel is the list of steps that explain what follows an action. The core chooses them, and the story's panel
+ * shows them. This file decides when they open, and which actions they follow.
  */
 import { untrack } from 'svelte';
 import type { Page } from '../app/page.svelte';
@@ -10,9 +10,9 @@ import type { ActionListener } from '../session/actions.svelte';
 import { REPLACED } from '../session/replaced';
 import { phone } from '../ui/phone';
 
-/** The core answers other questions after so many steps of the simulator. */
+/** How many simulation steps one call looks ahead. The core answers other queries between calls. */
 const STEPS_PER_CALL = 1_000;
-/** It is `off` or `on`, and absent until the visitor's first action. */
+/** The stored choice whether steps open by themselves: `on`, `off`, or absent until the visitor's first action. */
 const SETTING = 'flotilla.steps';
 /** The name of the first screen's scenario, which a link and a saved run also have. */
 const FIRST_SCREEN = 'A client writes';
@@ -64,7 +64,7 @@ export class Sequel implements ActionListener {
       this.#writes = 0;
       untrack(() => this.close());
     });
-    // An action was taken back or moved, or another branch is shown.
+    // List the steps again when an action is taken back or moved, or another branch is shown.
     $effect(() => {
       void shown.scenario;
       untrack(() => {
@@ -123,7 +123,7 @@ export class Sequel implements ActionListener {
     );
   }
 
-  /** Whether it is a command such as MULTI, after which the visitor goes on typing. */
+  /** Tells whether an action is a command such as MULTI, after which the visitor goes on typing. */
   #isAnsweredAtOnce(action: Action): boolean {
     const prompts = this.page.session.shown.connections?.prompts ?? [];
     return action.do === 'send' && !prompts.some((one) => one.client === action.client && one.open);
@@ -204,7 +204,7 @@ export class Sequel implements ActionListener {
     if (await this.page.session.actions.carryOut({ do: 'wake_client', client })) this.playOn();
   }
 
-  /** Does something for a button that promises its steps, whether the run plays or not. */
+  /** Carries out actions and opens their steps even if the run was playing, for a button that promises steps. */
   async actAndOpen(...wanted: Action[]): Promise<void> {
     const { playback, actions } = this.page.session;
     if (playback.playing) playback.togglePlay();

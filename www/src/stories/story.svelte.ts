@@ -1,4 +1,4 @@
-/** The story of the open scenario. The moment shown decides which step is the current one. */
+/** The story of the open scenario: steps that each explain one moment. The moment shown decides which is current. */
 
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
@@ -26,7 +26,7 @@ interface Generated {
 export class Story implements StepList {
   /** The story in the scenario's file. */
   written: StoryView | undefined = $state.raw();
-  /** The steps that are told in its place, until the panel closes. */
+  /** The steps that are told in place of the written story, until the panel closes. */
   generated: Generated | undefined = $state.raw();
   readonly view: StoryView | undefined = $derived(
     this.generated ? { run: 'told', steps: this.generated.steps, whatIf: undefined } : this.written,
@@ -39,20 +39,20 @@ export class Story implements StepList {
   #stopped: { at: number; time: number } | undefined = $state.raw();
   /** `session.shown.opened` of the run whose story was read last. */
   #opened = 0;
-  /** The panel opens only when the step that the address names is reached. */
+  /** Whether the panel waits to open until the step that the address names is reached. */
   #awaitsNamed = false;
   /** Resolves when a story that has opened is at its first step. */
   #begun: Promise<void> | undefined;
 
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
-  /** Of the whole story, whose last step is its "What if". */
+  /** The titles of the whole story, whose last step is its "What if". */
   readonly titles: readonly string[] = $derived.by(() => {
     const { earlier = [], run, whatIf } = this.view ?? {};
     const later = whatIf && run === 'told' ? [whatIf] : [];
     return [...earlier, ...this.steps.map(({ step }) => step.title), ...later];
   });
   readonly isShown: boolean = $derived.by(() => this.panel.shown === 'story');
-  /** The steps on the screen tell a story or follow an action. The page then leaves out what they don't explain. */
+  /** Whether the steps on the screen tell a story or follow an action. The page then hides what they don't explain. */
   readonly isTold: boolean = $derived.by(
     () =>
       this.panel.has('story') &&
@@ -71,12 +71,12 @@ export class Story implements StepList {
       ? this.#stopped.at
       : Math.max(0, this.#lastUntil(playsTo ?? time));
   });
-  /** The same among `titles`. */
+  /** The index of the shown step among `titles`. */
   readonly at: number = $derived((this.view?.earlier?.length ?? 0) + this.#place);
   readonly current: StoryStepView | undefined = $derived(this.steps[this.#place]);
   readonly isReached: boolean = $derived(this.#place <= this.reached);
   readonly neverComes: boolean = $derived(this.current !== undefined && this.current.time == null);
-  /** The story waits for the answer to the current step's question. */
+  /** Whether the story waits for the answer to the current step's question. */
   readonly asks: boolean = $derived.by(
     () =>
       Boolean(this.current?.step.ask) &&
@@ -97,9 +97,9 @@ export class Story implements StepList {
       : undefined,
   );
   readonly event: EventView | undefined = $derived(this.#present?.event ?? undefined);
-  /** As the file names them: `n1`, `c1`, `entry 4`. */
+  /** What the present step marks, as the file names them: `n1`, `c1`, `entry 4`. */
   readonly marks: readonly string[] = $derived(this.#present?.step.mark ?? []);
-  /** The indexes of the entries among those. */
+  /** The indexes of the log entries among `marks`. */
   readonly markedEntries: readonly number[] = $derived(
     this.marks.flatMap((mark) => (mark.startsWith('entry ') ? Number(mark.split(' ')[1]) : [])),
   );
@@ -128,6 +128,7 @@ export class Story implements StepList {
     if (this.generated?.of === 'incident') this.closeGenerated();
     this.written = view;
     this.#stopped = undefined;
+
     if (this.#opened === session.shown.opened) return;
     this.#opened = session.shown.opened;
     this.answers.clear();
@@ -214,7 +215,7 @@ export class Story implements StepList {
     await (place < this.steps.length ? this.show(place) : this.openWhatIf());
   }
 
-  /** On the way to a step, it skips the rest of that way. */
+  /** Plays to the next step, or stops before its question. If already on the way, it skips the rest of that way. */
   async forward(): Promise<void> {
     const { session } = this;
     // The panel already shows the first step, so the reader means the second.
