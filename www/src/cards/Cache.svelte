@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The section Cache of a server's card: its keys as a table and as a map, and its client sessions. */
 import { getPage } from '../app/page.svelte';
 import type { CacheRowView, FoundKeys, NodeDetail, NodeView } from '../core/core';
 import { collectionText, keyLabel } from '../drawing/cache';
@@ -31,7 +32,7 @@ $effect(() => {
     if (next !== REPLACED) found = next;
   });
 });
-/** So few keys say more than a map of their sizes, which comes below them. */
+/** Up to this many keys, their table says more than the map of their sizes, and so comes first. */
 const FEW = 12;
 const expiryText = (left: number | null | undefined): string =>
   left == null ? '' : left === 0 ? 'expired' : formatDuration(left);

@@ -1,9 +1,9 @@
 <script lang="ts">
+/** The map in a server's section Cache. A block for each key shows its size, its use, and its turn to be evicted. */
 import type { CacheRowView, CacheView, EvictionPolicy } from '../core/core';
 import { cacheBlocks, keyLabel } from '../drawing/cache';
 import { formatBytes, formatCount, formatDuration } from '../drawing/words';
 
-/** Each key as a block: its size, how much it is used, and which one is evicted next. */
 let {
   cache,
   rows,

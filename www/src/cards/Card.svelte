@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The card of the selected server, client, link, message or model, in the panel at the right. */
 import { getPage } from '../app/page.svelte';
 import RecordedClient from '../summary/RecordedClient.svelte';
 import TraceServerCard from '../trace/TraceServerCard.svelte';
@@ -9,7 +10,6 @@ import MessageCard from './MessageCard.svelte';
 import ModelCard from './ModelCard.svelte';
 import ServerCard from './ServerCard.svelte';
 
-/** The card of what is selected. */
 const { session } = getPage();
 const { shown } = session;
 const selected = $derived(shown.selected);

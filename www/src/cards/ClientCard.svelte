@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The card of a selected client, with tabs for its Redis prompt, a form for one request, and the workload. */
 import Play from '@lucide/svelte/icons/play';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
@@ -21,7 +22,7 @@ const TABS = [
 ] as const;
 
 const wanted = $derived(lessons.requestTo(client.id));
-/** The prompt, unless it can't do what a lesson asks for or an exercise allows. */
+/** The tab that opens first: the prompt, unless it can't do what a lesson asks for or an exercise allows. */
 const firstTab = untrack((): (typeof TABS)[number][0] => {
   if (wanted?.do === 'workload') return 'workload';
   const allowed = session.shown.exercise?.file.exercise.allow ?? [];
@@ -39,7 +40,7 @@ const lastWritten = $derived(
     .toSorted(([one], [other]) => other - one)[0]?.[1],
 );
 const open = $derived(client.current != null);
-/** Only Play brings the answer. */
+/** Whether a request is open while the run is paused, so that only Play brings its answer. */
 const waits = $derived(open && !session.playback.playing);
 /** Why a request is sent again and again. */
 const reason = $derived.by(() => {
@@ -50,7 +51,7 @@ const reason = $derived.by(() => {
   return server.role === 'leader' || server.leader ? undefined : `n${server.id} reaches no leader`;
 });
 let answers: HTMLElement | undefined = $state();
-/** Of the answers, in pixels. */
+/** The height of the answers, in pixels. */
 let height = $state(0);
 /** Whether the open request comes from this card. */
 let sent = false;
@@ -60,7 +61,7 @@ async function send(operation: Operation): Promise<void> {
   sent = open;
   showAnswers();
 }
-// After the first attempts, more lines tell why it waits.
+// Keep the answers in view as they grow: after the first attempts, more lines tell why the request waits.
 $effect(() => {
   if (!open) sent = false;
   else if (height > 0 && sent) showAnswers();
@@ -69,7 +70,7 @@ $effect(() => {
 
 <PanelHeader title="c{client.id}" about={client.paused ? 'client, paused' : 'client'}>
   {#snippet beside()}
-    <!-- It doesn't stop a connection. -->
+    <!-- Pausing doesn't stop the prompt's connection, so that tab has no such button. -->
     {#if client.session !== undefined && !client.paused && shown !== 'command'}
       <button
         class="quiet"

@@ -1,7 +1,7 @@
 <script lang="ts">
+/** The first members of a hash, list, set, sorted set or stream, and a stream's groups, in a server's table of keys. */
 import type { CollectionView } from '../core/core';
 
-/** The first members of a hash, a list, a set, a sorted set or a stream, and a stream's groups. */
 let { name, collection }: { name: string; collection: CollectionView } = $props();
 const more = $derived(collection.len - collection.items.length);
 </script>

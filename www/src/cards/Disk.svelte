@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The section Disk of a server's card: its files, how much of each is synced, and what its last crash lost. */
 import type { CrashView, FileView, NodeDetail, NodeView } from '../core/core';
 import { groupFiles, indexRange, isDamaged } from '../drawing/disk';
 import { formatBytes, formatCount, formatTime } from '../drawing/words';

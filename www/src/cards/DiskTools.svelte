@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The buttons at the end of a server's section Disk. They damage files, crash the server, and save or restore its disk. */
 import { getPage } from '../app/page.svelte';
 import type { Action, FileView, NodeDetail, NodeView } from '../core/core';
 import Words from '../ui/Words.svelte';
@@ -20,7 +21,7 @@ let image = $state('');
 const images = $derived(detail.savedDisks);
 const restored = $derived(image === '' ? images[0]?.name : image);
 const name = $derived(file?.name);
-/** On phones, the file that was chosen fills the panel. */
+/** Scrolls the tools into view whenever a file is chosen, because on phones the files fill the panel. */
 function reveal(tools: HTMLElement): void {
   void name;
   tools.scrollIntoView({ block: 'nearest' });
@@ -37,7 +38,7 @@ const act = (action: Action): void => void session.actions.act(action);
     <fieldset {@attach reveal}>
       <legend>
         <span class="mono">{file.name}</span>
-        <!-- Beside the buttons: the list of files may be out of sight. -->
+        <!-- The damage is repeated beside the buttons, because the list of files may be out of sight. -->
         <b class="bad" role="status">{file.damaged ? 'damaged' : ''}</b>
       </legend>
       <div class="row">

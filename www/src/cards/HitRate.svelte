@@ -1,4 +1,5 @@
 <script lang="ts">
+/** A small chart of the cache's hit rate over time, as in a client's tab Workload. */
 import type { HitsView } from '../core/core';
 import { hitRateCurve } from '../drawing/hits';
 

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The card of a link between two servers, or of a connection between two sites: its delay, bandwidth and loss. */
 import { getPage } from '../app/page.svelte';
 import { setCut } from '../commands/cluster';
 import { isOffered } from '../commands/commands';
@@ -16,14 +17,13 @@ import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import LinkField from './LinkField.svelte';
 
-/** The link between two servers, or the connection between two sites. */
 let { ends, network }: { ends: LinkEnds; network: StageNetwork } = $props();
 const page = getPage();
 const { session } = page;
 const { shown, actions, feedback } = session;
 
 const UNLIMITED = Number.POSITIVE_INFINITY;
-/** In microseconds, bits per second, and parts per million. */
+/** The steps of the three sliders, in microseconds, bits per second, and parts per million. */
 const DELAYS = [0, 1, 2, 5, 10, 20, 30, 45, 60, 80, 100, 150, 200, 300, 500].map(
   (ms) => ms * 1_000,
 );
@@ -34,7 +34,7 @@ const LOSSES = [0, 0.1, 0.5, 1, 2, 5, 10, 20, 30, 50, 100].map((percent) => perc
 
 const find = (wanted: LinkEnds) => network.links.find((link) => isSameLink(link.ends, wanted));
 const link = $derived(find(ends));
-/** The one that the link runs through. */
+/** The connection between sites that this link runs through, if any. */
 const connection = $derived.by(() => {
   if (isBetweenSites(ends)) return undefined;
   const [from = '', to = ''] = [ends.from, ends.to].map((id) => siteOf(network, id));
@@ -67,7 +67,7 @@ interface Fields {
   bandwidth?: string | undefined;
   loss_ppm?: string | undefined;
 }
-/** The other values stay. Returns the core's refusal. */
+/** Changes some values of the link and keeps the others. Returns the core's refusal, if any. */
 async function set(change: Fields): Promise<string | undefined> {
   const { latency, bandwidth: bits, lossPpm } = link?.own ?? {};
   const all = { latency, bandwidth: bits && `${bits} bit/s`, loss_ppm: lossPpm, ...change };

@@ -1,14 +1,15 @@
 <script lang="ts">
-/** A value of a link: typed, or chosen with a slider. */
+/** One value in a link's card, such as its delay, which is typed or chosen with a slider. */
+
 interface Props {
   name: string;
-  /** As it is now. */
+  /** The current value, as text. */
   text: string;
   value: number;
-  /** What the slider can choose, rising. */
+  /** The values that the slider can choose, in ascending order. */
   steps: readonly number[];
   textOf: (value: number) => string;
-  /** Returns why the text is refused, if it is. */
+  /** Applies a text, and returns the reason if it is refused. */
   apply: (text: string) => Promise<string | undefined>;
 }
 let { name, text, value, steps, textOf, apply }: Props = $props();

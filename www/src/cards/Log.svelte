@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The section Log of a server's card: its entries, newest first, and how far each has come. */
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { KeyName, NodeDetail, NodeView } from '../core/core';
@@ -11,7 +12,7 @@ let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const page = getPage();
 const MAX_ROWS = 200;
 const last = $derived(detail.log.at(-1)?.index ?? 0);
-/** While time runs, newer entries wait: they would move the rows below the pointer. */
+/** The newest index that is listed. It stays while time runs, because new rows would move those under the pointer. */
 let newest = $state(untrack(() => last));
 $effect.pre(() => {
   if (last < newest || !untrack(() => page.session.playback.playing)) newest = last;
@@ -23,7 +24,7 @@ const log = $derived(detail.log.filter(({ index }) => index <= newest));
 const entries = $derived(log.toReversed().slice(0, MAX_ROWS));
 const older = $derived(detail.logHidden + log.length - entries.length);
 const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest' });
-/** What this server knows of it. */
+/** Says whether this server has stored, committed and applied an entry. */
 const stateText = ({ applied, committed, durable }: (typeof entries)[number]): string => {
   if (!committed) return durable ? 'not known to be committed' : 'not stored yet';
   return `${applied ? 'applied' : 'committed'}${durable ? '' : ', not stored yet'}`;
@@ -41,7 +42,7 @@ $effect(() => {
   commit = undefined;
   if (entry !== undefined) untrack(() => void findCommit(entry));
 });
-/** Those that the chosen entry names. */
+/** The keys that the chosen entry names. */
 let keys: readonly KeyName[] = $state.raw([]);
 const chosenPlace = $derived(chosen && `${node.id} ${chosen.index} ${chosen.term}`);
 async function findKeys(place: string | undefined): Promise<void> {
@@ -110,7 +111,7 @@ li {
   margin: 0 -10px;
   border-bottom: 1px solid var(--line);
 }
-/* On the rows, so that it moves none. */
+/* The button floats over the rows, so that it moves none. */
 .newer {
   position: sticky;
   top: 0;

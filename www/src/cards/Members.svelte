@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The section Members of a server's card: the voters and learners that it knows, and buttons that change them. */
 import { getPage } from '../app/page.svelte';
 import { command } from '../commands/commands';
 import type { NodeView } from '../core/core';

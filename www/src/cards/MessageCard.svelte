@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The card of a selected message: its fields, and buttons that drop, duplicate, deliver or delay it. */
 import { getPage } from '../app/page.svelte';
 import { MESSAGE_FAULTS, messageAction } from '../commands/faults';
 import type { MessageDetail } from '../core/core';

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The section Metrics of a server's card: each metric with its value and its explanation. */
 import type { NodeDetail, NodeView } from '../core/core';
 
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The card of the model, the service that advises the leader which keys to evict. Its buttons make it misbehave. */
 import { getPage } from '../app/page.svelte';
 import type { ServiceView } from '../core/core';
 import { formatCount, formatDuration } from '../drawing/words';

@@ -1,9 +1,9 @@
 <script lang="ts">
+/** The section Other servers of a server's card: how far each has replicated, and the links to and from it. */
 import { getPage } from '../app/page.svelte';
 import type { NodeView, ProgressView } from '../core/core';
 import { formatBytes } from '../drawing/words';
 
-/** What a server knows of the others, and its links to them. */
 let { node }: { node: NodeView } = $props();
 const { session } = getPage();
 const others = $derived(session.shown.nodes.filter((other) => other.id !== node.id));

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The tab Command of a client's card: a line that takes commands as `redis-cli` does, below the earlier replies. */
 import CornerDownLeft from '@lucide/svelte/icons/corner-down-left';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
@@ -8,7 +9,6 @@ import { commandOf, completions, needsServer, usage } from '../prompt/help';
 import { touch } from '../ui/phone';
 import PromptWait from './PromptWait.svelte';
 
-/** A line that takes commands as `redis-cli` does, below the replies to earlier ones. */
 interface Props {
   client: ClientView;
   /** The line that a lesson waits for: the field opens with it. */
@@ -48,7 +48,7 @@ $effect(() => {
   void [changedAt, session.shown.run, session.shown.scenario?.actions, terminal];
   untrack(() => void prompt.open(number).read());
 });
-/** The newest line stays in view. */
+/** A value that changes whenever the end of the list does, so that the newest line is scrolled into view. */
 const end = $derived(
   [lines.length, lines.at(-1)?.step, lines.at(-1)?.output, ahead.length, changedAt].join(),
 );
@@ -77,7 +77,7 @@ function onkeydown(event: KeyboardEvent): void {
   else return;
   event.preventDefault();
 }
-/** A field would join several lines into one. */
+/** Sends a paste of several lines at once, because the field would join them into one. */
 function onpaste(event: ClipboardEvent): void {
   const pasted = event.clipboardData?.getData('text') ?? '';
   if (!/[\r\n]/.test(pasted.trim())) return;
@@ -85,9 +85,9 @@ function onpaste(event: ClipboardEvent): void {
   event.stopPropagation();
   send(text.slice(0, field?.selectionStart ?? 0) + pasted + text.slice(field?.selectionEnd ?? 0));
 }
-/** On a phone, the keyboard would cover the cluster and the examples. */
+/** Focuses the field, except on a touch screen, whose keyboard would cover the cluster and the examples. */
 function ready(input: HTMLInputElement): () => void {
-  // After a dialog that opened this card has given its focus back.
+  // Wait until a dialog that opened this card has given its focus back.
   const timer = setTimeout(() => {
     if (touch.current) return;
     input.focus({ preventScroll: true });
@@ -283,7 +283,7 @@ input {
     font-size: 13px;
   }
 }
-/* Above the field, which then doesn't move while it is typed in. */
+/* The help is above the field, so that the field doesn't move during typing. */
 .help {
   overflow: hidden;
   line-height: 18px;

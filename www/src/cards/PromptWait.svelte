@@ -1,9 +1,9 @@
 <script lang="ts">
+/** The note below a prompt's lines that says what the client waits for, with buttons that end the wait. */
 import { getPage } from '../app/page.svelte';
 import { formatTime } from '../drawing/words';
 import { RAISE_LEVEL, type Terminal } from '../prompt/terminal.svelte';
 
-/** Below a prompt's lines: what it waits for, and how to end that. */
 let { terminal }: { terminal: Terminal } = $props();
 const { session, prompt } = getPage();
 

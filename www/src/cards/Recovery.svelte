@@ -1,10 +1,13 @@
 <script lang="ts">
+/**
+ * The section Recovery of a server's card: what the server found on its disk at the last start, and what it did
+ * with it.
+ */
 import { getPage } from '../app/page.svelte';
 import type { NodeDetail, NodeView } from '../core/core';
 import { capitalize, ruleText } from '../drawing/words';
 import Words from '../ui/Words.svelte';
 
-/** What the server found on its disk at the last start, and what it did with it. */
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const { recovery } = getPage();
 const steps = $derived(recovery.of(node.id));

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The form in a client's tab Request, which sends one request or a batch. The core declares the fields. */
 import Send from '@lucide/svelte/icons/send';
 import X from '@lucide/svelte/icons/x';
 import { untrack } from 'svelte';
@@ -24,22 +25,22 @@ let {
   waits,
   send,
 }: {
-  /** The run and the client. */
+  /** The run and the client, as the key under which the form's contents are kept. */
   owner: string;
   verbs: Verb[];
-  /** What a lesson waits for: the form opens with it. */
+  /** The request that a lesson waits for. The form opens with it. */
   wanted: Action | undefined;
-  /** A new form has this key. */
+  /** The key that was written last. A new form opens with it. */
   lastWritten: string | undefined;
-  /** With their names. */
+  /** The servers that can be asked, with their names. */
   servers: readonly (readonly [id: number, name: string])[];
-  /** Sending is not the next thing to do: a request waits for its answer, or a lesson goes on. */
+  /** Whether sending is not the next thing to do: a request waits for its answer, or a lesson goes on. */
   waits: boolean;
   send: (operation: Operation) => void;
 } = $props();
 
 const forms = getPage().requestForms;
-/** Another run begins before this form closes. */
+/** `owner` is read only once, because another run can begin before this form closes. */
 const kept = untrack(() => owner);
 const opensWith = untrack(() =>
   wanted
@@ -57,20 +58,20 @@ $effect(() => {
 let batch = $state<Operation[]>([]);
 let form = $state<HTMLFormElement>();
 
-/** A batch is made of the others. WATCH and its conditions belong to the prompt. */
+/** The operations to choose from. A batch is made of the others. WATCH and its conditions belong to the prompt. */
 const single = $derived(
   verbs.filter(({ name }) => !['batch', 'watch', 'unchanged'].includes(name)),
 );
 const chosen = $derived(single.find((verb) => verb.name === name));
-/** Which server answers is often what a reader wants to try. */
+/** Tells whether a field is always shown. The server is, because readers often want to try another. */
 const isMain = (field: Field): boolean => !field.optional || field.kind === 'server';
 const main = $derived(chosen?.fields.filter(isMain) ?? []);
 const optional = $derived(chosen?.fields.filter((field) => !isMain(field)) ?? []);
-/** An option that is set is never hidden. */
+/** Whether the reader has opened the options. An option that is set is never hidden. */
 let opened = $state(false);
 const more = $derived(opened || optional.some((field) => (values[field.name] ?? '') !== ''));
 
-/** Options that are hidden have no effect. */
+/** Shows or hides the options. Hiding them also clears them. */
 function showOptions(): void {
   opened = !more;
   if (!opened) for (const field of optional) delete values[field.name];

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The card of a selected server: buttons for faults, its main indexes, and a row that opens each section. */
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import RefreshCw from '@lucide/svelte/icons/refresh-cw';
 import type { Component } from 'svelte';
@@ -51,7 +52,7 @@ const hintOf = (metric: string): string | undefined =>
   metrics.find((row) => row.name === metric)?.hint;
 const left = (until = 0): string | undefined =>
   until > shown.time ? formatDuration(until - shown.time) : undefined;
-/** Each with what it means. */
+/** The numbers on the card, each as its name, value and explanation. */
 const numbers = $derived(
   (
     [
@@ -120,7 +121,7 @@ const values = $derived.by((): Partial<Record<Section, string>> => {
     metrics: '',
   };
 });
-/** A server that is down has no cache and no metrics. */
+/** The sections to offer. A server that is down has no cache and no metrics. */
 const rows = $derived(
   SECTIONS.filter(
     (id) => up || ['others', 'log', 'disk', 'recovery', 'members', 'clock'].includes(id),
@@ -232,7 +233,7 @@ const rows = $derived(
             value={values[id] ?? ''}
             onclick={() => {
               panel.section = id;
-              // It says why it is committed.
+              // The section Log opens at the last committed entry, which offers "Why is it committed?".
               panel.entry = node.commit;
             }}
           />

@@ -1,7 +1,10 @@
 <script lang="ts">
+/**
+ * A table of the leader's shadow caches, which count the misses that other eviction parameters would cause. It
+ * appears in the section Cache. After the plain one come at most `best` others, first the one in use.
+ */
 import { getPage } from '../app/page.svelte';
 
-/** The leader's shadow caches. After the plain one come at most `best` others, first the one in use. */
 let { best = Number.POSITIVE_INFINITY }: { best?: number } = $props();
 const { session } = getPage();
 

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The tab Workload of a client's card. It starts random requests, and sets the cache's policy and capacity. */
 import { getPage } from '../app/page.svelte';
 import { writeTenMegabytes } from '../commands/cluster';
 import type { Action, EvictionPolicy } from '../core/core';
@@ -29,7 +30,7 @@ const READS = [
   { id: 'lease', name: 'by lease' },
   { id: 'log', name: 'through the log' },
 ] as const;
-/** Usual numbers, to start from. */
+/** Typical workloads to start from. */
 const PRESETS = [
   { name: 'Light', rate: 25, keys: 200, reads: 90 },
   { name: 'Mostly writes', rate: 100, keys: 500, reads: 10 },

@@ -2,7 +2,7 @@ import type { NodeDetail, PolicyView } from '../core/core';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 
-/** The eviction policy of a server. The core is asked again whenever the server's detail changes. */
+/** Tracks the eviction policy of a server. The core is asked again whenever the server's detail changes. */
 export function askPolicy(
   session: Session,
   detail: () => NodeDetail | undefined,

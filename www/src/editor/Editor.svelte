@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Edit as text, in which the run's scenario file can be changed and run again. */
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { CheckedText } from '../core/core';
@@ -9,10 +10,9 @@ import PanelHeader from '../ui/PanelHeader.svelte';
 import Prose from '../ui/Prose.svelte';
 import type { Field } from './code-mirror';
 
-/** The run as a scenario file that can be changed. */
 const { session, scenarios, editor, story, panel } = getPage();
 const { shown, queue } = session;
-/** An unfinished word is no mistake, so its error waits for a pause in typing. In milliseconds. */
+/** The pause in typing before the text is checked, in milliseconds. An unfinished word is no mistake. */
 const CHECK_AFTER = 500;
 
 let field: Field | undefined = $state.raw();
@@ -43,7 +43,7 @@ $effect(() => {
   field.begin(error?.from ?? lastAction ?? current.actions[0]?.[1]);
 });
 
-/** Returns whether the text is right, and still in the field. */
+/** Checks the text. Returns whether it is valid and has not changed meanwhile. */
 async function check(): Promise<boolean> {
   const { text } = editor;
   if (text === undefined) return false;

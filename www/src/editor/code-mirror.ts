@@ -18,7 +18,7 @@ import { phone } from '../ui/phone';
 export interface FieldOwner {
   change: (text: string) => void;
   complete: (text: string, at: number) => Promise<CompletionView[]>;
-  /** Whether completions are listed. */
+  /** Reports whether the list of completions is open. */
   onList: (isOpen: boolean) => void;
   run: () => void;
   save: () => void;
@@ -53,7 +53,7 @@ const THEME = EditorView.theme({
     color: 'var(--card)',
   },
   '.cm-tooltip.cm-completionInfo': { padding: '8px 12px' },
-  // It would cover the list.
+  // In a narrow window, a completion's description would cover the list.
   '.cm-completionInfo-left-narrow, .cm-completionInfo-right-narrow': { display: 'none' },
   '.cm-diagnostic-error, .cm-diagnostic-warning': {
     maxWidth: '400px',
@@ -85,7 +85,7 @@ async function completions(
   if (all[0] === undefined) return null;
   const { from, to } = all[0].replacement;
   return {
-    // The names have no quotes.
+    // Skip an opening quote, because the names that are matched have none.
     from: text[from] === '"' && from < context.pos ? from + 1 : from,
     options: all.map(({ name, about, replacement }) => ({
       label: name,
@@ -109,7 +109,7 @@ export class Field {
       return true;
     };
     this.#view = new EditorView({
-      // The site's policy allows no `<style>`. In a shadow root, CodeMirror needs none.
+      // The site's Content Security Policy allows no `<style>`. In a shadow root, CodeMirror needs none.
       parent: host.attachShadow({ mode: 'open' }),
       doc: text,
       extensions: [
@@ -143,7 +143,7 @@ export class Field {
     this.#view.focus();
   }
 
-  /** Replaces only what differs, so that the cursor and the scroll position stay. */
+  /** Shows a text. It replaces only what differs, so that the cursor and the scroll position stay. */
   show(text: string): void {
     const old = this.#view.state.doc.toString();
     if (old === text) return;
@@ -158,7 +158,7 @@ export class Field {
   /** Puts the cursor at an action, or else at the end of the fields, where the list of actions belongs. */
   begin(action: number | undefined): void {
     const { doc, selection } = this.#view.state;
-    // The reader has moved it already.
+    // The reader has already moved the cursor.
     if (selection.main.head > 0) return;
     const line = doc.lineAt(action ?? doc.toString().search(/\n\[|$/));
     const effects = EditorView.scrollIntoView(line.from, { y: 'start', yMargin: 48 });

@@ -1,6 +1,6 @@
 /**
- * Keeps a text that was not run yet. The session storage has this tab's, and the local storage the newest of all
- * tabs, for the next visit.
+ * Stores the editor's draft, which is a text that was not run yet. The session storage has this tab's draft, and
+ * the local storage has the newest of all tabs, for the next visit.
  */
 
 const KEY = `flotilla.draft ${location.pathname.replace(/[^/]*$/, '')}`;
@@ -14,12 +14,12 @@ function read(store: (typeof STORES)[number]): string | undefined {
   }
 }
 
-/** The page was reloaded while it had one. */
+/** Tells whether this tab has a draft, as it does after a reload during editing. */
 export const hasOwnDraft = (): boolean => read('sessionStorage') !== undefined;
 
 export const savedDraft = (): string | undefined => read('sessionStorage') ?? read('localStorage');
 
-/** Returns false if the browser doesn't store it. */
+/** Stores a draft. Returns false if the browser doesn't store it. */
 export function saveDraft(text: string): boolean {
   try {
     for (const store of STORES) window[store].setItem(KEY, text);
@@ -29,7 +29,7 @@ export function saveDraft(text: string): boolean {
   }
 }
 
-/** That of another tab stays. */
+/** Deletes the stored draft if it equals `text`, so that another tab's draft stays. */
 export function forgetDraft(text: string): void {
   for (const store of STORES) if (read(store) === text) window[store].removeItem(KEY);
 }

@@ -18,14 +18,14 @@ export class ScenarioText {
 
   readonly text: string | undefined = $derived(this.#draft ?? this.#ofRun?.typed);
   readonly isChanged: boolean = $derived(this.#draft !== undefined);
-  /** The draft began as another run, or before something was done by hand. */
+  /** Whether the draft began as another run, or before something was done by hand. */
   readonly isOfOtherRun: boolean = $derived(
     this.isChanged && this.#draftOf !== this.#ofRun?.written,
   );
 
   constructor(private readonly session: Session) {}
 
-  /** `typed` is the text that has just been run. */
+  /** Reads the run's text from the core. `typed` is the text that has just been run. */
   async read(typed?: string): Promise<void> {
     const written = await this.session.queue.ask('text');
     if (written === REPLACED) return;
@@ -50,7 +50,7 @@ export class ScenarioText {
     this.#draft = undefined;
   }
 
-  /** Opens the text as a branch, at the moment shown. From the start, it plays. */
+  /** Opens the text as a branch, at the moment shown. If that is the start, the run plays. */
   async run(): Promise<void> {
     const { session, text } = this;
     if (text === undefined) return;

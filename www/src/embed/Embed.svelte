@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The root of the small page that articles embed in a frame. It simulates and draws only while it is in sight. */
 import { untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
 import { Page, setPage } from '../app/page.svelte';
@@ -9,7 +10,6 @@ import { READY } from '../share/frame';
 import EmbeddedRun from './EmbeddedRun.svelte';
 import EmbeddedStory from './EmbeddedStory.svelte';
 
-/** The small form of the page, for articles. It simulates and draws only while it is in sight. */
 const page = setPage(new Page());
 const { session, scenarios, story, theme } = page;
 const { playback } = session;
@@ -22,7 +22,7 @@ const hasRoomForStory = new MediaQuery('(min-height: 520px), (min-width: 800px)'
 let startError = $state('');
 let isInSight = $state(false);
 let hasBegun = false;
-/** Decided once, when the run has opened. */
+/** Whether the frame shows a story's steps. This is decided once, when the run has opened. */
 let tellsStory: boolean | undefined = $state();
 const showsStory = $derived(tellsStory && hasRoomForStory.current);
 
@@ -49,11 +49,11 @@ async function begin(): Promise<void> {
   await story.showNamed(query);
   tellsStory = page.embedsStory;
   frameElement?.dispatchEvent(new Event(READY));
-  // A link shows its moment.
+  // A link stays paused at its moment.
   if (!tellsStory && location.hash === '' && !playback.playing) playback.togglePlay();
 }
 
-/** A click would leave the focus in the frame, where the article gets no keys. Selected text needs it, to be copied. */
+/** Gives the focus back to the article after a click, so that its keys work. Selected text keeps it, to be copied. */
 function release({ detail, target }: MouseEvent): void {
   const button = target instanceof Element ? target.closest('button') : null;
   if (detail === 0 || !(button || (showsStory && getSelection()?.isCollapsed))) return;
@@ -61,7 +61,7 @@ function release({ detail, target }: MouseEvent): void {
   parent.focus();
 }
 
-/** Only with Ctrl does the wheel zoom a view. */
+/** Lets the wheel scroll the article. It zooms a view only with Ctrl. */
 function leaveToArticle(event: WheelEvent): void {
   if (!event.ctrlKey) event.stopPropagation();
 }

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The content of an embedded frame without a story: the cluster or another view, and a timeline. */
 import { getPage } from '../app/page.svelte';
 import { onKey } from '../commands/keys';
 import { formatTime } from '../drawing/words';
@@ -10,7 +11,6 @@ import PlayButton from '../time/PlayButton.svelte';
 import View from '../views/View.svelte';
 import FullPageLink from './FullPageLink.svelte';
 
-/** A run without a story in a frame: the cluster or another view, and its time. */
 let { startError, isLoading }: { startError: string; isLoading: boolean } = $props();
 const page = getPage();
 const { session, zoom } = page;
@@ -18,7 +18,7 @@ const { shown, playback, feedback } = session;
 const inset = { left: 0, right: 0, top: 0, bottom: 0 };
 
 const SCROLL_KEYS = ['Home', 'End', 'PageUp', 'PageDown', 'ArrowUp', 'ArrowDown'];
-/** The keys that scroll, and those of the browser, stay the article's. */
+/** Handles shortcuts, but leaves the keys that scroll and those of the browser alone. */
 function onkeydown(event: KeyboardEvent): void {
   if (!event.ctrlKey && !event.metaKey && !SCROLL_KEYS.includes(event.key)) onKey(event, page);
 }

@@ -1,10 +1,10 @@
 <script lang="ts">
+/** The content of an embedded frame with a story: the cluster, and the current step below or beside it. */
 import { getPage } from '../app/page.svelte';
 import StepText from '../stories/StepText.svelte';
 import FullPageLink from './FullPageLink.svelte';
 import StoryPicture from './StoryPicture.svelte';
 
-/** A story in a frame: its picture, and the current step below or beside it. */
 const page = getPage();
 const { session, story } = page;
 const isWhatIf = $derived(story.view?.run === 'whatIf');
@@ -18,7 +18,7 @@ async function startAgain(): Promise<void> {
   await story.show(0);
 }
 
-/** An answer that a key has chosen goes away. */
+/** Moves the focus to Next when a key chooses an answer, because that answer's button goes away. */
 function keepFocus({ detail, target }: MouseEvent): void {
   const isAnswer = target instanceof Element && target.closest('[aria-current] button');
   if (detail === 0 && isAnswer) next?.focus({ preventScroll: true });

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The link in an embedded frame that opens its run in the full page. */
 import { getPage } from '../app/page.svelte';
 
 const { scenarios } = getPage();

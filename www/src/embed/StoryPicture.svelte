@@ -1,9 +1,9 @@
 <script lang="ts">
+/** The cluster and its logs in an embedded story. They are inert, so that keys and the pointer work on the article. */
 import { getPage } from '../app/page.svelte';
 import FittedStage from '../stage/FittedStage.svelte';
 import LogStrip from '../time/LogStrip.svelte';
 
-/** The cluster and its logs. They take neither keys nor the pointer, which stay the article's. */
 const page = getPage();
 const { queue } = page.session;
 /** With something at the bottom, the stage leaves no room for a caption. */

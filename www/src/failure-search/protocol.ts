@@ -26,11 +26,11 @@ interface Compared {
 }
 
 export type Task =
-  /** Takes the part of worker `index` out of `count`. */
+  /** Searches the share of the runs that falls to worker `index` out of `count`. */
   | ({ do: 'search'; index: number; count: number } & SearchOptions)
   /** Looks for the prepared run of a known bug. */
   | { do: 'prepared'; bug: string }
-  /** With `toHarm`, the run first goes on to a broken guarantee or a wrong answer. */
+  /** Shrinks a failing run. With `toHarm`, the run first goes on to a broken guarantee or a wrong answer. */
   | { do: 'shrink'; found: FailureView; maxRuns: number; toHarm: boolean }
   | { do: 'run'; toml: string }
   | { do: 'rule'; name: string; text: string; maxRuns: number }
@@ -51,7 +51,7 @@ export type Report =
   | { prepared: HarmView | null }
   | { harm: HarmView }
   | { ran: ScenarioRunReport }
-  /** With `shrinks`, a run has failed, and only its shrinking is left. */
+  /** The progress of a rule's test. With `shrinks`, a run has failed, and only its shrinking is left. */
   | { ruleRuns: number; shrinks: boolean }
   | { ruleTested: RuleReport; difference: RuleDifference | undefined }
   | { setup: CompareSetup }

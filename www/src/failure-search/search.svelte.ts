@@ -1,4 +1,7 @@
-/** State of the failure search, and of a scenario that runs to its end to see if a check fails. */
+/**
+ * The state of the failure search, which makes random runs until a check fails and then shrinks that run.
+ * `ScenarioTrial` instead runs one given scenario to its end.
+ */
 import type {
   FailureView,
   HarmView,
@@ -18,11 +21,11 @@ const UPDATE_EVERY = 200;
 interface Tally {
   runs: number;
   steps: number;
-  /** In microseconds. */
+  /** The simulated time, in microseconds. */
   simulated: number;
   undecided: number;
   coverage: readonly number[];
-  /** Of the run that started last, like `seed`. */
+  /** The kind of faults of the run that started last. `seed` is that run's, too. */
   mode: string;
   seed: number;
 }
@@ -37,7 +40,7 @@ const NOTHING: Tally = {
   seed: 0,
 };
 
-/** Tests read it from `data-phase`. */
+/** How far the search is. Tests read it from `data-phase`. */
 type Phase = 'idle' | 'hunting' | 'shrinking' | 'found' | 'stopped' | 'failed';
 
 export class Search {
@@ -58,15 +61,15 @@ export class Search {
   readonly busy = $derived(this.phase === 'hunting' || this.phase === 'shrinking');
 
   readonly #workers = new Workers((report) => this.#onReport(report));
-  /** Like `tally`, but up to date. */
+  /** The current sums, which are copied to `tally` at intervals. */
   #sum: Tally = NOTHING;
   #startedAt = 0;
   #updatedAt = 0;
   #open: (found: FailureView) => void = () => undefined;
 
   /**
-   * Searches until a check fails, then shrinks that run and passes it to `open`. For a `bug`, it
-   * takes the prepared run, or continues the found one to its harm.
+   * Searches until a check fails, then shrinks that run and passes it to `open`. For a `bug`, it takes the prepared
+   * run, or continues the found one to its harm: a broken guarantee or a wrong answer.
    */
   start(options: SearchOptions, open: (found: FailureView) => void, bug?: string): void {
     this.#workers.stop();
@@ -88,7 +91,7 @@ export class Search {
     else this.#workers.start({ do: 'prepared', bug });
   }
 
-  /** If a failure is being shrunk, opens it as it was found. */
+  /** Stops the search. If a failure is being shrunk, opens it as it was found. */
   stop(): void {
     if (!this.busy) return;
     this.#workers.stop();

@@ -6,7 +6,7 @@ import type { Assignment, Report, SearchOptions, Task } from './protocol';
 /** More workers are no faster: they wait for memory. */
 const MAX_WORKERS = 8;
 
-/** Leaves one processor to the page. */
+/** Returns how many workers to start, leaving one processor to the page. */
 export const workerCount = (): number =>
   Math.max(1, Math.min(MAX_WORKERS, (navigator.hardwareConcurrency || 2) - 1));
 

@@ -1,11 +1,11 @@
 <script lang="ts">
+/** The panel Start from these logs: the field for a table of logs, and what Raft's rules say about that table. */
 import { MediaQuery } from 'svelte/reactivity';
 import { getPage } from '../app/page.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import { EXAMPLES } from './examples';
 
-/** The field for a table of logs, and what Raft's rules say about that table. */
 const page = getPage();
 const { givenLogs } = page;
 const answers = $derived(givenLogs.answers);

@@ -22,7 +22,7 @@ sync_latency = "2ms"
 export class GivenLogs {
   text: string = $state(EXAMPLES[0].text);
   answers: LogAnswers | undefined = $state.raw();
-  /** Resolves when all that was typed is answered. */
+  /** Resolves when the core has answered every edit so far. */
   #turns: Promise<void> = Promise.resolve();
 
   /** Whether the open run started from the typed table. An exercise gets no answers. */

@@ -1,8 +1,11 @@
 <script lang="ts">
+/**
+ * A command as SVG text, in a cell of the logs. A click on its key follows that key; keyboard users have a button
+ * for that in a server's section Log.
+ */
 import { getPage } from '../app/page.svelte';
 import type { KeyName } from '../core/core';
 
-/** A command inside an SVG text. A click on its key follows that key; the keyboard does so in a server's Log. */
 let { text, key }: { text: string; key: KeyName | undefined } = $props();
 const { keys, tool } = getPage();
 

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel that lists what happened to the followed key, around the moment shown. */
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { KeyHistory, KeyName } from '../core/core';
@@ -8,10 +9,9 @@ import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import { keyText } from './keys.svelte';
 
-/** What happened to the followed key, around the moment shown. */
 const { session, keys, focus, incidents } = getPage();
 
-/** While time runs, in milliseconds. */
+/** The interval between queries while time runs, in milliseconds. */
 const READ_EVERY = 200;
 
 let shown: (KeyHistory & { key: KeyName }) | undefined = $state.raw();
@@ -27,7 +27,7 @@ $effect(() => {
   });
 });
 const current = $derived(shown?.rows.findLastIndex(({ time }) => time <= session.shown.time) ?? -1);
-/** The newest change tells how far it has come, also while a later request is open. */
+/** The row of the newest change, which shows its progress on each server even while a later request is open. */
 const detailed = $derived(shown?.rows.findLastIndex(({ servers }) => servers.length > 0));
 const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest' });
 </script>

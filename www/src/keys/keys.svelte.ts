@@ -1,4 +1,4 @@
-/** The key that the reader follows. It stays on the stage for as long as its panel is open, also below another. */
+/** The cache key that the reader follows. It stays on the stage while its panel is open, even below another. */
 import { untrack } from 'svelte';
 import type { Panel } from '../app/panel-state.svelte';
 import type { KeyName, StageKey } from '../core/core';

@@ -1,4 +1,4 @@
-/** Find anything finds keys by their names. */
+/** The results for cache keys in the dialog Find anything. */
 
 import KeyRound from '@lucide/svelte/icons/key-round';
 import type { Page } from '../app/page.svelte';
@@ -9,7 +9,7 @@ import { keyText } from './keys.svelte';
 
 const MAX_KEYS = 4;
 
-/** A key that is gone is found by its whole name. */
+/** Finds the keys that contain `name`. A key that is gone is found only by its whole name. */
 export async function findKeys({ session, keys }: Page, name: string): Promise<SearchResult[]> {
   if (name === '') return [];
   const whole: KeyName = { database: 0, name };

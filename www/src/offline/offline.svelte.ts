@@ -1,16 +1,16 @@
 /** Registers the service worker, which keeps the site for use without a network. */
 
-/** In milliseconds. */
+/** The least time between two checks for a newer version, in milliseconds. */
 const CHECK_EVERY = 3_600_000;
 
 export class Offline {
-  /** A newer version of the page is available after a reload. */
+  /** Whether a newer version of the page is available after a reload. */
   newer = $state(false);
   #checkedAt = 0;
-  /** What answers the page's requests. It may change before `begin` is called. */
+  /** The service worker that answers the page's requests. It may change before `begin` is called. */
   #controller = navigator.serviceWorker?.controller ?? null;
 
-  /** To be called once the page is shown: storing files must not delay that. */
+  /** Registers the worker. Call it once the page is shown, because storing files must not delay that. */
   async begin(): Promise<void> {
     // A file of this version is no longer on the host.
     addEventListener('vite:preloadError', () => {

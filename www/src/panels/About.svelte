@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel with a scenario's description. It opens with a scenario that has no story. */
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
@@ -6,10 +7,9 @@ import PanelHeader from '../ui/PanelHeader.svelte';
 import { phone } from '../ui/phone';
 import Words from '../ui/Words.svelte';
 
-/** What happens in a scenario and why. */
 const page = getPage();
 const { session, panel } = page;
-/** On phones, the text lies where events are told. */
+/** On phones the panel hides the caption, so it closes when the run plays. */
 $effect(() => {
   if (phone.current && session.playback.playing) untrack(panel.close);
 });

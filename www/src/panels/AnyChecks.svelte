@@ -1,9 +1,9 @@
 <script lang="ts">
+/** Chooses the panel Checks: a trace of a user's own Raft has other checks than a run of Flotilla. */
 import { getPage } from '../app/page.svelte';
 import TraceChecks from '../trace/TraceChecks.svelte';
 import Checks from './Checks.svelte';
 
-/** A trace has a list of checks of its own. */
 const { shown } = getPage().session;
 </script>
 

@@ -1,9 +1,9 @@
 <script lang="ts">
+/** Two branches side by side, in the panel Branches: where they split, why, and what came of it. */
 import { getPage } from '../app/page.svelte';
 import type { BranchComparison, ServerState, SideView } from '../core/core';
 import { formatCount, formatTime } from '../drawing/words';
 
-/** Two branches side by side: where they split, why, and what came of it. */
 let { comparison }: { comparison: BranchComparison } = $props();
 const { session, compare } = getPage();
 const { ours, theirs } = $derived(comparison);
@@ -26,7 +26,7 @@ const ROWS: readonly { name: string; of: (server: ServerState) => string }[] = [
   { name: 'committed', of: (server) => `${server.commit}` },
   { name: 'applied', of: (server) => `${server.applied}` },
 ];
-/** Only differences. Of a server that is down, only that is compared. */
+/** The values that differ. If a server is down on either branch, only its role is compared. */
 const rows = $derived(
   comparison.servers.flatMap((server) => {
     const known = server.ours.status === 'up' && server.theirs.status === 'up';

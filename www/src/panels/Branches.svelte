@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Branches, which lists the run's alternative histories, to show, compare, rename or delete them. */
 import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { BranchView } from '../core/core';

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Checks: the failed and the passing checks, the servers' alerts, and the scenario's expectations. */
 import Check from '@lucide/svelte/icons/check';
 import Minus from '@lucide/svelte/icons/minus';
 import X from '@lucide/svelte/icons/x';
@@ -42,7 +43,7 @@ const unmet = $derived(unmetExpectations(session));
 const otherExpectations = $derived(
   session.shown.expectations.filter((one) => !unmet.includes(one)),
 );
-/** The same comes first as in the header's button that opens this panel. */
+/** The subtitle. It has the same priorities as the header's button that opens this panel. */
 const about = $derived.by(() => {
   if (failed.length === 0 && unmet.length > 0)
     return `${formatCount(unmet.length, 'expectation')} not met`;

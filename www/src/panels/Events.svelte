@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Events, which lists the events around the moment shown. A click on one goes to its moment. */
 import { getPage } from '../app/page.svelte';
 import type { EventView, Weight } from '../core/core';
 import { WEIGHTS } from '../drawing/words';
@@ -16,7 +17,7 @@ const ROWS_AFTER = 60;
 const ROWS_RUNNING = 30;
 const UPDATE_EVERY = 120;
 const MAX_CAUSES = 40;
-/** In milliseconds. */
+/** How long the list stays still after a touch, in milliseconds. */
 const TAP_TIME = 400;
 
 let weight = $state<Weight>('story');
@@ -26,20 +27,20 @@ let past: readonly EventView[] = $state.raw([]);
 let future: readonly EventView[] = $state.raw([]);
 let drawnAt = 0;
 
-/** While time runs, the list stands still under a pointer: the row aimed at stays where it is. */
+/** Whether a pointer holds the list still while time runs, so that the row it aims at stays in place. */
 let held = $state(false);
 let releaseTimer = 0;
 function hold(): void {
   clearTimeout(releaseTimer);
   held = true;
 }
-/** A finger leaves the list before its tap counts as a click. */
+/** Lets the list move again. After a touch it waits, because a finger leaves before its tap counts as a click. */
 function release({ pointerType }: PointerEvent): void {
   clearTimeout(releaseTimer);
   releaseTimer = window.setTimeout(() => (held = false), pointerType === 'mouse' ? 0 : TAP_TIME);
 }
 
-/** Single requests and their answers belong to the story; those of a workload are details. */
+/** Returns the events of single requests and their answers. They belong to the story, unlike those of a workload. */
 function singleRequests(events: readonly EventView[]): ReadonlySet<number> {
   const sent = new Set(
     session.shown.markers.filter(({ kind }) => kind === 'request').map(({ time }) => time),

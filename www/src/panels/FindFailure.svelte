@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Find a failure, which chooses faults and known bugs, and searches random runs for a failed check. */
 import { SvelteSet } from 'svelte/reactivity';
 import { getPage } from '../app/page.svelte';
 import type { FailureView } from '../core/core';
@@ -15,7 +16,7 @@ const bugs = new SvelteSet<string>(search.bug === undefined ? (search.options?.m
 let seed = $state('');
 let progress: HTMLElement | undefined = $state();
 
-// Faults that Raft can't survive are off at first.
+// Tells whether a kind of fault is checked. Faults that Raft can't survive are off at first.
 const isOn = (name: string, survivable: boolean): boolean => survivable !== toggled.has(name);
 const selectedModes = $derived(
   modes.filter((one) => isOn(one.name, one.survivable)).map((one) => one.name),
@@ -143,7 +144,7 @@ label input[type="checkbox"] {
 .small {
   display: block;
 }
-/* Always in view, below what is scrolled. */
+/* The button Start stays in view while the rest scrolls. */
 .start {
   position: sticky;
   bottom: -20px;

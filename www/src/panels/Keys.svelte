@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The help dialog Keys and shapes: all keyboard shortcuts, and a legend of the drawing. */
 import { Dialog } from 'bits-ui';
 import { getPage } from '../app/page.svelte';
 import { COMMANDS, hasKey } from '../commands/commands';
@@ -7,7 +8,6 @@ import { MESSAGE_SHAPES } from '../drawing/kinds';
 import { KIND_MEANINGS, KIND_NAMES } from '../drawing/words';
 import { phone } from '../ui/phone';
 
-/** Keys and shapes: all keys of the table of commands, and what the drawing shows. */
 const page = getPage();
 const { trace } = page.session.shown;
 const kinds = (Object.keys(MESSAGE_SHAPES) as MessageKind[]).filter(

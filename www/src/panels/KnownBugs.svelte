@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Known bugs, which switches deliberate mistakes (mutants) on, and finds a run that shows each. */
 import { onDestroy } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { FailureView } from '../core/core';
@@ -16,12 +17,12 @@ const trial = new ScenarioTrial();
 let find = $state('');
 onDestroy(() => trial.stop());
 
-/** The found run while it is open. Its failure is the harm, where the trial stops at an earlier check. */
+/** The run that the search found, while it is open. It shows the bug's harm, whereas the trial stops at the first check. */
 const opened: FailureView | undefined = $derived(
   session.shown.scenario && search.found?.toml === session.toml() ? search.found : undefined,
 );
 const wanted = $derived(find.toLowerCase().split(/\s+/).filter(Boolean));
-// What is on is never hidden.
+// The bugs that match the search, and those that are on.
 const shown = $derived(
   subjects
     .map((subject) => ({

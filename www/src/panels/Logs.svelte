@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel with all servers' logs, for phones, which have no room for them below the cluster. */
 import LogStrip from '../time/LogStrip.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';

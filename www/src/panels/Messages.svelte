@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Messages, which lists the messages in flight. A click on one opens its card. */
 import { getPage } from '../app/page.svelte';
 import { formatTime, KIND_NAMES, shorten } from '../drawing/words';
 import PanelBody from '../ui/PanelBody.svelte';

@@ -1,10 +1,10 @@
 <script lang="ts">
+/** The panel that shows what a server does with its disk when it starts, step by step. */
 import { getPage } from '../app/page.svelte';
 import ShowRule from '../source/ShowRule.svelte';
 import Steps from '../ui/Steps.svelte';
 import Words from '../ui/Words.svelte';
 
-/** What a server does with its disk when it starts, step by step. */
 const { recovery, panel } = getPage();
 const view = $derived(recovery.view);
 </script>

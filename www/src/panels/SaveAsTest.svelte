@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The section of the panel Share that saves the run as a test, which expects what is true at the run's end. */
 import { getPage } from '../app/page.svelte';
 import type { SavedTest } from '../core/core';
 import { errorText } from '../core/error-text';

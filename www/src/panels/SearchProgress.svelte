@@ -1,5 +1,7 @@
 <script lang="ts" module>
-/** What the core calls its faults. */
+/** The progress and the result of a failure search, in the panels Find a failure and Known bugs. */
+
+/** The page's names for the core's kinds of faults. */
 export const FAULT_NAMES: Record<string, string> = {
   calm: 'None',
   'flaky-network': 'Network',
@@ -24,7 +26,6 @@ export const FAULT_NAMES: Record<string, string> = {
 import { getPage } from '../app/page.svelte';
 import { formatCount } from '../drawing/words';
 
-/** How far the search is, and what it found. */
 let { coverage, onopen }: { coverage: readonly string[]; onopen: () => void } = $props();
 const { search } = getPage();
 

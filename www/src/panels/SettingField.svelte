@@ -1,4 +1,5 @@
 <script lang="ts">
+/** One setting in the panel Settings: its field, its description, and the core's refusal of a bad value. */
 import type { SettingView } from '../core/core';
 import { defaultAndLimits, readableValue, settingName } from '../drawing/words';
 import type { Settings } from '../session/settings.svelte';

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Settings, a searchable list of the run's settings. A change runs the scenario again. */
 import { onMount, untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { CLUSTER_SIZES, isOffered } from '../commands/commands';
@@ -15,7 +16,7 @@ const page = getPage();
 const { session } = page;
 const settings = $derived(new Settings(session));
 let find = $state('');
-/** Chosen in Find anything. */
+/** The setting that was chosen in Find anything. */
 const first = page.wantedSetting;
 onMount(() => {
   page.wantedSetting = undefined;
@@ -28,7 +29,7 @@ onMount(() => {
   });
 });
 
-/** They stand first, and stay there while the reader changes others. */
+/** The settings that had been changed when the panel opened. They stay first while the reader changes others. */
 const notAtDefault = new Set(untrack(() => settings.changed.map(({ path }) => path)));
 const isFirst = ({ path }: SettingView): boolean => notAtDefault.has(path);
 
@@ -39,7 +40,7 @@ const showsSizes = $derived(wanted.every((word) => SIZE_WORDS.includes(word)));
 const showsPaper = $derived(
   isOffered(page, 'as-in-paper') && wanted.every((word) => 'as in the paper'.includes(word)),
 );
-/** What was searched for stands first, and what needs attention is never hidden. */
+/** The tables to show: first the settings that match the search, then any with a draft or a refusal. */
 const tables = $derived.by(() => {
   const matches = (one: SettingView): boolean => {
     const text = `${one.path} ${settingName(one.name)} ${one.about}`.toLowerCase();

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel "Why?": the reason for an event with its numbers, and the chain of its causes, newest first. */
 import Undo from '@lucide/svelte/icons/undo-2';
 import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
@@ -17,14 +18,13 @@ import { phone } from '../ui/phone';
 import Words from '../ui/Words.svelte';
 
 const KEY_EVENTS = 3;
-/** They are no events of the run, or follow from one. */
+/** The kinds of timeline markers that are not offered, because they are no events of the run or only follow from one. */
 const NOT_EXPLAINED: ReadonlySet<MarkerKind> = new Set(['request', 'violation', 'alert']);
 
-/** Why an event happened: the reason with its numbers, and what led to it, newest first. */
 const { focus, session, panel } = getPage();
 const { shown } = session;
 onMount(() => focus.watch());
-/** The most important event of a cause; a vote rather than the new term before it. */
+/** Returns the most important event of a cause; a vote rather than the new term before it. */
 const first = ({ events }: CauseView): EventView | undefined =>
   events.find((event) => event.weight === 'story') ??
   events.find((event) => !hasKind(event, 'new-term')) ??
@@ -37,7 +37,7 @@ const chosen = $derived(
 const event = $derived(chosen ? first(chosen) : answer?.event);
 const origin = $derived(chosen ? chosen.origin : answer?.origin);
 const commit = $derived(chosen ? undefined : answer?.commit);
-/** The action that is this event. */
+/** The scenario's action that this event stands for, if any. */
 const action = $derived.by(() => {
   const { time, weight, kind, place } = event ?? {};
   if (time === undefined || (weight !== 'story' && kind !== 'asks')) return undefined;
@@ -67,7 +67,7 @@ const others = $derived(
     .filter(({ id }, place, all) => all.findIndex((one) => one.id === id) === place),
 );
 
-/** Then there is nothing left to explain. */
+/** Takes the action back and closes the panel, which then has nothing left to explain. */
 function takeBack(id: number): void {
   panel.back();
   void session.actions.removeAction(id);
@@ -80,7 +80,7 @@ function takeBack(id: number): void {
   {/if}
 {/snippet}
 
-<!-- Always in view where there is room for it. -->
+<!-- The other key events stay in view, except on phones. -->
 {#snippet otherEvents()}
   {#if others.length > 0}
     <footer class="row" class:pinned={!phone.current} role="group" aria-label="Other key events">

@@ -1,4 +1,4 @@
-/** The panels, which load together after the first picture. To add one: an entry here and its id. */
+/** The component of each panel. They load together after the first frame. A new panel also needs a `PanelId`. */
 import type { Component } from 'svelte';
 import type { PanelId } from '../app/panel-state.svelte';
 import Card from '../cards/Card.svelte';

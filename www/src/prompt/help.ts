@@ -1,4 +1,4 @@
-/** Completion and help, from the core's table of commands. */
+/** Completion and help for a client's Redis prompt, from the core's table of commands. */
 import type { RedisCommandInfo } from '../core/core';
 
 export interface CommandRow extends RedisCommandInfo {
@@ -7,13 +7,13 @@ export interface CommandRow extends RedisCommandInfo {
 }
 type Table = readonly CommandRow[];
 
-/** The row of the line's first word. */
+/** Returns the row of the line's first word. */
 export function commandOf(table: Table, line: string): CommandRow | undefined {
   const name = line.trim().split(/\s/, 1)[0]?.toLowerCase();
   return table.find((row) => row.name === name);
 }
 
-/** While the first word is typed: the names that begin with it, the shortest first. */
+/** Returns the command names that begin with the word being typed, the shortest first. */
 export function completions(table: Table, line: string): string[] {
   const begun = /^\s*(?:help\s+)?(\S+)$/i.exec(line)?.[1]?.toLowerCase();
   if (begun === undefined) return [];
@@ -29,7 +29,7 @@ export const usage = ({ name, syntax }: RedisCommandInfo): string =>
 export const needsServer = ({ name, runs }: RedisCommandInfo): string =>
   `${runs === 'script' ? 'Scripts need' : `${name.toUpperCase()} needs`} the real server. Start one with "flotilla dev".`;
 
-/** What HELP prints; `topic` may be empty. */
+/** Returns what HELP prints; `topic` may be empty. */
 export function helpText(table: Table, topic: string): string {
   if (topic === '') {
     const names = table.filter((row) => row.runsHere).map(({ name }) => name.toUpperCase());

@@ -1,4 +1,4 @@
-/** The prompts of all clients. After a typed line, time runs until none of them expects anything more. */
+/** The Redis prompts of all clients. After a typed line, the run plays until no prompt expects a further reply. */
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Session } from '../session/session.svelte';
@@ -17,11 +17,11 @@ export class Prompt {
   history: readonly string[] = [];
   readonly #terminals = new SvelteMap<number, Terminal>();
   readonly #loaded: Promise<void>;
-  /** Time stands still while lines are sent. */
+  /** Whether lines are being sent, during which simulated time stands still. */
   holdsTime = false;
-  /** A typed line may still lead to a reply or a message. */
+  /** Whether a typed line may still lead to a reply or a message. */
   #isFollowing = false;
-  /** Time runs only for that. */
+  /** Whether the prompt has started the playback, and so pauses it after the reply. */
   #pausesAgain = false;
 
   /** While `hasSteps`, the steps of a command are open, and the visitor moves time. */
@@ -57,7 +57,7 @@ export class Prompt {
     this.commands = rows.map((row) => ({ ...row, runsHere: !lacking.includes(row.name) }));
   }
 
-  /** Undefined until `open` was called in this run. */
+  /** Returns a client's terminal, or undefined until `open` was called for it in this run. */
   of(client: number): Terminal | undefined {
     return this.#terminals.get(client);
   }
@@ -78,7 +78,7 @@ export class Prompt {
     await this.#advance();
   }
 
-  /** The reader has agreed. */
+  /** Raises the cluster to the compatibility level that Redis commands need, after the reader has agreed. */
   async raiseLevel(client: number): Promise<void> {
     const terminal = this.open(client);
     terminal.ahead = [RAISE_LEVEL, ...terminal.ahead];
@@ -97,7 +97,7 @@ export class Prompt {
     return this.session.playback.underway ? undefined : all.find((terminal) => terminal.canAdvance);
   }
 
-  /** Sends the lines that wait for nothing, and then starts or stops time. */
+  /** Sends all typed lines that can be sent now, and then starts or stops the playback. */
   async #advance(): Promise<void> {
     if (this.holdsTime) return;
     const { session } = this;

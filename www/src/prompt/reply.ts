@@ -16,7 +16,7 @@ const quoted = (bytes: string): string =>
 const utf8 = (bytes: string): string =>
   new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
 
-/** `reply` has values of RESP2, with a character for each byte. */
+/** Formats one or more RESP2 values. `reply` has a character for each byte. */
 export function replyText(reply: string): string {
   let at = 0;
   function lines(): string[] {

@@ -5,7 +5,7 @@ import type { SearchResult } from '../commands/search';
 import type { ShownRun } from '../session/shown-run.svelte';
 import { commandOf } from './help';
 
-/** Opens the prompt of the selected client, or else of one that does nothing else. */
+/** Opens the prompt of the selected client, or else of an idle one. */
 export function openPrompt({ session, panel }: Page, client = promptClient(session.shown)): void {
   if (client === undefined) return;
   panel.clientTab = 'command';
@@ -18,7 +18,10 @@ function promptClient({ selected, clients }: ShownRun): number | undefined {
   return (idle ?? clients[0])?.id;
 }
 
-/** Words like "select" and "copy" also find other things. Those come first, unless the name is in capitals. */
+/**
+ * Adds a result that sends `text`, if that is a Redis command. Words like "select" also find other results, which
+ * come first unless the command is in capitals.
+ */
 export function withRedisCommand(
   page: Page,
   text: string,

@@ -12,7 +12,7 @@ import { replyText } from './reply';
 const MAX_OWN_LINES = 200;
 export const RAISE_LEVEL = 'CONFIG SET level 2';
 
-/** Its output is as `redis-cli` prints it. */
+/** A line of the transcript, with its output as `redis-cli` prints it. */
 export interface Line extends TranscriptLine {
   isError: boolean;
 }
@@ -40,7 +40,7 @@ export class Terminal {
     private readonly table: () => readonly CommandRow[],
   ) {}
 
-  // No `$derived`: it would end with the card that opened this prompt.
+  // The core's state of this prompt. It is a getter, because a `$derived` would end with the card that opened it.
   get state(): PromptState | undefined {
     return this.session.shown.connections?.prompts.find(({ client }) => client === this.client);
   }
@@ -55,7 +55,7 @@ export class Terminal {
       .sort((a, b) => a.step - b.step);
   }
 
-  /** The next line waits until the reader agrees to raise the level. */
+  /** Whether the next line waits for the reader's consent to raise the cluster's compatibility level. */
   get asksForLevel(): boolean {
     const row = commandOf(this.table(), this.ahead[0] ?? '');
     const { connections, isReplay } = this.session.shown;
@@ -73,12 +73,12 @@ export class Terminal {
   }
 
   type(lines: readonly string[]): void {
-    // A new line is another answer to the question.
+    // Typing a new line declines to raise the level, and drops the lines that waited for that.
     this.ahead = [...(this.asksForLevel ? [] : this.ahead), ...lines];
     this.#sentAt = Math.min(this.#sentAt, this.session.shown.step);
   }
 
-  /** Lines were typed to follow a command, not for an earlier moment or another branch. */
+  /** Drops the unsent lines when the reader goes back in time or to another branch, for which they were not meant. */
   dropOutdated(): void {
     const { step } = this.session.shown;
     const { branches } = this.session;
@@ -116,7 +116,7 @@ export class Terminal {
     return this.ahead.length === 0 ? actions.act(action) : actions.carryOut(action);
   }
 
-  /** As Ctrl-C in `redis-cli`. */
+  /** Closes the connection, as Ctrl-C does in `redis-cli`. */
   async close(): Promise<void> {
     this.ahead = [];
     await this.session.actions.carryOut({ do: 'close', client: this.client });

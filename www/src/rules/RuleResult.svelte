@@ -1,10 +1,10 @@
 <script lang="ts">
+/** The progress and the result of a rule's test, in the panel Write a rule. */
 import { getPage } from '../app/page.svelte';
 import { formatCount, formatTime } from '../drawing/words';
 import Words from '../ui/Words.svelte';
 import { isSameRule, TEST_RUNS } from './rules.svelte';
 
-/** How far the test of a rule is, and what it found. */
 const { rules } = getPage();
 const test = $derived(rules.test);
 const report = $derived(test?.report);

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Write a rule, in which the reader replaces one of Raft's rules by an expression, and tests it. */
 import { tick } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { RuleError, RuleInfo } from '../core/core';
@@ -8,11 +9,10 @@ import RuleResult from './RuleResult.svelte';
 import { isSameRule } from './rules.svelte';
 import { RULES } from './texts';
 
-/** The reader replaces one of Raft's rules by an expression, and tests it. */
 const { session, rules, exercises } = getPage();
-/** An unfinished rule is no mistake, so its error waits for a pause in typing. In milliseconds. */
+/** The pause in typing before an error is shown, in milliseconds. An unfinished rule is no mistake. */
 const ERROR_AFTER = 900;
-/** Far more than the longest rule needs. */
+/** The limit of the field, which is far more than the longest rule needs. */
 const MAX_CHARACTERS = 2_000;
 
 let infos: readonly RuleInfo[] = $state.raw([]);
@@ -66,7 +66,7 @@ async function ifValid(run: () => unknown): Promise<void> {
 }
 const start = (): Promise<void> =>
   ifValid(async () => {
-    // As a part of the exercise's run, the rule is saved.
+    // Put the rule into the exercise's run, so that it is saved with it.
     if (session.shown.exercise) await exercises.useRule();
     rules.start();
   });
@@ -81,7 +81,7 @@ async function insert(name: string): Promise<void> {
   field?.setSelectionRange(typed.length, typed.length);
 }
 
-/** On phones, the error lies below the edge of the sheet. */
+/** Scrolls the error into view, because on phones it lies below the edge of the sheet. */
 const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: 'nearest' });
 
 function onkeydown(event: KeyboardEvent): void {

@@ -1,4 +1,4 @@
-/** The rules that the reader writes, those of the open run, and the test of one. */
+/** The reader's own versions of Raft's rules: the drafts, those in the open run, and the test of one in random runs. */
 
 import { untrack } from 'svelte';
 import type { Panel } from '../app/panel-state.svelte';
@@ -17,16 +17,16 @@ const NONE: Texts = { vote: '', append: '', commit: '' };
 interface Test {
   name: RuleName;
   text: string;
-  /** So far. */
+  /** The number of runs so far. */
   runs: number;
-  /** A run has failed, and the core shrinks it. */
+  /** Whether a run has failed and is being shrunk. */
   shrinks?: boolean;
   report?: RuleReport;
   difference?: RuleDifference | undefined;
   error?: string;
 }
 
-/** The core writes a rule with its own spacing. */
+/** Compares two rules without their white space, because the core writes a rule with its own spacing. */
 export const isSameRule = (one: string, other: string): boolean =>
   one.replace(/\s/g, '') === other.replace(/\s/g, '');
 
@@ -34,10 +34,10 @@ export class OwnRules {
   shown: RuleName = $state('vote');
   /** What the fields hold. */
   drafts: Texts = $state({ ...NONE });
-  /** Empty where Raft decides. */
+  /** The rules of the open run. A text is empty where Raft's own rule applies. */
   inRun: Texts = $state.raw(NONE);
   readonly anyInRun = $derived(Object.values(this.inRun).some((text) => text !== ''));
-  /** The latest one. It goes on while the panel is closed. */
+  /** The latest test. It goes on while the panel is closed. */
   test: Test | undefined = $state.raw();
   readonly busy = $derived(
     this.test !== undefined && this.test.report === undefined && this.test.error === undefined,
@@ -70,7 +70,7 @@ export class OwnRules {
     return this.#before?.opened === this.#session.shown.opened ? this.#before.name : undefined;
   }
 
-  /** A rule that comes with a run fills its field. */
+  /** Takes over the rules of the open run, and fills the fields with those that are new. */
   #adopt(texts: readonly string[]): void {
     const inRun = { ...NONE };
     RULES.forEach(({ name }, place) => {
@@ -113,7 +113,7 @@ export class OwnRules {
     else if (this.replaced !== undefined) void this.#leaveFailure(test);
   }
 
-  /** The failure of an earlier rule must not stand beside a rule that has survived. */
+  /** Returns to the reader's own run, so that an earlier rule's failure is not shown beside a rule that has survived. */
   async #leaveFailure({ name, text }: Test): Promise<void> {
     const [draft, wasShown] = [this.drafts[name], this.#panel.shown === 'rule'];
     await this.use(name, text);

@@ -1,13 +1,16 @@
 <script lang="ts">
+/**
+ * What a user's own Raft printed in one step of its trace, if anything. It appears on the stage, in stories and in
+ * "Why?".
+ */
 import { type Snippet, untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { PrintedView } from '../core/core';
 import { REPLACED } from '../session/replaced';
 
-/** What the program printed in a step of a trace, if anything. */
 interface Props {
   step: number;
-  /** Places the notes of this server. */
+  /** A wrapper that positions the output, given the server that printed it. */
   frame?: Snippet<[number, Snippet]>;
 }
 let { step, frame }: Props = $props();

@@ -1,14 +1,14 @@
 <script lang="ts">
+/** What a trace's program printed in the step shown, on the stage: beside its server, or else below the cluster. */
 import type { Snippet } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { StageLayout } from '../drawing/geometry';
 import Printed from './Printed.svelte';
 
-/** The notes of the step shown: on the outer side of their server, or else below the cluster. */
 let { stage, hasRoomBelow }: { stage: StageLayout; hasRoomBelow: boolean } = $props();
 const { session } = getPage();
 
-/** In pixels. */
+/** The gap between a server and its output. All sizes here are in pixels. */
 const GAP = 16;
 const MIN_WIDTH = 150;
 const MAX_WIDTH = 340;

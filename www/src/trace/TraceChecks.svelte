@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel Checks for a trace of a user's own Raft. The checks cover the whole trace, up to its first failure. */
 import Check from '@lucide/svelte/icons/check';
 import Minus from '@lucide/svelte/icons/minus';
 import { getPage } from '../app/page.svelte';
@@ -8,7 +9,6 @@ import PanelHeader from '../ui/PanelHeader.svelte';
 import Prose from '../ui/Prose.svelte';
 import TraceWarning from './TraceWarning.svelte';
 
-/** The checks of a whole trace. They end at its first failure. */
 let { trace }: { trace: TraceView } = $props();
 const { story, panel } = getPage();
 

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The card of a server in a trace of a user's own Raft: the state that it reports, and what it has printed. */
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import Log from '../cards/Log.svelte';
@@ -9,7 +10,6 @@ import Facts from '../ui/Facts.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 
-/** A server of a trace: the state that its steps report, and what it has printed. */
 let { node, trace }: { node: NodeView; trace: TraceView } = $props();
 const { session } = getPage();
 const { shown } = session;

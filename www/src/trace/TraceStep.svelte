@@ -1,14 +1,14 @@
 <script lang="ts">
+/** A step in the panel that tells a trace's failure. The last one says what is wrong. Texts are never read as markup. */
 import { getPage } from '../app/page.svelte';
 import type { StoryStepView } from '../core/core';
 import { flat, phone } from '../ui/phone';
 import Printed from './Printed.svelte';
 
-/** A step in the story of a trace's failure. The last one says what is wrong. Its texts are no markup. */
 let { current }: { current: StoryStepView } = $props();
 const { session, story, views } = getPage();
 const failure = $derived(session.shown.trace?.failure);
-/** Otherwise the stage has them. */
+/** Whether the program's output is shown here, because the stage doesn't show it. */
 const hasNotes = $derived(phone.current || flat.current || views.shown !== 'cluster');
 </script>
 

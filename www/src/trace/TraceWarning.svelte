@@ -1,5 +1,6 @@
 <script lang="ts">
-/** A warning about a trace. The names of fields become code, and what it quotes from the trace stays as it is. */
+/** A warning about a trace, in the caption or in Checks. Field names become code, and quotations stay as they are. */
+
 let { text }: { text: string } = $props();
 const parts = $derived(text.split(/("(?:\\.|[^"\\])*"|`\w+`)/));
 </script>

@@ -1,14 +1,14 @@
-/** Finds the trace of a user's own Raft in a file, and passes the open one on. */
+/** Finds the trace of a user's own Raft in a file, and saves or links the open one. */
 import { ofOpenRun } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 import { save, stem } from '../share/files';
 import { toTraceFragment } from '../share/link';
 import { MAX_SCENARIO_BYTES, MAX_TRACE_BYTES } from '../share/size';
 
-/** Its header may come after any other output of a test. */
+/** Tells whether a text has a trace's header, which may come after any other output of a test. */
 export const hasTrace = (text: string): boolean => /"raft_trace"\s*:/.test(text);
 
-/** Windows PowerShell redirects output as UTF-16. */
+/** Decodes a file as UTF-8, or as the UTF-16 in which Windows PowerShell redirects output. */
 async function textOf(file: Blob): Promise<string> {
   const bytes = new Uint8Array(await file.arrayBuffer());
   return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(
@@ -16,7 +16,7 @@ async function textOf(file: Blob): Promise<string> {
   );
 }
 
-/** Undefined if the file is no trace. @throws Error if it is too large, without reading all of it. */
+/** Reads a trace, or returns undefined if the file is none. Throws if it is too large, without reading all of it. */
 export async function readTrace(file: File): Promise<string | undefined> {
   if (/\.toml$/i.test(file.name)) return undefined;
   const fits = file.size <= MAX_TRACE_BYTES;
@@ -26,11 +26,11 @@ export async function readTrace(file: File): Promise<string | undefined> {
   throw new Error(`it has more than ${MAX_TRACE_BYTES >> 20} MiB, the most that a trace may have`);
 }
 
-/** Without the other lines of the text that it was found in. */
+/** Returns the open trace, without the other lines of the text that it was found in. */
 const openText = async ({ queue }: Session): Promise<string> =>
   ofOpenRun(await queue.ask('traceText'));
 
-/** @throws Error if the open trace is too long for a link. */
+/** Returns the fragment of a link to the open trace. Throws if that is too long. */
 export const traceFragment = async (session: Session, time?: number): Promise<string> =>
   toTraceFragment(await openText(session), time);
 

@@ -1,6 +1,6 @@
 import type { TraceView } from '../core/core';
 
-/** The header's verdict on a trace in which no check fails. */
+/** Returns the header's verdict on a trace of a user's own Raft in which no check fails. */
 export function traceStatus(trace: TraceView): { says: string; look: string } {
   const all = trace.checks.length;
   const on = trace.checks.filter(({ off }) => !off).length;

@@ -1,8 +1,9 @@
 <script lang="ts">
-/** The answers to a question of a story or a lesson. */
+/** The buttons that answer a question, in a step of a story or a lesson. */
+
 interface Props {
   choices: readonly string[];
-  /** The one that was tried last, and why it is wrong. */
+  /** The choice that was tried last, and why it is wrong. */
   wrong?: { place: number; reason: string } | undefined;
   onchoose: (place: number) => unknown;
 }

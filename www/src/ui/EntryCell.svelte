@@ -1,7 +1,7 @@
 <script lang="ts">
+/** A log entry in a card or panel. As in the log strip, it is pale until committed, and dashed until stored. */
 import { termClass } from '../drawing/geometry';
 
-/** An entry of a log, as in the strip of logs: pale until committed, dashed until stored. */
 interface Props {
   index: number;
   term: number;

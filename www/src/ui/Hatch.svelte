@@ -1,5 +1,6 @@
 <script lang="ts">
-/** The fill for data of another cluster or server. */
+/** The SVG pattern that marks data of another cluster or server, in the log strip and on the stage. */
+
 let { id }: { id: string } = $props();
 </script>
 

@@ -1,7 +1,7 @@
 <script lang="ts">
+/** The content of a panel or card, below its header. It scrolls if it is too long. */
 import type { Snippet } from 'svelte';
 
-/** What a panel holds, scrolled if there is more of it than room. */
 let { label, children }: { label: string; children: Snippet } = $props();
 </script>
 

@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The top of a panel or card: its title, and the buttons Back and Close. */
 import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import X from '@lucide/svelte/icons/x';
 import type { Snippet } from 'svelte';
@@ -7,7 +8,7 @@ import Words from './Words.svelte';
 
 interface Props {
   title: string;
-  /** Beside the title, in a softer color. */
+  /** A subtitle beside the title, in a softer color. */
   about?: string;
   /** A button before Close. */
   beside?: Snippet;

@@ -1,9 +1,9 @@
 <script lang="ts">
+/** A paragraph of a lesson, story or panel, with markup for `**strong**` words and `` `code` ``. */
 import Words from './Words.svelte';
 
-/** A paragraph with `**strong**` words and `` `code` `` in it. */
 let { text }: { text: string } = $props();
-/** A number and its unit stay in one line. */
+/** Joins numbers to their units with a no-break space. */
 const withUnits = (words: string): string => words.replace(/(\d) (?=m?s\b|bytes)/g, '$1\u00a0');
 const parts = $derived(
   withUnits(text)
@@ -24,7 +24,7 @@ const parts = $derived(
 p {
   text-wrap: pretty;
 }
-/* A key is one word. */
+/* Code, such as a key's name, never breaks across lines. */
 code {
   white-space: nowrap;
 }

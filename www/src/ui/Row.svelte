@@ -1,7 +1,7 @@
 <script lang="ts">
+/** A full-width button with a name and a value, which opens a section of a server's card. */
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 
-/** A button as wide as the panel, with a name and a value. */
 let { name, value = '', onclick }: { name: string; value?: string; onclick: () => void } = $props();
 </script>
 

@@ -1,7 +1,7 @@
 <script lang="ts">
+/** The field at the top of a long panel that filters it. By default, it gets the focus when the panel opens. */
 import { onMount, type Snippet } from 'svelte';
 
-/** The field that filters a long panel. It gets the focus when the panel opens. */
 interface Props {
   label: string;
   value: string;

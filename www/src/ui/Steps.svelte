@@ -1,4 +1,5 @@
 <script lang="ts">
+/** The panel of a story, an action, a recovery or a lesson: its numbered steps, and the buttons that go through them. */
 import Check from '@lucide/svelte/icons/check';
 import X from '@lucide/svelte/icons/x';
 import type { Snippet } from 'svelte';
@@ -6,14 +7,13 @@ import type { StepList } from '../app/steps';
 import PanelBody from './PanelBody.svelte';
 import PanelHeader from './PanelHeader.svelte';
 
-/** The panel of a story, an action, a recovery or a lesson: its numbered steps, and the buttons that go through them. */
 interface Props {
   title: string;
-  /** Closes it, if it is not one of the open panels. */
+  /** Closes the steps if they are not in the stack of panels, as a lesson's are not. */
   onclose?: () => void;
   label: string;
   list: StepList;
-  /** The page has the same title, so a small screen leaves this one out. */
+  /** Whether the page has the same title, so that a small screen can leave this one out. */
   repeatsTitle?: boolean;
   step: Snippet<[number]>;
   /** A button with the class `wide`, which has a line of its own. */
@@ -24,7 +24,7 @@ interface Props {
 let { title, onclose, label, list, repeatsTitle = false, step, offer, forward }: Props = $props();
 const { titles, at } = $derived(list);
 
-/** Again when its text has come. */
+/** Scrolls the current step into view, and again when its text arrives and changes its size. */
 function reveal(item: HTMLElement): () => void {
   const observer = new ResizeObserver(() => {
     item.scrollIntoView({ block: 'nearest' });
@@ -186,7 +186,7 @@ footer :global(.wide) {
 footer :global(.link:hover:not(:disabled)) {
   background: none;
 }
-/* There is room for one step, and one row of buttons. */
+/* A small screen has room for one step, and one row of buttons. */
 @media (max-width: 699px), (max-height: 499px) {
   .steps > :global(header) {
     padding-block: 12px 0;

@@ -1,13 +1,14 @@
 <script lang="ts">
+/** The page's tooltip. It shows the `data-tip` of the hovered or focused element, above it or at its `data-tip-side`. */
 import { Tooltip } from 'bits-ui';
 
-/** Shows the `data-tip` of the element under the pointer or with the focus: above it, or at its `data-tip-side`. */
+/** How long the pointer or the focus must rest before a tip opens, in milliseconds. */
 const DELAY = 400;
 
 let at: HTMLElement | SVGElement | undefined = $state.raw();
 let text = $state('');
 let timer = 0;
-/** Has had its tip, or was clicked and needs none. */
+/** The element that has had its tip, or was clicked and needs none. */
 let known: Element | null = null;
 
 const tipped = ({ target }: Event): Element | null =>
@@ -27,7 +28,7 @@ function hide(): void {
   clearTimeout(timer);
   at = undefined;
 }
-/** Something else is under the pointer, maybe without its moving: then it gets no tip. */
+/** Hides the tip when another element comes under the pointer. That one gets a tip only once the pointer moves. */
 function leave(event: Event): void {
   if (tipped(event) === known) return;
   hide();

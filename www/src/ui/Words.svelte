@@ -1,4 +1,5 @@
 <script lang="ts" module>
+/** Inline text for captions and panels. Words like `pre-vote` don't break, and "click" becomes "tap" on touch screens. */
 import { translationBegins } from './translation';
 
 let isTranslated = $state(false);
@@ -10,12 +11,11 @@ void translationBegins.then(() => {
 <script lang="ts">
 import { touch } from './phone';
 
-/** A text in which `pre-vote` and the names of files don't break at their hyphens. Fingers tap what others click. */
 let { text }: { text: string } = $props();
 const words = $derived(
   touch.current ? text.replace(/\bClick\b/g, 'Tap').replace(/\bclick\b/g, 'tap') : text,
 );
-/** A browser would translate each part by itself. */
+/** A translated text stays whole, because the browser would translate each part by itself. */
 const parts = $derived(isTranslated ? [words] : words.split(/(\S+-\S+)/));
 </script>
 

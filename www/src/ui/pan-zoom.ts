@@ -15,7 +15,7 @@ const LINE_HEIGHT = 16;
 
 export const PAN_ZOOM_KEYS = '+ - 0 Backspace PageUp PageDown';
 
-/** Attaches to the drawing, whose axis it asks for at each movement. */
+/** Returns a Svelte attachment that pans and zooms a drawing. It calls `axis` at each movement. */
 export const panAndZoom =
   (
     part: VisiblePart,
@@ -76,7 +76,7 @@ export const panAndZoom =
       part.selection = undefined;
     }
 
-    /** The end of a movement is no click. */
+    /** Swallows the click that ends a drag. */
     function onclick(event: MouseEvent): void {
       if (moved) event.stopPropagation();
       moved = false;
@@ -107,7 +107,7 @@ export const panAndZoom =
     };
   };
 
-/** For a drawing that has the focus. */
+/** Returns the key handler for a drawing that has the focus. */
 export const panZoomKeys =
   (part: VisiblePart) =>
   (event: KeyboardEvent): void => {

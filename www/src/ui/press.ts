@@ -1,4 +1,4 @@
-/** Enter and Space click an element that is no button. */
+/** Returns a key handler by which Enter and Space click an element that is not a button. */
 export const press =
   (onclick: () => void) =>
   (event: KeyboardEvent): void => {

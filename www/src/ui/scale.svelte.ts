@@ -1,10 +1,10 @@
-/** While presenting, the page is laid out for a small window and drawn larger. */
+/** Converts window coordinates to layout ones. While presenting, the page is laid out small and drawn larger. */
 import type { Point } from '../drawing/geometry';
 
 /** Pixels of the window for one pixel of the layout. */
 export const scale = $state({ by: 1 });
 
-/** Where the pointer is within an element, in pixels of the layout. */
+/** Returns where the pointer is within an element, in pixels of the layout. */
 export function pointIn(element: Element | undefined, event: MouseEvent): Point {
   const { x = 0, y = 0 } = element?.getBoundingClientRect() ?? {};
   // `FittedStage` may have made the element smaller.
@@ -13,7 +13,7 @@ export function pointIn(element: Element | undefined, event: MouseEvent): Point 
   return { x: (event.clientX - x) / by, y: (event.clientY - y) / by };
 }
 
-/** Where an element is on the page, in pixels of the layout. */
+/** Returns where an element is on the page, in pixels of the layout. */
 export function boxOf(element: Element | null | undefined): DOMRect | undefined {
   const box = element?.getBoundingClientRect();
   const { by } = scale;

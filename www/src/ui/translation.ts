@@ -18,9 +18,9 @@ export const translationBegins = new Promise<void>((resolve) => {
 const texts = new WeakMap<Text, string>();
 /** The elements that show such texts. */
 const copies = new WeakSet<Node>();
-/** The elements in which the browser has replaced a text, each with how many translations of it were discarded. */
+/** The elements in which the browser has replaced a text, each with the number of its discarded translations. */
 const translated = new WeakMap<Node, number>();
-/** A browser may put words beside the copies each time. */
+/** The most translations of one text that are discarded, because a browser may add words beside the copies each time. */
 const MAX_DISCARDED = 2;
 
 const isFont = (node: Node): boolean => node.nodeName === 'FONT';
@@ -47,7 +47,7 @@ function copyOf(text: string): HTMLElement {
   return copy;
 }
 
-/** Svelte's text nodes in an element. Those with no element between them are one group. */
+/** Returns svelte's text nodes in an element. Those with no element between them are one group. */
 function textGroups(element: Element): Text[][] {
   const groups: Text[][] = [[]];
   for (const node of element.childNodes) {
@@ -96,7 +96,7 @@ function takeBack(element: Element, changes: MutationRecord[]): void {
   }
 }
 
-/** "Show original" puts text nodes in the place of the fonts. Those that Svelte doesn't know would stay forever. */
+/** Removes the text nodes that "Show original" puts in place of the fonts. Svelte doesn't know them, so they would stay. */
 function removeOriginals(changes: MutationRecord[]): void {
   const removed = changes.flatMap(({ removedNodes }) => [...removedNodes]);
   const isOwn = (node: Node): boolean => node instanceof Text && texts.has(node);
@@ -105,6 +105,7 @@ function removeOriginals(changes: MutationRecord[]): void {
     if (node instanceof Text && !isOwn(node)) node.remove();
 }
 
+/** Handles the changes of one element, whether the browser or Svelte has made them. */
 function follow(element: HTMLElement, changes: MutationRecord[]): void {
   const written = changes.filter(({ type }) => type === 'characterData');
   const ofChildren = changes.filter(({ type }) => type === 'childList');
@@ -127,7 +128,7 @@ function follow(element: HTMLElement, changes: MutationRecord[]): void {
   if (discards) showAgain(element);
 }
 
-/** What the browser does inside its fonts and the copies concerns no node of Svelte. */
+/** Tells whether an element is Svelte's, and not part of a translation or a copy. */
 function isSvelteElement(node: Node | null): node is HTMLElement {
   for (let outer = node; outer; outer = outer.parentNode) if (isForeign(outer)) return false;
   return node instanceof HTMLElement;
@@ -151,7 +152,7 @@ export function followTranslation(root: HTMLElement): void {
       byElement.set(element, ofElement);
     }
     for (const [element, ofElement] of byElement) follow(element, ofElement);
-    // Its own changes.
+    // Discard the records of the changes that were just made here.
     observer.takeRecords();
   });
   observer.observe(root, { subtree: true, childList: true });
