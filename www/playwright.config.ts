@@ -1,10 +1,11 @@
+/** Configures the browser tests, screenshots and benchmarks in `e2e`, which all use the built site. */
 import { defineConfig } from '@playwright/test';
 import { ADDRESS, args, BASE, executablePath, PORT } from './e2e/browser';
 
 export default defineConfig({
   testDir: 'e2e',
   fullyParallel: true,
-  // More than two cores: many tests wait while a run plays.
+  // There are more workers than two cores, because many tests only wait while a run plays.
   workers: 3,
   forbidOnly: true,
   timeout: 180_000,
@@ -17,7 +18,7 @@ export default defineConfig({
     launchOptions: { executablePath, args },
     // The preview server would compress each file anew for each test.
     extraHTTPHeaders: { 'Accept-Encoding': 'identity' },
-    // Tests that are about keeping the site allow what keeps it.
+    // Only the tests of offline use allow the service worker.
     serviceWorkers: 'block',
     // A visitor who has seen the first screen, and opens steps only on demand: nothing happens by itself.
     storageState: {

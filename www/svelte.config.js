@@ -1,3 +1,4 @@
+/** Configures Svelte, and marks all code and keys so that a browser's translation leaves them alone. */
 import { vitePreprocess } from '@sveltejs/vite-plugin-svelte';
 
 /** @type {import('svelte/compiler').PreprocessorGroup} */

@@ -1,3 +1,4 @@
+/** Builds the page and its service worker. The manual has its own build, in `manual/vite.config.ts`. */
 import { statSync } from 'node:fs';
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vite';
@@ -20,7 +21,7 @@ export default defineConfig({
     target: 'es2022',
     // The core is a file of its own, so that the browser compiles it while it arrives.
     assetsInlineLimit: 0,
-    // One sheet of styles, known from the start.
+    // All styles are in one sheet, which index.html loads from the start.
     cssCodeSplit: false,
     rolldownOptions: {
       input: { index: 'index.html', sw: WORKER_ENTRY },
@@ -34,7 +35,7 @@ export default defineConfig({
     // Not `localhost`: another program may have the same port on the other interface of that name.
     host: '127.0.0.1',
     port: 7878,
-    // Kept, but asked for again: a new build shows at once, and no file is loaded twice.
+    // Files are cached but revalidated, so a new build shows at once and no file is loaded twice.
     headers: { 'Cache-Control': 'no-cache' },
   },
 });

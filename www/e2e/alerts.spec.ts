@@ -27,7 +27,7 @@ for (const [theme, width] of [
     const status = page.locator('[data-status]');
     const alert = (name: string) => panel(page).locator(`[data-alert="${name}"]`);
     const check = async (state: string) => {
-      // No tip of what the mouse happens to be on.
+      // Keep the mouse from opening a tooltip.
       await page.mouse.move(0, 0);
       await accessible(page, state);
       await fits(page, state);

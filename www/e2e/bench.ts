@@ -15,7 +15,7 @@ import { RealCluster } from './real';
 const MINUTES = Number(process.env.BENCH_MINUTES ?? '1');
 const SITE = join(import.meta.dirname, '../../dist');
 
-/** A million events and more. */
+/** A scenario with a million events and more. */
 const MILLION = `${HEADER}
 name = "Million"
 seed = 8
@@ -376,7 +376,7 @@ test('memory', async ({ browser }) => {
   const page = await open(browser);
   const devtools = await page.context().newCDPSession(page);
   await choose(page, 'rough-weather');
-  // The scenario again and again: what a page does that is left alone with somebody who looks.
+  // Plays the scenario again and again, like a page that is left running.
   const play = (): Promise<void> =>
     page.evaluate(async () => {
       if (flotilla.playing) return;
@@ -426,7 +426,7 @@ test('as fast as possible, under load', async ({ browser }) => {
   const waits = await page.evaluate(async () => {
     const list: number[] = [];
     for (let at = 0; at < 40; at += 1) {
-      // From when the input was due: a busy page takes it later.
+      // Measure from when the input was due: a busy page takes it later.
       const due = performance.now() + 250;
       await new Promise((done) => setTimeout(done, 250));
       await flotilla.act({ do: 'heal' });

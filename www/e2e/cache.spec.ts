@@ -16,7 +16,7 @@ import {
   test,
 } from './cluster';
 
-/** A cache that is nearly full, and clients at work. */
+/** Opens a cache that is nearly full, and clients at work. */
 async function atWork(page: Page): Promise<void> {
   await open(page);
   await drop(page, 'full.toml', FULL);

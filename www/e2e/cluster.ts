@@ -1,4 +1,4 @@
-/** What a person does on the page and sees there, for the tests to speak of. */
+/** The tests' shared vocabulary: what a person does on the page, and sees there. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { expect, type Locator, type Page } from '@playwright/test';
@@ -39,7 +39,7 @@ export async function open(page: Page, hash = ''): Promise<void> {
   await until(page, `${SETTLED} [data-node="1"]`);
 }
 
-/** Holds back a file of the site. The result lets it through, once the page has asked for it. */
+/** Holds back a file of the site. The returned function lets it through, once the page has asked for it. */
 export async function holdBack(page: Page, file: RegExp): Promise<() => Promise<void>> {
   let release = (): void => undefined;
   const released = new Promise<void>((resolve) => {
@@ -57,7 +57,7 @@ export const cached = (page: Page, id: number, key: string): Locator =>
   page.locator(`[data-cache="${id}"] [data-cached="${key}"] .value`);
 export const alertOf = (page: Page) => page.getByRole('alert');
 
-/** Everything asked of the core is done and drawn. */
+/** Waits until everything asked of the core is done and drawn. */
 export async function settled(page: Page): Promise<void> {
   await until(page, SETTLED);
 }
@@ -155,7 +155,7 @@ export async function goTo(page: Page, moment: number): Promise<void> {
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
-/** Axe finds nothing on the page, or in a part of it; with `rule`, by that rule alone. */
+/** Asserts that axe finds no violation on the page, or in a part of it. With `rule`, it checks only that rule. */
 export async function accessible(
   page: Page,
   state?: string,
@@ -184,7 +184,7 @@ export async function accessible(
   expect(told, state).toEqual([]);
 }
 
-/** A theme changes only colors. */
+/** Checks accessibility in both themes, which differ only in their colors. */
 export async function accessibleInBothThemes(
   page: Page,
   state?: string,
@@ -196,14 +196,14 @@ export async function accessibleInBothThemes(
   await page.emulateMedia({ colorScheme: 'light' });
 }
 
-/** Nothing is wider than the screen, once the drawing has followed its size. */
+/** Asserts that nothing is wider than the screen, once the drawing has followed its size. */
 export async function fits(page: Page, state?: string): Promise<void> {
   await expect
     .poll(() => page.evaluate(() => document.documentElement.scrollWidth), { message: state })
     .toBeLessThanOrEqual(page.viewportSize()?.width ?? 0);
 }
 
-/** The drawing as it stands, for comparing one moment with another. */
+/** Returns the drawing as it stands, for comparing one moment with another. */
 export async function picture(page: Page): Promise<string> {
   await settled(page);
   return page.locator('svg[aria-label="The cluster"]').evaluate((drawing) => drawing.outerHTML);
@@ -239,7 +239,7 @@ export async function stepUntil(page: Page, selector: string, most = 600): Promi
   expect(isSeen, `${selector} is seen within ${most} steps`).toBe(true);
 }
 
-/** A vote request that has left its sender, so that its `.reach` can be clicked. */
+/** Finds a vote request that has left its sender, so that its `.reach` can be clicked. */
 export async function inFlight(page: Page): Promise<Locator> {
   const kind = '[data-message][data-kind="voteRequest"]';
   await stepUntil(page, kind);
@@ -275,7 +275,7 @@ export async function playUntil(page: Page, seen: () => Promise<void>): Promise<
   await settled(page);
 }
 
-/** The same scenario as a file that names only this level, as those of earlier releases do. */
+/** Returns the same scenario as a file that names only this level, as those of earlier releases do. */
 export const atLevel = (level: number, file: string): string =>
   file.replace(HEADER, `flotilla = ${level}`);
 
@@ -340,7 +340,7 @@ export async function drop(page: Page, name: string, text: string): Promise<void
   await settled(page);
 }
 
-/** The end of a run in which a server has trusted a snapshot of another cluster. */
+/** Goes to the end of a run in which a server has trusted a snapshot of another cluster. */
 export async function believe(page: Page): Promise<void> {
   await scenario(page, 'log-lost-believed');
   await page.keyboard.press('End');

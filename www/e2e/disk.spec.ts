@@ -25,7 +25,7 @@ test.beforeEach(async ({ page }) => {
 
 const tool = (page: Page, name: string) => panel(page).getByRole('button', { name, exact: true });
 
-/** From the disk back to the card of the server, which is restarted, to the report of its start. */
+/** Goes from the disk back to the server's card, restarts the server, and opens the report of its start. */
 async function restart(page: Page): Promise<void> {
   await tool(page, 'Back').click();
   await tool(page, 'Restart').click();

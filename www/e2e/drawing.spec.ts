@@ -212,7 +212,7 @@ test('each group of a split cluster has its label on its own side of the line, a
     { width: 1408, height: 672, left: 392, right: 352, top: 0, bottom: 0, narrow: false },
     // A phone with a sheet.
     { width: 374, height: 690, left: 0, right: 0, top: 0, bottom: 372, narrow: true },
-    // With a lesson, too.
+    // The same phone with a lesson, too.
     { width: 374, height: 692, left: 0, right: 0, top: 59, bottom: 374, narrow: true },
   ];
   for (const area of areas) {

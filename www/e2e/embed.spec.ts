@@ -50,7 +50,7 @@ test('a link with a view shows that view', async ({ page }) => {
   await expect
     .poll(async () => Number(await sequence.getAttribute('data-arrows')))
     .toBeGreaterThan(0);
-  // Play, and the names of the rows.
+  // The buttons are play, and the names of the rows.
   await expect(page.getByRole('button')).toHaveCount(5);
   await fits(page);
 });
@@ -90,7 +90,7 @@ test.describe('a story', () => {
     }
     await expect(frame.getByRole('heading', { level: 1 })).toContainText('step 2 of');
 
-    // As 0.3.0 wrote it.
+    // This is the frame that release 0.3.0 wrote.
     const link = /src="([^"]*)"/.exec(code)?.[1];
     await article(page, `<iframe src="${link}" width="400" height="480"></iframe>`);
     await expect(frame.getByRole('button', { name: 'Play' })).toBeVisible();

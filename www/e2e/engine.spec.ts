@@ -49,7 +49,7 @@ test('going far ahead shows its progress, and any other command interrupts it', 
   expect(await time(page)).toBeLessThan(reached);
 });
 
-/** The real core, but the second action stops it, as a panic does. */
+/** Makes the real core stop at the second action, as it does in a panic. */
 async function breakTheSecondAction(page: Page): Promise<void> {
   const breaking = `
     const instantiate = WebAssembly.instantiate;
@@ -159,7 +159,7 @@ loud('if the worker fails, the page says so at once', async ({ page }) => {
 
 test('only a page that plays asks for animation frames', async ({ page }) => {
   await open(page);
-  /** How many the page asks for while ten go by. */
+  /** Counts the animation frames that the page requests while ten go by. */
   const asked = (): Promise<number> =>
     page.evaluate(async () => {
       const ask = window.requestAnimationFrame;

@@ -41,11 +41,11 @@ const part = (a: Point, b: Point, share: number): Point => ({
   x: a.x + (b.x - a.x) * share,
   y: a.y + (b.y - a.y) * share,
 });
-/** What letting go would do. */
+/** The text that says what releasing the pointer would do. */
 const told = (page: Page): Locator => page.locator('p.told');
 const happened = (page: Page, kind: string): Promise<void> =>
   expect(present(page)).toHaveAttribute('data-present', kind);
-/** The list of messages says when they arrive. */
+/** Asserts that the list of messages has this time of arrival. */
 async function arrives(page: Page, moment: string | RegExp): Promise<void> {
   await command(page, 'Messages');
   await expect(panel(page).getByRole('button').filter({ hasText: moment })).toBeVisible();
@@ -160,7 +160,7 @@ test.describe('a message', () => {
   test('stops time while it is dragged or its card is open', async ({ page }) => {
     const { message, at } = await moving(page);
     const plays = (name: 'Play' | 'Pause') => expect(play(page, name)).toBeVisible();
-    // So slow that the message is still there when the mouse comes.
+    // Play so slow that the message is still there when the mouse comes.
     await page.getByRole('button', { name: / speed$/ }).click();
     await page.getByRole('slider', { name: 'Speed' }).press('Home');
     await page.keyboard.press('Escape');
@@ -199,7 +199,7 @@ test.describe('a message', () => {
     await expect(crowd).toHaveAttribute('data-crowd', /^\d{3}$/);
     await expect(page.locator('[data-message]')).toHaveCount(0);
     const count = Number(await crowd.getAttribute('data-crowd'));
-    /** Around the message under the pointer, and the open one. */
+    /** A ring is drawn around the message under the pointer, and the open one. */
     const ring = page.locator('.ring').last();
     const [client] = await page.locator('[data-client]').all();
     const ends = [await middle(client ?? ring), await middle(leader(page))] as const;
@@ -342,7 +342,7 @@ test('a fault is picked, a server is clicked, and Esc puts the fault down', asyn
   await expect(server(page, 3)).toHaveAttribute('aria-pressed', 'true');
   await expect(server(page, 3)).not.toHaveAttribute('data-state', 'down');
 
-  // With a choice beside the question.
+  // This fault has a choice beside its instruction.
   await page.keyboard.press('Escape');
   await page.keyboard.press('l');
   await page.getByRole('combobox', { name: 'Slow down' }).selectOption('20 ms per message');

@@ -2,9 +2,9 @@
 import { test as base, expect, type Page } from '@playwright/test';
 import { Tab } from './tab';
 
-/** A test with a browser context of its own, whose page may tell errors to the console. */
+/** A test with a browser context of its own, whose page may log errors to the console. */
 export const loud = base.extend<object, { tab: () => Promise<Tab> }>({
-  // All three kinds have it, so that one worker runs them all.
+  // All three kinds have this fixture, so that one worker runs them all.
   tab: [
     async ({ browser }, use) => {
       let tab: Promise<Tab> | undefined;
@@ -18,8 +18,8 @@ export const loud = base.extend<object, { tab: () => Promise<Tab> }>({
 });
 
 /**
- * A test with a browser context of its own, whose page must tell no error. For what can't be taken back in a
- * shared tab: routes, scripts that run first, a clock, touch, or more tabs.
+ * A test with a browser context of its own, whose page must log no error. Use it for what can't be undone in a
+ * shared tab: routes, init scripts, a clock, touch, or more tabs.
  */
 export const alone = loud.extend<{ quiet: undefined }>({
   quiet: [
@@ -36,7 +36,7 @@ export const alone = loud.extend<{ quiet: undefined }>({
   ],
 });
 
-/** The usual test: the same in its worker's shared tab. Panels open at once, unless it asks for `MOTION`. */
+/** The usual test, which is like `alone` but runs in its worker's shared tab. Panels animate only with `MOTION`. */
 export const test = alone.extend<{ page: Page }>({
   reducedMotion: 'reduce',
   page: async ({ tab, viewport, colorScheme, reducedMotion, storageState, hasTouch }, use) => {

@@ -34,7 +34,7 @@ export class Host {
   /** The paths that were requested. */
   readonly asked: string[] = [];
   readonly #server: Server;
-  /** By the digest of the file. Each is compressed once, so that a measurement does not wait for that. */
+  /** The compressed files by their digests. Each is compressed once, so that a measurement does not wait for that. */
   readonly #compressed = new Map<string, Buffer>();
   #onHalfOfCore: ((response: ServerResponse, rest: Buffer) => void) | undefined;
 
@@ -90,7 +90,7 @@ export class Host {
     seal(this.folder);
   }
 
-  /** The next download of the WebAssembly stops in its middle. The result can end it, in two ways. */
+  /** Stalls the next download of the WebAssembly halfway. The result can finish it or break it off. */
   holdHalfOfCore(): Promise<{ finish: () => void; breakOff: () => void }> {
     return new Promise((resolve) => {
       this.#onHalfOfCore = (response, rest) =>

@@ -46,7 +46,7 @@ async function isKept(page: Page): Promise<void> {
   await expect.poll(async () => (await kept(page)) === (await step(page))).toBe(true);
 }
 
-/** A run that no scenario has. */
+/** Makes a run that differs from every scenario. */
 async function work(page: Page): Promise<{ at: number; events: number; drawn: string }> {
   await drop(page, 'small.toml', SMALL);
   await stepUntil(page, '[data-state="leader"]');

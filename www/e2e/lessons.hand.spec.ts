@@ -17,7 +17,7 @@ const complete = (page: Page) =>
   expect(lesson(page).getByRole('heading', { name: 'Well done' })).toBeVisible({
     timeout: 90_000,
   });
-/** The goal at this place of the current step is met. */
+/** Waits until the goal at this place of the current step is met. */
 const met = (page: Page, place: number) =>
   expect(lesson(page).locator('[data-goal]').nth(place)).toHaveAttribute('data-goal', 'met', {
     timeout: 60_000,
@@ -48,7 +48,7 @@ test.describe('with keys only', () => {
     await expect(playButton(page)).toBeVisible();
   }
 
-  /** A line at a client's prompt, which plays by itself. */
+  /** Types a line at a client's prompt, which plays by itself. */
   async function type(page: Page, client: number, line: string): Promise<void> {
     await press(page, `Shift+${client}`);
     await expect(page.getByRole('textbox', { name: 'Command' })).toBeFocused();

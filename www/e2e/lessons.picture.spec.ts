@@ -51,7 +51,7 @@ test('while time runs, the caption names no other request than the client does',
 
 const note = (page: Page, id: number) => page.locator(`[data-note="${id}"]`);
 
-/** The middles of both are less than a few pixels apart, horizontally. */
+/** Asserts that a lesson's frame is centered on the element horizontally, within a few pixels. */
 async function frames(page: Page, selector: string): Promise<void> {
   const middle = async (of: string): Promise<number> => {
     const box = await page.locator(of).first().boundingBox();

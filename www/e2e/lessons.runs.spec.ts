@@ -38,7 +38,7 @@ const button = (page: Page, name: string) =>
 const metGoals = (page: Page) => page.locator('[data-goal="met"]');
 const runName = (page: Page) => page.evaluate(() => flotilla.scenario.name);
 
-/** By a link, because playing the goals before takes long. */
+/** Opens a lesson midway by a link, because playing the earlier goals takes long. */
 async function beginAt(
   page: Page,
   { id, steps, opening }: Lesson,

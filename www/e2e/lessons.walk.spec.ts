@@ -75,7 +75,7 @@ class Run {
       violations: frame.violations,
       service: frame.service,
       details: merge(known?.details, details),
-      // No goal reads it.
+      // No goal reads the stage.
       stage: undefined,
       past: this.#history.past,
       selected: this.#selected,
@@ -83,14 +83,14 @@ class Run {
     };
   }
 
-  /** The next frame. */
+  /** Advances to the next frame. */
   next(speed = USUAL_SPEED): RunState {
     if (this.#playing) this.#core.runUntil(this.state.time + Math.round(FRAME * speed), 1_000_000);
     this.state = this.#draw();
     return this.state;
   }
 
-  /** Event by event, as people do who want to see everything. */
+  /** Advances event by event, as people do who want to see everything. */
   stepForward(): void {
     this.controls.stepForward();
     this.state = this.#draw();
@@ -100,7 +100,7 @@ class Run {
     return { toml: this.#core.toml(), time: this.state.time, step: this.state.step };
   }
 
-  /** What "Try again" does. */
+  /** Does what "Try again" does. */
   return({ toml, time, step }: ReturnType<Run['save']>): void {
     this.#core = new Playground(toml);
     this.#core.seek(time, 10_000_000);

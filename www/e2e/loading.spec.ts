@@ -22,7 +22,7 @@ loud.use({ extraHTTPHeaders: {} });
 
 const progress = (page: Page): Locator => page.getByRole('progressbar', { name: 'Download' });
 
-/** Half of the compressed file is not exactly half of the file. */
+/** Asserts that the progress is near 50%. Half of the compressed file is not exactly half of the file. */
 async function isAboutHalfDone(page: Page): Promise<void> {
   await expect(progress(page)).toHaveAttribute('aria-valuenow', /^[456]\d$/);
 }

@@ -28,7 +28,7 @@ const cluster = (servers: number): string =>
 interface State {
   what: string;
   arrive: (page: Page) => Promise<unknown>;
-  /** Is there once the state has loaded. */
+  /** The selector of an element that appears once the state has loaded. */
   shows: string;
   /** Axe looks at this part alone. */
   part?: string;
@@ -127,7 +127,7 @@ test.describe('a first visit', () => {
   });
 });
 
-/** Text below 12 px, and what is too small to be hit. */
+/** Finds text below 12 px, and what is too small to be hit. */
 const tooSmall = (page: Page, target: number) =>
   page.evaluate((least) => {
     const shown = [...document.querySelectorAll('body *')].filter((one) => one.checkVisibility());
@@ -226,7 +226,7 @@ function overlap(one: Shape, other: Shape): boolean {
   if (one.round && other.round) return Math.hypot(x, y) < one.w + other.w - 1;
   if (other.round) return overlap(other, one);
   if (!one.round) return x < one.w + other.w - 1 && y < one.h + other.h - 1;
-  // From the middle of the circle to the nearest point of the box.
+  // Measure from the middle of the circle to the nearest point of the box.
   return Math.hypot(Math.max(0, x - other.w), Math.max(0, y - other.h)) < one.w - 1;
 }
 

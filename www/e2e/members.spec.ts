@@ -41,7 +41,7 @@ test('a server is removed, and its number is never used again', async ({ page })
   await panel(page).getByRole('button', { name: 'Remove' }).click();
   await playUntil(page, async () => {
     await expect(panel(page)).toContainText(`n${gone} was removed from the cluster`);
-    // It learns that a moment later.
+    // The removed server learns of its removal a moment later.
     await expect(server(page, gone)).toContainText('non-member');
   });
   await expect(panel(page).getByRole('button', { name: 'Make a voter' })).toBeDisabled();

@@ -28,7 +28,7 @@ const askForUpdate = (page: Page) =>
     await (await navigator.serviceWorker.ready).update();
   });
 
-/** The page and its small form work without a network. */
+/** Asserts that the page and its small form work without a network. */
 async function worksOffline(context: BrowserContext, page: Page, address: string): Promise<void> {
   await context.setOffline(true);
   await page.reload();

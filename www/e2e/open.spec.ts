@@ -22,7 +22,7 @@ import {
 const packed = (text: string): string =>
   Buffer.from(deflateSync(strToU8(text))).toString('base64url');
 
-/** The problem is explained; once it is closed, the run can go on. */
+/** Asserts that the problem is explained, and that the run can go on once it is closed. */
 async function explains(page: Page, why: RegExp, what: string): Promise<void> {
   await expect(alertOf(page).locator('pre'), what).toHaveText(why);
   await alertOf(page).getByRole('button', { name: 'Close' }).click();

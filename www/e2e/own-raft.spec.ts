@@ -118,7 +118,7 @@ test('a link opens its moment, and the page offers only what works for a trace',
 
 test('a trace with a line in doubt opens, and has no verdict', async ({ page }) => {
   await open(page, linkTo(`${LINES[0]}\n${LINES[1]}\n{"at":1,"server":"c9","do":"wake"}`));
-  // First, because a notice goes away by itself.
+  // This comes first, because a notice goes away by itself.
   await expect(notice(page).locator('code')).toHaveText(['node']);
   await page.getByRole('button', { name: 'No verdict' }).click();
   const doubts = panel(page).getByRole('region', { name: 'No verdict' });

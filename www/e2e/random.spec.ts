@@ -16,7 +16,7 @@ test.use(MOTION);
 const ACTIONS = 120;
 /** For a longer search: `FLOTILLA_SEED=7`. */
 const SEED = Number(process.env.FLOTILLA_SEED ?? 1);
-/** They leave the page or the run, or keep all processors busy. */
+/** The commands that leave the page or the run, or keep all processors busy. */
 const LEFT_OUT = /^(open|save|find|help|home|failure|rule|bugs|fastest|reopen|cluster-\d)$/;
 const CLICKABLE = `:is([data-panel]:not([data-panel="share"]), [data-lesson], .caption) button:enabled, [data-node], [data-client], [data-cached], [data-follow]`;
 

@@ -30,7 +30,7 @@ const isFree = (port: number): Promise<boolean> =>
     server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
   });
 
-/** `place` tells the clusters of one test run apart. Their ports are below those that the system gives out. */
+/** Finds free ports below the ephemeral range. `place` tells the clusters of one test run apart. */
 async function freePort(place: number): Promise<number> {
   for (let tried = 0; tried < 20; tried += 1) {
     const first = 12_000 + ((Number(PORT) + tried) % 20) * 300 + place * 10;
@@ -43,7 +43,7 @@ async function freePort(place: number): Promise<number> {
 
 export class RealCluster {
   readonly dir = mkdtempSync(join(tmpdir(), 'flotilla-'));
-  /** Of the page. */
+  /** The address of the page. */
   address = '';
   readonly processes = new Map<number, number>();
   readonly #port: number;
@@ -89,7 +89,7 @@ export class RealCluster {
     return JSON.parse(this.run(node, 'status', '--json')).servers;
   }
 
-  /** Returns the first line of the reply. */
+  /** Sends a command to a server, and returns the first line of the reply. */
   async send(node: number, command: string): Promise<string> {
     const socket = connect(this.#port + node - 1, '127.0.0.1');
     socket.write(`${command}\r\n`);

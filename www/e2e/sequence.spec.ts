@@ -35,7 +35,7 @@ async function openSequence(page: Page): Promise<void> {
   await expect.poll(() => number(page, 'arrows')).toBeGreaterThan(0);
 }
 
-/** A cluster of its own that has just elected its first leader. */
+/** Opens a cluster of its own that has just elected its first leader. */
 async function elect(page: Page): Promise<void> {
   await open(page);
   await drop(page, 'small.toml', SMALL);

@@ -248,6 +248,6 @@ test('a link opens the same view, and a sequence is saved as a picture, too', as
   expect(size).toMatchObject(twice(canvas ?? size));
   const found = await colors(page, content, size);
   expect(found[0]).toBe(await style(page, 'main', 'background-color'));
-  // Besides: text, lines, and arrows in the color of their term.
+  // The other colors are those of text, lines, and the arrows of each term.
   expect(found.length).toBe(12);
 });

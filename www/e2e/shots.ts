@@ -39,7 +39,7 @@ async function visit(browser: Browser, size: Size, theme: 'light' | 'dark'): Pro
   return page;
 }
 
-/** The leader has crashed, and the next one commits entries. */
+/** Goes on until the leader has crashed and the next one commits entries. */
 async function nextLeader(page: Page): Promise<void> {
   await stepUntil(page, '[data-node="1"][data-state="down"]');
   await stepUntil(page, '[data-state="leader"]');

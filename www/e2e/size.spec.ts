@@ -12,7 +12,7 @@ const TOO_LARGE = /too large.*256 KiB/;
 const value = 'x'.repeat(60_000);
 const put = `{ at = "1s", do = "put", client = 1, key = "k", value = "${value}" }`;
 
-/** The file fits, and one more write makes the run too large. */
+/** Opens a file that just fits, and makes the run too large with one more write. */
 async function outgrow(page: Page): Promise<void> {
   await open(page);
   await drop(page, 'large.toml', `${SMALL}actions = [${Array(4).fill(put).join(',')}]\n`);

@@ -134,7 +134,7 @@ export class Tab {
         origin: new URL(ADDRESS).origin,
         storageTypes: 'indexeddb',
       }),
-      // The pointer, and the place where the key Tab begins.
+      // Reset the pointer, and the place where the key Tab begins.
       page.mouse.click(0, 0),
     ]);
     Tab.#empty.add(page);

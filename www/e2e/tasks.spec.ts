@@ -83,7 +83,7 @@ test('a key is read from a certain server', async ({ page }) => {
 
   await page.locator('[data-client="1"]').click();
   await page.getByRole('button', { name: 'Request', exact: true }).click();
-  // The lists of the system count no clicks in a test.
+  // A native select counts no clicks in a test.
   await page.getByRole('combobox', { name: 'Operation' }).selectOption('GET');
   await page.getByRole('textbox', { name: 'Key' }).fill('color');
   await page.getByRole('combobox', { name: 'Server to ask' }).selectOption('n3');
@@ -150,7 +150,7 @@ test('an expert changes the heartbeat interval without a mouse', async ({ page }
   await page.keyboard.press('Enter');
 
   await expect(panel(page).getByText('1 not at default')).toBeVisible();
-  // Ctrl and K are two.
+  // Ctrl and K count as two keys.
   expect(await counted('Heartbeat interval')).toEqual({ clicks: 0, keys: 17 });
 });
 

@@ -11,7 +11,7 @@ const manifest = readFileSync(join(ROOT, 'Cargo.toml'), 'utf8');
 const setting = (name: string): string =>
   new RegExp(`^${name} = "(.*)"`, 'm').exec(manifest)?.[1] ?? '';
 
-/** Empty until it is set. */
+/** The repository's address, which is empty until it is set. */
 export const REPOSITORY = setting('repository');
 
 /** How links to the page begin in Markdown, where a relative one would lead nowhere on GitHub. */

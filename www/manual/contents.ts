@@ -13,7 +13,7 @@ export interface Entry {
   path: string;
 }
 
-/** Links name `index.html` too, so they need nothing of a web server. */
+/** Returns the HTML path of a Markdown file. It spells out `index.html`, so links need no help from a web server. */
 export const pathOf = (file: string): string =>
   file
     .replace(/^docs\//, '')

@@ -10,7 +10,7 @@ let theme = storedTheme();
 showTheme(theme);
 leaveKeysToInputMethods();
 
-/** On GitHub, a story is a picture inside a link. Here, that stays until the story is ready. */
+/** Replaces each story's linked picture, which GitHub shows, by a live frame. The picture stays until that is ready. */
 function embedStories(): void {
   const links = 'main p > a[href*="../?scenario="]:has(> img)';
   for (const link of document.querySelectorAll<HTMLAnchorElement>(links)) {

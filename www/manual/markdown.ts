@@ -1,4 +1,4 @@
-/** The Markdown is written for GitHub. This keeps its anchors, and makes its links work on the site. */
+/** Renders the manual's Markdown, which is written for GitHub. It keeps the anchors, and makes links work on the site. */
 import { posix } from 'node:path';
 import Slugger from 'github-slugger';
 import highlighter from 'highlight.js/lib/common';
@@ -39,7 +39,7 @@ const textOf = (tokens: Token[]): string => tokens.map(({ content }) => content)
 const isRelative = (link: string): boolean => !/^([a-z]+:|#)/.test(link);
 const fileAt = (link: string, { entry }: Place): string => posix.join(entry.file, '..', link);
 
-/** `tokens` begin with a link. */
+/** Rewrites the link that the tokens begin with, to lead to the page, the manual or the repository. */
 function adaptLink([open, ...tokens]: Token[], place: Place): void {
   const close = tokens.find(({ type }) => type === 'link_close');
   const link = open?.attrGet('href');
@@ -66,7 +66,7 @@ function adaptLink([open, ...tokens]: Token[], place: Place): void {
   if (!file.includes(text)) open.attrSet('class', 'unnamed');
 }
 
-/** A phone has no room for columns of text, so there each cell stands below the last, with its column's name. */
+/** Labels each cell of a text table with its column's name, because a phone shows the cells below each other. */
 function labelCells([table, ...rest]: Token[]): void {
   const end = rest.findIndex(({ type }) => type === 'table_close');
   const cells = rest.slice(0, end).filter(({ type }) => /^t[hd]_open$/.test(type));

@@ -53,7 +53,7 @@ function element<Tag extends keyof HTMLElementTagNameMap>(tag: Tag, ...content: 
   return made;
 }
 
-/** The words around the first of `terms` that the text has. */
+/** Returns the words around the first of `terms` that the text has. */
 function excerpt(text: string, terms: string[]): HTMLElement {
   const lower = text.toLowerCase();
   const term = terms.find((one) => lower.includes(one)) ?? '';

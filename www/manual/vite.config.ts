@@ -83,7 +83,7 @@ export default defineConfig({
       checks: { bundlerTimings: false },
       input: 'manual/main.ts',
       output: {
-        // Unlike a module, it runs before the first paint, which so has the reader's theme.
+        // Unlike a module, this runs before the first paint, so that the reader's theme applies at once.
         format: 'iife',
         entryFileNames: 'docs/main.js',
         // The font is the same file as the page's, so that a chapter with a story loads it once.

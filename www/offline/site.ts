@@ -1,16 +1,16 @@
-/** Of the build: the preloading of the page's scripts, and the service worker with the list of all files. */
+/** Vite plugins that preload the page's scripts, and give the service worker the list of all files. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Plugin, Rolldown } from 'vite';
 
 const WORKER = 'sw.js';
-/** The line in front of the worker. */
+/** Matches the line that `seal` puts in front of the worker's code. */
 const LINE = /^const SITE=.*\n/;
 
 /**
- * Writes into the site's service worker what belongs to this version. To be done last, and again
- * by whoever changes a file of a finished site.
+ * Writes the site's version and the digests of its files into the service worker. Call it last, and again after
+ * changing any file of a finished site.
  */
 export function seal(folder: string): void {
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
@@ -31,7 +31,7 @@ export function seal(folder: string): void {
   writeFileSync(worker, `const SITE=${JSON.stringify({ version, files })};\n${code}`);
 }
 
-/** The page's own part, which `main.ts` asks for. */
+/** The module of the full page, which `main.ts` imports dynamically. */
 const PAGE = 'src/page.ts';
 
 /** Lists the scripts that the first screen needs. */
@@ -53,17 +53,17 @@ export function site(): Plugin {
     configResolved(config) {
       folder = resolve(config.root, config.build.outDir);
     },
-    // The page is asked for by a script; its own files are asked for before that has arrived.
+    // Preload the page's scripts, which would otherwise be requested only once `main.ts` runs.
     transformIndexHtml: {
       order: 'post',
       handler(html, { bundle = {} }) {
         const tags = scriptsOfPage(bundle).map(({ fileName }) => ({
           tag: 'link',
           attrs: { rel: 'modulepreload', crossorigin: true, href: `./${fileName}` },
-          // After browser.js: until that has arrived, the download of the core can't begin.
+          // They come after browser.js: until that has arrived, the download of the core can't begin.
           injectTo: 'body' as const,
         }));
-        // With `crossorigin`, a page without an origin would tell what it needs without its styles.
+        // With `crossorigin`, a page without an origin would show the message of browser.js unstyled.
         return { html: html.replace('rel="stylesheet" crossorigin', 'rel="stylesheet"'), tags };
       },
     },
@@ -80,7 +80,7 @@ export function site(): Plugin {
   };
 }
 
-/** While the page is worked on, Vite puts styles into it that the policy would refuse. */
+/** Removes the Content Security Policy in development, where Vite injects styles that it would refuse. */
 export function withoutPolicy(): Plugin {
   return {
     name: 'flotilla-without-policy',

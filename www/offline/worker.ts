@@ -1,13 +1,12 @@
 /**
- * The service worker: keeps one whole version of the site, and serves it without a network.
+ * The service worker, which caches one whole version of the site and serves it without a network.
  *
- * A version is kept only when every file of it arrived with the digest that the build wrote down.
- * Pages ask for everything but themselves by names that contain a digest, so a page that is open
- * goes on with its own version while the next one is already here; the version before is kept
- * for it. Which version a page is of is decided when it is loaded, by the worker alone.
+ * A version is cached only if every file has arrived with the digest that the build recorded. Assets have a digest
+ * in their names, so an open page goes on with its own version after the next one is installed; the previous
+ * version is kept for it. The worker alone decides which version a page gets, when that page loads.
  */
 /// <reference lib="webworker" />
-/** Written in front of this by the build: the version, and the SHA-256 of each file by its path. */
+/** The version, and the SHA-256 of each file by its path. The build writes this in front of the code. */
 declare const SITE: { version: string; files: Record<string, string> };
 
 const worker = self as unknown as ServiceWorkerGlobalScope;
@@ -18,7 +17,7 @@ const family = `flotilla ${scope.pathname} `;
 const own = family + SITE.version;
 
 worker.addEventListener('install', (event) => {
-  // What is open keeps its files, so the new version need not wait until all of it is closed.
+  // Open pages keep their files, so the new version need not wait until they are closed.
   event.waitUntil(keepAll().then(() => worker.skipWaiting()));
 });
 
@@ -41,12 +40,13 @@ worker.addEventListener('fetch', (event) => {
 
 const address = (path: string): URL => new URL(path === PAGE ? './' : path, scope);
 
+/** Answers from this version's cache, or else from an older one or the network. */
 async function kept(path: string, request: Request): Promise<Response> {
   const found = (await (await caches.open(own)).match(address(path))) ?? (await older(path));
   return found ?? fetch(request);
 }
 
-/** A file that only an earlier version has, for a page that is still open. */
+/** Finds a file that only an earlier version has, for a page that is still open. */
 async function older(path: string): Promise<Response | undefined> {
   if (path === PAGE) return undefined;
   for (const name of await versions()) {
@@ -56,11 +56,12 @@ async function older(path: string): Promise<Response | undefined> {
   return undefined;
 }
 
-/** The caches of this site, the oldest first. */
+/** Lists the caches of this site, the oldest first. */
 async function versions(): Promise<string[]> {
   return (await caches.keys()).filter((name) => name.startsWith(family));
 }
 
+/** Caches all files of this version, or none if one is missing or wrong. */
 async function keepAll(): Promise<void> {
   const cache = await caches.open(own);
   try {
@@ -79,11 +80,11 @@ async function keepAll(): Promise<void> {
   }
 }
 
-/** Names with a digest never change their content, so the browser's own copy is good: no second load. */
+/** Fetches a file. An asset's name has a digest, so the browser's cached copy is good and saves a second download. */
 const ask = (path: string): Promise<Response> =>
   fetch(address(path), { cache: path.startsWith('assets/') ? 'force-cache' : 'no-cache' });
 
-/** The response, if it is exactly the file that was built. */
+/** Returns the response, if it is exactly the file that was built. */
 async function whole(response: Response, digest: string): Promise<Response | undefined> {
   if (!response.ok) return undefined;
   const content = await response.arrayBuffer();

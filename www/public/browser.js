@@ -1,7 +1,4 @@
-/*
- * Says what the page needs, where its own code can't run. So this is written for old browsers: no modules, no
- * new syntax.
- */
+/* Tells the visitor what is missing if the page can't run. It must work in old browsers: no modules, no new syntax. */
 (function () {
   function refuse(text) {
     document.documentElement.setAttribute('data-unsupported', '');
@@ -29,7 +26,7 @@
   function moduleWorkers() {
     var known = false;
     try {
-      // Browsers that know them read this option before anything else.
+      // A browser with module workers reads this option first, so the error keeps a worker from starting.
       new Worker('browser.js', {
         get type() {
           known = true;
