@@ -154,9 +154,11 @@ impl Directory {
         total: u64,
         wanted: (u64, u64),
     ) -> Result<Bytes, DiskError> {
-        let (piece, (offset, len)) = (read_piece(self, (covers, total), wanted)?, wanted);
+        let (offset, len) = wanted;
+        let piece = read_piece(self, (covers, total), wanted)?;
         if (piece.len() as u64) < len.min(total.saturating_sub(offset)) {
-            let (file, reason) = (file_name(covers), "it is cut short".into());
+            let file = file_name(covers);
+            let reason = "it is cut short".into();
             return Err(DiskError::Failed { file, reason });
         }
         Ok(piece)
@@ -177,11 +179,10 @@ impl Directory {
                 sync_directory(parent).map_err(failed(parent, "fsync"))
             }
             Err(cause) if cause.kind() == ErrorKind::AlreadyExists => check_directory(path),
-            Err(cause) if cause.kind() == ErrorKind::NotFound => {
-                let (path, parent) = (path.display().to_string(), parent(path).display());
-                let parent = parent.to_string();
-                Err(DirectoryError::NoParent { path, parent })
-            }
+            Err(cause) if cause.kind() == ErrorKind::NotFound => Err(DirectoryError::NoParent {
+                path: path.display().to_string(),
+                parent: parent(path).display().to_string(),
+            }),
             Err(cause) => Err(failed(path, "creating")(cause)),
         }
     }
@@ -316,7 +317,8 @@ impl Disk for Directory {
     fn read(&self, file: &str) -> Result<Bytes, DiskError> {
         let files = self.state().files.clone();
         let bytes = read(&self.shared.path, &files, file)?;
-        let (found, known) = (bytes.len() as u64, files[file]);
+        let found = bytes.len() as u64;
+        let known = files[file];
         if found == known {
             return Ok(bytes);
         }

@@ -52,16 +52,14 @@ pub fn recover_in_parts(
     config: &Config,
     (bytes, is_needed): (u64, &dyn Fn(&LogEntry) -> bool),
 ) -> Result<(Recovered, Index), RecoveryError> {
-    if TakeBack::plan(disk, identity)
-        .map_err(RecoveryError::Disk)?
-        .is_none()
-    {
+    let take_back = TakeBack::plan(disk, identity).map_err(RecoveryError::Disk)?;
+    if take_back.is_none() {
         let mut unloading = Unloading {
             room: bytes,
             is_needed,
             upto: Index::ZERO,
         };
-        let recovered = recover_in_place(disk, identity, config, (0, Some(&mut unloading)))?;
+        let recovered = recover_in_place(disk, identity, config, 0, Some(&mut unloading))?;
         let is_kept =
             recovered.completeness == Completeness::Complete && unloading.upto <= recovered.commit;
         if is_kept || unloading.upto == Index::ZERO {

@@ -310,7 +310,8 @@ fn check_segment(found: &SurveyedSegment) -> FileCheck {
 
 /// An unfinished file is no damage: the crash came before the server relied on it.
 fn check_snapshot(found: &SurveyedSnapshot) -> FileCheck {
-    let (file, found_at) = (found.info.name.clone(), found.data_at);
+    let file = found.info.name.clone();
+    let found_at = found.data_at;
     let (finding, bad_byte, damaged) = match &found.content {
         Ok(saved) => {
             let bytes = saved.mark.len;

@@ -85,9 +85,9 @@ pub fn recover(
     config: &Config,
 ) -> Result<Recovered, RecoveryError> {
     let Some(plan) = TakeBack::plan(disk, identity).map_err(RecoveryError::Disk)? else {
-        return recover_in_place(disk, identity, config, (0, None));
+        return recover_in_place(disk, identity, config, 0, None);
     };
-    let mut recovered = recover_in_place(&plan, identity, config, (plan.next, None))?;
+    let mut recovered = recover_in_place(&plan, identity, config, plan.next, None)?;
     recovered.repairs.splice(..0, plan.ops());
     recovered.report.steps.splice(..0, plan.findings());
     Ok(recovered)
@@ -98,7 +98,8 @@ pub(super) fn recover_in_place(
     disk: &dyn Disk,
     identity: Identity,
     config: &Config,
-    (next, unloading): (u64, Option<&mut Unloading<'_>>),
+    next: u64,
+    unloading: Option<&mut Unloading<'_>>,
 ) -> Result<Recovered, RecoveryError> {
     let mut sorted = segments::sort(segments::load(disk, identity)?, identity);
     sorted.next = sorted.next.max(next);
@@ -221,7 +222,8 @@ impl Snapshots<'_> {
     /// Counts the finished files of this server, and lists those of others. A damaged file may be
     /// this server's.
     fn owners(&self) -> Result<(u64, Vec<(String, Identity)>), RecoveryError> {
-        let (mut own, mut others) = (0, Vec::new());
+        let mut own = 0;
+        let mut others = Vec::new();
         for file in self.finished() {
             match self.owner(&file)? {
                 Ok(found) if !self.is_own(found) => others.push((file, found)),
@@ -392,7 +394,8 @@ impl Assembled {
 
     /// Establishes `snapshot <= commit <= last`, and finds terms above the recorded one.
     fn check(&mut self) {
-        let (covers, last) = (self.state.covers(), self.state.last());
+        let covers = self.state.covers();
+        let last = self.state.last();
         let term = self.state.hard_state.term;
         let found = covers.max(last);
         if found.term > term {
@@ -401,12 +404,14 @@ impl Assembled {
         if let Some(first) = self.state.entries.first().map(|entry| entry.position) {
             self.findings.push(Finding::EntriesFound { first, last });
         }
-        let (commit, last) = (self.state.commit, last.index);
+        let commit = self.state.commit;
+        let last = last.index;
         if commit > last {
             self.findings
                 .push(Finding::CommitBeyondLog { commit, last });
         } else if commit < covers.index {
-            let (from, to) = (commit, covers.index);
+            let from = commit;
+            let to = covers.index;
             self.findings.push(Finding::CommitRaised { from, to });
         }
         self.state.commit = commit.clamp(covers.index, last);
@@ -438,7 +443,8 @@ struct Recovery<'a> {
 impl Recovery<'_> {
     /// Looks for notes that the log's incarnation is superseded, or has diverged.
     fn find_notes(&mut self) {
-        let (disk, steps) = (self.snapshots.disk, &mut self.report.steps);
+        let disk = self.snapshots.disk;
+        let steps = &mut self.report.steps;
         let known = self.reading.identity.map(|identity| identity.incarnation);
         self.superseded_by = SUPERSEDED.find(disk);
         if let Some((known, by)) = known.zip(self.superseded_by)
@@ -478,8 +484,13 @@ impl Recovery<'_> {
         self.set_others_aside(&state)?;
         let intact = segments.into_iter();
         let segments = intact.filter(|segment| !damaged.contains(&segment.sequence));
-        let (segments, next) = (segments.collect(), self.sorted.next);
-        let wal = Wal::resume(identity, self.config, (segments, next), log_state(&state));
+        let wal = Wal::resume(
+            identity,
+            self.config,
+            segments.collect(),
+            self.sorted.next,
+            log_state(&state),
+        );
         Ok(self.finish(identity, Completeness::Complete, state, wal))
     }
 
@@ -581,7 +592,7 @@ impl Recovery<'_> {
             records.push(Record::Commit(state.commit));
         }
         let next = self.sorted.next;
-        let (wal, ops) = Wal::rewrite(identity, self.config, next, (base, &records));
+        let (wal, ops) = Wal::rewrite(identity, self.config, next, base, &records);
         self.repairs.extend(ops);
         self.report.steps.push(Finding::IntactPartKept {
             covers: state.covers(),
@@ -659,7 +670,8 @@ impl Recovery<'_> {
             // read. If some are gone later, the next recovery notices.
             self.repairs.extend(wal.append(&[]));
         }
-        let (covers, last) = (state.covers().index, state.last().index);
+        let covers = state.covers().index;
+        let last = state.last().index;
         self.report.steps.push(Finding::Ready {
             snapshot: covers,
             commit: state.commit,

@@ -116,14 +116,16 @@ impl LogPart {
     }
 
     fn append(&mut self, entry: LogEntry) -> Result<(), Fault> {
-        let (found, last) = (entry.position, self.last().index);
+        let found = entry.position;
+        let last = self.last().index;
         if found.index <= self.commit && found.index <= last {
             let found = found.index;
             return Err(Fault::CommittedReplaced { found });
         }
         let before = found.index.prev().filter(|before| *before <= last);
         let Some(before) = before.filter(|_| found.index <= MAX_INDEX) else {
-            let (after, found) = (last, found.index);
+            let after = last;
+            let found = found.index;
             return Err(Fault::IndexSkipped { after, found });
         };
         let after = self.term_at(before);
@@ -154,7 +156,8 @@ impl LogPart {
 
     /// The server writes this record only if its log contained the last entry of the snapshot.
     fn add_snapshot(&mut self, mark: SnapshotMark) -> Option<Finding> {
-        let (covers, last) = (mark.position, self.last());
+        let covers = mark.position;
+        let last = self.last();
         let held = Position::new(self.term_at(covers.index), covers.index);
         self.keep_snapshot(mark);
         if covers.index > last.index {
@@ -173,7 +176,8 @@ impl LogPart {
     }
 
     fn replace_log(&mut self, mark: SnapshotMark) -> Finding {
-        let (covers, entries) = (mark.position, self.entries.len() as u64);
+        let covers = mark.position;
+        let entries = self.entries.len() as u64;
         self.restart_at(covers);
         self.keep_snapshot(mark);
         Finding::LogReplaced { covers, entries }

@@ -192,11 +192,12 @@ pub(super) fn read(
     reading.unsynced_from = newest.map_or(0, |file| file.sequence);
     for (place, file) in files.iter().enumerate() {
         if let (Some(before), Some(header)) = (place.checked_sub(1), known) {
-            let between = (files[before].sequence, file.sequence);
-            reading.findings.extend(missing(header, between));
+            reading
+                .findings
+                .extend(missing(header, files[before].sequence, file.sequence));
         }
         let bytes = disk.read(&file.name())?;
-        reading.read_segment((file, &bytes), known_len(files, file));
+        reading.read_segment(file, &bytes, known_len(files, file));
         if let (Some(unloading), Some(part)) = (&mut unloading, &mut reading.current) {
             unloading.after_segment(bytes.len() as u64, part);
         }
@@ -212,7 +213,7 @@ pub(super) fn known_len(files: &[SegmentFile], file: &SegmentFile) -> Option<u64
 
 /// The listed segments between two that exist. Counting from one number to the next could take
 /// forever if a strange file has a huge number.
-fn missing(header: &SegmentHeader, (one, next): (u64, u64)) -> impl Iterator<Item = Finding> {
+fn missing(header: &SegmentHeader, one: u64, next: u64) -> impl Iterator<Item = Finding> {
     let listed = header.previous.iter().map(|known| known.sequence);
     let between = listed.filter(move |sequence| one < *sequence && *sequence < next);
     between.map(|sequence| Finding::SegmentMissing {
@@ -238,7 +239,8 @@ impl Reading {
 
     pub(super) fn read_segment(
         &mut self,
-        (file, whole): (&SegmentFile, &[u8]),
+        file: &SegmentFile,
+        whole: &[u8],
         known_len: Option<u64>,
     ) -> Content {
         let mut segment = Segment::new(file.sequence);
@@ -264,9 +266,9 @@ impl Reading {
         let cut = known_len.is_some_and(|known| known > len as u64);
         let fault = fault.or(cut.then_some(Fault::Record(RecordError::CutShort)));
         let ending =
-            fault.and_then(|fault| self.classify_fault((file, whole), &segment, known_len, fault));
+            fault.and_then(|fault| self.classify_fault(file, whole, &segment, known_len, fault));
         if fault.is_none() && file.header.is_none() && known_len.is_none() {
-            self.add_torn_write((file, whole), 0);
+            self.add_torn_write(file, whole, 0);
         }
         if file.header.is_some() {
             self.findings.push(Finding::SegmentRead {
@@ -276,7 +278,8 @@ impl Reading {
             });
         }
         if let Some(part) = &mut self.current {
-            let (sequence, len) = (segment.sequence, segment.len);
+            let sequence = segment.sequence;
+            let len = segment.len;
             part.add_segment(SegmentLen { sequence, len });
         }
         let entries = segment.entries;
@@ -292,7 +295,8 @@ impl Reading {
     /// only does not fit into the log.
     fn classify_fault(
         &mut self,
-        (file, whole): (&SegmentFile, &[u8]),
+        file: &SegmentFile,
+        whole: &[u8],
         segment: &Segment,
         known: Option<u64>,
         fault: Fault,
@@ -301,7 +305,7 @@ impl Reading {
         let proof = WriteMark::find(file.sequence, whole, offset);
         let synced = known.is_some() || proof.is_some();
         if !synced && matches!(fault, Fault::Record(_)) {
-            self.add_torn_write((file, whole), segment.len);
+            self.add_torn_write(file, whole, segment.len);
             return Some(Ending::Torn { valid: segment.len });
         }
         self.add_damage(file, segment.len, fault);
@@ -321,7 +325,8 @@ impl Reading {
         bytes: &[u8],
         is_open: bool,
     ) -> (u64, Option<Fault>) {
-        let (mut records, mut offset) = (0, 0);
+        let mut records = 0;
+        let mut offset = 0;
         while offset < bytes.len() {
             let (record, len) = match Record::decode(&bytes[offset..]) {
                 Ok(decoded) => decoded,
@@ -389,8 +394,9 @@ impl Reading {
         Ok(())
     }
 
-    fn add_torn_write(&mut self, (file, whole): (&SegmentFile, &[u8]), valid: u64) {
-        let (name, len) = (file.name(), whole.len() as u64);
+    fn add_torn_write(&mut self, file: &SegmentFile, whole: &[u8], valid: u64) {
+        let name = file.name();
+        let len = whole.len() as u64;
         self.findings.push(if valid == 0 {
             Finding::SegmentUnfinished {
                 file: name,

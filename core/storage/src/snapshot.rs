@@ -229,7 +229,8 @@ fn check_parts(
     if found != expected {
         return Err(SnapshotError::Length { found, expected });
     }
-    let (mut from, mut sum) = (data_at, 0);
+    let mut from = data_at;
+    let mut sum = 0;
     while from < end {
         let to = end.min(from + PIECE);
         sum = crc32c::crc32c_append(sum, &part(from, to)?);

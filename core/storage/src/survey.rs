@@ -99,14 +99,16 @@ pub fn survey(disk: &dyn Disk) -> Result<Survey, DiskError> {
         header: header(bytes),
     };
     let files: Vec<SegmentFile> = raw.iter().map(file).collect();
-    let (mut reading, mut writer) = (Reading::of_every_record(), None);
+    let mut reading = Reading::of_every_record();
+    let mut writer = None;
     for (file, (sequence, bytes, info)) in files.iter().zip(raw) {
         // Each incarnation has a log of its own.
         if file.identity() != writer {
-            (reading, writer) = (Reading::of_every_record(), file.identity());
+            reading = Reading::of_every_record();
+            writer = file.identity();
         }
         let known = known_len(&files, file);
-        let content = reading.read_segment((file, &bytes), known);
+        let content = reading.read_segment(file, &bytes, known);
         let uncounted = known.filter(|valid| *valid < bytes.len() as u64);
         let torn = uncounted.map(|valid| Ending::Torn { valid });
         survey.segments.push(SurveyedSegment {

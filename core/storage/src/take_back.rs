@@ -212,7 +212,8 @@ impl<'a> TakeBack<'a> {
                 quarantine: quarantine.clone(),
                 why: AsideReason::BesideTakenBack,
             });
-        let (cluster, files) = (self.cluster, self.back.len() as u64);
+        let cluster = self.cluster;
+        let files = self.back.len() as u64;
         aside
             .chain([Finding::TakenBack { cluster, files }])
             .collect()
@@ -264,6 +265,7 @@ impl Disk for TakeBack<'_> {
 }
 
 fn read_only(file: &str) -> Result<(), DiskError> {
-    let (file, reason) = (file.into(), "recovery changes nothing".into());
+    let file = file.into();
+    let reason = "recovery changes nothing".into();
     Err(DiskError::Failed { file, reason })
 }

@@ -167,7 +167,8 @@ impl Wal {
     pub(super) fn resume(
         identity: Identity,
         config: &Config,
-        (segments, next): (Vec<Segment>, u64),
+        segments: Vec<Segment>,
+        next: u64,
         state: LogState,
     ) -> Wal {
         Wal {
@@ -186,9 +187,10 @@ impl Wal {
         identity: Identity,
         config: &Config,
         next: u64,
-        (state, records): (LogState, &[Record]),
+        state: LogState,
+        records: &[Record],
     ) -> (Wal, Vec<DiskOp>) {
-        let mut wal = Wal::resume(identity, config, (Vec::new(), next), state);
+        let mut wal = Wal::resume(identity, config, Vec::new(), next, state);
         let ops = wal.append(records);
         (wal, ops)
     }
@@ -213,7 +215,8 @@ impl Wal {
             .last_mut()
             .expect("one was begun if there was none");
         if !begins {
-            let (sequence, offset) = (segment.sequence, segment.len);
+            let sequence = segment.sequence;
+            let offset = segment.len;
             Record::Write(WriteMark { sequence, offset }).encode(&mut bytes);
         }
         for record in records {

@@ -165,7 +165,9 @@ fn snapshot(found: &SnapshotPart) -> String {
     let covers = found.covers.map_or("unreadable".into(), |(index, term)| {
         format!("up to entry {index} of term {term}")
     });
-    let (file, bytes, place) = (&found.file, found.bytes, found.place);
+    let file = &found.file;
+    let bytes = found.bytes;
+    let place = found.place;
     format!("{file}: {covers}, {bytes} bytes, {place}")
 }
 

@@ -85,7 +85,7 @@ fn files_come_back_unless_a_later_log_has_stored_something() {
             incarnation: Incarnation(5),
             ..IDENTITY
         };
-        let (_, ops) = Wal::rewrite(later, &config(), 99, (Default::default(), &records));
+        let (_, ops) = Wal::rewrite(later, &config(), 99, Default::default(), &records);
         server.disk.execute(&ops);
         assert!(server.disk.read(&segment_file(99)).is_ok());
         let state = recovered(&server.disk, RESTARTED);
