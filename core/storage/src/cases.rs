@@ -35,11 +35,13 @@ impl core::fmt::Display for Outcome {
     }
 }
 
+/// A case with its outcome and its explanation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub struct Row {
     pub case: Case,
     /// Its name in documents: `torn-tail`.
     pub id: &'static str,
+    /// What recovery has found, as a sentence.
     pub situation: &'static str,
     pub outcome: Outcome,
     /// Why the outcome is right, and what a person can do.

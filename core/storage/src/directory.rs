@@ -42,7 +42,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use zeros_ahead::ZerosAhead;
 
-/// See [`free_cached`].
+/// After this many written bytes, a file is dropped from the page cache: see [`free_cached`].
 const CACHED_BYTES: u64 = 2 << 20;
 
 /// A data directory that this process owns.
@@ -65,6 +65,7 @@ struct Shared {
 
 #[derive(Debug)]
 struct State {
+    /// The length of each file, by its name.
     files: BTreeMap<String, u64>,
     /// The first failure. Nothing is written after it.
     failed: Option<DiskError>,
@@ -76,13 +77,13 @@ struct OpenFile {
     handle: File,
     /// Whether it has bytes that no sync has covered.
     unsynced: bool,
-    /// Bytes that were written since the system was last told to free its copy. `None` for a
-    /// segment that began as zeros: its next writes, and the next such segment, use the same memory
-    /// again.
+    /// The bytes written since the file was last dropped from the page cache. `None` for a segment
+    /// that was prepared with zeros: it stays cached, because later writes reuse its pages.
     cached: Option<u64>,
     zeros_ahead: Option<ZerosAhead>,
 }
 
+/// Why a data directory can't be opened.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DirectoryError {
     #[error(
@@ -115,6 +116,7 @@ impl Directory {
             failed: None,
             spare: Spare::Missing,
         };
+
         let shared = Shared {
             path: path.to_path_buf(),
             state: Mutex::new(state),
@@ -127,8 +129,8 @@ impl Directory {
         })
     }
 
-    /// Another handle, so that two threads can write different files without waiting for each
-    /// other.
+    /// Returns another handle, so that two threads can write different files without waiting for
+    /// each other.
     #[must_use]
     pub fn handle(&self) -> Directory {
         Directory {
@@ -138,8 +140,8 @@ impl Directory {
         }
     }
 
-    /// Makes the syncs of this handle's new segments quicker. Like prepared ones, they are longer
-    /// than the listing says.
+    /// Makes this handle write zeros ahead of the records in new segments, so that syncs are
+    /// quicker. Such files are longer than the listing says.
     #[doc(hidden)]
     #[must_use]
     pub fn with_zeros_ahead(mut self) -> Directory {
@@ -147,7 +149,8 @@ impl Directory {
         self
     }
 
-    /// Reads `len` bytes, from `offset` on, of a finished snapshot that has `total` bytes.
+    /// Reads a piece of the finished snapshot that ends at `covers` and has `total` bytes. `wanted`
+    /// is the offset and the length of the piece.
     pub fn read_snapshot_piece(
         &self,
         covers: Position,
@@ -164,14 +167,14 @@ impl Directory {
         Ok(piece)
     }
 
-    /// Held only for a moment, never during a write or a sync.
+    /// Locks the shared state. The lock is never held during a write or a sync.
     fn state(&self) -> MutexGuard<'_, State> {
         let state = self.shared.state.lock();
         state.expect("no thread panics while it holds the lock")
     }
 
-    /// Creates only the last part of the path: if more is missing, the disk is probably not
-    /// mounted. The sync of the parent makes the new name durable.
+    /// Creates the directory unless it exists. It creates no parent: if that is missing, the disk
+    /// is probably not mounted. The sync of the parent makes the new name durable.
     pub fn create(path: &Path) -> Result<(), DirectoryError> {
         match fs::create_dir(path) {
             Ok(()) => {
@@ -203,11 +206,13 @@ impl Directory {
         }
     }
 
+    /// Checks that `file` may be written: its name is valid, and no change has failed.
     fn check(&self, file: &str) -> Result<(), DiskError> {
         check_name(file)?;
         self.check_not_failed(file)
     }
 
+    /// Checks that `file` may be written, and exists.
     fn check_known(&self, file: &str) -> Result<(), DiskError> {
         self.check(file)?;
         if self.state().files.contains_key(file) {
@@ -217,7 +222,7 @@ impl Directory {
         }
     }
 
-    /// Every change ends here, so that the first failure is remembered.
+    /// Converts the result of a change, and remembers the first failure. Every change ends here.
     fn remember_failure<T>(
         &mut self,
         file: &str,
@@ -244,11 +249,13 @@ impl Directory {
             let create = known_len.is_none();
             let path = self.shared.path.join(file);
             let has_zeros = create && self.take_spare(file)?;
+
             let mut options = private();
             let options = options.write(true).create_new(create && !has_zeros);
             let mut handle = options.open(path)?;
-            // Zeros may follow.
+            // The data may end before the file does, because zeros may follow it.
             handle.seek(SeekFrom::Start(known_len.unwrap_or_default()))?;
+
             let unsynced = create;
             let cached = (!has_zeros).then_some(0);
             let needs_zeros = self.writes_zeros_ahead && create && !has_zeros && is_segment(file);
@@ -273,6 +280,7 @@ impl Directory {
         if let Some(zeros) = &mut opened.zeros_ahead {
             zeros.extend(&mut opened.handle, bytes.len())?;
         }
+
         opened.cached = opened.cached.map(|cached| cached + bytes.len() as u64);
         if let Some(len) = self.state().files.get_mut(file) {
             *len += bytes.len() as u64;
@@ -280,15 +288,17 @@ impl Directory {
         Ok(())
     }
 
-    /// Keeps this file open, because more writes will follow. Closes other files that need no sync.
+    /// Syncs a file and keeps it open for more writes. Closes other files that need no sync.
     fn flush(&mut self, file: &str) -> io::Result<()> {
         let opened = self.opened(file)?;
         opened.handle.sync_data()?;
         opened.unsynced = false;
+
         if opened.cached.is_some_and(|cached| cached >= CACHED_BYTES) {
             opened.cached = Some(0);
             free_cached(&mut opened.handle);
         }
+
         self.open
             .retain(|name, opened| opened.unsynced || name == file);
         Ok(())
@@ -349,10 +359,12 @@ impl Disk for Directory {
         let path = &self.shared.path;
         let renamed = fs::rename(path.join(from), path.join(to));
         self.remember_failure(from, "renaming", renamed)?;
+
         self.open.remove(to);
         if let Some(opened) = self.open.remove(from) {
             self.open.insert(to.into(), opened);
         }
+
         let files = &mut self.state().files;
         if let Some(len) = files.remove(from) {
             files.insert(to.into(), len);
@@ -386,7 +398,7 @@ fn check_name(file: &str) -> Result<(), DiskError> {
     })
 }
 
-/// Only its owner can read a file that this creates.
+/// Returns options that create a file which only its owner can read.
 fn private() -> OpenOptions {
     #[cfg_attr(not(unix), allow(unused_mut))]
     let mut options = OpenOptions::new();
@@ -395,9 +407,9 @@ fn private() -> OpenOptions {
     options
 }
 
-/// Tells the system to free its copy of what is on the disk. Those bytes are seldom read, and the
-/// next ones are written up to three times as fast into memory that was just in use. The last page
-/// stays, for the next write.
+/// Drops the synced bytes of a file from the page cache. They are seldom read, and the next ones
+/// are written up to three times as fast into memory that was just in use. The last page stays, for
+/// the next write.
 #[cfg(target_os = "linux")]
 fn free_cached(file: &mut File) {
     if let Ok(Some(len)) = file
@@ -411,6 +423,7 @@ fn free_cached(file: &mut File) {
 #[cfg(not(target_os = "linux"))]
 fn free_cached(_: &mut File) {}
 
+/// Builds the error for a failed operation on a file.
 fn failure(path: &Path, file: &str, doing: &str, cause: &io::Error) -> DiskError {
     DiskError::Failed {
         file: file.into(),
@@ -418,6 +431,7 @@ fn failure(path: &Path, file: &str, doing: &str, cause: &io::Error) -> DiskError
     }
 }
 
+/// Returns a function for `map_err` that says which operation on `path` failed.
 fn failed(path: &Path, doing: &'static str) -> impl FnOnce(io::Error) -> DirectoryError {
     move |cause| DirectoryError::Failed {
         path: path.display().to_string(),
@@ -435,7 +449,7 @@ fn check_directory(path: &Path) -> Result<(), DirectoryError> {
     Err(DirectoryError::NotADirectory { path })
 }
 
-/// A path of one name is relative to the working directory.
+/// Returns the parent directory, which is the working directory for a path of one name.
 fn parent(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
@@ -462,8 +476,8 @@ fn list(path: &Path) -> Result<BTreeMap<String, u64>, DirectoryError> {
     Ok(files)
 }
 
-/// Returns `None` if the file is gone: a running server may have removed it just now. A broken link
-/// is an error.
+/// Reads a file's metadata. Returns `None` if the file is gone: a running server may have removed
+/// it just now. A broken link is an error.
 fn metadata(path: &Path) -> io::Result<Option<fs::Metadata>> {
     match fs::metadata(path) {
         Ok(found) => Ok(Some(found)),
@@ -472,6 +486,7 @@ fn metadata(path: &Path) -> io::Result<Option<fs::Metadata>> {
     }
 }
 
+/// Tells whether the name exists, even as a broken link.
 fn is_there(path: &Path) -> bool {
     fs::symlink_metadata(path).is_ok()
 }

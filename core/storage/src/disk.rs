@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 /// A flat directory of files. A crash may lose appended bytes until the file is synced. It may lose
 /// created, renamed and removed names until the directory is synced.
 pub trait Disk {
-    /// Creates the file if there is none.
+    /// Appends to a file, and creates it if there is none.
     fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), DiskError>;
 
-    /// After an error, nothing is known about what is durable.
+    /// Makes the bytes of a file durable. After an error, nothing is known about what is durable.
     fn sync(&mut self, file: &str) -> Result<(), DiskError>;
 
     /// Makes created, renamed and removed names durable.
@@ -26,10 +26,10 @@ pub trait Disk {
 
     fn list(&self) -> Vec<FileInfo>;
 
-    /// Replaces a file that already has the new name.
+    /// Renames a file, and replaces one that already has the new name.
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError>;
 
-    /// Succeeds if there is no such file.
+    /// Removes a file. Succeeds if there is no such file.
     fn remove(&mut self, file: &str) -> Result<(), DiskError>;
 }
 

@@ -23,6 +23,7 @@ impl EntryRange {
     /// The file is damaged, or it is gone because a snapshot covers the entries by now.
     pub fn read(&self, disk: &dyn Disk, count: u64) -> Result<Vec<LogEntry>, DiskError> {
         let bytes = disk.read_part(&self.file, self.offset, self.end - self.offset)?;
+
         let mut rest = &bytes[..];
         let mut entries = Vec::new();
         let mut next = self.first;

@@ -1,5 +1,5 @@
-//! What recovery found and decided, in words: the numbers from the finding, the rest of the reason
-//! from its row of the table of cases.
+//! Puts the findings of recovery into words. The numbers come from the finding, and the general
+//! reason from its row in `cases.rs`.
 
 use super::cases::Outcome;
 use super::record::Identity;
@@ -37,7 +37,7 @@ impl Explanation {
 }
 
 impl Finding {
-    /// `node` is the server that recovers.
+    /// Explains the finding. `node` is the server that recovers.
     #[must_use]
     pub fn in_words(&self, node: NodeId) -> Explanation {
         let row = self.case().row();
@@ -55,7 +55,7 @@ impl Finding {
     }
 }
 
-/// A caption, and the numbers behind it.
+/// Returns the caption of a finding, and a sentence with its numbers if it has any.
 fn found(node: NodeId, finding: &Finding) -> (String, Option<String>) {
     match finding {
         Finding::NeverRan => (format!("{node} starts with an empty disk."), None),
@@ -288,7 +288,7 @@ fn found(node: NodeId, finding: &Finding) -> (String, Option<String>) {
     }
 }
 
-/// What is set aside and why, and the numbers where there are any.
+/// Returns what is set aside and why, and the numbers where there are any.
 fn aside(node: NodeId, why: &AsideReason) -> (&'static str, &'static str, Option<String>) {
     match why {
         AsideReason::ObsoleteNote => ("an old note", "it no longer matters", None),

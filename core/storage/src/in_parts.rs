@@ -12,19 +12,23 @@ use flotilla_types::Index;
 
 /// Drops the payloads of committed entries while segments are read.
 pub(super) struct Unloading<'a> {
-    /// How many more bytes may be read before it begins.
+    /// How many more bytes of the log may be read before payloads are dropped.
     room: u64,
+    /// Tells whether an entry must keep its payload.
     is_needed: &'a dyn Fn(&LogEntry) -> bool,
     /// The last entry that may lack its payload.
     upto: Index,
 }
 
 impl Unloading<'_> {
+    /// Counts a segment of `bytes` that was read into `part`, and drops payloads if there is no
+    /// room left.
     pub(super) fn after_segment(&mut self, bytes: u64, part: &mut LogPart) {
         self.room = self.room.saturating_sub(bytes);
         if self.room > 0 {
             return;
         }
+
         let committed = part.commit.min(part.last().index);
         let first = self.upto.since(part.base) as usize;
         let entries = part
@@ -38,9 +42,9 @@ impl Unloading<'_> {
     }
 }
 
-/// Like [`recover`]. But if the log has more than `bytes`, committed entries up to the returned
-/// index lack their payloads, unless `is_needed` wants them. [`Wal::find`](super::Wal::find) says
-/// where they are.
+/// Recovers like [`recover`], with a limit on memory. If the log has more than `bytes`, committed
+/// entries up to the returned index lack their payloads, unless `is_needed` wants them.
+/// [`Wal::find`](super::Wal::find) says where they are on the disk.
 ///
 /// If recovery must rename or write the log again, nothing is left out.
 ///
@@ -60,11 +64,13 @@ pub fn recover_in_parts(
             upto: Index::ZERO,
         };
         let recovered = recover_in_place(disk, identity, config, 0, Some(&mut unloading))?;
+
         let is_kept =
             recovered.completeness == Completeness::Complete && unloading.upto <= recovered.commit;
         if is_kept || unloading.upto == Index::ZERO {
             return Ok((recovered, unloading.upto));
         }
     }
+
     Ok((recover(disk, identity, config)?, Index::ZERO))
 }

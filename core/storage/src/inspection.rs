@@ -17,19 +17,20 @@ use crate::{
 use flotilla_types::{ClusterId, Incarnation, NodeId};
 use serde::Serialize;
 
+/// The files of a disk, and what recovery would make of them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct Inspection {
-    /// None if no file says it.
+    /// The server that wrote the disk, if any file names it.
     pub owner: Option<Owner>,
-    /// None if recovery would refuse to start.
+    /// The state in which the server would start. `None` if recovery would refuse.
     pub recovery: Option<Recovery>,
     /// What recovery would find and decide, in order.
     pub report: Vec<Explanation>,
-    /// Oldest first.
+    /// The segments of the log, oldest first.
     pub segments: Vec<SegmentPart>,
-    /// Finished or not, by name.
+    /// The finished and unfinished snapshot files, ordered by name.
     pub snapshots: Vec<SnapshotPart>,
     /// Files that an earlier recovery set aside.
     pub quarantine: Vec<Part>,
@@ -66,6 +67,7 @@ pub struct Recovery {
     pub last: u64,
 }
 
+/// A segment file of the log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -80,6 +82,7 @@ pub struct SegmentPart {
     pub last: Option<u64>,
 }
 
+/// A snapshot file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -92,7 +95,7 @@ pub struct SnapshotPart {
     pub place: &'static str,
 }
 
-/// Any other file.
+/// A file that is neither a segment nor a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -101,6 +104,7 @@ pub struct Part {
     pub bytes: u64,
 }
 
+/// The result of checking every checksum of one file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -109,11 +113,11 @@ pub struct FileCheck {
     pub finding: String,
     /// Where the first damaged record starts, or the part whose checksum is wrong.
     pub bad_byte: Option<u64>,
-    /// False for a write that a crash cut off.
+    /// Whether the file is damaged. A write that a crash cut off is no damage.
     pub damaged: bool,
 }
 
-/// Reads every record and compares every checksum if `verify` is set.
+/// Inspects a disk. With `verify`, the result also has the check of each file.
 ///
 /// # Errors
 /// The disk cannot be read.
@@ -127,12 +131,14 @@ pub fn inspect(disk: &dyn Disk, verify: bool) -> Result<Inspection, DiskError> {
         kept,
         mut problems,
     } = attempt(disk, identity)?;
+
     let damage = findings.iter().filter(|finding| is_damage(finding));
     problems.extend(damage.map(|finding| finding.in_words(identity.node).text()));
     let checks = verify.then(|| checks(&survey));
     for check in checks.iter().flatten().filter(|check| check.damaged) {
         problems.push(check.text());
     }
+
     Ok(Inspection {
         owner: owner.map(|owner| Owner {
             node: owner.node.0,
@@ -172,7 +178,7 @@ impl FileCheck {
     }
 }
 
-/// Used to read a disk that does not say whose it is.
+/// The identity with which a disk is read that names no owner.
 const UNKNOWN: Identity = Identity {
     cluster: ClusterId(0),
     node: NodeId(0),
@@ -197,6 +203,7 @@ struct Attempt {
     problems: Vec<String>,
 }
 
+/// Runs recovery, without executing its repairs.
 fn attempt(disk: &dyn Disk, identity: Identity) -> Result<Attempt, DiskError> {
     let recovered = match recover(disk, identity, &Config::default()) {
         Ok(recovered) => recovered,
@@ -209,6 +216,7 @@ fn attempt(disk: &dyn Disk, identity: Identity) -> Result<Attempt, DiskError> {
             });
         }
     };
+
     let covered = recovered
         .snapshot
         .as_ref()
@@ -221,6 +229,7 @@ fn attempt(disk: &dyn Disk, identity: Identity) -> Result<Attempt, DiskError> {
         commit: recovered.commit.0,
         last: last.or(covered).unwrap_or_default().0,
     };
+
     let named = recovered.wal.snapshots();
     Ok(Attempt {
         recovery: Some(recovery),
@@ -300,6 +309,7 @@ fn check_segment(found: &SurveyedSegment) -> FileCheck {
             (format!("{intact}, then damage: {what}"), Some(offset), true)
         }
     };
+
     FileCheck {
         file: found.info.name.clone(),
         finding,
@@ -308,7 +318,8 @@ fn check_segment(found: &SurveyedSegment) -> FileCheck {
     }
 }
 
-/// An unfinished file is no damage: the crash came before the server relied on it.
+/// Describes the result of checking a snapshot file. An unfinished file is no damage: the crash
+/// came before the server relied on it.
 fn check_snapshot(found: &SurveyedSnapshot) -> FileCheck {
     let file = found.info.name.clone();
     let found_at = found.data_at;
@@ -342,6 +353,7 @@ fn check_snapshot(found: &SurveyedSnapshot) -> FileCheck {
             (format!("damage: {error}"), bad_byte, true)
         }
     };
+
     FileCheck {
         file,
         finding,

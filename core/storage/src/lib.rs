@@ -9,10 +9,18 @@
 //! | `snapshot-INDEX-TERM.snap` | one snapshot; it counts once a [`Record::Snapshot`] names it |
 //! | `*.quarantine` | files that recovery could not use; deleted only by [`Quarantine::trim`] |
 //!
-//! Start with `disk.rs`, `record.rs`, `wal.rs` and `snapshot.rs`, which write. `entry_range.rs`
-//! reads old entries for other servers. Recovery is `cases.rs`, `replay.rs`, `segments.rs`,
-//! `recover.rs` and `take_back.rs`. With the feature `directory`, `directory.rs` is a real disk.
-//! `survey.rs` describes every file, and [`inspection`] judges a disk.
+//! The log is a series of files, called *segments*. A server that may have lost data continues as a
+//! new *incarnation*, which does not vote until it has caught up.
+//!
+//! # Where to start
+//!
+//! - **A write:** start at [`Wal::append`] in `wal.rs`. It encodes the records of `record.rs`, and
+//!   returns the operations of `disk.rs`. `snapshot.rs` does the same for snapshots.
+//! - **A restart:** start at [`recover`] in `recover.rs`. `segments.rs` reads the log's files,
+//!   `replay.rs` applies their records, and `recover/` adds a snapshot and plans the repairs.
+//!   `cases.rs` lists all that recovery can find, with the outcome of each case.
+//! - **The real disk** is `directory.rs`, behind the feature `directory`.
+//! - **For tools,** `survey.rs` describes every file, and [`inspection`] judges a disk.
 
 pub mod cases;
 mod config;

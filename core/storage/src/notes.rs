@@ -4,13 +4,13 @@ use super::disk::{Disk, DiskOp};
 use bytes::Bytes;
 use flotilla_types::Incarnation;
 
-/// The lowest incarnation that the cluster still accepts.
+/// The note that names the lowest incarnation that the cluster still accepts.
 pub(super) const SUPERSEDED: Note = Note("superseded-");
 
-/// The incarnation whose state is wrong.
+/// The note that names an incarnation whose state differs from a majority's.
 pub(super) const DIVERGED: Note = Note("diverged-");
 
-/// The beginning of the name. An incarnation follows.
+/// A kind of note, given by the prefix of its file name. An incarnation follows the prefix.
 #[derive(Clone, Copy)]
 pub(super) struct Note(&'static str);
 
@@ -45,7 +45,7 @@ impl Note {
         ]
     }
 
-    /// The highest incarnation in such a note.
+    /// Returns the highest incarnation that a note of this kind names.
     pub(super) fn find(self, disk: &dyn Disk) -> Option<Incarnation> {
         let files = disk.list().into_iter();
         let numbers = files.filter_map(|info| info.name.strip_prefix(self.0)?.parse().ok());

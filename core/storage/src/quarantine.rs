@@ -11,17 +11,18 @@ use serde::{Deserialize, Serialize};
 
 const MARK: &str = ".quarantine";
 
+/// A file that recovery has set aside.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Quarantined {
-    /// For example `wal-00000003.log.quarantine`.
+    /// Its present name, such as `wal-00000003.log.quarantine`.
     pub file: String,
     pub len: u64,
-    /// For example `wal-00000003.log`.
+    /// Its former name, such as `wal-00000003.log`.
     pub original_name: String,
 }
 
 impl Quarantined {
-    /// Returns `None` if the name is not one that recovery gives.
+    /// Recognizes a file that was set aside by its name. Returns `None` for any other file.
     #[must_use]
     pub fn of(info: &FileInfo) -> Option<Quarantined> {
         let (was, number) = info.name.rsplit_once(MARK)?;
@@ -53,7 +54,7 @@ pub fn list(disk: &dyn Disk, repairs: &[DiskOp]) -> Vec<Quarantined> {
     files.iter().filter_map(Quarantined::of).collect()
 }
 
-/// The files with the names that they have after `ops`.
+/// Returns the files with the names that they have after `ops`.
 pub(super) fn renamed(mut files: Vec<FileInfo>, ops: &[DiskOp]) -> Vec<FileInfo> {
     for op in ops {
         if let DiskOp::Rename { from, to } = op
@@ -75,14 +76,14 @@ pub struct Quarantine {
 }
 
 impl Quarantine {
-    /// The files that a server finds when it starts at `now`.
+    /// Begins with the files that a server finds when it starts at `now`.
     #[must_use]
     pub fn found(files: Vec<Quarantined>, now: Instant) -> Quarantine {
         let files = files.into_iter().map(|file| (now, file)).collect();
         Quarantine { files }
     }
 
-    /// Oldest first.
+    /// Returns the files, oldest first.
     pub fn files(&self) -> impl Iterator<Item = &Quarantined> {
         self.files.iter().map(|(_, file)| file)
     }
@@ -107,6 +108,7 @@ impl Quarantine {
             });
             self.files.remove(0);
         }
+
         if !ops.is_empty() {
             ops.push(DiskOp::SyncDir);
         }

@@ -85,6 +85,7 @@ pub enum Record {
 /// acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct WriteMark {
+    /// The number of the segment.
     pub sequence: u64,
     /// The offset of this record in the segment, in bytes.
     pub offset: u64,
@@ -119,9 +120,11 @@ pub struct SegmentLen {
 /// The on-disk format that this version reads and writes.
 pub const FORMAT: u16 = 2;
 
-/// In bytes. Limits what a damaged length can allocate, and so what can be written.
+/// The most bytes of a record's body. It limits what a damaged length can allocate, and so what can
+/// be written.
 pub const MAX_BODY: usize = 64 << 20;
 
+/// The bytes before a record's body: its length and its checksum.
 pub(super) const HEAD: usize = 8;
 
 impl Record {
@@ -130,6 +133,8 @@ impl Record {
         let start = out.len();
         out.extend_from_slice(&[0; HEAD]);
         postcard::to_io(self, &mut *out).expect("postcard can encode every record");
+
+        // The head is filled in last, because it describes the body.
         let (head, body) = out[start..].split_at_mut(HEAD);
         let len = body.len();
         assert!(
@@ -170,6 +175,7 @@ pub(super) fn is_unused(bytes: &[u8]) -> bool {
 /// The tag of [`Record::Segment`].
 const SEGMENT: u8 = 0;
 
+/// Returns the body of the record at the start of `bytes`, if its length and checksum are right.
 fn intact_body(bytes: &[u8]) -> Result<&[u8], RecordError> {
     let head = bytes.first_chunk::<HEAD>().ok_or(RecordError::CutShort)?;
     let [l0, l1, l2, l3, c0, c1, c2, c3] = *head;

@@ -40,11 +40,11 @@ pub enum Completeness {
 /// What a server starts with.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recovered {
-    /// With the incarnation under which the server continues.
+    /// The server, with the incarnation under which it continues.
     pub identity: Identity,
     pub completeness: Completeness,
     pub hard_state: HardState,
-    /// At least the last entry of the snapshot.
+    /// The commit index, which is at least the last entry of the snapshot.
     pub commit: Index,
     /// The newest usable snapshot.
     pub snapshot: Option<SnapshotFile>,
@@ -58,7 +58,7 @@ pub struct Recovered {
 }
 
 impl Recovered {
-    /// [`Recovered::snapshot`] under the name that its file has before the repairs.
+    /// Returns [`Recovered::snapshot`] under the name that its file has before the repairs.
     #[must_use]
     pub fn snapshot_before_repairs(&self) -> Option<SnapshotFile> {
         let mut snapshot = self.snapshot.clone()?;
@@ -87,13 +87,17 @@ pub fn recover(
     let Some(plan) = TakeBack::plan(disk, identity).map_err(RecoveryError::Disk)? else {
         return recover_in_place(disk, identity, config, 0, None);
     };
+
+    // A start with another cluster's ID has set this server's files aside. `plan` is the disk as it
+    // will be once they are back.
     let mut recovered = recover_in_place(&plan, identity, config, plan.next, None)?;
     recovered.repairs.splice(..0, plan.ops());
     recovered.report.steps.splice(..0, plan.findings());
     Ok(recovered)
 }
 
-/// Ignores what is set aside. The next segment has at least the number `next`.
+/// Recovers from the files that are not set aside. The next segment gets at least the number
+/// `next`.
 pub(super) fn recover_in_place(
     disk: &dyn Disk,
     identity: Identity,
@@ -101,12 +105,15 @@ pub(super) fn recover_in_place(
     next: u64,
     unloading: Option<&mut Unloading<'_>>,
 ) -> Result<Recovered, RecoveryError> {
+    // Find this server's segments, and replay their records.
     let mut sorted = segments::sort(segments::load(disk, identity)?, identity);
     sorted.next = sorted.next.max(next);
     let mut reading = segments::read(disk, &sorted.own, unloading).map_err(RecoveryError::Disk)?;
     let mut report = Report {
         steps: std::mem::take(&mut sorted.findings),
     };
+
+    // Combine the log with a snapshot.
     let snapshots = Snapshots { disk, identity };
     let log_is_gone = reading.current.is_none() && reading.earlier.is_empty();
     if log_is_gone && reading.damaged.is_empty() {
@@ -118,6 +125,8 @@ pub(super) fn recover_in_place(
     };
     mark_covered(&mut reading, assembled.as_ref());
     report.steps.append(&mut reading.findings);
+
+    // Decide whether anything that the server acknowledged may be missing.
     let mut recovery = Recovery {
         snapshots,
         config,
@@ -156,6 +165,7 @@ fn without_log(
             expected: snapshots.identity,
         });
     }
+
     let other_cluster = sorted.other_cluster.or_else(|| {
         let first = others.first().filter(|_| own == 0);
         first.map(|(_, found)| found.cluster)
@@ -163,6 +173,7 @@ fn without_log(
     if let Some(cluster) = other_cluster {
         report.steps.push(Finding::OtherCluster { cluster });
     }
+
     if own > 0 {
         report.steps.push(Finding::LogMissing { snapshots: own });
     } else if other_cluster.is_none() {
@@ -174,7 +185,7 @@ fn without_log(
     Ok(())
 }
 
-/// Damaged and missing segments don't matter if the log is complete without them.
+/// Marks damaged and missing segments as harmless if the log is complete without them.
 fn mark_covered(reading: &mut Reading, assembled: Option<&Assembled>) {
     let whole = assembled.is_some_and(|assembled| assembled.is_whole);
     for finding in &mut reading.findings {
@@ -194,7 +205,7 @@ struct Snapshots<'a> {
 }
 
 impl Snapshots<'_> {
-    /// Finished and unfinished ones.
+    /// Lists the snapshot files, finished or not.
     fn files(&self) -> Vec<String> {
         let names = self.disk.list().into_iter().map(|info| info.name);
         names
@@ -208,7 +219,7 @@ impl Snapshots<'_> {
         files
     }
 
-    /// Reads only the header.
+    /// Reads from a file's header who wrote it. The inner error says that the header is unusable.
     fn owner(&self, file: &str) -> Result<Result<Identity, SnapshotError>, RecoveryError> {
         let begin = self.disk.read_part(file, 0, snapshot::HEADER_BYTES);
         let begin = begin.map_err(RecoveryError::Disk)?;
@@ -236,15 +247,15 @@ impl Snapshots<'_> {
         Ok((own, others))
     }
 
-    /// The incarnation that wrote a snapshot of this server.
+    /// Returns the incarnation that wrote a snapshot of this server.
     fn writer(&self, file: &str) -> Result<Option<Incarnation>, RecoveryError> {
         let owner = self.owner(file)?;
         let own = owner.ok().filter(|found| self.is_own(*found));
         Ok(own.map(|identity| identity.incarnation))
     }
 
-    /// The inner error says why a snapshot cannot be used, the outer one why the server cannot
-    /// start.
+    /// Checks the snapshot that a record of the log names. The inner error says why a snapshot
+    /// cannot be used, the outer one why the server cannot start.
     fn load(
         &self,
         mark: &SnapshotMark,
@@ -261,8 +272,8 @@ impl Snapshots<'_> {
         }
     }
 
-    /// The intact snapshot of this server that covers most. The log need not name it: a snapshot
-    /// covers only committed entries.
+    /// Returns the intact snapshot of this server that covers most. The log need not name it: a
+    /// snapshot covers only committed entries.
     fn best(&self) -> Result<Option<SnapshotFile>, RecoveryError> {
         let mut best: Option<SnapshotFile> = None;
         for file in self.finished() {
@@ -300,6 +311,7 @@ impl State {
         }
     }
 
+    /// Returns the last entry that the snapshot covers, or zero without a snapshot.
     fn covers(&self) -> Position {
         let snapshot = self.snapshot.as_ref();
         snapshot.map_or(Position::ZERO, |snapshot| snapshot.mark.position)
@@ -321,7 +333,7 @@ impl State {
         self.snapshot = Some(newer);
     }
 
-    /// Orders states by their use to a server that must catch up.
+    /// Returns the key by which states are compared: the higher, the less there is to catch up.
     fn progress(&self) -> (Index, Index) {
         (self.commit, self.last().index)
     }
@@ -353,6 +365,7 @@ fn assemble(snapshots: &Snapshots<'_>, part: LogPart) -> Result<Assembled, Recov
     };
     assembled.findings.extend(part.contradictions);
     assembled.choose_snapshot(snapshots, part.identity)?;
+
     let covers = assembled.state.covers();
     if covers.index < part.base {
         assembled.is_whole = false;
@@ -362,6 +375,7 @@ fn assemble(snapshots: &Snapshots<'_>, part: LogPart) -> Result<Assembled, Recov
         });
         return Ok(assembled);
     }
+
     let follows = |entry: &LogEntry| entry.position.index > covers.index;
     assembled.state.entries.retain(follows);
     assembled.check();
@@ -369,6 +383,8 @@ fn assemble(snapshots: &Snapshots<'_>, part: LogPart) -> Result<Assembled, Recov
 }
 
 impl Assembled {
+    /// Takes the newest usable snapshot that the log names, and notes why newer ones are unusable.
+    /// `writer` wrote the log.
     fn choose_snapshot(
         &mut self,
         snapshots: &Snapshots<'_>,
@@ -401,9 +417,11 @@ impl Assembled {
         if found.term > term {
             self.findings.push(Finding::TermBehind { found, term });
         }
+
         if let Some(first) = self.state.entries.first().map(|entry| entry.position) {
             self.findings.push(Finding::EntriesFound { first, last });
         }
+
         let commit = self.state.commit;
         let last = last.index;
         if commit > last {
@@ -418,6 +436,7 @@ impl Assembled {
     }
 }
 
+/// Returns the finding that a snapshot is used, beside a log of the incarnation `writer`.
 fn used(snapshot: &SnapshotFile, writer: Incarnation) -> Finding {
     let found = snapshot.identity.incarnation;
     Finding::SnapshotUsed {
@@ -435,6 +454,7 @@ struct Recovery<'a> {
     reading: Reading,
     report: Report,
     repairs: Vec<DiskOp>,
+    /// The snapshots that the log names and that can't be used, by file name.
     unusable: SmallMap<String, SnapshotError>,
     /// The lowest incarnation that the cluster still accepts, if there is a note.
     superseded_by: Option<Incarnation>,
@@ -465,10 +485,12 @@ impl Recovery<'_> {
         assembled.is_whole.then_some(assembled.state)
     }
 
-    /// Nothing is missing: the log continues.
+    /// Continues the log, because nothing is missing.
     fn keep_incarnation(mut self, state: State) -> Result<Recovered, RecoveryError> {
         let found = self.reading.identity;
         let identity = found.unwrap_or(self.snapshots.identity);
+
+        // What recovery has read may be in the page cache only.
         let unsynced = self.reading.unsynced_from;
         let segments = std::mem::take(&mut self.reading.segments);
         for segment in segments.iter().filter(|one| one.sequence >= unsynced) {
@@ -476,12 +498,14 @@ impl Recovery<'_> {
                 file: segment.file(),
             });
         }
+
         let damaged = std::mem::take(&mut self.reading.damaged);
         for sequence in &damaged {
             let file = segment_file(*sequence);
             self.set_aside(&file, AsideReason::DamageCovered);
         }
         self.set_others_aside(&state)?;
+
         let intact = segments.into_iter();
         let segments = intact.filter(|segment| !damaged.contains(&segment.sequence));
         let wal = Wal::resume(
@@ -494,7 +518,7 @@ impl Recovery<'_> {
         Ok(self.finish(identity, Completeness::Complete, state, wal))
     }
 
-    /// Something may be missing: a new incarnation begins with the best intact state.
+    /// Begins a new incarnation with the best intact state, because something may be missing.
     fn begin_incarnation(
         mut self,
         current: Option<State>,
@@ -505,6 +529,7 @@ impl Recovery<'_> {
             incarnation: self.next_incarnation()?,
             ..self.snapshots.identity
         };
+
         // The new incarnation may use another state, so these findings follow below.
         let is_repeated = |step: &Finding| {
             matches!(
@@ -513,12 +538,14 @@ impl Recovery<'_> {
             )
         };
         self.report.steps.retain(|step| !is_repeated(step));
+
         let term = highest.max(state.last().term).max(state.covers().term);
         state.hard_state = HardState { term, vote: None };
         let incarnation = identity.incarnation;
         self.report
             .steps
             .push(Finding::NewIncarnation { term, incarnation });
+
         if let Some(snapshot) = &state.snapshot {
             // A snapshot that no record names may be in the page cache only.
             self.repairs.push(DiskOp::Sync {
@@ -526,6 +553,7 @@ impl Recovery<'_> {
             });
             self.report.steps.push(used(snapshot, incarnation));
         }
+
         let wal = self.rewrite(identity, &state);
         for file in std::mem::take(&mut self.reading.segments) {
             self.set_aside(&file.file(), AsideReason::OldLog);
@@ -539,6 +567,7 @@ impl Recovery<'_> {
         if self.report.steps.contains(&Finding::Diverged) {
             return Ok((State::default(), self.reading.highest_term));
         }
+
         let newest = self.snapshots.best()?;
         let mut states = vec![State::default()];
         states.extend(newest.clone().map(State::from_snapshot));
@@ -549,12 +578,14 @@ impl Recovery<'_> {
             }
         }
         states.extend(current);
+
         // `max_by_key` returns the last of equal states, which is the newest.
         let best = states.into_iter().max_by_key(State::progress);
         let mut best = best.unwrap_or_default();
         if let Some(newest) = newest {
             best.replace_beginning(newest);
         }
+
         // Older snapshots need the log after them, which is not written again.
         best.marks = best
             .snapshot
@@ -591,6 +622,7 @@ impl Recovery<'_> {
         if state.commit > base.commit {
             records.push(Record::Commit(state.commit));
         }
+
         let next = self.sorted.next;
         let (wal, ops) = Wal::rewrite(identity, self.config, next, base, &records);
         self.repairs.extend(ops);
@@ -610,9 +642,11 @@ impl Recovery<'_> {
         if let Some(of) = DIVERGED.find(self.snapshots.disk) {
             self.set_aside(&DIVERGED.file(of), AsideReason::ObsoleteNote);
         }
+
         for (file, why) in std::mem::take(&mut self.sorted.aside) {
             self.set_aside(&file, why);
         }
+
         for file in self.snapshots.files() {
             if state.marks.iter().any(|mark| mark.file == file) {
                 continue;
@@ -623,6 +657,7 @@ impl Recovery<'_> {
         Ok(())
     }
 
+    /// Returns why a snapshot file that the state does not use is set aside.
     fn why_unused(&mut self, file: &str) -> Result<AsideReason, RecoveryError> {
         if let Some(error) = self.unusable.remove(file) {
             return Ok(match error {
@@ -630,6 +665,7 @@ impl Recovery<'_> {
                 error => AsideReason::SnapshotDamaged { error },
             });
         }
+
         if !snapshot::is_finished(file) {
             return Ok(AsideReason::SnapshotUnfinished);
         }
@@ -653,6 +689,7 @@ impl Recovery<'_> {
         });
     }
 
+    /// Adds the last repairs and the last finding, and returns the result.
     fn finish(
         mut self,
         identity: Identity,
@@ -664,12 +701,14 @@ impl Recovery<'_> {
         if !self.snapshots.disk.list().is_empty() {
             self.repairs.push(DiskOp::SyncDir);
         }
+
         if completeness == Completeness::Complete && wal.segments().next().is_some() {
             // After a failed sync, the page cache may hold lost bytes as clean, and the next sync
             // reports success. So the header of a new segment records how many bytes recovery has
             // read. If some are gone later, the next recovery notices.
             self.repairs.extend(wal.append(&[]));
         }
+
         let covers = state.covers().index;
         let last = state.last().index;
         self.report.steps.push(Finding::Ready {
@@ -682,6 +721,7 @@ impl Recovery<'_> {
             "snapshot {covers} <= commit {} <= last {last}",
             state.commit
         );
+
         Recovered {
             identity,
             completeness,

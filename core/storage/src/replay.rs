@@ -14,19 +14,19 @@ use flotilla_types::{Index, Position, Term};
 /// The log keeps the files of this many named snapshots.
 pub(super) const SNAPSHOTS_KEPT: usize = 2;
 
-/// Keeps index arithmetic from overflowing.
+/// The highest index that a log may have. It keeps index arithmetic from overflowing.
 const MAX_INDEX: Index = Index(u64::MAX >> 1);
 
 /// A part of the log without a gap.
 #[derive(Clone, Debug)]
 pub(super) struct LogPart {
     pub(super) identity: Identity,
-    /// With their valid bytes.
+    /// The segments that it was read from, with their valid bytes.
     segments: Vec<SegmentLen>,
     /// Entries after this index are known.
     pub(super) base: Index,
     base_term: Term,
-    /// Contiguous from `base`.
+    /// The entries after `base`, without gaps.
     pub(super) entries: Vec<LogEntry>,
     pub(super) hard_state: HardState,
     pub(super) commit: Index,
@@ -70,6 +70,7 @@ impl LogPart {
             .partition_point(|known| known.sequence < first);
         let previous = &header.previous[trimmed..];
         let follows = !previous.is_empty() && self.segments.ends_with(previous);
+
         let agrees = follows && header.last == self.last();
         if agrees {
             // The header may contain a decision of recovery, such as a raised commit index.
@@ -102,6 +103,8 @@ impl LogPart {
         newest.map_or(Index::ZERO, |mark| mark.position.index)
     }
 
+    /// Applies one record. Returns a finding if it is worth reporting, and a fault if the record
+    /// contradicts the log.
     pub(super) fn apply(&mut self, record: Record) -> Result<Option<Finding>, Fault> {
         match record {
             Record::HardState(state) => self.hard_state = state,
@@ -115,6 +118,7 @@ impl LogPart {
         Ok(None)
     }
 
+    /// Adds an entry, which replaces those from its index on.
     fn append(&mut self, entry: LogEntry) -> Result<(), Fault> {
         let found = entry.position;
         let last = self.last().index;
@@ -122,6 +126,7 @@ impl LogPart {
             let found = found.index;
             return Err(Fault::CommittedReplaced { found });
         }
+
         let before = found.index.prev().filter(|before| *before <= last);
         let Some(before) = before.filter(|_| found.index <= MAX_INDEX) else {
             let after = last;
@@ -133,6 +138,7 @@ impl LogPart {
             let found = found.term;
             return Err(Fault::TermWentDown { after, found });
         }
+
         if before < self.base {
             self.base = before;
             self.base_term = Term::ZERO;
@@ -154,7 +160,8 @@ impl LogPart {
         entry.map_or(self.base_term, |entry| entry.position.term)
     }
 
-    /// The server writes this record only if its log contained the last entry of the snapshot.
+    /// Applies a record that names a snapshot. The server writes this record only if its log
+    /// contained the last entry of the snapshot.
     fn add_snapshot(&mut self, mark: SnapshotMark) -> Option<Finding> {
         let covers = mark.position;
         let last = self.last();
@@ -175,6 +182,7 @@ impl LogPart {
         None
     }
 
+    /// Applies a record which says that a leader's snapshot replaced the log.
     fn replace_log(&mut self, mark: SnapshotMark) -> Finding {
         let covers = mark.position;
         let entries = self.entries.len() as u64;
@@ -183,6 +191,7 @@ impl LogPart {
         Finding::LogReplaced { covers, entries }
     }
 
+    /// Drops all entries, so that the log continues after `covers`.
     fn restart_at(&mut self, covers: Position) {
         self.entries.clear();
         self.base = covers.index;
@@ -197,7 +206,8 @@ impl LogPart {
     }
 }
 
-/// The snapshots whose files exist. A header may name one more, whose file was removed since.
+/// Returns the snapshots whose files exist. A header may name one more, whose file was removed
+/// since.
 fn kept(named: &[SnapshotMark]) -> Vec<SnapshotMark> {
     let first = named.len().saturating_sub(SNAPSHOTS_KEPT);
     named[first..].to_vec()

@@ -14,7 +14,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// The cases that put the vote on hold, each once.
+    /// Returns the cases that put the vote on hold, each once.
     pub(super) fn reasons(&self) -> Vec<Case> {
         let mut reasons = Vec::new();
         for case in self.steps.iter().map(Finding::case) {
@@ -57,7 +57,7 @@ pub enum Finding {
     /// A segment of the log was read.
     SegmentRead {
         file: String,
-        /// Valid records.
+        /// The number of valid records.
         records: u64,
         /// The lowest and the highest index.
         entries: Option<(Index, Index)>,
@@ -73,7 +73,7 @@ pub enum Finding {
     /// A crash interrupted the first write of a segment.
     SegmentUnfinished {
         file: String,
-        /// The lowest incarnation that the cluster still accepts.
+        /// The length of the file.
         bytes: u64,
     },
     /// A record that was durable is damaged.
@@ -112,15 +112,15 @@ pub enum Finding {
     /// The new incarnation wrote the intact state to a new segment.
     IntactPartKept {
         covers: Position,
-        /// Their number.
+        /// The number of entries that were kept.
         entries: u64,
         file: String,
     },
     SnapshotUsed {
         covers: Position,
-        /// The lowest incarnation that the cluster still accepts.
+        /// The size of the snapshot.
         bytes: u64,
-        /// Set if an earlier incarnation wrote it.
+        /// The incarnation that wrote it, if that is an earlier one.
         former: Option<Incarnation>,
     },
     /// The log names a snapshot, but there is no file.
@@ -131,7 +131,7 @@ pub enum Finding {
     /// A snapshot from a leader replaced the log, because the log lacked the snapshot's last entry.
     LogReplaced {
         covers: Position,
-        /// Their number.
+        /// The number of entries that were replaced.
         entries: u64,
     },
     /// The log names a snapshot that covers more than the log contained, in the same or a later
@@ -141,7 +141,8 @@ pub enum Finding {
         /// The last entry of the log.
         last: Position,
     },
-    /// The same, in an earlier term.
+    /// The log names a snapshot that covers more than the log contained, but ends in an earlier
+    /// term.
     SnapshotTermBehind {
         covers: Position,
         /// The last entry of the log.
@@ -154,7 +155,7 @@ pub enum Finding {
     },
     /// Entries are missing between the newest usable snapshot and the log.
     Gap {
-        /// Whether a snapshot covers everything that the segment contained.
+        /// The last entry that the snapshot covers.
         covered: Index,
         /// The first known entry of the log.
         first: Index,

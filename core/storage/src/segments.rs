@@ -25,7 +25,7 @@ use flotilla_types::{ClusterId, Index, SmallSet, Term};
 /// A segment file with its header. Its records are read later, one file at a time.
 pub(super) struct SegmentFile {
     pub(super) sequence: u64,
-    /// `None` if it is damaged.
+    /// The header, or `None` if it is damaged.
     pub(super) header: Option<SegmentHeader>,
 }
 
@@ -45,7 +45,7 @@ pub(super) struct Sorted {
     /// The segments of this server's newest incarnation, and those without a readable header among
     /// them.
     pub(super) own: Vec<SegmentFile>,
-    /// All others.
+    /// All other segments, each with the reason to set it aside.
     pub(super) aside: Vec<(String, AsideReason)>,
     pub(super) findings: Vec<Finding>,
     /// Set if the disk has segments of another cluster and none of this server.
@@ -54,12 +54,15 @@ pub(super) struct Sorted {
     pub(super) next: u64,
 }
 
+/// Reads the header of every segment, in order. Fails if one has another format, or belongs to
+/// another server of this cluster.
 pub(super) fn load(disk: &dyn Disk, expected: Identity) -> Result<Vec<SegmentFile>, RecoveryError> {
     let sequences: SmallSet<u64> = disk
         .list()
         .iter()
         .filter_map(|info| segment_sequence(&info.name))
         .collect();
+
     let mut files = Vec::with_capacity(sequences.len());
     for sequence in sequences {
         let file = segment_file(sequence);
@@ -67,11 +70,13 @@ pub(super) fn load(disk: &dyn Disk, expected: Identity) -> Result<Vec<SegmentFil
         if let Some(given) = Record::segment_format(&bytes).filter(|given| *given != FORMAT) {
             return Err(RecoveryError::Format { file, given });
         }
+
         let header = match Record::decode(&bytes) {
-            // The file has the name of another segment.
+            // A header with another number doesn't count: the file has the wrong name.
             Ok((Record::Segment(header), _)) if header.sequence == sequence => Some(header),
             Ok(_) | Err(_) => None,
         };
+
         if let Some(found) = header.as_ref().map(|header| header.identity)
             && found.cluster == expected.cluster
             && found.node != expected.node
@@ -87,6 +92,7 @@ pub(super) fn load(disk: &dyn Disk, expected: Identity) -> Result<Vec<SegmentFil
     Ok(files)
 }
 
+/// Reads only the bytes of a file's first record.
 fn first_record(disk: &dyn Disk, file: &str) -> Result<Bytes, DiskError> {
     let head = disk.read_part(file, 0, record::HEAD as u64)?;
     let len = head
@@ -103,6 +109,7 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
         next,
         ..Sorted::default()
     };
+
     let own = |file: &SegmentFile| {
         file.identity()
             .filter(|found| found.is_same_server(expected))
@@ -122,6 +129,8 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
         }
         return sorted;
     };
+
+    // An older segment without a readable header is part of the log if the log lists it.
     let is_newest = |file: &SegmentFile| file.identity() == Some(newest);
     let mut before = files;
     let first = before.iter().position(is_newest).unwrap_or_default();
@@ -136,6 +145,8 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
             sorted.aside.push((file.name(), why));
         }
     }
+
+    // From there on, a segment of any other writer is a stray.
     for file in from_first {
         match file.identity() {
             Some(found) if found != newest => {
@@ -152,7 +163,7 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
 /// The content of a server's segments.
 #[derive(Default)]
 pub(super) struct Reading {
-    /// According to the newest header.
+    /// The writer of the log, according to the newest header.
     pub(super) identity: Option<Identity>,
     /// The newest part of the log, or `None` if the newest segment is damaged.
     pub(super) current: Option<LogPart>,
@@ -175,10 +186,11 @@ pub(super) struct Content {
     pub(super) records: u64,
     /// The lowest and the highest index.
     pub(super) entries: Option<(Index, Index)>,
-    /// `None` without a bad record.
+    /// What follows the intact records, or `None` without a bad record.
     pub(super) ending: Option<Ending>,
 }
 
+/// Replays the records of these segments, oldest first.
 pub(super) fn read(
     disk: &dyn Disk,
     files: &[SegmentFile],
@@ -190,6 +202,7 @@ pub(super) fn read(
     let known = newest.and_then(|file| file.header.as_ref());
     reading.identity = known.map(|header| header.identity);
     reading.unsynced_from = newest.map_or(0, |file| file.sequence);
+
     for (place, file) in files.iter().enumerate() {
         if let (Some(before), Some(header)) = (place.checked_sub(1), known) {
             reading
@@ -205,14 +218,14 @@ pub(super) fn read(
     Ok(reading)
 }
 
-/// How many bytes of `file` count. Only the header of a later segment says that.
+/// Returns how many bytes of `file` count. Only the header of a later segment says that.
 pub(super) fn known_len(files: &[SegmentFile], file: &SegmentFile) -> Option<u64> {
     let mut headers = files.iter().rev().filter_map(|file| file.header.as_ref());
     headers.find_map(|header| lists(header, file.sequence))
 }
 
-/// The listed segments between two that exist. Counting from one number to the next could take
-/// forever if a strange file has a huge number.
+/// Reports the segments that `header` lists between `one` and `next`, which are neighbors on the
+/// disk. Counting from one number to the other could take forever if a file has a huge number.
 fn missing(header: &SegmentHeader, one: u64, next: u64) -> impl Iterator<Item = Finding> {
     let listed = header.previous.iter().map(|known| known.sequence);
     let between = listed.filter(move |sequence| one < *sequence && *sequence < next);
@@ -222,6 +235,7 @@ fn missing(header: &SegmentHeader, one: u64, next: u64) -> impl Iterator<Item = 
     })
 }
 
+/// Returns the valid bytes of an older segment, if `header` lists it.
 fn lists(header: &SegmentHeader, sequence: u64) -> Option<u64> {
     let mut previous = header.previous.iter();
     let known = previous.find(|known| known.sequence == sequence)?;
@@ -229,7 +243,8 @@ fn lists(header: &SegmentHeader, sequence: u64) -> Option<u64> {
 }
 
 impl Reading {
-    /// For the survey, which describes files and does not judge the log that they hold.
+    /// Returns a reader that goes on past records which contradict the log. The survey uses it,
+    /// because it describes files and does not judge their log.
     pub(super) fn of_every_record() -> Reading {
         Reading {
             reads_on: true,
@@ -237,6 +252,8 @@ impl Reading {
         }
     }
 
+    /// Replays one segment, whose file contains `whole`. `known_len` is its valid length, if a
+    /// later header gives one.
     pub(super) fn read_segment(
         &mut self,
         file: &SegmentFile,
@@ -246,6 +263,8 @@ impl Reading {
         let mut segment = Segment::new(file.sequence);
         let len = known_len.map_or(whole.len(), |len| whole.len().min(len as usize));
         let bytes = &whole[..len];
+
+        // A header that does not continue the log so far begins a new part.
         if let Some(header) = &file.header
             && !self
                 .current
@@ -260,7 +279,9 @@ impl Reading {
         } else {
             (0, (len > 0).then(|| header_fault(bytes)))
         };
-        // What a later segment lists was written, so zeros there are damage.
+
+        // Zeros at the end are unused space. But bytes that a later header counts were written, so
+        // zeros there are damage.
         let unused = || known_len.is_none() && is_unused(&bytes[segment.len as usize..]);
         let fault = fault.filter(|_| !unused());
         let cut = known_len.is_some_and(|known| known > len as u64);
@@ -270,6 +291,7 @@ impl Reading {
         if fault.is_none() && file.header.is_none() && known_len.is_none() {
             self.add_torn_write(file, whole, 0);
         }
+
         if file.header.is_some() {
             self.findings.push(Finding::SegmentRead {
                 file: file.name(),
@@ -282,6 +304,7 @@ impl Reading {
             let len = segment.len;
             part.add_segment(SegmentLen { sequence, len });
         }
+
         let entries = segment.entries;
         self.segments.push(segment);
         Content {
@@ -308,6 +331,7 @@ impl Reading {
             self.add_torn_write(file, whole, segment.len);
             return Some(Ending::Torn { valid: segment.len });
         }
+
         self.add_damage(file, segment.len, fault);
         self.update_highest_term(&whole[proof.unwrap_or(whole.len())..]);
         let Fault::Record(what) = fault else {
@@ -317,8 +341,8 @@ impl Reading {
         Some(Ending::Damaged { offset, what })
     }
 
-    /// Applies the records up to the first bad one. `is_open`: no later segment says where this one
-    /// ends.
+    /// Applies the records up to the first bad one, and returns their number and its fault.
+    /// `is_open` means that no later header says where this segment ends.
     fn read_records(
         &mut self,
         segment: &mut Segment,
@@ -335,12 +359,14 @@ impl Reading {
             if is_open && self.is_left_over(segment.sequence, &record, &bytes[offset..]) {
                 return (records, Some(Fault::Record(RecordError::CutShort)));
             }
+
             if let Err(fault) = self.apply(segment, record, offset) {
                 if !self.reads_on {
                     return (records, Some(fault));
                 }
                 self.current = None;
             }
+
             offset += len;
             segment.len = offset as u64;
             records += 1;
@@ -348,8 +374,8 @@ impl Reading {
         (records, None)
     }
 
-    /// Whether the record, with which `rest` begins, belongs to a segment that had the file before.
-    /// Only segments that a snapshot covers are removed.
+    /// Tells whether `record`, with which `rest` begins, is left over from a removed segment whose
+    /// file was reused. Only segments that a snapshot covers are removed.
     fn is_left_over(&self, sequence: u64, record: &Record, mut rest: &[u8]) -> bool {
         let is_older = |record: &Record| match (record, &self.current) {
             (Record::Write(mark), _) => mark.sequence < sequence,
@@ -358,20 +384,24 @@ impl Reading {
             }
             _ => false,
         };
+
         let is_past = |part: &LogPart| part.is_past(record);
         if !self.current.as_ref().is_some_and(is_past) {
             return matches!(record, Record::Write(_)) && is_older(record);
         }
+
         while let Ok((later, len)) = Record::decode(rest) {
             if is_older(&later) {
                 return true;
             }
             rest = &rest[len..];
         }
+
         // The removed segment may have ended with a term or the name of a snapshot.
         !matches!(record, Record::Entry(_)) && self.has_removed_segments()
     }
 
+    /// Tells whether segments may have been removed, which begins with the second snapshot.
     fn has_removed_segments(&self) -> bool {
         self.current
             .as_ref()
@@ -388,6 +418,7 @@ impl Reading {
             Record::Segment(_) if offset == 0 => return Ok(()),
             _ => segment.add(&record, offset as u64),
         }
+
         if let Some(part) = &mut self.current {
             self.findings.extend(part.apply(record)?);
         }
@@ -411,6 +442,7 @@ impl Reading {
         });
     }
 
+    /// Reports damage, which ends the current part of the log.
     fn add_damage(&mut self, file: &SegmentFile, offset: u64, fault: Fault) {
         self.earlier.extend(self.current.take());
         self.damaged.push(file.sequence);
@@ -422,7 +454,7 @@ impl Reading {
         });
     }
 
-    /// Records after damage are not applied, but the server reached their terms.
+    /// Notes the terms of records after damage. They are not applied, but the server reached them.
     fn update_highest_term(&mut self, mut bytes: &[u8]) {
         while let Ok((record, len)) = Record::decode(bytes) {
             self.highest_term = self.highest_term.max(term_of(&record));
@@ -431,6 +463,7 @@ impl Reading {
     }
 }
 
+/// Returns why the start of a segment is not its header.
 fn header_fault(bytes: &[u8]) -> Fault {
     match Record::decode(bytes) {
         Ok(_) => Fault::Misplaced,

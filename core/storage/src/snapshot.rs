@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 const MAGIC: &[u8; 8] = b"FLOTSNAP";
 /// The format of snapshot files.
 const FORMAT: u16 = 3;
-/// The length (8 bytes), the checksum (4), and the checksum of these two (4).
+/// The size of the footer: the length (8 bytes), the checksum (4), and their own checksum (4).
 pub const FOOTER_BYTES: usize = 16;
 
 #[derive(Serialize, Deserialize)]
@@ -23,7 +23,7 @@ struct Header {
     position: Position,
 }
 
-/// Returns the operations that write a snapshot file piece by piece.
+/// A writer that returns the disk operations for a snapshot file, piece by piece.
 #[derive(Clone, Debug)]
 pub struct SnapshotFileWriter {
     mark: SnapshotMark,
@@ -43,6 +43,7 @@ impl SnapshotFileWriter {
         head.put_u32_le(u32::try_from(header.len()).expect("a header is a few dozen bytes"));
         head.put_u32_le(crc32c::crc32c(&header));
         head.extend_from_slice(&header);
+
         let mark = SnapshotMark {
             position,
             file: file_name(position),
@@ -73,6 +74,7 @@ impl SnapshotFileWriter {
         footer.put_u64_le(self.mark.len);
         footer.put_u32_le(self.mark.checksum);
         footer.put_u32_le(crc32c::crc32c(&footer));
+
         let rename = DiskOp::Rename {
             from: self.temporary(),
             to: self.mark.file.clone(),
@@ -146,7 +148,7 @@ impl SnapshotFile {
         disk.read_part(&self.mark.file, self.data_at + offset, max.min(left))
     }
 
-    /// The snapshot, given the content of its file.
+    /// Returns the snapshot, given the content of its file.
     #[must_use]
     pub fn data(&self, whole: &Bytes) -> Bytes {
         let start = self.data_at as usize;
@@ -170,7 +172,7 @@ pub fn read_piece(
     }
 }
 
-/// How much is read at once.
+/// How many bytes are read at once.
 const PIECE: u64 = 1 << 20;
 
 /// Checks the snapshot that a log record names.
@@ -186,6 +188,7 @@ pub fn load(
             found: header.identity,
         });
     }
+
     let read = check(disk, &mark.file)?;
     if read.mark != *mark {
         return Err(SnapshotError::NotTheNamed {
@@ -210,7 +213,8 @@ pub(super) fn check(disk: &dyn Disk, file: &str) -> Result<SnapshotFile, Snapsho
     check_parts(file, len, |from, to| disk.read_part(file, from, to - from))
 }
 
-/// `part` returns the bytes between two offsets.
+/// Checks the header, the footer and the checksum of a file of `len` bytes. `part` returns the
+/// bytes between two offsets.
 fn check_parts(
     file: &str,
     len: u64,
@@ -218,6 +222,7 @@ fn check_parts(
 ) -> Result<SnapshotFile, SnapshotError> {
     let part = |from, to| part(from, to).map_err(SnapshotError::Disk);
     let (header, data_at) = read_header(&part(0, len.min(HEADER_BYTES))?)?;
+
     let end = len.checked_sub(FOOTER_BYTES as u64);
     let end = end
         .filter(|end| *end >= data_at)
@@ -229,6 +234,7 @@ fn check_parts(
     if found != expected {
         return Err(SnapshotError::Length { found, expected });
     }
+
     let mut from = data_at;
     let mut sum = 0;
     while from < end {
@@ -239,6 +245,7 @@ fn check_parts(
     if sum != checksum {
         return Err(SnapshotError::Checksum);
     }
+
     let mark = SnapshotMark {
         position: header.position,
         file: file.into(),
@@ -261,14 +268,15 @@ fn read_footer(footer: &[u8; FOOTER_BYTES]) -> Option<(u64, u32)> {
     intact.then_some((u64::from_le_bytes(*len), checksum))
 }
 
-/// More than any header has.
+/// The bytes to read for a header. No header is this long.
 pub(super) const HEADER_BYTES: u64 = 4 << 10;
 
-/// Reads the header from the first [`HEADER_BYTES`] of a file.
+/// Returns who wrote a snapshot, given the first [`HEADER_BYTES`] of its file.
 pub fn owner(begin: &[u8]) -> Result<Identity, SnapshotError> {
     read_header(begin).map(|(header, _)| header.identity)
 }
 
+/// Decodes the header, and returns it with the offset at which it ends.
 fn read_header(begin: &[u8]) -> Result<(Header, u64), SnapshotError> {
     let (header, end) = intact_header(begin).ok_or(SnapshotError::Header)?;
     // Every format begins its header with its number.
@@ -287,6 +295,7 @@ pub(super) fn data_at(whole: &[u8]) -> Option<u64> {
     intact_header(whole).map(|(_, end)| end as u64)
 }
 
+/// Returns the bytes of the header and the offset at which they end, if their checksum is right.
 fn intact_header(whole: &[u8]) -> Option<(&[u8], usize)> {
     let rest = whole.strip_prefix(MAGIC)?;
     let (head, rest) = rest.split_at_checked(8)?;
@@ -296,6 +305,7 @@ fn intact_header(whole: &[u8]) -> Option<(&[u8], usize)> {
     (crc32c::crc32c(header) == checksum).then_some((header, MAGIC.len() + 8 + len))
 }
 
+/// Why a snapshot file can't be used.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
 pub enum SnapshotError {
     #[error("{0}")]

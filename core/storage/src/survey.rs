@@ -13,9 +13,9 @@ use flotilla_types::Index;
 /// All files of a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Survey {
-    /// Oldest first.
+    /// The segments of the log, oldest first.
     pub segments: Vec<SurveyedSegment>,
-    /// Finished and unfinished ones, by name.
+    /// The finished and unfinished snapshot files, ordered by name.
     pub snapshots: Vec<SurveyedSnapshot>,
     /// Files that were set aside. The survey does not read them.
     pub quarantine: Vec<FileInfo>,
@@ -38,17 +38,17 @@ pub struct SurveyedSegment {
 /// What follows the intact records of a segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
-    /// Nothing.
+    /// Nothing follows them.
     Whole,
     /// A write that a crash interrupted. No mark of a later write follows, or the header of a later
     /// segment says that only `valid` bytes count.
     Torn {
-        /// In bytes.
+        /// The length of the intact part, in bytes.
         valid: u64,
     },
     /// A bad record that was durable once.
     Damaged {
-        /// In bytes.
+        /// Where the bad record begins, in bytes.
         offset: u64,
         what: RecordError,
     },
@@ -93,12 +93,15 @@ pub fn survey(disk: &dyn Disk) -> Result<Survey, DiskError> {
             survey.others.push(info);
         }
     }
+
+    // All headers are needed first, because later ones say where earlier segments end.
     raw.sort_by_key(|(sequence, ..)| *sequence);
     let file = |(sequence, bytes, _): &(u64, Bytes, FileInfo)| SegmentFile {
         sequence: *sequence,
         header: header(bytes),
     };
     let files: Vec<SegmentFile> = raw.iter().map(file).collect();
+
     let mut reading = Reading::of_every_record();
     let mut writer = None;
     for (file, (sequence, bytes, info)) in files.iter().zip(raw) {
@@ -107,6 +110,7 @@ pub fn survey(disk: &dyn Disk) -> Result<Survey, DiskError> {
             reading = Reading::of_every_record();
             writer = file.identity();
         }
+
         let known = known_len(&files, file);
         let content = reading.read_segment(file, &bytes, known);
         let uncounted = known.filter(|valid| *valid < bytes.len() as u64);

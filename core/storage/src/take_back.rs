@@ -1,8 +1,9 @@
 //! Takes back the files that a start with another cluster's id has set aside.
 //!
-//! That start found a log that was not its own, and began one with the next segment number. So the
-//! server's own log is as it left it, if a segment of another cluster follows it and the server has
-//! stored nothing for its own cluster since.
+//! If an operator starts a server with a wrong cluster ID, recovery sets its log aside, and begins
+//! a new one with the next segment number. The next start with the right ID undoes that. This is
+//! safe if a segment of another cluster follows the server's own log, and the server has stored
+//! nothing for its own cluster since.
 
 use super::disk::{Disk, DiskError, DiskOp, FileInfo};
 use super::quarantine::{self, Quarantined};
@@ -13,18 +14,20 @@ use super::wal::segment_sequence;
 use bytes::Bytes;
 use flotilla_types::{ClusterId, Position, SmallMap};
 
-/// Enough for a header and the beginning of the next record.
+/// How many bytes of each segment are read: enough for its header and the next record.
 const BEGINNING: u64 = 64 << 10;
 
-/// The renames, and the disk as it is after them.
+/// A plan of renames. As a [`Disk`], it shows the files as they will be after them.
 pub(super) struct TakeBack<'a> {
     disk: &'a dyn Disk,
+    /// The other cluster.
     cluster: ClusterId,
     /// Files of the other cluster, and empty logs of this one, with their new names.
     aside: Vec<(String, String)>,
     /// The present name of each file that comes back, by its original one.
     back: SmallMap<String, String>,
-    /// The log continues behind the other cluster's segments, so that none follows it any more.
+    /// The number of the next segment. It is higher than those of the other cluster, so that none
+    /// of them follows the log any more.
     pub(super) next: u64,
 }
 
@@ -39,11 +42,13 @@ struct Found {
 }
 
 impl Found {
+    /// Reads the beginning of a file. Returns `None` if it is no segment.
     fn read(disk: &dyn Disk, info: &FileInfo) -> Result<Option<Found>, DiskError> {
         let original = original_name(info);
         let Some(sequence) = segment_sequence(&original) else {
             return Ok(None);
         };
+
         let bytes = disk.read_part(&info.name, 0, BEGINNING)?;
         let (header, is_used) = match Record::decode(&bytes) {
             Ok((Record::Segment(header), len)) if header.sequence == sequence => {
@@ -75,7 +80,8 @@ fn original_name(info: &FileInfo) -> String {
     Quarantined::of(info).map_or_else(|| info.name.clone(), |aside| aside.original_name)
 }
 
-/// A server stores its term before any entry, so the first record that counts is short.
+/// Tells whether `bytes` have any record besides the marks of writes. A segment's beginning is
+/// enough for that, because a server stores its term, a short record, before any entry.
 fn has_records(mut bytes: &[u8]) -> bool {
     while let Ok((record, len)) = Record::decode(bytes) {
         if !matches!(record, Record::Write(_)) {
@@ -86,7 +92,8 @@ fn has_records(mut bytes: &[u8]) -> bool {
     false
 }
 
-/// The newest segment of the newest incarnation that has stored anything, or else of the first one.
+/// Returns the newest segment of the newest incarnation that has stored anything, or else of the
+/// first one.
 fn newest_own(segments: &[Found], identity: Identity) -> Option<(&Found, &SegmentHeader)> {
     let with_header = segments
         .iter()
@@ -100,7 +107,7 @@ fn newest_own(segments: &[Found], identity: Identity) -> Option<(&Found, &Segmen
 }
 
 impl<'a> TakeBack<'a> {
-    /// `None` if there is nothing to take back.
+    /// Plans the renames. Returns `None` if there is nothing to take back.
     pub(super) fn plan(
         disk: &'a dyn Disk,
         identity: Identity,
@@ -113,6 +120,8 @@ impl<'a> TakeBack<'a> {
         let Some((newest, header)) = newest_own(&segments, identity) else {
             return Ok(None);
         };
+
+        // Find the segment with which the start as another cluster began its log.
         let later = segments.iter().filter(|one| one.sequence > newest.sequence);
         let foreign = later.clone().filter_map(|one| {
             let (found, previous) = one.header.as_ref().map(|it| (it.identity, &it.previous))?;
@@ -122,11 +131,13 @@ impl<'a> TakeBack<'a> {
         let Some((first, cluster)) = foreign.min_by_key(|(one, _)| one.sequence) else {
             return Ok(None);
         };
+
         // A crash may have come before that start set anything aside. Then its log is still empty.
         if !newest.is_aside() && !first.is_aside() && first.is_used && !has_aside(&segments, header)
         {
             return Ok(None);
         }
+
         let mut plan = TakeBack {
             disk,
             cluster,
@@ -140,7 +151,8 @@ impl<'a> TakeBack<'a> {
         Ok((changes > 0).then_some(plan))
     }
 
-    /// The log has the segments that its `newest` header lists, and maybe damaged ones up to `end`.
+    /// Plans to take back the segments of the log, and to set all others aside. The log has those
+    /// that its `newest` header lists, and maybe damaged ones before the number `end`.
     fn add_segments(&mut self, segments: &[Found], newest: &SegmentHeader, end: u64) {
         let belongs = |one: &Found| {
             let is_listed = newest.previous.iter().any(|it| it.sequence == one.sequence);
@@ -148,6 +160,7 @@ impl<'a> TakeBack<'a> {
             is_own && (is_listed || (newest.sequence..end).contains(&one.sequence))
         };
         let live = || segments.iter().filter(|one| !one.is_aside());
+
         for one in segments.iter().filter(|one| one.is_aside() && belongs(one)) {
             let is_there = live().any(|live| live.sequence == one.sequence && belongs(live));
             // Of two files that had the same name, one with a header is this log's for certain.
@@ -155,12 +168,14 @@ impl<'a> TakeBack<'a> {
                 self.back.insert(one.original.clone(), one.file.clone());
             }
         }
+
         for one in live().filter(|one| !belongs(one)) {
             self.set_aside(&one.file);
         }
     }
 
-    /// Recovery sets those aside again that the log does not name.
+    /// Plans to take back this server's snapshots, and to set all others aside. Recovery later sets
+    /// aside again those that the log does not name.
     fn add_snapshots(&mut self, files: &[FileInfo], identity: Identity) -> Result<(), DiskError> {
         let mut in_place = Vec::new();
         for info in files {
@@ -177,6 +192,7 @@ impl<'a> TakeBack<'a> {
                 (false, false) => {}
             }
         }
+
         self.back.retain(|original, _| !in_place.contains(original));
         Ok(())
     }
@@ -186,7 +202,7 @@ impl<'a> TakeBack<'a> {
             .push((file.into(), quarantine::name(self.disk, file)));
     }
 
-    /// After a crash between any two of them, the next start plans the rest.
+    /// Returns the renames. After a crash between any two of them, the next start plans the rest.
     pub(super) fn ops(&self) -> Vec<DiskOp> {
         let rename = |from: &String, to: &String| DiskOp::Rename {
             from: from.clone(),
@@ -224,12 +240,13 @@ impl<'a> TakeBack<'a> {
     }
 }
 
+/// Tells whether any segment by the writer of `newest` is set aside.
 fn has_aside(segments: &[Found], newest: &SegmentHeader) -> bool {
     let mut aside = segments.iter().filter(|one| one.is_aside());
     aside.any(|one| one.identity() == Some(newest.identity))
 }
 
-/// Recovery only reads.
+/// The disk as it will be after the renames. It refuses changes, because recovery only reads.
 impl Disk for TakeBack<'_> {
     fn read(&self, file: &str) -> Result<Bytes, DiskError> {
         self.disk.read(self.present_name(file))

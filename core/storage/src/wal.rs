@@ -35,33 +35,34 @@ use serde::{Deserialize, Serialize};
 pub struct Wal {
     identity: Identity,
     config: Config,
-    /// Oldest first. The last one is open if `open` is set.
+    /// The segments, oldest first.
     segments: Vec<Segment>,
-    /// False after recovery: the next write begins a new segment.
+    /// Whether the last segment takes more writes. It does not after recovery.
     open: bool,
     /// The number of the next segment. No file has this number or a higher one.
     next: u64,
     state: LogState,
 }
 
+/// What the log remembers about one of its files.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Segment {
-    /// Starts at 1.
+    /// The number in its file name, from 1 on.
     pub sequence: u64,
     /// Valid bytes.
     pub len: u64,
     /// The lowest and the highest index of its entries.
     pub entries: Option<(Index, Index)>,
-    /// Where readers can begin, in order: the index of an entry and its offset. The entries up to
-    /// the next such place are contiguous, unless later ones have replaced them.
+    /// A sparse index, in order: the index of an entry, and its offset in the file. The entries up
+    /// to the next such place are contiguous, unless later ones have replaced them.
     pub(super) places: Vec<(Index, u64)>,
     /// The entry that was written last. The log may end earlier, if a snapshot has replaced it
     /// since.
     newest: Index,
 }
 
-/// How far apart readers can begin, in bytes.
+/// The distance between the places of a segment's sparse index, in bytes.
 const STRETCH: u64 = 64 << 10;
 
 impl Segment {
@@ -87,7 +88,7 @@ impl Segment {
         }
     }
 
-    /// Adds what it must know about the record at this offset.
+    /// Updates the range of entries and the sparse index for a record at this offset.
     pub(super) fn add(&mut self, record: &Record, offset: u64) {
         let Record::Entry(entry) = record else {
             return;
@@ -95,6 +96,8 @@ impl Segment {
         let index = entry.position.index;
         let (low, high) = self.entries.unwrap_or((index, index));
         self.entries = Some((low.min(index), high.max(index)));
+
+        // The entry replaces all from its index on, so their places go.
         while self.places.pop_if(|(first, _)| *first >= index).is_some() {}
         let near = |(_, begin): &(Index, u64)| offset - begin < STRETCH;
         if index != self.newest.next() || !self.places.last().is_some_and(near) {
@@ -104,12 +107,13 @@ impl Segment {
     }
 }
 
+/// Returns the file name of the segment with this number.
 #[must_use]
 pub fn segment_file(sequence: u64) -> String {
     format!("wal-{sequence:08}.log")
 }
 
-/// Returns `None` for a name that [`segment_file`] never returns.
+/// Returns the number in a segment's file name, or `None` for any other name.
 #[must_use]
 pub fn segment_sequence(file: &str) -> Option<u64> {
     let digits = file.strip_prefix("wal-")?.strip_suffix(".log")?;
@@ -118,10 +122,10 @@ pub fn segment_sequence(file: &str) -> Option<u64> {
     given.then_some(sequence)
 }
 
-/// More than most records need besides the payload of an entry.
+/// The bytes to reserve for a record, besides the payload of an entry.
 const SMALL_RECORD: usize = 64;
 
-/// Keeps `sequence + 1` from overflowing, whatever files are on the disk.
+/// The highest number of a segment. It keeps `sequence + 1` from overflowing.
 const MAX_SEQUENCE: u64 = u64::MAX >> 1;
 
 /// The content of a log without its entries.
@@ -203,8 +207,10 @@ impl Wal {
             Record::Entry(entry) => entry.payload.len(),
             _ => 0,
         });
-        // Large writes are not copied to make room.
+        // Reserve the room at once, so that a large write is not copied as it grows.
         let mut bytes = Vec::with_capacity(payloads.map(|len| len + SMALL_RECORD).sum());
+
+        // A write begins with the header of a new segment, or else with a mark.
         let full = |last: &Segment| last.len >= self.config.segment_bytes;
         let begins = !self.open || self.segments.last().is_none_or(full);
         if begins {
@@ -219,6 +225,7 @@ impl Wal {
             let offset = segment.len;
             Record::Write(WriteMark { sequence, offset }).encode(&mut bytes);
         }
+
         for record in records {
             let offset = segment.len + bytes.len() as u64;
             record.encode(&mut bytes);
@@ -226,8 +233,9 @@ impl Wal {
             self.state.apply(record);
         }
         segment.len += bytes.len() as u64;
+
         let file = segment.file();
-        // A simulated disk keeps it.
+        // A simulated disk keeps this buffer, with any spare capacity.
         bytes.shrink_to_fit();
         let bytes = bytes.into();
         let append = DiskOp::Append {
@@ -268,12 +276,14 @@ impl Wal {
             let old = self.state.snapshots.remove(0);
             ops.push(DiskOp::Remove { file: old.file });
         }
+
         let older = self.state.snapshots.first();
         let kept = self.state.snapshots.len() == SNAPSHOTS_KEPT;
         let covered = older.filter(|_| kept).map(|mark| mark.position.index);
         let Some(covered) = covered else {
             return ops;
         };
+
         while self.segments.len() > 1 {
             let oldest = &self.segments[0];
             if oldest.entries.is_some_and(|(_, last)| last > covered) {
@@ -284,13 +294,14 @@ impl Wal {
             });
             self.segments.remove(0);
         }
+
         if !ops.is_empty() {
             ops.push(DiskOp::SyncDir);
         }
         ops
     }
 
-    /// Where to read the entry at `index`, which is durable, and some of those after it.
+    /// Returns where to read the entry at `index`, which is durable, and some of those after it.
     #[must_use]
     pub fn find(&self, index: Index) -> Option<EntryRange> {
         let mut end = self.state.last.index;
@@ -307,6 +318,7 @@ impl Wal {
                     last: before_next.map_or(end, |before| before.min(end)),
                 });
             }
+
             // Newer segments have replaced the entries from here on.
             let first = segment.places.first();
             end = first.map_or(end, |(first, _)| end.min(first.prev().unwrap_or_default()));
@@ -314,8 +326,8 @@ impl Wal {
         None
     }
 
-    /// The first and the last of the entries that [`Wal::find`] reads together with this one, and
-    /// about their bytes.
+    /// Returns the first and the last entry of the stretch of a segment that [`Wal::find`] reads
+    /// for `index`, and the size of that stretch in bytes.
     #[doc(hidden)]
     #[must_use]
     pub fn stretch(&self, index: Index) -> Option<(Index, Index, u64)> {
@@ -327,7 +339,7 @@ impl Wal {
         Some((places.next()?.0, range.last, range.end - range.offset))
     }
 
-    /// About how many bytes were written after the entry at `index`.
+    /// Returns about how many bytes were written after the entry at `index`.
     #[must_use]
     pub fn bytes_after(&self, index: Index) -> u64 {
         let mut bytes = 0;
@@ -355,7 +367,7 @@ impl Wal {
         self.state.commit
     }
 
-    /// Oldest first.
+    /// Returns the segments, oldest first.
     pub fn segments(&self) -> impl Iterator<Item = &Segment> {
         self.segments.iter()
     }

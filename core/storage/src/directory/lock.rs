@@ -38,6 +38,7 @@ pub(super) fn lock(path: &Path) -> Result<File, DirectoryError> {
     let mut options = private();
     options.read(true).write(true).create(true).truncate(false);
     let lock = options.open(&file).map_err(failed(&file, "opening"))?;
+
     for _ in 0..LOCK_ATTEMPTS {
         match lock.try_lock() {
             Ok(()) => {
@@ -56,6 +57,7 @@ pub(super) fn lock(path: &Path) -> Result<File, DirectoryError> {
             },
         }
     }
+
     Err(DirectoryError::InUse {
         path: path.display().to_string(),
         holder: read_holder(&lock),
@@ -67,7 +69,7 @@ fn write_process_id(mut lock: &File) -> io::Result<()> {
     writeln!(lock, "{}", std::process::id())
 }
 
-/// Returns an empty holder on systems where a lock also prevents reading.
+/// Reads the process ID from the lock file. It is empty on systems where a lock prevents reading.
 fn read_holder(lock: &File) -> Holder {
     let mut text = String::new();
     let read = lock.take(HOLDER_BYTES).read_to_string(&mut text);
@@ -84,6 +86,7 @@ pub(super) fn holder(path: &Path) -> Result<Option<Holder>, DirectoryError> {
         Err(cause) if cause.kind() == ErrorKind::NotFound => return Ok(None),
         Err(cause) => return Err(failed(&file, "opening")(cause)),
     };
+
     match lock.try_lock_shared() {
         Ok(()) => lock
             .unlock()

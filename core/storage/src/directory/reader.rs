@@ -16,8 +16,8 @@ pub struct DirectoryReader {
 }
 
 impl DirectoryReader {
-    /// Changes nothing, so it works on a read-only disk and while a server runs. It may see part of
-    /// what that server does meanwhile.
+    /// Lists the directory. This changes nothing, so it works on a read-only disk and while a
+    /// server runs. The reader may see part of what that server does meanwhile.
     pub fn open(path: &Path) -> Result<DirectoryReader, DirectoryError> {
         check_directory(path)?;
         Ok(DirectoryReader {
@@ -27,6 +27,7 @@ impl DirectoryReader {
         })
     }
 
+    /// Returns the process that owned the directory when it was opened.
     #[must_use]
     pub fn holder(&self) -> Option<&Holder> {
         self.holder.as_ref()

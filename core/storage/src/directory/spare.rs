@@ -32,7 +32,7 @@ pub(super) enum Spare {
 
 impl Directory {
     /// Prepares a file of `len` zeros for the next segment, if there is none. This may take
-    /// seconds, so it has a thread of its own.
+    /// seconds, so call it from a thread of its own.
     pub fn prepare_segment(&mut self, len: u64) -> Result<(), DiskError> {
         self.check_not_failed(SPARE)?;
         if !self.change_spare(Spare::Missing, Spare::Zeroing) {
@@ -56,7 +56,8 @@ impl Directory {
         Ok(is_taken)
     }
 
-    /// Returns whether the spare file was in the state `from`. Of two threads, only one succeeds.
+    /// Changes the spare file's state to `to` if it is `from`, and tells whether it was. Of two
+    /// threads, only one succeeds.
     fn change_spare(&self, from: Spare, to: Spare) -> bool {
         let spare = &mut self.state().spare;
         let was = *spare == from;
@@ -80,7 +81,8 @@ pub(super) fn is_segment(file: &str) -> bool {
     segment_sequence(file).is_some()
 }
 
-/// A recording may keep a file by a hard link. Then its blocks can't be used again.
+/// Tells whether a file has another hard link, such as one that a recording made. Then its blocks
+/// can't be used again.
 fn has_other_name(path: &Path) -> bool {
     #[cfg(unix)]
     return fs::metadata(path).is_ok_and(|file| std::os::unix::fs::MetadataExt::nlink(&file) > 1);
@@ -88,8 +90,8 @@ fn has_other_name(path: &Path) -> bool {
     path.exists()
 }
 
-/// Takes the removed segment first, so that the file that becomes [`SPARE`] is the one that got the
-/// zeros.
+/// Creates [`SPARE`]. It renames the removed segment before it writes the zeros, so that another
+/// removal can't replace the file meanwhile.
 fn prepare_spare(folder: &Path, len: u64) -> io::Result<()> {
     let zeroing = folder.join(ZEROING);
     match fs::rename(folder.join(OLD), &zeroing) {
@@ -100,7 +102,7 @@ fn prepare_spare(folder: &Path, len: u64) -> io::Result<()> {
     fs::rename(zeroing, folder.join(SPARE))
 }
 
-/// Uses the blocks that the file has already.
+/// Makes the file `len` zeros, in the blocks that it has already, and syncs it.
 fn fill_with_zeros(path: &Path, len: u64) -> io::Result<()> {
     let mut options = private();
     let mut file = options

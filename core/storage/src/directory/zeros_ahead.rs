@@ -1,19 +1,20 @@
 //! Writes zeros ahead of the records, in a segment that was not [prepared](super::spare).
 //!
-//! The sync of a file that has grown also writes its new length. So one sync does that for the next
-//! thousand small writes.
+//! The sync of a file that has grown must also write its new length, which is slow. With zeros
+//! ahead, the file grows only once in about a thousand small writes.
 
 use super::spare::write_zeros;
 use std::fs::File;
 use std::io::{self, Seek, SeekFrom};
 
+/// How many zeros are written at once.
 const AHEAD_BYTES: u64 = 256 << 10;
-/// Longer writes would use the zeros up too soon.
+/// The most bytes of a small write. Longer writes would use the zeros up too soon.
 const SMALL_WRITE: usize = 16 << 10;
 /// A segment with fewer small writes gets no zeros.
 pub(super) const FIRST_WRITES: u64 = 100;
 
-/// For a file that began empty.
+/// Tracks where the records and the zeros end, in a file that began empty.
 #[derive(Debug, Default)]
 pub(super) struct ZerosAhead {
     written: u64,
@@ -23,7 +24,8 @@ pub(super) struct ZerosAhead {
 }
 
 impl ZerosAhead {
-    /// After each write of `len` bytes. The position of the file stays.
+    /// Counts a write of `len` bytes, and appends zeros if they are used up. The file's cursor
+    /// stays at the end of the records.
     pub fn extend(&mut self, file: &mut File, len: usize) -> io::Result<()> {
         let is_small = len <= SMALL_WRITE;
         self.written += len as u64;

@@ -6,7 +6,7 @@ use flotilla_types::terminal::one_line;
 use serde::Serialize;
 use std::path::Path;
 
-/// Its serialization is the output of `inspect --json`.
+/// The inspection of a data directory. Its serialization is the output of `inspect --json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -53,6 +53,7 @@ impl DirectoryInspection {
         let path = directory.display().to_string();
         let disk = DirectoryReader::open(directory)?;
         let in_use_by = disk.holder().map(ToString::to_string);
+
         match (inspect(&disk, true), in_use_by) {
             (Ok(inspection), in_use_by) if inspection.is_of_a_server() => Ok(DirectoryInspection {
                 directory: path,
@@ -104,6 +105,7 @@ fn text(path: &str, holder: Option<&str>, inspection: &Inspection) -> String {
             state.term, state.commit, state.last
         ));
     }
+
     let report = inspection.report.iter().map(|found| {
         let rule = &found.rule;
         format!("{} [{}: {}]", found.text(), rule.name, rule.source)
@@ -128,6 +130,7 @@ fn text(path: &str, holder: Option<&str>, inspection: &Inspection) -> String {
     let checks = inspection.checks.iter().flatten().map(FileCheck::text);
     section(&mut lines, "Checked", checks);
     section(&mut lines, "Problems", inspection.problems.iter().cloned());
+
     let verdict = match inspection.problems.is_empty() {
         true => "Sound: every record and checksum is correct.",
         false => "Not sound: see the problems above.",
@@ -136,6 +139,7 @@ fn text(path: &str, holder: Option<&str>, inspection: &Inspection) -> String {
     lines.join("\n")
 }
 
+/// Appends a title and its indented items, or nothing if there are no items.
 fn section(lines: &mut Vec<String>, title: &str, items: impl Iterator<Item = String>) {
     let before = lines.len();
     lines.extend(items.map(|item| format!("  {}", one_line(&item))));
