@@ -17,7 +17,7 @@
 //! - **A write:** start at [`Wal::append`] in `wal.rs`. It encodes the records of `record.rs`, and
 //!   returns the operations of `disk.rs`. `snapshot.rs` does the same for snapshots.
 //! - **A restart:** start at [`recover`] in `recover.rs`. `segments.rs` reads the log's files,
-//!   `replay.rs` applies their records, and `recover/` adds a snapshot and plans the repairs.
+//!   `replay.rs` applies their records, and `recover/` combines them with a snapshot.
 //!   `cases.rs` lists all that recovery can find, with the outcome of each case.
 //! - **The real disk** is `directory.rs`, behind the feature `directory`.
 //! - **For tools,** `survey.rs` describes every file, and [`inspection`] judges a disk.

@@ -10,22 +10,25 @@
 //! server writes the best intact state to a new log and begins a new incarnation, whose vote is on
 //! hold ([`Recovery::begin_incarnation`]).
 
+mod assemble;
+mod snapshots;
+
 use super::cases::Case;
 use super::config::Config;
-use super::disk::{Disk, DiskError, DiskOp};
+use super::disk::{Disk, DiskOp};
 use super::in_parts::Unloading;
 use super::notes::{DIVERGED, SUPERSEDED};
 use super::quarantine;
-use super::record::{HardState, Identity, LogEntry, Record, SnapshotMark};
-use super::replay::LogPart;
+use super::record::{HardState, Identity, LogEntry, Record};
 use super::report::{AsideReason, Finding, RecoveryError, Report};
 use super::segments::{self, Reading, Sorted};
 use super::snapshot::{self, SnapshotError, SnapshotFile};
 use super::take_back::TakeBack;
 use super::wal::{LogState, Wal, segment_file};
-
-use flotilla_types::{Incarnation, Index, Position, SmallMap, Term};
+use assemble::{Assembled, State, assemble, used};
+use flotilla_types::{Incarnation, Index, SmallMap, Term};
 use serde::Serialize;
+use snapshots::Snapshots;
 
 /// Whether the disk has everything that the server acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -195,254 +198,6 @@ fn mark_covered(reading: &mut Reading, assembled: Option<&Assembled>) {
             }
             _ => {}
         }
-    }
-}
-
-/// The snapshot files of a disk.
-struct Snapshots<'a> {
-    disk: &'a dyn Disk,
-    identity: Identity,
-}
-
-impl Snapshots<'_> {
-    /// Lists the snapshot files, finished or not.
-    fn files(&self) -> Vec<String> {
-        let names = self.disk.list().into_iter().map(|info| info.name);
-        names
-            .filter(|name| snapshot::is_snapshot_file(name))
-            .collect()
-    }
-
-    fn finished(&self) -> Vec<String> {
-        let mut files = self.files();
-        files.retain(|file| snapshot::is_finished(file));
-        files
-    }
-
-    /// Reads from a file's header who wrote it. The inner error says that the header is unusable.
-    fn owner(&self, file: &str) -> Result<Result<Identity, SnapshotError>, RecoveryError> {
-        let begin = self.disk.read_part(file, 0, snapshot::HEADER_BYTES);
-        let begin = begin.map_err(RecoveryError::Disk)?;
-        Ok(snapshot::owner(&begin))
-    }
-
-    fn is_own(&self, found: Identity) -> bool {
-        found.is_same_server(self.identity)
-    }
-
-    /// Counts the finished files of this server, and lists those of others. A damaged file may be
-    /// this server's.
-    fn owners(&self) -> Result<(u64, Vec<(String, Identity)>), RecoveryError> {
-        let mut own = 0;
-        let mut others = Vec::new();
-        for file in self.finished() {
-            match self.owner(&file)? {
-                Ok(found) if !self.is_own(found) => others.push((file, found)),
-                Err(SnapshotError::Format { given }) => {
-                    return Err(RecoveryError::Format { file, given });
-                }
-                Ok(_) | Err(_) => own += 1,
-            }
-        }
-        Ok((own, others))
-    }
-
-    /// Returns the incarnation that wrote a snapshot of this server.
-    fn writer(&self, file: &str) -> Result<Option<Incarnation>, RecoveryError> {
-        let owner = self.owner(file)?;
-        let own = owner.ok().filter(|found| self.is_own(*found));
-        Ok(own.map(|identity| identity.incarnation))
-    }
-
-    /// Checks the snapshot that a record of the log names. The inner error says why a snapshot
-    /// cannot be used, the outer one why the server cannot start.
-    fn load(
-        &self,
-        mark: &SnapshotMark,
-    ) -> Result<Result<SnapshotFile, SnapshotError>, RecoveryError> {
-        match snapshot::load(self.disk, self.identity, mark) {
-            Err(SnapshotError::Disk(error)) if !matches!(error, DiskError::NotFound { .. }) => {
-                Err(RecoveryError::Disk(error))
-            }
-            Err(SnapshotError::Format { given }) => Err(RecoveryError::Format {
-                file: mark.file.clone(),
-                given,
-            }),
-            loaded => Ok(loaded),
-        }
-    }
-
-    /// Returns the intact snapshot of this server that covers most. The log need not name it: a
-    /// snapshot covers only committed entries.
-    fn best(&self) -> Result<Option<SnapshotFile>, RecoveryError> {
-        let mut best: Option<SnapshotFile> = None;
-        for file in self.finished() {
-            let found = match snapshot::check(self.disk, &file) {
-                Ok(found) => found,
-                Err(SnapshotError::Disk(error)) => return Err(RecoveryError::Disk(error)),
-                Err(_) => continue,
-            };
-            if self.is_own(found.identity) {
-                let both = [found].into_iter().chain(best);
-                best = both.max_by_key(|one| one.mark.position);
-            }
-        }
-        Ok(best)
-    }
-}
-
-/// A state that a server could start with.
-#[derive(Clone, Debug, Default)]
-struct State {
-    hard_state: HardState,
-    commit: Index,
-    snapshot: Option<SnapshotFile>,
-    /// The snapshots whose files stay, the one in use last.
-    marks: Vec<SnapshotMark>,
-    entries: Vec<LogEntry>,
-}
-
-impl State {
-    fn from_snapshot(snapshot: SnapshotFile) -> State {
-        State {
-            commit: snapshot.mark.position.index,
-            snapshot: Some(snapshot),
-            ..State::default()
-        }
-    }
-
-    /// Returns the last entry that the snapshot covers, or zero without a snapshot.
-    fn covers(&self) -> Position {
-        let snapshot = self.snapshot.as_ref();
-        snapshot.map_or(Position::ZERO, |snapshot| snapshot.mark.position)
-    }
-
-    fn last(&self) -> Position {
-        let last = self.entries.last();
-        last.map_or(self.covers(), |entry| entry.position)
-    }
-
-    /// Replaces the entries that a newer snapshot covers, if the log contains its last entry.
-    fn replace_beginning(&mut self, newer: SnapshotFile) {
-        let covers = newer.mark.position;
-        let Some(place) = self.entries.iter().position(|one| one.position == covers) else {
-            return;
-        };
-        self.entries.drain(..=place);
-        self.commit = self.commit.max(covers.index);
-        self.snapshot = Some(newer);
-    }
-
-    /// Returns the key by which states are compared: the higher, the less there is to catch up.
-    fn progress(&self) -> (Index, Index) {
-        (self.commit, self.last().index)
-    }
-}
-
-/// A part of the log, combined with its snapshots.
-struct Assembled {
-    /// Whether the log begins at entry 1 or a usable snapshot reaches it.
-    is_whole: bool,
-    state: State,
-    findings: Vec<Finding>,
-    /// Named snapshots that cannot be used.
-    unusable: Vec<(String, SnapshotError)>,
-}
-
-/// Combines a part of the log with the newest usable snapshot that it names.
-fn assemble(snapshots: &Snapshots<'_>, part: LogPart) -> Result<Assembled, RecoveryError> {
-    let mut assembled = Assembled {
-        is_whole: true,
-        state: State {
-            hard_state: part.hard_state,
-            commit: part.commit,
-            marks: part.snapshots,
-            entries: part.entries,
-            snapshot: None,
-        },
-        findings: vec![Finding::HardStateFound(part.hard_state)],
-        unusable: Vec::new(),
-    };
-    assembled.findings.extend(part.contradictions);
-    assembled.choose_snapshot(snapshots, part.identity)?;
-
-    let covers = assembled.state.covers();
-    if covers.index < part.base {
-        assembled.is_whole = false;
-        assembled.findings.push(Finding::Gap {
-            covered: covers.index,
-            first: Index(part.base.0.saturating_add(1)),
-        });
-        return Ok(assembled);
-    }
-
-    let follows = |entry: &LogEntry| entry.position.index > covers.index;
-    assembled.state.entries.retain(follows);
-    assembled.check();
-    Ok(assembled)
-}
-
-impl Assembled {
-    /// Takes the newest usable snapshot that the log names, and notes why newer ones are unusable.
-    /// `writer` wrote the log.
-    fn choose_snapshot(
-        &mut self,
-        snapshots: &Snapshots<'_>,
-        writer: Identity,
-    ) -> Result<(), RecoveryError> {
-        while let Some(mark) = self.state.marks.last() {
-            match snapshots.load(mark)? {
-                Ok(found) => {
-                    self.findings.push(used(&found, writer.incarnation));
-                    self.state.snapshot = Some(found);
-                    break;
-                }
-                Err(SnapshotError::Disk(_)) => self.findings.push(Finding::SnapshotMissing {
-                    covers: mark.position,
-                    file: mark.file.clone(),
-                }),
-                Err(error) => self.unusable.push((mark.file.clone(), error)),
-            }
-            self.state.marks.pop();
-        }
-        Ok(())
-    }
-
-    /// Establishes `snapshot <= commit <= last`, and finds terms above the recorded one.
-    fn check(&mut self) {
-        let covers = self.state.covers();
-        let last = self.state.last();
-        let term = self.state.hard_state.term;
-        let found = covers.max(last);
-        if found.term > term {
-            self.findings.push(Finding::TermBehind { found, term });
-        }
-
-        if let Some(first) = self.state.entries.first().map(|entry| entry.position) {
-            self.findings.push(Finding::EntriesFound { first, last });
-        }
-
-        let commit = self.state.commit;
-        let last = last.index;
-        if commit > last {
-            self.findings
-                .push(Finding::CommitBeyondLog { commit, last });
-        } else if commit < covers.index {
-            let from = commit;
-            let to = covers.index;
-            self.findings.push(Finding::CommitRaised { from, to });
-        }
-        self.state.commit = commit.clamp(covers.index, last);
-    }
-}
-
-/// Returns the finding that a snapshot is used, beside a log of the incarnation `writer`.
-fn used(snapshot: &SnapshotFile, writer: Incarnation) -> Finding {
-    let found = snapshot.identity.incarnation;
-    Finding::SnapshotUsed {
-        covers: snapshot.mark.position,
-        bytes: snapshot.mark.len,
-        former: (found != writer).then_some(found),
     }
 }
 
