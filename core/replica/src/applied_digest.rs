@@ -23,7 +23,8 @@ pub struct AppliedDigest {
 impl AppliedDigest {
     /// Where level 2 begins. Servers that differed at level 1 have other contents.
     pub(super) fn of_founding(id: u64, cache: &Cache) -> AppliedDigest {
-        let (entries, effects) = (id, cache.content_digest());
+        let entries = id;
+        let effects = cache.content_digest();
         AppliedDigest { entries, effects }
     }
 

@@ -24,7 +24,8 @@ impl Replica {
     /// Applies as much as one step may. The rest follows at once, with the next step.
     pub(super) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
         let commit = self.applies_up_to(out);
-        let (mut room, notices) = (self.shared.config.raft.apply_bytes, self.notices.all.len());
+        let mut room = self.shared.config.raft.apply_bytes;
+        let first_notice = self.notices.all.len();
         let next = |replica: &Replica| {
             let mut rest = replica
                 .shared
@@ -43,7 +44,7 @@ impl Replica {
             room = room.saturating_sub(work);
         }
         self.shared.has_more_to_apply = room == 0 && self.shared.applied.index < commit;
-        self.finish_notices(notices, out);
+        self.finish_notices(first_notice, out);
     }
 
     /// Returns how many operations the entry had, with the removal of keys that it caused.
@@ -84,8 +85,8 @@ impl Replica {
             self.eviction
                 .record_requested_keys(&self.shared, || requested_keys(&apply.operation));
         }
-        let stamped = self.with_mutants((now, index), stamped, out);
-        let before = changes_settings(&stamped.command)
+        let stamped = self.with_mutants(now, index, stamped, out);
+        let settings_before = changes_settings(&stamped.command)
             .then(|| self.shared.cache.settings().in_force(level));
         let (applied, work) = self.apply_to_cache(index, &stamped, out);
         self.shared.digest.add_effects(&applied, level);
@@ -104,13 +105,13 @@ impl Replica {
             self.status.forget_own_settings();
             out.events.push(Event::LevelReached { level, index });
         }
-        if let Some(before) = before {
+        if let Some(before) = settings_before {
             let all = self.shared.cache.settings().in_force(level).into_iter();
             let changed = all.filter(|setting| !before.contains(setting));
             out.events
                 .extend(changed.map(|(name, value)| Event::SettingChanged { name, value }));
         }
-        self.forget_if_mutant(index, (&stamped.command, &applied), out);
+        self.forget_if_mutant(index, &stamped.command, &applied, out);
         let taken = applied.execution;
         let work = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
         if self.shared.event_level() == EventLevel::All {

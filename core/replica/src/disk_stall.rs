@@ -52,7 +52,8 @@ impl Replica {
     /// At the end of a step. A server with a timer takes a step in each election timeout, so a
     /// longer span was a pause.
     pub(super) fn measure_writes(&mut self, now: Instant) {
-        let (shared, stall) = (&self.shared, &mut self.disk_stall);
+        let shared = &self.shared;
+        let stall = &mut self.disk_stall;
         let span = now.since(shared.called_at);
         let span = match shared.raft.deadline() {
             Some(_) => span.min(shared.config.raft.election_timeout_max),

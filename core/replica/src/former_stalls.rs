@@ -78,17 +78,16 @@ impl Replica {
             let _ = shared.raft.begin_transfer(now, None, &mut shared.output);
             return;
         }
-        let (last, holds_writes) = (
-            shared.raft.log().last().index,
-            self.snapshots.held_writes() > 0,
-        );
+        let last = shared.raft.log().last().index;
+        let holds_writes = self.snapshots.held_writes() > 0;
         if self.disk_stall.needs_probe(last, holds_writes) {
             self.append_probe(now, out);
         }
     }
 
     fn append_probe(&mut self, now: Instant, out: &mut Effects) {
-        let (during, mutant) = (self.disk_stall.log, KnownBug::HangingLeaderStays);
+        let during = self.disk_stall.log;
+        let mutant = KnownBug::HangingLeaderStays;
         let has_bug = self.shared.has_mutant(mutant);
         if has_bug || self.shared.release.has(FormerBehavior::HangingLeaderStays) {
             if has_bug && during.number.is_some() {
@@ -97,7 +96,8 @@ impl Replica {
                     effect: BugEffect::StalledDiskIgnored,
                 });
                 // No commit reaches it, so this is reported once.
-                let (index, is_committed) = (Index(u64::MAX), false);
+                let index = Index(u64::MAX);
+                let is_committed = false;
                 self.disk_stall.former.probe = Some(Probe {
                     index,
                     during,
@@ -107,7 +107,8 @@ impl Replica {
             return;
         }
         if let Ok(at) = self.propose_entry(now, LogCommand::Advance) {
-            let (index, is_committed) = (at.index, false);
+            let index = at.index;
+            let is_committed = false;
             self.disk_stall.former.probe = Some(Probe {
                 index,
                 during,
@@ -121,7 +122,8 @@ impl Replica {
     }
 
     fn judge_probe(&mut self, out: &mut Effects) {
-        let (stall, commit) = (&mut self.disk_stall, self.shared.raft.commit());
+        let stall = &mut self.disk_stall;
+        let commit = self.shared.raft.commit();
         let Some(probe) = stall
             .former
             .probe

@@ -54,7 +54,8 @@ impl FoundingEntry {
         let Payload::Command(bytes) = &entry.payload else {
             return None;
         };
-        let (id, index) = (Founding::decode(bytes)?.id, entry.position.index);
+        let id = Founding::decode(bytes)?.id;
+        let index = entry.position.index;
         Some(FoundingEntry { id, index })
     }
 }
@@ -75,14 +76,13 @@ impl Founded {
             terms: TermHistory::default(),
         }
     }
-}
 
-impl Founded {
     /// Of a cluster that begins with a state of another one. `settings` are those that this server
     /// starts with.
     pub(super) fn restored(
         cluster: ClusterId,
-        (index, digest): (Index, u64),
+        index: Index,
+        digest: u64,
         settings: &Config,
     ) -> Founded {
         let seed = StableHash::of(cluster.0).number(index.0).number(digest);
@@ -257,7 +257,8 @@ impl Shared {
             return true;
         }
         self.note_founding();
-        let (name, message) = (envelope.cluster, &envelope.message);
+        let name = envelope.cluster;
+        let message = &envelope.message;
         let id = (name != self.member.cluster).then_some(name.0 & !BINDS);
         let foreign = match id {
             Some(id) => self.foreign_from(id),

@@ -144,7 +144,8 @@ impl LogQueue {
     fn record_commit(&mut self, commit: Index) {
         if commit > self.commit_recorded {
             self.queue.push(Record::Commit(commit));
-            (self.commit_recorded, self.commit_waits_since) = (commit, None);
+            self.commit_recorded = commit;
+            self.commit_waits_since = None;
         }
     }
 

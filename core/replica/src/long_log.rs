@@ -43,7 +43,8 @@ impl Replica {
     /// command.
     pub(super) fn apply_from_disk(
         &mut self,
-        (disk, last): (&dyn Disk, Index),
+        disk: &dyn Disk,
+        last: Index,
         now: Instant,
         out: &mut Effects,
     ) -> Result<(), StartError> {

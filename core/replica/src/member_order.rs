@@ -118,10 +118,8 @@ impl Replica {
             return Err(OrderRefusal::LevelOne);
         }
         let voters = self.voters_after(order)?;
-        let (on_hold, silence) = (
-            self.shared.raft.votes_on_hold(),
-            self.shared.config.alerts.follower_silence,
-        );
+        let on_hold = self.shared.raft.votes_on_hold();
+        let silence = self.shared.config.alerts.follower_silence;
         let answers = |node: NodeId| {
             let mut followers = leader.progress.iter();
             followers.any(|known| known.node == node && now.since(known.heard_at) < silence)

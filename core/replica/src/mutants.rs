@@ -129,7 +129,8 @@ impl Replica {
     /// Changes a command before it is applied.
     pub(super) fn with_mutants(
         &mut self,
-        (now, index): (Instant, Index),
+        now: Instant,
+        index: Index,
         mut stamped: StampedCommand,
         out: &mut Effects,
     ) -> StampedCommand {
@@ -167,7 +168,8 @@ impl Replica {
 
     /// The next read whose entry is applied. With the known bug, one entry may be missing.
     pub(super) fn next_answerable(&mut self, out: &mut Effects) -> Option<(RequestOrigin, Query)> {
-        let (applied, mutant) = (self.shared.applied.index, KnownBug::ReadsBeforeApplied);
+        let applied = self.shared.applied.index;
+        let mutant = KnownBug::ReadsBeforeApplied;
         let due = self.reads.next_answerable(applied);
         if due.is_some() || !self.shared.has_mutant(mutant) {
             return due;
@@ -183,7 +185,8 @@ impl Replica {
     pub(super) fn forget_if_mutant(
         &mut self,
         index: Index,
-        (command, applied): (&LogCommand, &Applied),
+        command: &LogCommand,
+        applied: &Applied,
         out: &mut Effects,
     ) {
         let mutant = KnownBug::RefusalForgotten;

@@ -205,13 +205,15 @@ impl Waits {
     fn follow_role(&mut self, term: Term, leads: bool) {
         if std::mem::replace(&mut self.term, term) != term {
             for peer in self.peers.values_mut() {
-                (peer.storing_for, peer.able_for) = (None, Duration::ZERO);
+                peer.storing_for = None;
+                peer.able_for = Duration::ZERO;
                 peer.stall.iter_mut().for_each(|it| it.was_tried = true);
             }
         } else if self.leads == leads {
             return;
         }
-        (self.leads, self.is_leaving) = (leads, false);
+        self.leads = leads;
+        self.is_leaving = false;
         self.all = Default::default();
         self.rests_for = match self.stall_seen_for {
             Duration::ZERO => Duration::ZERO,
@@ -343,7 +345,8 @@ impl Replica {
 
     /// `None` unless such work waits. The number changes when it makes progress.
     fn mark(&self, leader: &Leader, work: Work) -> Option<u64> {
-        let (shared, raft) = (&self.shared, &self.shared.raft);
+        let shared = &self.shared;
+        let raft = &self.shared.raft;
         match work {
             Work::Storing => shared.log_queue.in_progress(),
             Work::Committing => (shared.applied.index < raft.log().last().index).then(|| {
@@ -399,7 +402,9 @@ impl Replica {
                 wait.behind = last;
             }
             if has_moved || (is_request && done < wait.behind) {
-                (wait.mark, wait.lasting, wait.counted) = (mark, Duration::ZERO, Duration::ZERO);
+                wait.mark = mark;
+                wait.lasting = Duration::ZERO;
+                wait.counted = Duration::ZERO;
             } else {
                 wait.lasting = wait.lasting + span;
                 wait.counted = wait.counted + if is_counted { span } else { Duration::ZERO };

@@ -118,7 +118,8 @@ impl Replica {
 
     /// This server's own settings, as they count in its cluster.
     pub(super) fn started_with(&self) -> NamedSettings {
-        let (overrides, own) = (&self.shared.overrides, &self.shared.config.cache);
+        let overrides = &self.shared.overrides;
+        let own = &self.shared.config.cache;
         let all = match &self.shared.founded {
             _ if !overrides.apply_at(self.level()) => own.named(),
             Some(it) if are_overridden(&it.settings) => overrides.of_new_cluster(own).named(),

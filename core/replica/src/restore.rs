@@ -39,14 +39,16 @@ pub fn restore_disk(
     let mut wal = recover(disk, identity, &config.storage)?.wal;
     let digest = AppliedDigest::of_founding(member.cluster.0, cache);
     let founded = (cache.level() > Level::ONE)
-        .then(|| Founded::restored(member.cluster, (index, digest.effects), &config.cache));
+        .then(|| Founded::restored(member.cluster, index, digest.effects, &config.cache));
     let head = SnapshotHead {
         cluster: member.cluster,
         digest,
         membership: Membership::of_voters(&member.voters),
         founded: founded.map(Arc::new),
     };
-    let (term, mut encoder, mut written) = (Term(1), SnapshotEncoder::new(&head, cache), 0);
+    let term = Term(1);
+    let mut encoder = SnapshotEncoder::new(&head, cache);
+    let mut written = 0;
     let (mut file, begin) = SnapshotFileWriter::begin(identity, Position::new(term, index));
     let mut execute = |op: &DiskOp| op.execute(disk).map_err(RecoveryError::Disk);
     execute(&begin)?;
@@ -72,7 +74,8 @@ impl Replica {
     /// # Errors
     /// An entry has a command that this release does not know.
     pub fn into_whole_state(mut self) -> Result<(Cache, Index), StopError> {
-        let (log, mut effects) = (self.shared.raft.log().clone(), Effects::default());
+        let log = self.shared.raft.log().clone();
+        let mut effects = Effects::default();
         for entry in log.range(self.shared.applied.index, log.last().index) {
             if self.shared.failed.is_none() {
                 self.apply(self.shared.called_at, entry, &mut effects);

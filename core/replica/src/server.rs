@@ -203,22 +203,19 @@ impl Replica {
         if shared.has_stopped() {
             return None;
         }
-        let shutdown = shared.shutdown.as_ref().and_then(|shutdown| shutdown.until);
-        let deadlines = earlier(shared.raft.deadline(), shutdown);
-        let late = self.eviction.deadline();
         let has_more = shared.has_more_to_apply
             || self.may_release_writes()
             || self.reads.has_answerable(shared.applied.index);
-        let at_once = has_more.then_some(shared.called_at);
-        let others = earlier(
+        let deadlines = [
+            has_more.then_some(shared.called_at),
+            shared.raft.deadline(),
+            shared.shutdown.as_ref().and_then(|shutdown| shutdown.until),
+            self.eviction.deadline(),
             self.time.advance_at(shared, shared.called_at),
-            earlier(late, at_once),
-        );
-        let background = earlier(
             shared.log_queue.commit_due(),
             self.comparison.read_contents_at(shared),
-        );
-        earlier(deadlines, earlier(others, background))
+        ];
+        deadlines.into_iter().fold(None, earlier)
     }
 
     fn on_message(&mut self, now: Instant, envelope: Envelope, out: &mut Effects) {
@@ -252,7 +249,6 @@ impl Replica {
         self.waits.on_message(node, &message);
         let from = Address { node, incarnation };
         let Shared { raft, output, .. } = &mut self.shared;
-
         match message.is_status() {
             true => self.on_status(now, from, message, out),
             false => raft.handle_message(now, from, message, output),
@@ -363,7 +359,8 @@ impl Replica {
         self.trim_quarantine(now, out);
         self.advance_shutdown(now, out);
         self.record_commit_if_idle(now);
-        let (issued, commit) = (self.shared.raft.records_issued(), self.shared.raft.commit());
+        let issued = self.shared.raft.records_issued();
+        let commit = self.shared.raft.commit();
         if !self.snapshots.delays_log(&self.shared) {
             self.shared.log_queue.flush(issued, commit, out);
         }
@@ -393,7 +390,8 @@ impl Replica {
         if self.shared.member.mutants.any() {
             return;
         }
-        let (applied, commit) = (self.shared.applied.index, self.shared.raft.commit());
+        let applied = self.shared.applied.index;
+        let commit = self.shared.raft.commit();
         assert!(
             applied <= commit,
             "{}: applied {applied} <= commit {commit}",

@@ -46,7 +46,7 @@ impl Replica {
                     Consistency::Lease => ReadVia::Lease,
                     Consistency::Stale => {
                         let staleness = self.staleness(now);
-                        return self.answer_read(now, (origin, query), Some(staleness), out);
+                        return self.answer_read(now, origin, query, Some(staleness), out);
                     }
                 };
                 let read = self.reads.insert(origin, query);
@@ -199,19 +199,22 @@ impl Replica {
     }
 
     pub(super) fn serve_reads(&mut self, now: Instant, out: &mut Effects) {
-        for read in self.time.take_reads_due(&self.shared, out) {
+        for (origin, query) in self.time.take_reads_due(&self.shared, out) {
             if self.has_room_for_replies() {
-                self.answer_read(now, read, None, out);
+                self.answer_read(now, origin, query, None, out);
             } else {
-                let read = self.reads.insert(read.0, read.1);
+                let read = self.reads.insert(origin, query);
                 self.reads.ready_at(read, self.shared.applied.index);
             }
         }
         while self.has_room_for_replies()
-            && let Some(read) = self.next_answerable(out)
+            && let Some((origin, query)) = self.next_answerable(out)
         {
-            if let Some(read) = self.time.delay_if_expired(&self.shared, now, read, out) {
-                self.answer_read(now, read, None, out);
+            if let Some(query) = self
+                .time
+                .delay_if_expired(&self.shared, now, origin, query, out)
+            {
+                self.answer_read(now, origin, query, None, out);
             }
         }
     }
@@ -237,7 +240,8 @@ impl Replica {
     fn answer_read(
         &mut self,
         now: Instant,
-        (origin, query): (RequestOrigin, Query),
+        origin: RequestOrigin,
+        query: Query,
         staleness: Option<Staleness>,
         out: &mut Effects,
     ) {

@@ -135,9 +135,12 @@ impl Comparison {
 
     /// The entry that was just applied begins a round.
     pub(crate) fn freeze_contents(&mut self, shared: &Shared, out: &mut Effects) {
-        let (cache, contents) = (&shared.cache, &mut self.contents);
+        let cache = &shared.cache;
+        let contents = &mut self.contents;
         contents.end_reading(out);
-        (contents.round, contents.own, contents.is_wanted) = (shared.applied.index, None, false);
+        contents.round = shared.applied.index;
+        contents.own = None;
+        contents.is_wanted = false;
         let written_before = cache.memory_written();
         contents.reading = Some(Box::new(Reading {
             contents: FrozenContents::of(cache),
@@ -179,7 +182,8 @@ impl Comparison {
         };
         let mut work = reading.owed(&shared.cache).min(MAX_STEP_WORK);
         if (reading.read_at).is_none_or(|last| !(last..last + PART_INTERVAL).contains(&now)) {
-            (reading.read_at, work) = (Some(now), work.max(PART_WORK));
+            reading.read_at = Some(now);
+            work = work.max(PART_WORK);
         }
         if let Some(effects) = reading.contents.read(work) {
             let entries = reading.entries;

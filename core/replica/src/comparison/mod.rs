@@ -84,9 +84,11 @@ impl Comparison {
 
     /// Follows each entry.
     pub(crate) fn note_applied(&mut self, shared: &Shared) {
-        let (index, results) = (shared.applied.index, &mut self.results);
+        let index = shared.applied.index;
+        let results = &mut self.results;
         if results.wanted.take_if(|wanted| *wanted <= index) == Some(index) {
-            (results.own, results.is_new) = (Some((index, shared.digest)), true);
+            results.own = Some((index, shared.digest));
+            results.is_new = true;
         }
     }
 
@@ -98,7 +100,8 @@ impl Comparison {
 
     /// The leader begins to collect digests at its commit index.
     pub(crate) fn begin_round(&mut self, shared: &Shared) {
-        let (commit, voters) = (shared.raft.commit(), shared.raft.membership().quorum());
+        let commit = shared.raft.commit();
+        let voters = shared.raft.membership().quorum();
         self.result_digests.begin_round(commit, voters);
         self.content_digests = Digests::beginning_with(shared.member.node, self.contents.own);
         self.want(shared, commit);
@@ -132,7 +135,8 @@ impl Comparison {
         subject: Subject,
         out: &mut Effects,
     ) -> Vec<(NodeId, Judgement)> {
-        let (id, digests) = (shared.member.node, &*self.digests_of(subject));
+        let id = shared.member.node;
+        let digests = &*self.digests_of(subject);
         let mut verdicts = digests.verdicts(shared.raft.membership().quorum());
         let own = verdicts.extract_if(.., |(node, _)| *node == id).next();
         let index = digests.index;
@@ -172,9 +176,10 @@ impl Comparison {
     pub(crate) fn on_verdict(
         &mut self,
         shared: &mut Shared,
-        (index, digest, verdict): Judgement,
+        judgement: Judgement,
         out: &mut Effects,
     ) {
+        let (index, digest, verdict) = judgement;
         let own = [self.results.own, self.contents.own];
         if !own.contains(&Some((index, digest))) || shared.member.mutants.any() {
             return;

@@ -66,9 +66,10 @@ impl Eviction {
         if shared.level() == Level::ONE {
             return Vec::new();
         }
-        let (applied, pause) = (shared.applied.index, shared.config.raft.heartbeat_interval);
+        let applied = shared.applied.index;
+        let pause = shared.config.raft.heartbeat_interval;
         self.read_digest
-            .take_report((now, applied), pause, &shared.config.digest)
+            .take_report(now, applied, pause, &shared.config.digest)
     }
 
     /// The leader has got a follower's reads.
@@ -109,7 +110,8 @@ impl Eviction {
         )
     }
 
-    pub(crate) fn restored((read_digest, model_client, shadows): Stored) -> Eviction {
+    pub(crate) fn restored(stored: Stored) -> Eviction {
+        let (read_digest, model_client, shadows) = stored;
         Eviction {
             read_digest,
             model_client,

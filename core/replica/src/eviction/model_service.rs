@@ -327,7 +327,8 @@ impl Eviction {
             out.events.push(Event::ModelUsableAgain);
         }
         self.model_client.failures = 0;
-        let (wanted, mut bytes) = (bytes_to_free(shared), 0);
+        let wanted = bytes_to_free(shared);
+        let mut bytes = 0;
         let mut chosen = Vec::new();
         for entry in worst_first.iter().take(max_evictions(worst_first.len())) {
             if bytes >= wanted {
@@ -412,7 +413,8 @@ fn rank_candidates(
         }
     }
     if ranked.len() < candidates.len() {
-        let (scored, asked) = (ranked.len() as u64, candidates.len() as u64);
+        let scored = ranked.len() as u64;
+        let asked = candidates.len() as u64;
         return Err(AnswerFlaw::Missing { scored, asked });
     }
     let mut order: Vec<(EntryId, u64)> = ranked.into_iter().collect();

@@ -45,11 +45,8 @@ impl ReadDigest {
         self.add(ReadCount { entry, times: 1 }, config);
     }
 
-    pub(super) fn add(
-        &mut self,
-        ReadCount { entry, times: more }: ReadCount,
-        config: &DigestConfig,
-    ) {
+    pub(super) fn add(&mut self, read: ReadCount, config: &DigestConfig) {
+        let ReadCount { entry, times: more } = read;
         let full = self.waiting.len() as u64 >= u64::from(config.keys_waiting);
         if full && self.waiting.get(entry.0).is_none() {
             return;
@@ -70,7 +67,8 @@ impl ReadDigest {
     /// `applied` must have grown. Few keys wait for up to `pause`.
     pub(super) fn take_report(
         &mut self,
-        (now, applied): (Instant, Index),
+        now: Instant,
+        applied: Index,
         pause: Duration,
         config: &DigestConfig,
     ) -> Vec<ReadCount> {

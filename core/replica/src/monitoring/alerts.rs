@@ -23,7 +23,8 @@ impl Monitoring {
         }
         let config = &shared.config.alerts;
         if let Some(since) = self.leaderless_since(shared, now) {
-            let (lasting, limit) = (now.since(since), config.leaderless);
+            let lasting = now.since(since);
+            let limit = config.leaderless;
             if lasting >= limit {
                 alerts.push(Alert::NoLeader { lasting, limit });
             }
@@ -39,7 +40,8 @@ impl Monitoring {
         if let Some(since) = self.observations.stall.since {
             let lasting = now.since(since);
             if lasting >= config.apply_stall {
-                let (applied, commit) = (shared.applied.index, shared.raft.commit());
+                let applied = shared.applied.index;
+                let commit = shared.raft.commit();
                 alerts.push(Alert::ApplyStalled {
                     applied,
                     commit,
@@ -62,7 +64,8 @@ impl Monitoring {
 
     /// See [`Replica::alert_deadline`](crate::Replica::alert_deadline).
     pub(crate) fn alert_deadline(&self, shared: &Shared, now: Instant) -> Option<Instant> {
-        let (config, observations) = (&shared.config.alerts, &self.observations);
+        let config = &shared.config.alerts;
+        let observations = &self.observations;
         let later = |at: Instant| (at > now).then_some(at);
         let soonest = |best: Option<Instant>, at: Instant| match (best, later(at)) {
             (Some(best), Some(at)) => Some(best.min(at)),
@@ -129,7 +132,8 @@ impl Monitoring {
         alerts: &mut Vec<Alert>,
     ) {
         let limit = shared.config.alerts.follower_silence;
-        let (membership, on_hold) = (shared.raft.membership(), shared.raft.votes_on_hold());
+        let membership = shared.raft.membership();
+        let on_hold = shared.raft.votes_on_hold();
         let is_reachable = |node: NodeId| {
             let known = leader.progress.iter().find(|p| p.node == node);
             let known = known.filter(|_| !on_hold.contains(&node));
@@ -157,7 +161,8 @@ impl Monitoring {
         silence: Duration,
         alerts: &mut Vec<Alert>,
     ) {
-        let (config, follower) = (&shared.config.alerts, progress.node);
+        let config = &shared.config.alerts;
+        let follower = progress.node;
         // A server that has left the cluster need not answer.
         if progress.removed_at.is_some() {
             return;

@@ -118,7 +118,7 @@ struct Wait {
 
 impl Wait {
     /// Of `span`, only `counted` makes a wait longer. `mark` changes with each progress.
-    fn advance(&mut self, (span, counted): (Duration, Duration), has_work: bool, mark: u64) {
+    fn advance(&mut self, span: Duration, counted: Duration, has_work: bool, mark: u64) {
         self.gap = if has_work {
             Duration::ZERO
         } else {
@@ -184,11 +184,13 @@ impl Health {
         if replica.shared.release.has(FormerBehavior::StallsByCause) {
             return;
         }
-        let (id, raft) = (replica.id(), replica.raft());
+        let id = replica.id();
+        let raft = replica.raft();
         let leads = replica.shared.leads_in().is_some();
         let applied = replica.applied().index;
         self.any_work.advance(
-            (span, span),
+            span,
+            span,
             seen.writes.are_waiting || replica.waits.stall().is_some(),
             Fingerprint::of(&(applied, applied < raft.log().last().index)),
         );
@@ -202,14 +204,15 @@ impl Health {
         let is_member = raft.standing() != Standing::NonMember && !replica.shared.has_stopped();
         let is_behind = is_member && !leads && commit > Some(applied);
         self.catching_up
-            .advance((span, span), is_behind, catch_up_mark(replica));
+            .advance(span, span, is_behind, catch_up_mark(replica));
         let writes = seen.writes;
         self.stalled_writes.update(replica, span, writes);
         // A queue at the leader explains a wait, but doesn't show that this server's writes reach
         // it.
         let waited = if is_leader_busy { Duration::ZERO } else { span };
         self.writes.advance(
-            (span, waited),
+            span,
+            waited,
             is_member && writes.are_waiting,
             writes.answered,
         );

@@ -111,9 +111,11 @@ pub(crate) struct Waiting {
 impl Monitoring {
     /// See [`Replica::metrics`](crate::Replica::metrics).
     pub(crate) fn metrics(&self, shared: &Shared, now: Instant, waiting: Waiting) -> Metrics {
-        let (raft, observations) = (&shared.raft, &self.observations);
-        let (last, commit, applied) =
-            (raft.log().last().index, raft.commit(), shared.applied.index);
+        let raft = &shared.raft;
+        let observations = &self.observations;
+        let last = raft.log().last().index;
+        let commit = raft.commit();
+        let applied = shared.applied.index;
         let lease = raft.lease_until().filter(|until| *until > now);
         let (followers, uncommitted_bytes) = match raft.role() {
             Role::Leader(leader) => {
@@ -185,7 +187,8 @@ fn follower(progress: &Progress, last: Index, now: Instant) -> FollowerMetrics {
         ProgressState::Probe { .. } => (0, None),
         ProgressState::Replicate { inflight } => (inflight.bytes(), None),
         ProgressState::Snapshot(transfer) => {
-            let (bytes, total) = (transfer.acknowledged, transfer.total);
+            let bytes = transfer.acknowledged;
+            let total = transfer.total;
             (transfer.in_flight(), Some(Sent { bytes, total }))
         }
     };

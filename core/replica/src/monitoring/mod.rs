@@ -102,7 +102,8 @@ impl Monitoring {
         (self.observations.clone(), self.key_stats)
     }
 
-    pub(crate) fn restored((observations, key_stats): Stored) -> Monitoring {
+    pub(crate) fn restored(stored: Stored) -> Monitoring {
+        let (observations, key_stats) = stored;
         Monitoring {
             observations,
             key_stats,

@@ -176,7 +176,8 @@ impl Monitor {
         disk: Option<DiskUsage>,
     ) -> Vec<Alert> {
         if !self.replay.is_empty() && replica.shared.applied.index > self.replay.start {
-            (self.started, self.replay.start) = (now, replica.shared.applied.index);
+            self.started = now;
+            self.replay.start = replica.shared.applied.index;
         }
         self.follow_contacts(replica);
         let answered = |progress: &Progress| self.contacts[&progress.node].answered;
@@ -229,7 +230,8 @@ impl Monitor {
     }
 
     fn is_caused_by_start(&self, alert: &Alert, replica: &Replica, now: Instant) -> bool {
-        let (running, config) = (now.since(self.started), &replica.shared.config);
+        let running = now.since(self.started);
+        let config = &replica.shared.config;
         match alert {
             Alert::NoLeader { limit, .. } => running < *limit,
             Alert::ApplyStalled { .. } => running < config.alerts.apply_stall,

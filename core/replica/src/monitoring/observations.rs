@@ -127,7 +127,8 @@ impl Stall {
         } else {
             self.since.or(owes.then_some(now))
         };
-        (self.applied, self.commit) = (applied, commit);
+        self.applied = applied;
+        self.commit = commit;
     }
 }
 

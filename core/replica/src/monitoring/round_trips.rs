@@ -51,7 +51,8 @@ impl RoundTrips {
         is_link_full: bool,
     ) {
         let peer = self.0.entry(from).or_default();
-        (peer.sent_at, peer.arrived_at) = (times.sent_at, now);
+        peer.sent_at = times.sent_at;
+        peer.arrived_at = now;
         if let Some(returned) = times.returned.get(&own.0).filter(|_| !is_link_full) {
             peer.samples.push_front(now.since(Instant(*returned)));
             peer.samples.truncate(SAMPLES);

@@ -40,7 +40,8 @@ impl Replica {
     #[must_use]
     pub fn checkpoint_pieces(&self) -> Option<impl Iterator<Item = Bytes> + use<>> {
         self.has_checkpoint().then(|| {
-            let ((stored, added), mut head) = (self.stored(), Vec::new());
+            let (stored, added) = self.stored();
+            let mut head = Vec::new();
             encode(&stored, &mut head);
             if self.level() >= Level::THREE {
                 head.extend_from_slice(LEVEL_THREE);
@@ -96,7 +97,8 @@ impl Replica {
         self.shared
             .raft
             .configure(Arc::new(config.raft.clone()), mutants);
-        (self.shared.config, self.shared.member.mutants) = (config, mutants);
+        self.shared.config = config;
+        self.shared.member.mutants = mutants;
     }
 
     fn release_four(&self) -> format::ReleaseFour {
@@ -116,12 +118,11 @@ impl Replica {
     }
 
     fn stored(&self) -> (format::Replica, format::LevelThree) {
-        let (shared, status) = (&self.shared, self.status.clone());
-        let (time, snapshots, comparison) = (
-            self.time.stored(),
-            self.snapshots.stored(),
-            self.comparison.stored(),
-        );
+        let shared = &self.shared;
+        let status = self.status.clone();
+        let time = self.time.stored();
+        let snapshots = self.snapshots.stored();
+        let comparison = self.comparison.stored();
         let (read_digest, model_client, shadows) = self.eviction.stored();
         let (observations, key_stats) = self.monitoring.stored();
         let heard = status.heard.into_iter().map(|(node, heard)| {

@@ -76,7 +76,8 @@ impl Serialize for Input {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         match self {
             Input::SnapshotUnreadable { covers, error } => {
-                let (first, error) = (*covers, error.clone());
+                let first = *covers;
+                let error = error.clone();
                 Input::serialize(&Input::ReadFailed(ReadError { first, error }), to)
             }
             input => Input::serialize(input, to),

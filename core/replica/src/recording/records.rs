@@ -124,7 +124,9 @@ impl Begin {
     /// its own.
     #[must_use]
     pub fn around_checkpoint(&self, len: Option<u64>) -> [Vec<u8>; 2] {
-        let (mut before, mut rest, mut after) = (Vec::new(), Vec::new(), Vec::new());
+        let mut before = Vec::new();
+        let mut rest = Vec::new();
+        let mut after = Vec::new();
         encode(self, &mut before);
         encode(&(&self.checkpoint, &self.step, &self.files), &mut rest);
         before.truncate(before.len() - rest.len());

@@ -168,7 +168,8 @@ impl Monitor {
     /// `now` is after [`Replica::start`], which can take minutes.
     #[must_use]
     pub fn new(replica: &Replica, now: Instant) -> Monitor {
-        let (open, raised) = (open::Monitor::new(replica, now), Vec::new());
+        let open = open::Monitor::new(replica, now);
+        let raised = Vec::new();
         Monitor { open, raised }
     }
 

@@ -60,7 +60,8 @@ impl Replica {
     /// Panics if an invariant is broken. It reads many entries, so it is for tests and checks.
     pub fn check_invariants(&self) {
         self.shared.raft.check_invariants();
-        let (id, last) = (self.shared.raft.id(), self.shared.raft.log().last().index);
+        let id = self.shared.raft.id();
+        let last = self.shared.raft.log().last().index;
         let waits_for = self.proposals.newest().max(self.time.advance_in_flight());
         assert!(
             waits_for <= Some(last),

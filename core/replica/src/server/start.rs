@@ -50,7 +50,7 @@ impl Replica {
         } = setup;
         let (mut recovered, unloaded) = long_log::recover(&config, &member, disk)?;
         let restored = match &recovered.snapshot_before_repairs() {
-            Some(file) => Some(restore_file(&config, &member, (disk, file))?),
+            Some(file) => Some(restore_file(&config, &member, disk, file)?),
             None => None,
         };
         let empty = || RestoredState {
@@ -76,7 +76,8 @@ impl Replica {
             incarnation = Incarnation::FIRST;
         }
         if let Some(trusted) = mutants::trusted_snapshot(&config, &member, disk, out) {
-            (state, applied) = (trusted.state, trusted.snapshot.covers);
+            state = trusted.state;
+            applied = trusted.snapshot.covers;
             incarnation = Incarnation::FIRST;
             mutants::keep_snapshots_in_place(&mut recovered.repairs);
         } else {
@@ -105,7 +106,6 @@ impl Replica {
         let commit = raft.commit();
         let aside = flotilla_storage::list_quarantine(disk, &recovered.repairs);
         let quarantine = Quarantine::found(aside, now);
-
         out.events.push(Event::Started {
             last: raft.log().last(),
             commit,
@@ -159,7 +159,7 @@ impl Replica {
                 .raft
                 .set_founding_command(StampedCommand::from(founding).encode());
         }
-        replica.apply_from_disk((disk, unloaded), now, out)?;
+        replica.apply_from_disk(disk, unloaded, now, out)?;
         replica.process_output(now, out);
         replica.measure_writes(now);
         Ok(replica)

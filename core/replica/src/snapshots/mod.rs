@@ -97,7 +97,8 @@ impl Snapshots {
     /// bytes and work.
     pub(crate) fn take_if_due(&mut self, shared: &mut Shared, out: &mut Effects) {
         let entries = shared.applied.index.since(self.taken_at);
-        let (threshold, limit) = (entries_interval(shared), snapshot_interval(shared));
+        let threshold = entries_interval(shared);
+        let limit = snapshot_interval(shared);
         let bytes = self.applied_bytes;
         let why = if bytes >= limit {
             SnapshotReason::LogBytes { bytes, limit }
@@ -153,7 +154,8 @@ impl Snapshots {
             return;
         }
         self.taken_at = shared.applied.index;
-        (self.applied_bytes, self.applied_work) = (0, 0);
+        self.applied_bytes = 0;
+        self.applied_work = 0;
         shared.cache.expect_copies();
         self.pacing.begin_snapshot(&shared.cache);
         let covers = shared.applied;
@@ -172,7 +174,7 @@ impl Snapshots {
             out.events.push(Event::KnownBug { mutant, effect });
         }
         let encoder = SnapshotEncoder::new(&head, &mutants::cache_for_snapshot(shared));
-        let job = SnapshotJob::own(identity(shared), (covers, membership), encoder);
+        let job = SnapshotJob::own(identity(shared), covers, membership, encoder);
         self.queue
             .submit(job, shared.config.snapshot.piece_bytes, out);
     }

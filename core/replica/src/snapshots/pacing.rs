@@ -113,7 +113,8 @@ impl Snapshots {
             return shared.has_more_to_apply
                 && (shared.raft.log().bytes() > in_memory || logged() > log_allowance(shared));
         };
-        let (pacing, maxmemory) = (&self.pacing, shared.cache.config().maxmemory);
+        let pacing = &self.pacing;
+        let maxmemory = shared.cache.config().maxmemory;
         let written = shared
             .cache
             .memory_written()
@@ -135,7 +136,8 @@ impl Snapshots {
     /// again and again, and each time the leader would encode it. Small ones would always take its
     /// place.
     fn must_wait_for_room(shared: &Shared, command: &Command) -> bool {
-        let (config, bytes) = (&shared.config.raft, command_size(command));
+        let config = &shared.config.raft;
+        let bytes = command_size(command);
         let Role::Leader(leader) = shared.raft.role() else {
             return false;
         };
@@ -171,7 +173,8 @@ impl Snapshots {
         if !waits || shared.leads_in().is_none() || !matches!(command, Command::Apply(_)) {
             return Some(command);
         }
-        let (bytes, limit) = (self.pacing.held_bytes, MAX_HELD_BYTES);
+        let bytes = self.pacing.held_bytes;
+        let limit = MAX_HELD_BYTES;
         if bytes >= limit || self.pacing.held.len() >= MAX_HELD {
             shared.answer_busy(origin, Busy::Uncommitted { bytes, limit }, out);
         } else {

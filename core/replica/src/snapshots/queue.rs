@@ -89,7 +89,8 @@ pub(super) struct SavedSnapshot {
 impl SnapshotJob {
     pub(super) fn own(
         identity: Identity,
-        (covers, membership): (Position, Arc<Membership>),
+        covers: Position,
+        membership: Arc<Membership>,
         encoder: SnapshotEncoder,
     ) -> SnapshotJob {
         let snapshot = Snapshot::new(covers, membership, Rope::default());
@@ -358,7 +359,8 @@ impl SnapshotQueue {
             self.paused = Some(job);
             return;
         }
-        let (covers, unfinished) = (job.snapshot.covers, job.file.clone().abandon());
+        let covers = job.snapshot.covers;
+        let unfinished = job.file.clone().abandon();
         let (ops, mut writing) = job.advance(max, self.sync_bytes).unwrap_or_else(|error| {
             out.events.push(restore_failed(covers, &error));
             (vec![unfinished], Writing::Removal)

@@ -116,7 +116,8 @@ impl Snapshots {
         shared.note_founding();
 
         shared.applied = covers;
-        (self.applied_bytes, self.applied_work) = (0, 0);
+        self.applied_bytes = 0;
+        self.applied_work = 0;
 
         self.taken_at = covers.index;
     }

@@ -70,7 +70,8 @@ impl Restoration {
 
     /// Reads what is left.
     pub(super) fn finish(self, data: &Rope) -> Result<RestoredState, StartError> {
-        let (covers, digest) = (self.covers, self.digest);
+        let covers = self.covers;
+        let digest = self.digest;
         let cache = self.cache.finish(data);
         let cache = cache.map_err(|error| unusable(covers, error))?;
         Ok(RestoredState {
@@ -82,7 +83,8 @@ impl Restoration {
 
     /// Reads what is left. Returns the snapshot, too.
     fn finish_with(self, data: Rope) -> Result<RestoredSnapshot, StartError> {
-        let (covers, membership) = (self.covers, Arc::clone(&self.membership));
+        let covers = self.covers;
+        let membership = Arc::clone(&self.membership);
         let state = self.finish(&data)?;
         let snapshot = Snapshot::new(covers, membership, data);
         Ok(RestoredSnapshot { snapshot, state })
@@ -101,13 +103,15 @@ const PIECE: u64 = 1 << 20;
 pub(crate) fn restore_file(
     config: &Config,
     member: &Member,
-    (disk, file): (&dyn Disk, &SnapshotFile),
+    disk: &dyn Disk,
+    file: &SnapshotFile,
 ) -> Result<RestoredSnapshot, StartError> {
     let piece = |offset| {
         let piece = file.read(disk, offset, PIECE);
         piece.map_err(|error| StartError::Recovery(RecoveryError::Disk(error)))
     };
-    let (covers, mut data) = (file.mark.position, Rope::from(piece(0)?));
+    let covers = file.mark.position;
+    let mut data = Rope::from(piece(0)?);
     let mut restoration = Restoration::begin(config, member.cluster, covers, &data)?;
     while data.len() < file.mark.len {
         restoration.read(&data, PIECE)?;

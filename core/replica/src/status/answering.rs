@@ -11,7 +11,8 @@ impl Replica {
     pub(super) fn on_question(
         &mut self,
         now: Instant,
-        (leader, term): (NodeId, Term),
+        leader: NodeId,
+        term: Term,
         question: &Question,
         out: &mut Effects,
     ) {
@@ -38,13 +39,14 @@ impl Replica {
             calendar: self.own_calendar(now),
             settings: self.own_settings().clone(),
         };
-        self.report(now, (leader, term), Some(answer));
+        self.report(now, leader, term, Some(answer));
     }
 
     pub(super) fn report(
         &mut self,
         now: Instant,
-        (leader, term): (NodeId, Term),
+        leader: NodeId,
+        term: Term,
         answer: Option<Answer>,
     ) {
         let digest = self.comparison.take_new();

@@ -138,7 +138,7 @@ impl Replica {
                 if let (Some(question), None) =
                     (Question::decode(&status.content), self.status.leads)
                 {
-                    self.on_question(now, (from.node, status.term), &question, out);
+                    self.on_question(now, from.node, status.term, &question, out);
                 }
             }
             Message::StatusResponse(status)
@@ -176,7 +176,7 @@ impl Replica {
             self.lead_status(now, out);
         }
         if let (None, Some(leader)) = (self.status.leads, self.shared.raft.leader()) {
-            self.report(now, (leader, self.term()), None);
+            self.report(now, leader, self.term(), None);
         }
         let applied = self.shared.applied.index;
         if self

@@ -78,7 +78,8 @@ impl Replica {
         let Some((until, waiting)) = &self.status.raising else {
             return;
         };
-        let (until, lowest) = (*until, waiting.iter().filter_map(wanted).min());
+        let until = *until;
+        let lowest = waiting.iter().filter_map(wanted).min();
         let Some(level) = lowest.filter(|level| *level > self.level()) else {
             self.status.held = Held::of(self.status.take_waiting());
             return;

@@ -33,7 +33,8 @@ impl Replica {
                 return;
             }
         } else {
-            let (after, before) = (answer.asked.at, now);
+            let after = answer.asked.at;
+            let before = now;
             let reading = answer.calendar.map(|time| Reading {
                 time,
                 after,

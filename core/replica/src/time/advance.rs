@@ -99,9 +99,10 @@ impl Time {
         &mut self,
         shared: &Shared,
         now: Instant,
-        (origin, query): (RequestOrigin, Query),
+        origin: RequestOrigin,
+        query: Query,
         out: &mut Effects,
-    ) -> Option<(RequestOrigin, Query)> {
+    ) -> Option<Query> {
         let mut until = self.stamp_time(shared, now);
         if shared.leads_in().is_none() && self.follows_calendar(shared) {
             // A follower's estimate is late.
@@ -116,13 +117,13 @@ impl Time {
             until = self.log_time(shared, now) + lag;
         }
         if !expires_by(&shared.cache, &query, until) {
-            return Some((origin, query));
+            return Some(query);
         }
         let mutant = KnownBug::ServesExpiredKeys;
         if shared.has_mutant(mutant) {
             let effect = BugEffect::ExpiredKeyServed;
             out.events.push(Event::KnownBug { mutant, effect });
-            return Some((origin, query));
+            return Some(query);
         }
         if matches!(shared.raft.role(), Role::Leader(_)) {
             self.advance.waiting.push((until, origin, query));

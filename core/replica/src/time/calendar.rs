@@ -128,7 +128,8 @@ impl Time {
         let time = self.majority_calendar(shared, now)?;
         let differing = |server| {
             let (least, most) = self.range_of(shared, server, now)?;
-            let (by, is_ahead) = (least.since(time).max(time.since(most)), least > time);
+            let by = least.since(time).max(time.since(most));
+            let is_ahead = least > time;
             (by > NOTABLE).then_some((server, by, is_ahead))
         };
         let members = shared.raft.membership().members();

@@ -34,7 +34,8 @@ pub(crate) struct FollowerTime {
 impl FollowerTime {
     /// The server can't know how long ago it has read its clock.
     pub(super) fn forget_measurement(&mut self) {
-        (self.asked, self.measured) = (None, None);
+        self.asked = None;
+        self.measured = None;
     }
 
     pub(super) fn estimate(&self, now: Instant) -> LogTime {

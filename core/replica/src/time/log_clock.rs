@@ -33,7 +33,8 @@ impl LogClock {
     }
 
     pub(super) fn set(&mut self, time: LogTime, at: Instant) {
-        (self.time, self.at) = (time, at);
+        self.time = time;
+        self.at = at;
     }
 
     pub(super) fn slow_down(&mut self, drift_ppm: u64) {

@@ -169,7 +169,8 @@ impl Time {
     }
 
     pub(crate) fn learn(&mut self, source: Source) {
-        (self.told_by, self.was_known) = (Some(source), true);
+        self.told_by = Some(source);
+        self.was_known = true;
     }
 
     /// The answers of a majority are missing. The readings stay.

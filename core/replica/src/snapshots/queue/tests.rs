@@ -60,8 +60,7 @@ fn covers(index: u64) -> Position {
 /// A snapshot that the server took itself.
 fn own(index: u64, keys: u64) -> SnapshotJob {
     let membership = Arc::new(Membership::of_voters(&[NodeId(1)]));
-    let covered = (covers(index), membership);
-    SnapshotJob::own(IDENTITY, covered, encoder(&cache(keys)))
+    SnapshotJob::own(IDENTITY, covers(index), membership, encoder(&cache(keys)))
 }
 
 /// A snapshot that a leader sent in pieces of another size.
