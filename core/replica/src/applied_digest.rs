@@ -10,18 +10,21 @@ use flotilla_types::{Fingerprint, Level};
 use serde::{Deserialize, Serialize};
 use std::hash::Hasher;
 
-/// Equal on servers that have applied the same entries, also through snapshots.
+/// Running hashes that are equal on servers that have applied the same entries, also through
+/// snapshots.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct AppliedDigest {
+    /// The hash of the entries themselves.
     pub entries: u64,
-    /// Of the results: answers, removed keys and expired sessions.
+    /// The hash of their results: answers, removed keys and expired sessions.
     pub effects: u64,
 }
 
 impl AppliedDigest {
-    /// Where level 2 begins. Servers that differed at level 1 have other contents.
+    /// Returns the digest with which level 2 begins. It covers the cache's contents, so servers
+    /// that differed at level 1 still differ.
     pub(super) fn of_founding(id: u64, cache: &Cache) -> AppliedDigest {
         let entries = id;
         let effects = cache.content_digest();
@@ -33,6 +36,7 @@ impl AppliedDigest {
             self.entries = Fingerprint::of(&(self.entries, entry));
             return;
         }
+
         let position = [entry.position.term.0, entry.position.index.0];
         let start = position
             .into_iter()
@@ -58,6 +62,7 @@ fn encoded(value: &impl Serialize) -> Vec<u8> {
     postcard::to_allocvec(value).expect("entries and their results can be encoded")
 }
 
+/// Hashes `bytes` onto the digest so far.
 fn chain(before: u64, bytes: &[u8]) -> u64 {
     let mut digest = Fingerprint::default();
     digest.write_u64(before);

@@ -14,14 +14,15 @@ use flotilla_raft::{Entry, EventLevel, Payload};
 use flotilla_types::{Index, Instant, Level, Position};
 use std::sync::Arc;
 
-/// What an operation counts as at least, in bytes. See [`flotilla_raft::Config::apply_bytes`].
+/// The fewest bytes that an operation counts as, toward [`flotilla_raft::Config::apply_bytes`].
 const SMALLEST_OPERATION: u64 = 64;
 
 /// The [work](flotilla_cache::MAX_WORK) of Redis commands that counts as one operation.
 const OPERATION_WORK: u64 = 100;
 
 impl Replica {
-    /// Applies as much as one step may. The rest follows at once, with the next step.
+    /// Applies as many committed entries as one step may. The rest follows with the next step,
+    /// which is due at once.
     pub(super) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
         let commit = self.applies_up_to(out);
         let mut room = self.shared.config.raft.apply_bytes;
@@ -34,6 +35,7 @@ impl Replica {
                 .range(replica.shared.applied.index, commit);
             rest.next().cloned()
         };
+
         while room > 0
             && self.shared.failed.is_none()
             && let Some(entry) = next(self)
@@ -43,11 +45,13 @@ impl Replica {
             let work = entry.payload.len().max(operations * SMALLEST_OPERATION);
             room = room.saturating_sub(work);
         }
+
         self.shared.has_more_to_apply = room == 0 && self.shared.applied.index < commit;
         self.finish_notices(first_notice, out);
     }
 
-    /// Returns how many operations the entry had, with the removal of keys that it caused.
+    /// Applies one entry, and answers its client if that waits here. Returns the entry's cost, as a
+    /// number of operations and removed keys.
     pub(super) fn apply(&mut self, now: Instant, entry: &Entry, out: &mut Effects) -> usize {
         let Position { term, index } = entry.position;
         assert!(
@@ -55,6 +59,8 @@ impl Replica {
             "entries are applied in order, and {index} does not follow {}",
             self.shared.applied.index
         );
+
+        // The server that proposed the command still has it, and need not decode it.
         let (origin, proposed) = self.proposals.applied(term, index).unzip();
         let stamped = match &entry.payload {
             Payload::Noop | Payload::Membership(_) => None,
@@ -67,6 +73,8 @@ impl Replica {
                 Some(stamped)
             }
         };
+
+        // Every entry counts as applied, even one without a command.
         self.shared.applied = entry.position;
         self.snapshots.count_entry(&self.shared, entry);
         self.time.applied(index);
@@ -76,6 +84,7 @@ impl Replica {
         let Some(stamped) = stamped else {
             return 1;
         };
+
         let operations = match &stamped.command {
             LogCommand::Apply(apply) => apply.operation.count(),
             _ => 1,
@@ -85,6 +94,8 @@ impl Replica {
             self.eviction
                 .record_requested_keys(&self.shared, || requested_keys(&apply.operation));
         }
+
+        // Run the command.
         let stamped = self.with_mutants(now, index, stamped, out);
         let settings_before = changes_settings(&stamped.command)
             .then(|| self.shared.cache.settings().in_force(level));
@@ -93,6 +104,8 @@ impl Replica {
         if level >= Level::THREE {
             self.snapshots.count_work(work);
         }
+
+        // Tell the other parts of the server.
         self.apply_beside_cache(index, &stamped.command, out);
         self.eviction
             .learn_from_entry(&self.shared, &stamped.command, &applied, out);
@@ -100,6 +113,8 @@ impl Replica {
         if stamped.command == LogCommand::Compare && level >= Level::THREE {
             self.comparison.freeze_contents(&self.shared, out);
         }
+
+        // Report what has changed.
         if self.shared.cache.level() > level {
             let level = self.shared.cache.level();
             self.status.forget_own_settings();
@@ -111,6 +126,7 @@ impl Replica {
             out.events
                 .extend(changed.map(|(name, value)| Event::SettingChanged { name, value }));
         }
+
         self.forget_if_mutant(index, &stamped.command, &applied, out);
         let taken = applied.execution;
         let work = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
@@ -122,6 +138,7 @@ impl Replica {
             });
             self.report_removals(index, applied.removed, applied.sessions_expired, out);
         }
+
         if let Some(origin) = origin {
             let outcome = Outcome::Applied {
                 index,
@@ -132,7 +149,7 @@ impl Replica {
         work
     }
 
-    /// The part of a command that concerns servers.
+    /// Applies the part of a command that concerns the servers, and not the cache.
     fn apply_beside_cache(&mut self, index: Index, command: &LogCommand, out: &mut Effects) {
         match (command, &mut self.shared.founded) {
             (LogCommand::Found(founding), None) => {
@@ -148,6 +165,7 @@ impl Replica {
         }
     }
 
+    /// Records an applied entry in the history of terms, and for the comparison of digests.
     pub(super) fn note_applied(&mut self, entry: &Entry) {
         if let Some(founded) = self
             .shared

@@ -38,8 +38,9 @@ impl Bootstrap {
         }
     }
 
-    /// For a server that bootstraps with a list of so many. An empty server can't know that its
-    /// list lacks members, so the operator must hear of it while the data is there.
+    /// Returns an alert if a server that may bootstrap lists only `listed` servers, and so lacks
+    /// some members. An empty server can't know that, so the operator must hear of it while the
+    /// data is there.
     #[must_use]
     #[doc(hidden)]
     pub fn unsafe_list_alert(server: NodeId, listed: u32, members: &[NodeId]) -> Option<Alert> {
@@ -52,7 +53,7 @@ impl Bootstrap {
         self.missing.remove(&from);
     }
 
-    /// A server of release 0.1.0 has answered. That release does not bootstrap.
+    /// Notes that a server of release 0.1.0 has answered. That release does not bootstrap.
     pub fn on_first_release(&mut self) {
         self.cluster_exists = true;
     }
@@ -62,8 +63,8 @@ impl Bootstrap {
         self.missing.iter().copied()
     }
 
-    /// `None` while it must wait. Only in a new cluster may the server start as
-    /// [`Incarnation::FIRST`](flotilla_types::Incarnation::FIRST).
+    /// Tells whether the cluster is new, or returns `None` while reports are missing. Only in a new
+    /// cluster may the server start as [`Incarnation::FIRST`](flotilla_types::Incarnation::FIRST).
     #[must_use]
     pub fn is_new_cluster(&self) -> Option<bool> {
         match self.cluster_exists {
@@ -99,7 +100,7 @@ impl Founders {
         self.0
     }
 
-    /// For [`Member::voters`](crate::Member::voters).
+    /// Returns the founders' IDs, for [`Member::voters`](crate::Member::voters).
     #[must_use]
     pub fn voters(self) -> Vec<NodeId> {
         (1..=self.0).map(NodeId).collect()
@@ -111,9 +112,10 @@ impl Founders {
         self.0 as usize <= listed
     }
 
-    /// A server whose log is empty has its number only from its list, so that of a server with
-    /// entries replaces it. The host then passes no further message to the replica, stores the
-    /// number, and starts the server again.
+    /// Returns another server's number of founders if it must replace this one. A server whose log
+    /// is empty has its number only from its list, so a server with entries knows better. The host
+    /// then passes no further message to the replica, stores the number, and starts the server
+    /// again.
     #[must_use]
     pub fn corrected_by(self, report: &PeerReport, own_last: Index) -> Option<Founders> {
         let knows_better = own_last == Index::ZERO && report.has_entries();

@@ -14,17 +14,19 @@ use std::slice;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CacheOverrides {
+    /// The changes that hold only in a cluster that was founded at level 3 or later.
     pub in_new_cluster: NamedSettings,
-    /// They replace those above. The `policy` `volatile-lru` stands here too. From level 4 on, it
-    /// replaces `volatile-ttl`.
+    /// The changes that hold in every cluster from level 3 on. They override `in_new_cluster`. The
+    /// policy `volatile-lru` is set here too, and replaces `volatile-ttl` from level 4 on.
     pub from_level_three: NamedSettings,
 }
 
+/// The prefixes of the two lists' settings in a recording.
 const TABLES: [&str; 2] = ["new_cluster.", "level_three."];
 
 impl CacheOverrides {
-    /// What completes [`Config::for_servers`](crate::Config::for_servers): limits above what
-    /// applications send.
+    /// Returns the overrides that go with [`Config::for_servers`](crate::Config::for_servers):
+    /// limits above what applications send.
     #[must_use]
     pub fn for_servers() -> CacheOverrides {
         let defaults = [
@@ -50,16 +52,18 @@ impl CacheOverrides {
         changed(config, &all)
     }
 
-    /// Its settings in a cluster that has risen to level 3, or was restored from a backup.
+    /// Returns the settings for a cluster that has risen to level 3, or was restored from a backup.
     pub(super) fn of_older_cluster(&self, config: &Config) -> ClusterSettings {
         changed(config, &self.from_level_three)
     }
 
+    /// Tells whether there are overrides, and they count at this level.
     pub(super) fn apply_at(&self, level: Level) -> bool {
         level >= Level::THREE && *self != CacheOverrides::default()
     }
 
-    /// For recordings, beside [`Config::named`](crate::Config::named).
+    /// Returns the overrides as texts, which recordings keep beside
+    /// [`Config::named`](crate::Config::named).
     #[must_use]
     pub fn named(&self) -> NamedSettings {
         let lists = [&self.in_new_cluster, &self.from_level_three];
@@ -83,6 +87,7 @@ impl CacheOverrides {
     }
 }
 
+/// Returns `config` with the changes, or without them if the cache refuses one.
 fn changed(config: &Config, changes: &[(String, String)]) -> ClusterSettings {
     let own = ClusterSettings::from(config.clone());
     let mut changes = changes.to_vec();

@@ -10,7 +10,8 @@ use flotilla_types::{ClusterId, Position, Rope};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// `mark` returns the file of the snapshot that covers a position.
+/// Turns what consensus wants stored into a record of the log. `mark` returns the file of the
+/// snapshot that covers a position.
 pub(super) fn record(persist: Persist, mark: impl FnOnce(Position) -> SnapshotMark) -> Record {
     match persist {
         Persist::HardState { term, vote } => Record::HardState(HardState { term, vote }),
@@ -37,6 +38,7 @@ mod kind {
     pub(super) const MEMBERSHIP: u8 = 2;
 }
 
+/// Returns the kind and the bytes with which a payload is stored.
 fn written(payload: Payload) -> (u8, Bytes) {
     match payload {
         Payload::Noop => (kind::NOOP, Bytes::new()),
@@ -52,7 +54,7 @@ fn encode(membership: &Membership) -> Bytes {
         .into()
 }
 
-/// Returns `None` if this version does not know the kind.
+/// Decodes a stored entry. Returns `None` if this version does not know the kind.
 pub(super) fn entry(stored: LogEntry) -> Option<Entry> {
     let payload = match stored.kind {
         kind::NOOP => Payload::Noop,
@@ -69,12 +71,13 @@ pub(super) fn entry(stored: LogEntry) -> Option<Entry> {
 /// What a snapshot contains besides the cache.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct SnapshotHead {
-    /// The file's header names the cluster too, but a leader sends only the snapshot.
+    /// The cluster that took the snapshot. The file's header names the cluster too, but a leader
+    /// sends only the snapshot.
     pub(super) cluster: ClusterId,
     pub(super) digest: AppliedDigest,
     /// The members at the last entry that the snapshot covers.
     pub(super) membership: Membership,
-    /// From level 2 on, it follows the other fields.
+    /// The state of the founding, from level 2 on. It is encoded after the other fields.
     #[serde(skip)]
     pub(super) founded: Option<Arc<Founded>>,
 }
@@ -83,7 +86,7 @@ pub(super) struct SnapshotHead {
 /// cache.
 #[derive(Clone, Debug)]
 pub(super) struct SnapshotEncoder {
-    /// Empty after the first piece.
+    /// The encoded head, until the first piece has taken it.
     head: Bytes,
     cache: SnapshotWriter,
 }
@@ -142,7 +145,7 @@ pub(super) struct CacheDecoder {
 }
 
 impl CacheDecoder {
-    /// The cache begins at `start`.
+    /// Begins to read a cache that starts at the offset `start`.
     pub(super) fn new(config: &crate::Config, start: u64) -> CacheDecoder {
         CacheDecoder {
             reader: SnapshotReader::with_secret(config.cache.clone(), config.hash_secret),
@@ -166,7 +169,7 @@ impl CacheDecoder {
     }
 }
 
-/// How much to copy at once if nothing else waits.
+/// How many bytes are copied at once when the rest of a snapshot is read in one go.
 const WHOLE_READ: u64 = 1 << 20;
 
 #[cfg(test)]

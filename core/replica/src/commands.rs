@@ -21,7 +21,8 @@ pub(super) fn requested_keys(operation: &Operation) -> Vec<Bytes> {
 }
 
 impl Replica {
-    /// Also returns the work of the entry's Redis commands.
+    /// Applies a command to the cache. Returns the result, and the work that its Redis commands
+    /// took.
     pub(super) fn apply_to_cache(
         &mut self,
         index: Index,
@@ -36,10 +37,12 @@ impl Replica {
             mutants: self.shared.member.mutants,
             ..Applier::new(Some(&interpreter), &mut self.notices.all)
         };
+
         let applied = self
             .shared
             .cache
             .apply_entry_with(index, stamped, &mut applier);
+
         out.events
             .extend(applier.bug.map(|bug| super::mutants::of_cache(bug, index)));
         let work = applier.work;
@@ -48,8 +51,8 @@ impl Replica {
         (applied, work)
     }
 
-    /// Keys that expire by `expired_by` are absent. The next entry reports the keys that were found
-    /// to all servers.
+    /// Runs read-only Redis commands, for which keys that expire by `expired_by` are absent. It
+    /// records the keys that were found, so that a later entry reports them to all servers.
     pub(super) fn read_commands(
         &mut self,
         now: Instant,
@@ -65,6 +68,7 @@ impl Replica {
                 .finish(),
             false => now.0,
         };
+
         let replied = self.shared.cache.read_with_scripts(
             commands,
             self.log_time(now),
@@ -72,6 +76,7 @@ impl Replica {
             seed,
             |keyspace, command| flotilla_redis::read_with_scripts(keyspace, command, engine),
         );
+
         self.monitoring
             .count_reads(replied.used.len() as u64, replied.misses);
         for entry in replied.used {

@@ -13,7 +13,7 @@ use flotilla_types::{
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// All servers of a cluster use the same.
+/// The settings of a server. All servers of a cluster use the same.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
     pub raft: flotilla_raft::Config,
@@ -28,7 +28,7 @@ pub struct Config {
     /// these settings by position.
     #[serde(skip)]
     pub level: Level,
-    /// A host with real clients draws it at random.
+    /// The secret of the cache's hash function. A host with real clients draws it at random.
     #[serde(skip)]
     pub hash_secret: flotilla_cache::HashSecret,
 }
@@ -61,6 +61,7 @@ impl Config {
             level: Level::NEWEST,
             ..Config::default()
         };
+
         // After one of three servers was killed, the others answer again within one election
         // timeout.
         config.raft.break_ties = true;
@@ -68,18 +69,20 @@ impl Config {
         config.raft.election_timeout_min = Duration::millis(100);
         config.raft.election_timeout_max = Duration::millis(200);
         config.raft.clock_jump_bound = Duration::millis(50);
+
         config.raft.append_bytes = 512 << 10;
         config.raft.append_entries = 1_024;
         // Enough for 200 Mbit/s with round trips of 300 ms.
         config.raft.inflight_bytes = 8 << 20;
-        // A follower that writes could do nothing with more. So requests gather, and leave
-        // together.
+        // A follower that is writing to its disk could not store a second append yet. So requests
+        // gather, and leave together.
         config.raft.inflight_appends = 1;
         config.raft.snapshot_chunk_bytes = 256 << 10;
         config.raft.snapshot_inflight = 32;
         config.raft.snapshot_bytes_per_second = 256 << 20;
         config.raft.trailing_entries = 1_000_000;
         config.raft.memory_bytes = 8 << 20;
+
         // With these two, the folder stays below 5 times its largest snapshot plus 600 MB.
         config.storage.segment_bytes = 32 << 20;
         config.snapshot.log_bytes = 80 << 20;
@@ -88,6 +91,7 @@ impl Config {
         config.snapshot.piece_bytes = 256 << 10;
         config.snapshot.sync_bytes = 16 << 20;
         config.raft.apply_bytes = 16 << 10;
+
         config.cache.capacity_bytes = 1 << 30;
         config.cache.key_bytes = 64 << 10;
         config.cache.value_bytes = 1 << 20;
@@ -100,7 +104,7 @@ impl Config {
         config
     }
 
-    /// By their names in files.
+    /// Returns each group of settings, with the name of its table in files.
     pub fn tables(&mut self) -> [(&'static str, &mut dyn Settings); 8] {
         [
             ("raft", &mut self.raft),
@@ -157,8 +161,9 @@ pub struct Member {
     pub voters: Vec<NodeId>,
     /// The known bugs that it has, in builds that contain them.
     pub mutants: Mutants,
-    /// The server then keeps no snapshot in memory. Its host reads what a follower needs from the
-    /// file: see [`SnapshotRequest::to_read`](flotilla_raft::SnapshotRequest::to_read).
+    /// Whether the server keeps snapshots only in files, and none in memory. Its host then reads
+    /// what a follower needs: see
+    /// [`SnapshotRequest::to_read`](flotilla_raft::SnapshotRequest::to_read).
     pub snapshots_in_files: bool,
 }
 
@@ -168,11 +173,13 @@ pub struct Setup {
     pub config: Arc<Config>,
     pub member: Member,
     pub seed: u64,
-    /// Without an engine, scripts get an error, so all servers of a cluster need the same.
+    /// The engine for scripts. Without one, scripts get an error, so all servers of a cluster need
+    /// the same.
     pub scripts: Option<Arc<dyn ScriptEngine>>,
-    /// Either all servers of a cluster have some, or none.
+    /// The cache's settings that depend on the level. Either all servers of a cluster have some, or
+    /// none.
     pub overrides: CacheOverrides,
-    /// Only simulations and replays name an earlier one.
+    /// The release whose behavior the server has. Only simulations and replays name an earlier one.
     pub release: Release,
 }
 

@@ -8,25 +8,29 @@ use serde::{Deserialize, Serialize};
 /// A write that takes this long is stalled.
 pub(crate) const STALL: Duration = Duration::secs(2);
 
+/// How long the present writes of the log and of a snapshot have taken.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct DiskStall {
     pub(crate) log: WriteTime,
     snapshot: WriteTime,
+    /// The state that only the behavior of release 0.4.0 uses.
     pub(crate) former: Probing,
 }
 
+/// A stopwatch for the writes of one disk queue.
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct WriteTime {
-    /// Of the write in progress.
+    /// The number of the write in progress.
     pub(crate) number: Option<u64>,
-    /// Since that write began, or since the last one ended.
+    /// The time since that write began, or since the last one ended.
     pub(crate) lasting: Duration,
 }
 
 impl WriteTime {
-    /// Returns whether a write has begun or ended.
+    /// Adds `span`, given the write that is now in progress. Returns whether a write has begun or
+    /// ended.
     fn advance(&mut self, span: Duration, number: Option<u64>) -> bool {
         let has_changed = std::mem::replace(&mut self.number, number) != number;
         self.lasting = match has_changed {
@@ -49,8 +53,8 @@ impl DiskStall {
 }
 
 impl Replica {
-    /// At the end of a step. A server with a timer takes a step in each election timeout, so a
-    /// longer span was a pause.
+    /// Adds the time since the last step to the writes in progress. A server with a timer takes a
+    /// step in each election timeout, so a longer span was a pause, and does not count in full.
     pub(super) fn measure_writes(&mut self, now: Instant) {
         let shared = &self.shared;
         let stall = &mut self.disk_stall;
@@ -59,6 +63,7 @@ impl Replica {
             Some(_) => span.min(shared.config.raft.election_timeout_max),
             None => span,
         };
+
         stall
             .snapshot
             .advance(span, self.snapshots.write_in_progress());
@@ -67,8 +72,8 @@ impl Replica {
         }
     }
 
-    /// How long the oldest write in progress has taken. A server without a timer takes no step
-    /// while it waits for that.
+    /// Returns how long the oldest write in progress has taken. A server without a timer takes no
+    /// step while it waits, so the time since its last step is added.
     pub(super) fn longest_write(&self, now: Instant) -> Option<Duration> {
         let longest = self
             .disk_stall

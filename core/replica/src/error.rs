@@ -24,7 +24,8 @@ pub enum StopError {
     /// The leader contradicts entries that are committed here.
     #[error("{0}")]
     Conflict(CommittedConflict),
-    /// Without the command, the cache would differ from those of the other servers from then on.
+    /// An entry has a command that this version does not know. Without the command, the cache would
+    /// differ from those of the other servers from then on.
     #[error("this version does not know the command in log entry {index}: start a newer version")]
     UnknownCommand { index: Index },
     /// Two clusters have the same id.

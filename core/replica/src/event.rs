@@ -141,7 +141,7 @@ open! {
         },
         /// After too many unusable answers, the leader stops asking for a while.
         ModelPaused {
-            /// In a row.
+            /// The number of unusable answers in a row.
             failures: u32,
             pause: Duration,
         },
@@ -208,7 +208,7 @@ open! {
         ComparisonBegan {
             why: ComparisonReason,
         },
-        /// The server has the digest of its contents at that entry.
+        /// The server has computed the digest of its contents at the entry that began a comparison.
         ContentsRead {
             index: Index,
         },
@@ -226,13 +226,13 @@ open! {
             server: NodeId,
             index: Index,
         },
-        /// The leader's disk has stored nothing of the log for so long. This entry will show how
-        /// fast the others are.
+        /// The leader's disk has stored nothing of the log for `waited`. The leader appends an
+        /// entry as a probe, to see how fast the other disks are.
         DisksProbed {
             index: Index,
             waited: Duration,
         },
-        /// A majority has stored that entry much sooner than the leader's disk ends one write. The
+        /// A majority has stored the probe much sooner than the leader's disk ends one write. The
         /// leader hands over.
         OwnDiskStalled {
             index: Index,
@@ -273,15 +273,15 @@ open! {
         AppliedAgain {
             index: Index,
         },
-        /// The answer to its request says that nothing changed.
+        /// It forgot its answer to a request that changed nothing.
         AnswerForgotten {
             index: Index,
         },
-        /// The server has not applied this entry yet.
+        /// It answered a read before it had applied this entry.
         ReadBeforeApplied {
             index: Index,
         },
-        /// Instead of the time in the entry.
+        /// It applied an entry at the time of its own clock, instead of the time in the entry.
         AppliedAtOwnTime {
             index: Index,
         },
@@ -304,7 +304,7 @@ open! {
         TransactionKept {
             index: Index,
         },
-        /// A watched key had changed.
+        /// A transaction ran although a watched key had changed.
         WatchIgnored {
             index: Index,
         },
@@ -316,6 +316,7 @@ open! {
     }
 }
 
+/// Why a server refuses an operator's command.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
 pub enum OperatorRefusal {
     #[error("leadership is not handed over: {0}")]
@@ -330,6 +331,7 @@ pub enum OperatorRefusal {
     Propose(flotilla_raft::ProposeRefusal),
 }
 
+/// Why a server takes a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum SnapshotReason {
     /// Enough entries were applied since the last snapshot.
@@ -344,17 +346,18 @@ pub enum SnapshotReason {
         limit: u64,
     },
     EntriesUnreadable,
-    /// What earlier entries do depends on the server's own settings, so they must not be applied
-    /// again.
+    /// The cluster has left level 1. What earlier entries do depends on the server's own settings,
+    /// so they must not be applied again.
     LevelRaised,
     ServerDiffers,
-    /// Followers find a wrong checksum in the one before.
+    /// Followers find a wrong checksum in the previous snapshot.
     Damaged,
 }
 
+/// Why a leader begins a comparison of contents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum ComparisonReason {
-    /// The last round ended this long ago.
+    /// Entries were applied, and the last round ended at least `pause` ago.
     EntriesApplied { pause: Duration },
     /// A server's cache came from a snapshot, and no round has read it.
     SnapshotRestored,

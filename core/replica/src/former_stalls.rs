@@ -1,4 +1,5 @@
-//! [`FormerBehavior::StallsByCause`]: how a leader of release 0.4.0 makes way. `progress.rs` has today's rule.
+//! How a leader of release 0.4.0 gives up leadership when it stalls
+//! ([`FormerBehavior::StallsByCause`]). `progress.rs` has today's rule.
 //!
 //! If its log's write takes long, the leader appends an entry, the *probe*, and measures how long
 //! its commit takes. It hands over leadership if only its own disk is that slow. It also steps down
@@ -19,7 +20,7 @@ const SLOWER: u64 = 4;
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Probing {
-    /// The newest of this server's leadership.
+    /// The newest probe since this server began to lead.
     probe: Option<Probe>,
     /// A probe has shown that a majority is much faster than the log's present write.
     pub(crate) is_slower: bool,
@@ -35,7 +36,7 @@ struct Probe {
 }
 
 impl DiskStall {
-    /// `last` is the end of the log.
+    /// Tells whether the leader should append a probe. `last` is the end of the log.
     fn needs_probe(&self, last: Index, holds_writes: bool) -> bool {
         if self.log.lasting < STALL || self.former.probe.is_some_and(|probe| !probe.is_committed) {
             return false;
@@ -52,7 +53,8 @@ impl DiskStall {
 }
 
 impl Replica {
-    /// For a leader that lacks the time. Returns whether it has stepped down.
+    /// Lets a leader that does not know the time step down if it is far from all others. Returns
+    /// whether it no longer leads.
     pub(crate) fn steps_down_if_far(&mut self, now: Instant) -> bool {
         let shared = &mut self.shared;
         if shared.release.has(FormerBehavior::StallsByCause) {
@@ -70,6 +72,7 @@ impl Replica {
         if self.disk_stall.log.number != self.shared.log_queue.in_progress() {
             return;
         }
+
         self.judge_probe(out);
         let shared = &mut self.shared;
         if self.disk_stall.former.is_slower {
@@ -78,6 +81,7 @@ impl Replica {
             let _ = shared.raft.begin_transfer(now, None, &mut shared.output);
             return;
         }
+
         let last = shared.raft.log().last().index;
         let holds_writes = self.snapshots.held_writes() > 0;
         if self.disk_stall.needs_probe(last, holds_writes) {
@@ -106,6 +110,7 @@ impl Replica {
             }
             return;
         }
+
         if let Ok(at) = self.propose_entry(now, LogCommand::Advance) {
             let index = at.index;
             let is_committed = false;
@@ -121,6 +126,7 @@ impl Replica {
         }
     }
 
+    /// Once the probe is committed, compares the time that this took with the leader's own write.
     fn judge_probe(&mut self, out: &mut Effects) {
         let stall = &mut self.disk_stall;
         let commit = self.shared.raft.commit();
@@ -133,6 +139,7 @@ impl Replica {
             return;
         };
         probe.is_committed = true;
+
         let Some(own) = stall
             .log
             .in_progress()

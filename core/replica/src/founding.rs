@@ -1,5 +1,5 @@
-//! The identity of a founding: what tells a cluster from one that began anew with the same
-//! settings.
+//! The *founding* of a cluster: a random identity that tells it from a cluster that began anew with
+//! the same ID and settings.
 //!
 //! The leader draws it, and writes it into the first entry of a new cluster, or into the one that
 //! raises the level. A server whose log has that entry names it in its messages, in place of the
@@ -25,10 +25,10 @@ use serde::{Deserialize, Serialize};
 /// knows which foundings it may join. All bits that are not named here are random.
 const OF_CLUSTER: u64 = !(u64::MAX >> 24);
 
-/// The founding is the first entry of its log.
+/// The bit of an identity which says that the founding is the first entry of its log.
 const IS_FIRST: u64 = 2;
 
-/// Only in messages: it binds the sender.
+/// The bit which says, only in messages, that the founding binds the sender.
 const BINDS: u64 = 1;
 
 /// What the log decides from level 2 on, beside the cache. The head of a snapshot has it too.
@@ -36,12 +36,14 @@ const BINDS: u64 = 1;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Founded {
     pub(super) entry: FoundingEntry,
+    /// The cache's settings at the founding.
     pub(super) settings: NamedSettings,
     /// What servers were last started with, if they ever had other settings than the founding.
     pub(super) servers: Vec<(NodeId, NamedSettings)>,
     pub(super) terms: TermHistory,
 }
 
+/// The identity of a founding, and the index of its entry.
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct FoundingEntry {
@@ -68,7 +70,7 @@ impl Founded {
                 index,
             },
             settings: match founding.id & IS_FIRST {
-                // They are those of the level that the cluster leaves.
+                // The cluster rises from level 1, and these are the settings of that level.
                 0 => founding.settings.clone(),
                 _ => marked(founding.level, founding.settings.clone()),
             },
@@ -77,8 +79,8 @@ impl Founded {
         }
     }
 
-    /// Of a cluster that begins with a state of another one. `settings` are those that this server
-    /// starts with.
+    /// Makes the founding of a cluster that begins with the state of another one. `settings` are
+    /// those that this server starts with.
     pub(super) fn restored(
         cluster: ClusterId,
         index: Index,
@@ -120,6 +122,7 @@ impl Foundings {
     }
 }
 
+/// Returns the bits that all foundings of this cluster share.
 fn part_of(cluster: ClusterId) -> u64 {
     StableHash::of(cluster.0).finish() & OF_CLUSTER
 }
@@ -182,6 +185,7 @@ impl Shared {
             None if is_first => drawn | IS_FIRST,
             None => drawn,
         };
+
         founding_at(
             level,
             id,
@@ -191,7 +195,8 @@ impl Shared {
         )
     }
 
-    /// Known bugs would not show if the server refused what they lead to.
+    /// Tells whether the checks of this file are on. They are off with known bugs, which would not
+    /// show if the server refused what they lead to.
     fn has_guards(&self) -> bool {
         !self.member.mutants.any()
     }
@@ -203,7 +208,8 @@ impl Shared {
         entry.map_or(self.member.cluster, |entry| ClusterId(entry.id | binds))
     }
 
-    /// Follows the changes of the log that are not written yet. A second call changes nothing.
+    /// Updates the founding and the level from the records that consensus has just produced. A
+    /// second call changes nothing.
     pub(super) fn note_founding(&mut self) {
         self.find_founding();
         let is_new = self.raft.log().last() == Position::ZERO;
@@ -214,12 +220,15 @@ impl Shared {
         });
     }
 
+    /// Finds the founding in the log, and tells consensus which entries are foreign to the
+    /// leader's.
     fn find_founding(&mut self) {
         let in_log = &mut self.foundings.in_log;
         if let Some(founded) = &self.founded {
             *in_log = Some(founded.entry);
             return self.raft.set_foreign_from(None);
         }
+
         for record in &self.output.records {
             match record {
                 Persist::Entry(entry) => {
@@ -230,6 +239,7 @@ impl Shared {
                 Persist::HardState { .. } | Persist::Snapshot(_) => {}
             }
         }
+
         let foreign = self
             .foundings
             .of_leader
@@ -237,7 +247,8 @@ impl Shared {
         self.raft.set_foreign_from(foreign);
     }
 
-    /// From where on this server's log has nothing to do with that of the founding `id`.
+    /// Returns the index from which this server's log has nothing to do with that of the founding
+    /// `id`.
     fn foreign_from(&self, id: u64) -> Option<Index> {
         match self.foundings.in_log {
             Some(own) if own.id == id => None,
@@ -256,6 +267,7 @@ impl Shared {
         if !self.has_guards() {
             return true;
         }
+
         self.note_founding();
         let name = envelope.cluster;
         let message = &envelope.message;
@@ -269,6 +281,8 @@ impl Shared {
             Message::AppendRequest(_) | Message::SnapshotRequest(_)
         );
         let is_current = message.term() >= self.raft.term();
+
+        // Nothing that is committed here belongs to another founding than the sender's.
         if foreign.is_none_or(|from| from > self.raft.commit()) {
             if leads && is_current {
                 self.foundings.of_leader = id;
@@ -277,7 +291,9 @@ impl Shared {
             }
             return self.output.conflict.is_none();
         }
-        // The sender lacks what binds this server.
+
+        // The sender lacks the founding that binds this server. If another one binds the sender,
+        // the two have different histories.
         if id.is_some() && name.0 & BINDS != 0 {
             if leads {
                 let leader = envelope.from;
@@ -285,6 +301,7 @@ impl Shared {
             }
             return false;
         }
+
         // It may only be behind. Then the rules of Raft refuse it, and tell it so.
         let last = self.raft.log().last();
         match message {
@@ -304,6 +321,7 @@ impl Shared {
             Message::SnapshotRequest(request) => (request.covers, &[][..]),
             _ => return None,
         };
+
         let terms = &self.founded.as_ref()?.terms;
         let sent = [first]
             .into_iter()

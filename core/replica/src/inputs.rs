@@ -7,8 +7,8 @@ use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{CalendarTime, Instant};
 use std::collections::VecDeque;
 
-/// The replica hears of its calendar clock again when that has moved this far from the monotonic
-/// one, in microseconds.
+/// How far the calendar clock may move from the monotonic one before the replica is told of it
+/// again, in microseconds.
 const CALENDAR_PRECISION: u64 = 500;
 
 /// Gathers inputs for [`Replica::step_all`]. It holds back the pieces of a leader's snapshot while
@@ -37,7 +37,7 @@ impl Inputs {
         self.ready.is_empty() && (self.pieces.is_empty() || replica.stores_snapshot())
     }
 
-    /// The inputs of the next step. At `now`, the calendar clock shows `calendar`.
+    /// Takes the inputs of the next step. At `now`, the calendar clock shows `calendar`.
     pub fn take(&mut self, replica: &Replica, now: Instant, calendar: CalendarTime) -> Vec<Input> {
         if !replica.stores_snapshot() {
             self.ready
@@ -46,6 +46,7 @@ impl Inputs {
         } else if !self.pieces.is_empty() && self.is_disk_behind(replica, now) {
             self.ready.iter_mut().for_each(forget_round);
         }
+
         let known = replica.own_calendar(now);
         if known.is_none_or(|known| known.0.abs_diff(calendar.0) > CALENDAR_PRECISION) {
             self.ready.insert(0, Input::Calendar(calendar));
@@ -63,9 +64,9 @@ impl Inputs {
     }
 }
 
-/// This heartbeat overtakes pieces. If its answer named its round, the leader would send them
-/// again, and the copies would fill the memory. Released leaders know no answer that says that
-/// pieces wait, and round 0 confirms nothing.
+/// Clears the round of a heartbeat that overtakes waiting pieces. If its answer named the round,
+/// the leader would send the pieces again, and the copies would fill the memory. Released leaders
+/// know no answer that says that pieces wait, and round 0 confirms nothing.
 fn forget_round(input: &mut Input) {
     if let Input::Message(envelope) = input
         && let Message::SnapshotRequest(heartbeat) = &mut envelope.message

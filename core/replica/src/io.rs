@@ -23,7 +23,7 @@ open! {
         Request(Request),
         /// This write and all earlier ones of its queue are durable.
         Durable(WriteId),
-        /// Part of the write may be on the disk.
+        /// A write has failed. Part of it may be on the disk.
         WriteFailed {
             write: WriteId,
             error: DiskError,
@@ -39,7 +39,8 @@ open! {
         /// else never.
         Calendar(CalendarTime),
         [later]
-        /// From [`Health::take_inputs`](crate::internal::Health::take_inputs).
+        /// The progress of another server, from
+        /// [`Health::take_inputs`](crate::internal::Health::take_inputs).
         PeerProgress {
             from: NodeId,
             progress: PeerProgress,
@@ -55,11 +56,12 @@ open! {
     }
 }
 
+/// The leader's question to the model service: which of these keys should be evicted?
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ModelRequest {
     /// The run of the server that asked.
     pub run: u64,
-    /// The client chooses it, and the answer repeats it.
+    /// The number of the question, which the answer repeats.
     pub id: u64,
     /// Later uses of keys from earlier questions, for training.
     pub samples: Vec<Sample>,
@@ -70,7 +72,7 @@ pub struct ModelRequest {
 pub struct ModelResponse {
     /// The run of the server that asked.
     pub run: u64,
-    /// The client chooses it, and the answer repeats it.
+    /// The number of the question.
     pub id: u64,
     /// One score per candidate.
     pub scores: Result<Vec<Scored>, ModelError>,
@@ -82,8 +84,8 @@ pub struct Scored {
     pub score: Score,
 }
 
-/// From 0, keep the key, to 1, evict it. The service may send any bits, even NaN, so two scores are
-/// equal if their bits are.
+/// The model's score for a key: from 0, keep the key, to 1, evict it. The service may send any
+/// bits, even NaN, so two scores are equal if their bits are.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Score(pub f64);
 
@@ -111,12 +113,12 @@ pub enum ModelError {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum OperatorCommand {
     TakeSnapshot,
-    /// Only the leader accepts it.
+    /// Hands leadership to another server. Only the leader accepts it.
     TransferLeadership {
         /// The next leader. `None` means the voter with the most complete log.
         to: Option<NodeId>,
     },
-    /// Only the leader accepts it.
+    /// Changes the voters and learners. Only the leader accepts it.
     ChangeMembership(MembershipChange),
     /// The server hands over leadership, answers all requests and makes its data durable.
     ShutDown,
@@ -128,19 +130,20 @@ open! {
     /// What the host must do, in this order. The host clears it afterwards.
     #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
     pub struct Effects {
-        /// The network may lose, delay, duplicate and reorder them.
+        /// Messages to other servers. The network may lose, delay, duplicate and reorder them.
         pub messages: Vec<Envelope>,
-        /// The host completes and sends them.
+        /// Messages whose entries the host reads from the disk before it sends them.
         pub reads: Vec<EntryRead>,
-        /// The host executes them and reports each as [`Input::Durable`] or [`Input::WriteFailed`].
+        /// Writes to the disk. The host executes them and reports each as [`Input::Durable`] or
+        /// [`Input::WriteFailed`].
         pub writes: Vec<Write>,
         pub answers: Vec<Response>,
-        /// For the model service. The host reports an answer as [`Input::Model`]. It may be late or
-        /// never come.
+        /// Questions for the model service. The host reports an answer as [`Input::Model`]. It may
+        /// be late or never come.
         pub questions: Vec<ModelRequest>,
         pub events: Vec<Event>,
-        /// To drop where it delays nothing: a large state may take as long as thousands of
-        /// requests.
+        /// State that the host drops where that delays nothing: freeing a large one may take as
+        /// long as thousands of requests.
         pub discarded: Vec<Discarded>,
     }
 }
@@ -156,7 +159,7 @@ impl Discarded {
     }
 }
 
-/// It has no effect, so all are equal.
+/// Discarded state has no effect, so all values are equal.
 impl PartialEq for Discarded {
     fn eq(&self, _: &Discarded) -> bool {
         true
@@ -170,7 +173,7 @@ impl core::hash::Hash for Discarded {
 }
 
 impl Effects {
-    /// Keeps the buffers.
+    /// Removes all effects, and keeps the buffers.
     pub fn clear(&mut self) {
         let Effects {
             messages,
@@ -223,10 +226,11 @@ impl Effects {
     }
 }
 
+/// A message between two servers, with its sender and its receiver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Envelope {
-    /// A server rejects messages of another cluster. From level 2 on, this is the identity of the
-    /// cluster's founding.
+    /// The sender's cluster. A server rejects messages of another cluster. From level 2 on, this is
+    /// the identity of the cluster's founding.
     pub cluster: ClusterId,
     pub from: NodeId,
     pub from_incarnation: Incarnation,
@@ -314,16 +318,16 @@ impl core::fmt::Display for ClientId {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Request {
     pub client: ClientId,
-    /// The client chooses it, and the answer repeats it.
+    /// The number of the request. The client chooses it, and the answer repeats it.
     pub id: u64,
     pub body: RequestBody,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum RequestBody {
-    /// Goes through the log.
+    /// A command that goes through the log.
     Command(Command),
-    /// Any server can answer it, without an entry in the log.
+    /// A read that any server can answer, without an entry in the log.
     Read {
         query: Query,
         consistency: Consistency,
@@ -331,7 +335,7 @@ pub enum RequestBody {
 }
 
 impl RequestBody {
-    /// The lowest level whose servers all know it, and the Redis commands in it.
+    /// Returns the lowest level whose servers all know this request, and the Redis commands in it.
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
@@ -341,7 +345,8 @@ impl RequestBody {
         }
     }
 
-    /// Its level, if that is above `level`. At a level that has all commands, none is looked up.
+    /// Returns the level that the request needs, if that is above `level`. At a level that has all
+    /// commands, none is looked up.
     pub(super) fn level_above(&self, level: Level) -> Option<Level> {
         let needed = (level < ALL_COMMANDS).then(|| self.level());
         needed.filter(|needed| *needed > level)
@@ -366,7 +371,7 @@ pub enum Consistency {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Response {
     pub client: ClientId,
-    /// [`Request::id`].
+    /// The [`Request::id`] that this answers.
     pub id: u64,
     pub outcome: Outcome,
 }
@@ -383,7 +388,7 @@ pub enum Outcome {
         /// The last entry that the server had applied.
         index: Index,
         found: Found,
-        /// Only for stale reads.
+        /// How outdated the answer may be. Only stale reads have it.
         staleness: Option<Staleness>,
     },
     /// The server did nothing. Ask the leader.
@@ -414,7 +419,8 @@ pub enum Busy {
 pub struct Staleness {
     /// Committed entries that the server has not applied.
     pub entries: u64,
-    /// The server may lack entries that were committed since.
+    /// The server's last contact with the cluster. The server may lack entries that were committed
+    /// since.
     pub contact: Contact,
 }
 

@@ -1,3 +1,5 @@
+//! Recognizes a leader's request to take over (TimeoutNow) that may be outdated.
+//!
 //! A request to take over may have waited while this server stood still, and the leader may have
 //! given up since. An election would then depose it for nothing. A leader that still hands over
 //! repeats its request with each heartbeat.

@@ -1,9 +1,25 @@
-//! One server: consensus, storage and cache behind one function, [`Replica::step`].
+//! One server: consensus, storage and cache behind one function, which takes a *step*.
 //!
-//! This crate connects the three and knows none of their rules. Start with `io.rs` (inputs and
-//! effects) and `server.rs` (the order in which a step works). Then `serving.rs` (client requests),
-//! `applying.rs`, `commands.rs`, `log_queue.rs` (writes to the log), `progress.rs` (when a leader
-//! makes way) and `shutdown.rs`.
+//! This crate connects the three and knows none of their rules. It does no I/O: a *host*, such as
+//! the simulator or the real server, passes inputs in and executes the effects that come out. A
+//! host outside this workspace calls [`Replica::start`] and [`Replica::step_all`], as
+//! `examples/one_server.rs` shows.
+//!
+//! # Where to start
+//!
+//! Read `io.rs` for the inputs and effects, and then `take_step` in `server.rs`.
+//!
+//! - **A write** arrives in `serving.rs`, which proposes it to Raft. `log_queue.rs` writes its
+//!   entry to the disk, and `sending.rs` sends it to the followers. Once it is committed,
+//!   `applying.rs` applies it to the cache and answers the client.
+//! - **A restart** is `server/start.rs`: it recovers the disk, restores the snapshot, and applies
+//!   the committed entries.
+//! - **A leader gives up leadership** in `progress.rs` if it stalls, and in `shutdown.rs`.
+//!
+//! Skip `released/`, which converts to the types of earlier releases, and `mutants.rs`, which has
+//! the known bugs that a reader can switch on.
+//!
+//! # The parts
 //!
 //! A replica has five parts, and each folder can be read without the others. A part has a struct
 //! with private fields. Its methods get what all parts read, which is in `shared.rs`, and return
@@ -12,14 +28,15 @@
 //! | folder | what the part decides |
 //! |---|---|
 //! | `time/` | the log time of entries and reads, and when keys must expire |
-//! | `snapshots/` | when snapshots are taken, stored and installed, and when writers wait for them |
+//! | `snapshots/` | when snapshots are taken, stored and installed, and when writers wait |
 //! | `comparison/` | whether servers have the same results and contents |
 //! | `eviction/` | which reads the log reports, and what the learned policy learns |
 //! | `monitoring/` | metrics, alerts, and whether the server is healthy |
 //!
-//! Level 2 adds `founding.rs`, `replicated_settings.rs`, and `status/`, through which the parts of
-//! different servers hear of each other. [`recording`] has the format in which a host keeps all
-//! that a replica got.
+//! A cluster's *level* is the version of the features that all its servers use. Level 2 adds
+//! `founding.rs`, `replicated_settings.rs`, and `status/`, through which the parts of different
+//! servers hear of each other. [`recording`] has the format in which a host keeps all that a
+//! replica got.
 //!
 //! A host asks `bootstrap.rs` whether it may found a cluster, `readiness.rs` whether its server is
 //! ready, and `member_order.rs` whether the members may change.

@@ -19,9 +19,11 @@ use serde::{Deserialize, Serialize};
 /// one of its own. The rest of a second is for the sync.
 const COMMIT_WAITS: Duration = Duration::millis(750);
 
-/// The two snapshots that are kept, and two that are to replace them.
+/// The most snapshots on the disk: the two that are kept, and two that are to replace them.
 const MAX_SNAPSHOTS: usize = 4;
 
+/// The write-ahead log, with the records that wait to be written. Consensus numbers its records,
+/// and is told up to which number they are durable.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct LogQueue {
@@ -64,6 +66,7 @@ impl LogQueue {
         }
     }
 
+    /// Returns the number of the write in progress.
     pub(super) fn in_progress(&self) -> Option<u64> {
         self.inflight.map(|(number, _)| number)
     }
@@ -89,12 +92,12 @@ impl LogQueue {
         self.other_ops.extend(ops);
     }
 
-    /// Writes that are not durable. All waiting records count as one.
+    /// Counts the writes that are not durable. All waiting records count as one.
     pub(super) fn pending(&self) -> u64 {
         u64::from(self.inflight.is_some()) + u64::from(!self.queue.is_empty())
     }
 
-    /// Records that wait for the write in progress.
+    /// Counts the records that wait for the write in progress.
     pub(super) fn waiting(&self) -> u64 {
         self.queue.len() as u64
     }
@@ -125,6 +128,7 @@ impl LogQueue {
         if self.inflight.is_some() || (self.queue.is_empty() && self.other_ops.is_empty()) {
             return;
         }
+
         let mut ops = std::mem::take(&mut self.other_ops);
         if !self.queue.is_empty() {
             self.record_commit(commit);
@@ -132,6 +136,7 @@ impl LogQueue {
             self.queue.clear();
             self.queued_bytes = 0;
         }
+
         self.written += 1;
         self.inflight = Some((self.written, upto));
         let id = WriteId {
@@ -155,7 +160,8 @@ impl LogQueue {
         Some(since + COMMIT_WAITS)
     }
 
-    /// Returns true once everything is durable, including the last commit index and a final mark.
+    /// Queues the last writes before a shutdown. Returns true once everything is durable, including
+    /// the last commit index and a final mark.
     pub(super) fn close(&mut self, commit: Index) -> bool {
         self.record_commit(commit);
         let quiet = self.pending() == 0 && self.other_ops.is_empty();
@@ -167,14 +173,15 @@ impl LogQueue {
         quiet
     }
 
-    /// Returns the last consensus record that is durable now, and the snapshot that counts from now
-    /// on.
+    /// Ends the write with this number. Returns the last consensus record that is durable now, and
+    /// the snapshot that counts from now on.
     pub(super) fn durable(&mut self, number: u64) -> Option<(u64, Option<Position>)> {
         let (expected, upto) = self.inflight?;
         if number != expected {
             return None;
         }
         self.inflight = None;
+
         let named = self
             .snapshot_record
             .filter(|(record, _)| *record <= upto)
@@ -188,13 +195,15 @@ impl LogQueue {
 }
 
 impl Replica {
+    /// Gives the commit index a write of its own if no other write has taken it along in time.
     /// After a restart, a server defends only the entries that its disk calls committed. Without
-    /// this, it would give up the last write before a silence to a majority that has lost it.
+    /// this, it would give up the last write before an idle time to a majority that has lost it.
     pub(super) fn record_commit_if_idle(&mut self, now: Instant) {
         let commit = self.shared.raft.commit();
         if commit <= self.shared.log_queue.commit_recorded || self.level() < Level::THREE {
             return;
         }
+
         let queue = &mut self.shared.log_queue;
         // The clock may have jumped back.
         queue.commit_waits_since = Some(queue.commit_waits_since.map_or(now, |it| it.min(now)));
@@ -204,12 +213,13 @@ impl Replica {
         }
     }
 
-    /// The cluster has everything that a voter could contribute, so files that were set aside can
-    /// go.
+    /// Removes old files that recovery set aside, if this server is a voter: the cluster then has
+    /// everything that it could contribute.
     pub(super) fn trim_quarantine(&mut self, now: Instant, out: &mut Effects) {
         if self.shared.raft.standing() != Standing::Voter {
             return;
         }
+
         let before = self.quarantine.bytes();
         let ops = self.quarantine.trim(now, &self.shared.config.storage);
         if !ops.is_empty() {

@@ -11,7 +11,8 @@ use flotilla_raft::{EventLevel, Payload};
 use flotilla_storage::{Disk, DiskError, Identity, LogEntry, Recovered, RecoveryError};
 use flotilla_types::{Index, Instant, Level};
 
-/// Also returns the last entry that may lack its payload.
+/// Recovers the disk, and leaves out the payloads of committed commands if the log is long. Also
+/// returns the last entry that may lack its payload.
 pub(super) fn recover(
     config: &Config,
     member: &Member,
@@ -22,6 +23,7 @@ pub(super) fn recover(
         node: member.node,
         incarnation: member.incarnation,
     };
+
     // A host for level 1 may expect the events of all entries.
     let in_parts = config.level > Level::ONE && !member.mutants.any();
     let bytes = if in_parts {
@@ -29,6 +31,8 @@ pub(super) fn recover(
     } else {
         u64::MAX
     };
+
+    // The members and the founding are needed before any entry is applied.
     let is_needed = |stored: &LogEntry| {
         codec::entry(stored.clone()).is_none_or(|entry| {
             !matches!(entry.payload, Payload::Command(_)) || FoundingEntry::of(&entry).is_some()
@@ -39,8 +43,8 @@ pub(super) fn recover(
 }
 
 impl Replica {
-    /// Applies the entries up to `last`. It reports no event for each, which would hold its
-    /// command.
+    /// Reads the entries up to `last` from the disk, and applies them. It reports no event for
+    /// each, because the events would keep the commands in memory.
     pub(super) fn apply_from_disk(
         &mut self,
         disk: &dyn Disk,
@@ -63,6 +67,7 @@ impl Replica {
             }
             self.notices.all.clear();
         }
+
         self.shared.output.level = level;
         self.shared.raft.unload_applied(last);
         Ok(())

@@ -12,17 +12,19 @@ use flotilla_types::words::list;
 use flotilla_types::{Instant, Level, NodeId};
 use serde::Serialize;
 
+/// The servers to add and to remove, with what the host knows about them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MemberOrder {
     pub add: Vec<NodeId>,
     pub remove: Vec<NodeId>,
-    /// Those to add from which the host has a recent report. Raft knows nothing of them yet.
+    /// The servers to add from which the host has a recent report. Raft knows nothing of them yet.
     pub connected: Vec<NodeId>,
-    /// The members from which it has none. After an election or a pause, Raft counts all of them as
-    /// just heard.
+    /// The members from which the host has no recent report. After an election or a pause, Raft
+    /// counts all members as just heard.
     pub unreachable: Vec<NodeId>,
-    /// Those to add whose release lacks the cluster's level. They would stop at its first entry.
+    /// The servers to add whose release lacks the cluster's level. They would stop at its first
+    /// entry.
     pub too_old: Vec<NodeId>,
     #[doc(hidden)]
     pub impaired: Impaired,
@@ -65,7 +67,7 @@ pub enum OrderRefusal {
 }
 
 impl Replica {
-    /// Those whose removal is committed.
+    /// Returns the servers whose removal is committed.
     #[must_use]
     pub fn removed_members(&self) -> &[NodeId] {
         &self
@@ -75,7 +77,8 @@ impl Replica {
             .retired
     }
 
-    /// `highest_level` is what a server's release can use, if this one has a recent report from it.
+    /// Completes an operator's order with what the host knows. `highest_level` is what a server's
+    /// release can use, if this one has a recent report from it.
     #[doc(hidden)]
     #[must_use]
     pub fn member_order(
@@ -90,6 +93,7 @@ impl Replica {
             |node: &NodeId| highest_level(*node).is_some_and(|it| it < self.level().number());
         let mut unreachable = self.shared.raft.membership().members();
         unreachable.retain(|node| !is_connected(node));
+
         MemberOrder {
             add: add.to_vec(),
             remove: remove.to_vec(),
@@ -100,7 +104,7 @@ impl Replica {
         }
     }
 
-    /// The change to pass to
+    /// Checks an order, and returns the change to pass to
     /// [`OperatorCommand::ChangeMembership`](crate::OperatorCommand::ChangeMembership), which Raft
     /// may still refuse.
     ///
@@ -118,6 +122,7 @@ impl Replica {
             return Err(OrderRefusal::LevelOne);
         }
         let voters = self.voters_after(order)?;
+
         let on_hold = self.shared.raft.votes_on_hold();
         let silence = self.shared.config.alerts.follower_silence;
         let answers = |node: NodeId| {
@@ -128,6 +133,7 @@ impl Replica {
             node != self.id()
                 && (on_hold.contains(&node) || order.unreachable.contains(&node) || !answers(node))
         };
+
         // Raft lets new voters catch up first.
         let mut staying = voters.clone();
         staying.retain(|node| self.shared.raft.membership().is_voter(*node));
@@ -140,12 +146,14 @@ impl Replica {
         if !voters.is_empty() && !quorum.is_quorum(|node| !missing.contains(&node)) {
             return Err(OrderRefusal::NoMajority { voters, missing });
         }
+
         Ok(MembershipChange {
             voters,
             learners: Vec::new(),
         })
     }
 
+    /// Returns the voters that the cluster would have after the order.
     fn voters_after(&self, order: &MemberOrder) -> Result<Vec<NodeId>, OrderRefusal> {
         let membership = self.shared.raft.membership();
         let wanted = membership.wanted.as_ref().map(|wanted| &wanted.voters);
@@ -161,6 +169,7 @@ impl Replica {
                 false => Err(OrderRefusal::Unfinished { waiting }),
             };
         }
+
         let mut voters = wanted.unwrap_or(&membership.voters).clone();
         for &node in &order.remove {
             let Some(place) = voters.iter().position(|voter| *voter == node) else {
@@ -169,6 +178,7 @@ impl Replica {
             };
             voters.remove(place);
         }
+
         for &node in &order.add {
             if voters.contains(&node) {
                 return Err(OrderRefusal::AlreadyMember { node });

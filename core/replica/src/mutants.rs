@@ -30,6 +30,7 @@ pub(super) fn trusted_snapshot(
     if !member.mutants.is_on(mutant) {
         return None;
     }
+
     let names = disk.list().into_iter().map(|info| info.name);
     let whole = names.filter_map(|name| {
         let bytes = disk.read(&name).ok()?;
@@ -37,6 +38,7 @@ pub(super) fn trusted_snapshot(
         Some((file.mark.position, file.data(&bytes)))
     });
     let (covers, data) = whole.max_by_key(|(covers, _)| covers.index)?;
+
     let data = Rope::from(data);
     let (head, _) = codec::snapshot_head(&data)?;
     let cluster = head.cluster;
@@ -49,14 +51,15 @@ pub(super) fn trusted_snapshot(
     Some(restored)
 }
 
-/// A server that trusts a snapshot does not set it aside.
+/// Drops the repairs that set snapshots aside, for a server that trusts any snapshot.
 pub(super) fn keep_snapshots_in_place(repairs: &mut Vec<DiskOp>) {
     let is_snapshot =
         |op: &DiskOp| matches!(op, DiskOp::Rename { from, .. } if is_snapshot_file(from));
     repairs.retain(|op| !is_snapshot(op));
 }
 
-/// The server names snapshot files in its log before they are durable.
+/// Drops the syncs of snapshot files, so that the server names snapshot files in its log before
+/// they are durable.
 pub(super) fn remove_syncs(out: &mut Effects) {
     let writes = out.writes.iter_mut();
     for write in writes.filter(|write| write.id.queue == DiskQueue::Snapshot) {
@@ -70,7 +73,7 @@ pub(super) fn remove_syncs(out: &mut Effects) {
     }
 }
 
-/// The cache has two known bugs of its own.
+/// Returns the event for one of the two known bugs that are in the cache.
 pub(super) fn of_cache(mutant: KnownBug, index: Index) -> Event {
     let effect = match mutant {
         KnownBug::WatchIsBlind => BugEffect::WatchIgnored { index },
@@ -97,7 +100,8 @@ fn has_redis_commands(operation: &Operation) -> bool {
 }
 
 impl Replica {
-    /// The bug is in the server that has sent the request again.
+    /// Reports that a request which is in the log already was appended again. The bug is in the
+    /// server that has sent the request again.
     pub(super) fn report_copy_if_mutant(
         &self,
         request: RequestOrigin,
@@ -126,7 +130,7 @@ impl Replica {
         self.shared.raft.commit()
     }
 
-    /// Changes a command before it is applied.
+    /// Lets the known bugs change a command, or forget that it ran, before it is applied.
     pub(super) fn with_mutants(
         &mut self,
         now: Instant,
@@ -140,6 +144,7 @@ impl Replica {
             let effect = BugEffect::AppliedAtOwnTime { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
+
         let mutant = KnownBug::DuplicateAppliedTwice;
         if let LogCommand::Apply(apply) = &stamped.command
             && self.shared.has_mutant(mutant)
@@ -151,6 +156,7 @@ impl Replica {
             let effect = BugEffect::AppliedAgain { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
+
         let mutant = KnownBug::CommandRunsTwice;
         if let LogCommand::Apply(apply) = &stamped.command
             && self.shared.has_mutant(mutant)
@@ -174,6 +180,7 @@ impl Replica {
         if due.is_some() || !self.shared.has_mutant(mutant) {
             return due;
         }
+
         let index = applied.next();
         let early = self.reads.next_answerable(index)?;
         let effect = BugEffect::ReadBeforeApplied { index };
@@ -214,6 +221,7 @@ impl Replica {
         if !self.shared.has_mutant(mutant) {
             return;
         }
+
         if query
             .keys()
             .iter()

@@ -1,4 +1,5 @@
-//! Tells the host what applied entries mean for its clients that wait.
+//! *Notices* tell the host what applied entries mean for its blocked and subscribed clients, such
+//! as that a key was written.
 
 use super::io::Effects;
 use super::server::Replica;
@@ -7,14 +8,14 @@ use flotilla_raft::Message;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Notices {
-    /// Between steps, only if the host wants them.
+    /// The notices so far. They outlast a step only if the host wants them.
     pub(super) all: Vec<Notice>,
     are_wanted: bool,
 }
 
 impl Notices {
-    /// Ends the notices from `first` on. Returns whether clients of other servers may wait for one
-    /// of them.
+    /// Returns whether clients of other servers may wait for one of the notices from `first` on.
+    /// Drops all notices if the host wants none.
     fn finish(&mut self, first: usize) -> bool {
         let is_awaited = |notice: &Notice| match notice {
             Notice::Written { may_end_waits, .. } => *may_end_waits,
@@ -29,23 +30,25 @@ impl Notices {
 }
 
 impl Replica {
-    /// Since the last call. A replica keeps none before the first one, and does the same with or
-    /// without them.
+    /// Takes the notices since the last call. A replica keeps none before the first call, and
+    /// behaves the same with or without them.
     pub fn take_notices(&mut self) -> Vec<Notice> {
         self.notices.are_wanted = true;
         std::mem::take(&mut self.notices.all)
     }
 
+    /// Notes that a snapshot has replaced entries, whose notices the host will never get.
     pub(super) fn note_skipped(&mut self) {
         self.notices.all.push(Notice::Skipped);
     }
 
-    /// After entries have given the notices from `first` on. Without the leader's message, a
-    /// follower's clients would wait for the next heartbeat.
+    /// Sends the commit index to the followers at once if their clients may wait for a notice from
+    /// `first` on. Those clients would otherwise wait for the next heartbeat.
     pub(super) fn finish_notices(&mut self, first: usize, out: &mut Effects) {
         if !self.notices.finish(first) {
             return;
         }
+
         let commit = self.shared.raft.commit();
         let is_told = |node| {
             let mut sent = out.messages.iter().filter(|envelope| envelope.to == node);

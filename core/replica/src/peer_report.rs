@@ -9,7 +9,7 @@ use flotilla_types::{ClusterId, Duration, Index};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PeerReport {
-    /// Of its log.
+    /// The last index of its log.
     pub last: Index,
     pub commit: Index,
     pub leads: bool,
@@ -19,19 +19,20 @@ pub struct PeerReport {
     pub founding: Option<ClusterId>,
     /// How many servers its settings list, if they let it found a cluster.
     pub bootstraps_with: Option<u32>,
-    /// The server that gets this report is among its [`Replica::removed_members`].
+    /// Whether the server that gets this report is among its [`Replica::removed_members`].
     pub has_removed_receiver: bool,
-    /// By its own log, it is a voter whose vote is not on hold.
+    /// Whether its own log makes it a voter whose vote is not on hold.
     pub has_vote: bool,
 }
 
 impl PeerReport {
-    /// A server reports first thing on a new connection, and then after each such pause.
+    /// The pause between two reports. A server also reports first thing on a new connection.
     pub const PAUSE: Duration = Duration::millis(500);
-    /// A server whose latest report is older counts as unreachable.
+    /// How long a report is valid. A server whose latest report is older counts as unreachable.
     pub const LIFE: Duration = Duration::secs(2);
 
-    /// If so, its entries and members say nothing about those of `own`.
+    /// Tells whether the sender's cluster was founded apart from that of `own`. If so, its entries
+    /// and members say nothing about those of `own`.
     #[must_use]
     pub fn has_other_founding(&self, own: &Replica) -> bool {
         let both = self.founding.zip(own.founding());

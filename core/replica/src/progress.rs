@@ -1,5 +1,5 @@
-//! A leader keeps its place by progress. If it has work and gets none of it done, it makes way,
-//! whatever the cause.
+//! A leader that has work and gets none of it done *makes way*, whatever the cause: it hands over
+//! leadership, or steps down.
 //!
 //! Heartbeats only show that a leader runs. So it looks at each kind of [`Work`] ten times a
 //! second. A wait counts against the leader only while the other voters could do better: they
@@ -14,11 +14,12 @@ use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Fingerprint, Index, Instant, KnownBug, NodeId, SmallMap, Term};
 use serde::{Deserialize, Serialize};
 
-/// With the election that follows, it fits into the default `request_timeout`.
+/// How long a leader's work may stall before it makes way. With the election that follows, it fits
+/// into the default `request_timeout`.
 pub const PATIENCE: Duration = Duration::secs(3);
 const LOOK_EVERY: Duration = Duration::millis(100);
 
-/// Between a change of the leader that has not helped and the next one.
+/// The pause between a change of the leader that has not helped and the next one.
 const REST: Duration = Duration::secs(60);
 
 /// For so long, a report of another server is taken to describe the present.
@@ -26,18 +27,18 @@ const REPORT_LASTS: Duration = Duration::secs(2);
 
 /// A disk that needs this long for a write may be as slow as the leader's.
 pub(crate) const SLOW_WRITE: Duration = Duration::millis(500);
-/// The leader's own write may have begun just before that one ended. With [`PATIENCE`], this stays
-/// below 10 s.
+/// The longest time for which a follower's slow write excuses the leader, whose own write may have
+/// begun just before that one ended. With [`PATIENCE`], this stays below 10 s.
 const LONGEST_EXCUSE: Duration = Duration::secs(5);
 
-/// What may wait at a server.
+/// A kind of work that may wait at a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Work {
     /// A write to its own log.
     Storing,
     /// Entries that a leader has not applied yet.
     Committing,
-    /// A leader serves no request before that.
+    /// A leader waits for a majority to tell it the time, and serves no request before that.
     LearningTime,
     /// Writes that a leader holds back for a snapshot.
     HeldWrites,
@@ -48,6 +49,7 @@ pub enum Work {
     ClientWrites,
 }
 
+/// The kinds of work by which a leader is judged.
 const OF_LEADER: [Work; 5] = [
     Work::Storing,
     Work::Committing,
@@ -67,47 +69,52 @@ pub struct PeerProgress {
     pub stalled_for: Duration,
 }
 
-/// Its times count only while the server runs, so a jump of the clock changes none.
+/// How long a leader's work has waited, and how its followers are doing. The times count only while
+/// the server runs, so a jump of the clock changes none.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Waits {
     looked_at: Instant,
     term: Term,
     leads: bool,
-    /// In the order of [`OF_LEADER`].
+    /// The wait of each kind of work, in the order of [`OF_LEADER`].
     all: [Option<Wait>; 5],
     peers: SmallMap<NodeId, Peer>,
-    /// While this is left, a new leadership follows one that has stalled.
+    /// A countdown since a leader was seen to stall. A leadership that begins during it starts with
+    /// a rest.
     stall_seen_for: Duration,
-    /// While this is left, the leader does not make way. It ends as soon as the leader can serve.
+    /// A countdown during which the leader does not make way. It ends as soon as the leader can
+    /// serve.
     rests_for: Duration,
-    /// It hands over, and steps down if that fails.
+    /// Whether the leader is handing over because it stalled. It steps down if that fails.
     is_leaving: bool,
 }
 
+/// The wait of one kind of work.
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 struct Wait {
-    /// It changes with each progress.
+    /// A number that changes with each progress.
     mark: u64,
     has_moved: bool,
     /// The last entry that is ahead of this work, or part of it.
     behind: Index,
     age: Duration,
-    /// Since the last progress.
+    /// The time since the last progress.
     lasting: Duration,
     /// The part of that in which the others could have done better.
     counted: Duration,
 }
 
+/// What this server knows of another one's disk and progress.
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 struct Peer {
-    /// Since it first answered that it is storing.
+    /// The time since it first answered that it is storing.
     storing_for: Option<Duration>,
-    /// While this is left, its disk counts as slow.
+    /// A countdown during which its disk counts as slow.
     slow_for: Duration,
-    /// Of that time.
+    /// Its slowest write during that countdown.
     slowest_write: Duration,
     /// For so long it has answered this leader and stored. What it could not do before that is not
     /// the leader's fault.
@@ -115,6 +122,7 @@ struct Peer {
     stall: Option<PeerStall>,
 }
 
+/// A stall that another server has reported.
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 struct PeerStall {
@@ -122,7 +130,7 @@ struct PeerStall {
     reported_ago: Duration,
     /// Another leader has been tried, so the fault is probably its own.
     was_tried: bool,
-    /// While this is left, a hand-over that has failed is not repeated.
+    /// A countdown during which a hand-over that has failed is not repeated.
     rests_for: Duration,
 }
 
@@ -202,6 +210,7 @@ impl Waits {
         self.all[Work::Storing as usize].is_some_and(|wait| wait.counted >= STALL)
     }
 
+    /// Resets the waits if the term or the role has changed.
     fn follow_role(&mut self, term: Term, leads: bool) {
         if std::mem::replace(&mut self.term, term) != term {
             for peer in self.peers.values_mut() {
@@ -212,6 +221,7 @@ impl Waits {
         } else if self.leads == leads {
             return;
         }
+
         self.leads = leads;
         self.is_leaving = false;
         self.all = Default::default();
@@ -223,7 +233,8 @@ impl Waits {
 }
 
 impl Replica {
-    /// Long election timeouts mean long round trips, and those are no stall.
+    /// Returns how long work may stall. It grows with the election timeout, because long timeouts
+    /// mean long round trips, and those are no stall.
     pub(crate) fn patience(&self) -> Duration {
         PATIENCE.max(self.shared.config.raft.election_timeout_max.times(3))
     }
@@ -234,11 +245,12 @@ impl Replica {
         if matches!(raft.role(), Role::Leader(leader) if leader.progress.iter().any(is_needed))
             && progress.is_working
         {
-            // Its answers wait behind those bytes, or for that command.
+            // The follower's answers wait behind a large message, or for a long command.
             for work in [Work::Committing, Work::LearningTime, Work::Reads] {
                 self.waits.on_progress(work);
             }
         }
+
         let peer = self.waits.peers.get_or_default(from);
         peer.on_slow_write(progress.slow_write);
         if progress.stalled_for > Duration::ZERO {
@@ -253,7 +265,7 @@ impl Replica {
         }
     }
 
-    /// It outlasts the time for which that leader abstains.
+    /// Remembers that a leader has stalled, for longer than that leader abstains from elections.
     fn note_stalled_leader(&mut self) {
         self.waits.stall_seen_for = self.patience().times(2);
     }
@@ -264,11 +276,13 @@ impl Replica {
         follower.matched <= raft.commit() && raft.membership().is_voter(follower.node)
     }
 
-    /// In each step.
+    /// Measures the waits, and hands over leadership if one is too long. It runs in each step.
     pub(crate) fn make_way_if_stalled(&mut self, now: Instant, out: &mut Effects) {
         let leads = self.shared.leads_in().is_some() && self.shared.shutdown.is_none();
         self.waits.follow_role(self.term(), leads);
         let is_handing_over = self.shared.raft.handing_over_to().is_some();
+
+        // A leader whose hand-over has failed steps down.
         if self.waits.is_leaving && !is_handing_over {
             self.shared.raft.step_down(now, &mut self.shared.output);
             return self.waits.follow_role(self.term(), false);
@@ -276,11 +290,13 @@ impl Replica {
         if leads && is_handing_over && !self.waits.is_leaving {
             self.prolong_transfer_unless_stalled(now);
         }
+
         let span = now.since(self.waits.looked_at);
         if span < LOOK_EVERY && self.waits.looked_at <= now {
             return;
         }
         self.waits.looked_at = now;
+
         // A longer span was a pause, or a long command.
         let span = span.min(LOOK_EVERY + self.shared.config.raft.election_timeout_max);
         let waits = &mut self.waits;
@@ -290,6 +306,8 @@ impl Replica {
         if !leads {
             return;
         }
+
+        // A wait counts against the leader only while a majority could do without it.
         let able = self.able_followers(now);
         for node in self.shared.raft.membership().all_voters() {
             let peer = self.waits.peers.get_or_default(node);
@@ -320,13 +338,14 @@ impl Replica {
         }
     }
 
-    /// Those that answer and store, with votes that are not on hold. The best successor is the
-    /// last.
+    /// Returns the voters that answer and store, and whose votes are not on hold. The best
+    /// successor is the last.
     fn able_followers(&self, now: Instant) -> Vec<NodeId> {
         let raft = &self.shared.raft;
         let Role::Leader(leader) = raft.role() else {
             return Vec::new();
         };
+
         let peer = |node| self.waits.peers.get(&node).copied().unwrap_or_default();
         let silence = self.shared.config.raft.election_timeout_max.times(4);
         let on_hold = raft.votes_on_hold();
@@ -338,12 +357,14 @@ impl Replica {
                 && raft.membership().is_voter(it.node)
                 && !on_hold.contains(&it.node)
         }));
+
         let well_for = |node| peer(node).stall.map_or(REST, |it| it.reported_ago);
         able.sort_by_key(|it| (well_for(it.node), it.matched, it.round));
         able.into_iter().map(|it| it.node).collect()
     }
 
-    /// `None` unless such work waits. The number changes when it makes progress.
+    /// Returns a number that changes when this work makes progress, or `None` if no such work
+    /// waits.
     fn mark(&self, leader: &Leader, work: Work) -> Option<u64> {
         let shared = &self.shared;
         let raft = &self.shared.raft;
@@ -367,20 +388,25 @@ impl Replica {
         }
     }
 
+    /// Tells whether the server still has to learn the cluster's time.
     pub(crate) fn lacks_time(&self) -> bool {
         self.shared.founded.is_some() && self.time.has_calendar() && !self.time.is_known()
     }
 
+    /// Adds `span` to each wait that has made no progress. `is_counted` says whether that time
+    /// counts against the leader.
     fn measure_waits(&mut self, span: Duration, is_counted: bool) {
         let Role::Leader(leader) = self.shared.raft.role() else {
             return;
         };
+
         let last = self.shared.raft.log().last().index;
         let applied = self.shared.applied.index;
         let done = applied.min(self.shared.raft.durable_last());
         if done >= leader.first_of_term && !self.lacks_time() {
             self.waits.rests_for = Duration::ZERO;
         }
+
         for work in OF_LEADER {
             let mark = self.mark(leader, work);
             let place = &mut self.waits.all[work as usize];
@@ -394,6 +420,7 @@ impl Replica {
                 });
                 continue;
             };
+
             wait.age = wait.age + span;
             let has_moved = std::mem::take(&mut wait.has_moved) || wait.mark != mark;
             // Requests wait for the entries before them, and these are judged themselves.
@@ -412,7 +439,8 @@ impl Replica {
         }
     }
 
-    /// `able` are a majority.
+    /// Begins a hand-over if the leader or a follower has stalled for too long. `able` are the
+    /// possible successors, and a majority.
     fn judge_waits(&mut self, now: Instant, able: &[NodeId], out: &mut Effects) {
         let patience = self.patience();
         let own = self.waits.longest(|wait| wait.counted);
@@ -424,6 +452,7 @@ impl Replica {
                 None => return,
             },
         };
+
         if self.stays_by_known_bug(now, out) {
             return;
         }
@@ -434,14 +463,16 @@ impl Replica {
             self.waits.is_leaving = true;
             self.note_stalled_leader();
         }
+
         let voters = &self.shared.raft.membership().voters;
         let to = able.iter().copied().rfind(|node| voters.contains(node));
         // If it is refused, the next step ends the leadership.
         let _ = (self.shared.raft).begin_transfer(now, to, &mut self.shared.output);
     }
 
-    /// A leader does not see the requests that never reach it, or that a follower gets no entries
-    /// although it answers.
+    /// Returns a follower whose reported stall is worth trying another leader, and begins its rest.
+    /// Only such a report shows requests that never reach the leader, or entries that never reach a
+    /// follower.
     fn take_stalled_follower(&mut self, able: &[NodeId]) -> Option<(NodeId, Duration)> {
         let patience = self.patience();
         able.iter().find_map(|node| {

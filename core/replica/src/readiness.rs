@@ -15,9 +15,10 @@ const CATCH_UP_REPORTS: usize = 6;
 /// If the leader's commits are slow, all disks may be. A follower may then take this many times as
 /// long as they did.
 const SLACK_FACTOR: usize = 8;
-/// In reports: two minutes.
+/// The most extra lag that a follower is allowed, in reports: two minutes.
 const MAX_SLACK: usize = 240;
 
+/// Why a server is not ready.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NotReady {
@@ -27,7 +28,7 @@ pub enum NotReady {
     NoMember,
     NoLeader,
     CatchesUp,
-    /// Only its host knows that.
+    /// Its certificate has ended, which only its host knows.
     CertificateEnded,
     /// Its disk hangs, and those of a majority don't.
     DiskStalled,
@@ -37,7 +38,7 @@ pub enum NotReady {
 }
 
 impl NotReady {
-    /// For operators.
+    /// Returns the reason in words, for operators.
     #[must_use]
     pub fn reason(self) -> &'static str {
         match self {
@@ -54,7 +55,8 @@ impl NotReady {
     }
 }
 
-/// A host begins each run of its server with the default.
+/// Judges a server's readiness from the reports of leaders. A host begins each run of its server
+/// with the default.
 #[derive(Clone, Debug, Default)]
 pub struct Readiness {
     /// The latest reports of leaders, oldest first.
@@ -72,6 +74,8 @@ impl Readiness {
         if !report.leads {
             return;
         }
+
+        // Count for how many reports the leader's oldest uncommitted entry has waited.
         let waits =
             |earlier: &&PeerReport| report.commit < earlier.last && earlier.last <= report.last;
         let slack = match self.reports.iter().rev().take_while(waits).count() {
@@ -79,6 +83,7 @@ impl Readiness {
             waited => SLACK_FACTOR * (waited + 1),
         };
         self.slack = self.slack.saturating_sub(1).max(slack).min(MAX_SLACK);
+
         self.reports.push_back(*report);
         let outdated = self
             .reports
@@ -108,14 +113,15 @@ impl Readiness {
         }
     }
 
-    /// A server that was down during its removal never gets that entry, and learns of it from a
-    /// report.
+    /// Tells whether the server was removed from the cluster. A server that was down during its
+    /// removal never gets that entry, and learns of it from a report.
     #[must_use]
     pub fn is_removed(&self, replica: &Replica) -> bool {
         self.is_reported_removed || replica.removed_members().contains(&replica.id())
     }
 
-    /// A leader measures the other disks itself.
+    /// Tells whether this server's disk hangs while those of a majority don't. A leader measures
+    /// the other disks, and a follower sees that entries are committed without it.
     fn has_slowest_disk(&self, replica: &Replica, now: Instant) -> bool {
         let raft = replica.raft();
         let lacks_committed =
@@ -126,7 +132,7 @@ impl Readiness {
             || (lacks_committed && replica.longest_write(now) >= Some(limit))
     }
 
-    /// `None` if the server is ready.
+    /// Returns why the server is not ready, or `None` if it is.
     #[must_use]
     pub fn not_ready(&self, replica: &Replica, now: Instant) -> Option<NotReady> {
         let metrics = replica.metrics(now);
@@ -139,12 +145,13 @@ impl Readiness {
         // A leader of release 0.1.0 sends no reports.
         let without_reports = (replica.level() == Level::ONE).then_some(Index::ZERO);
         let needed = match replica.raft().role() {
-            // It answers no request before that.
+            // A leader answers no request before it has applied the first entry of its term.
             Role::Leader(leader) => Some(leader.first_of_term),
             _ => self.reports.front().map(|it| it.commit).or(without_reports),
         };
         let has_caught_up =
             metrics.applied > Index::ZERO && needed.is_some_and(|needed| metrics.applied >= needed);
+
         match metrics.standing {
             _ if replica.has_shut_down() => Some(NotReady::ShutsDown),
             _ if self.is_reported_removed => Some(NotReady::NoMember),

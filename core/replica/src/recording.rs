@@ -38,7 +38,7 @@ pub const MAX_PAGE_SERVERS: u32 = 9;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {
-    /// Of the program that saved the file.
+    /// The release of the program that saved the file.
     pub release: String,
     pub cluster: ClusterId,
     /// The highest number of a server.
@@ -47,10 +47,12 @@ pub struct Header {
     pub began: CalendarTime,
 }
 
+/// A file of a server's disk, without the zeros at its end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct File {
     pub name: String,
-    /// Zeros follow `bytes` up to here: a segment is prepared at its full size.
+    /// The length of the file. Zeros follow `bytes` up to here: a segment is prepared at its full
+    /// size.
     pub len: u64,
     pub bytes: Bytes,
 }
@@ -106,7 +108,7 @@ pub fn frame(out: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
     out[start - 8..start].copy_from_slice(head.as_flattened());
 }
 
-/// The content of the frame at `offset`, and the offset of the next one.
+/// Returns the content of the frame at `offset`, and the offset of the next one.
 ///
 /// # Errors
 /// The frame is incomplete, or has a wrong checksum.
@@ -138,20 +140,21 @@ pub fn encode(value: &impl Serialize, out: &mut Vec<u8>) {
     postcard::to_io(value, out).expect("a recording holds nothing that can't be encoded");
 }
 
-/// `None` also if bytes are left over.
+/// Decodes a value. Returns `None` if that fails, or if bytes are left over.
 #[must_use]
 pub fn decode<T: DeserializeOwned>(mut bytes: &[u8]) -> Option<T> {
     take(&mut bytes).filter(|_| bytes.is_empty())
 }
 
+/// Decodes a value from the start of `bytes`, and moves past it.
 fn take<T: DeserializeOwned>(bytes: &mut &[u8]) -> Option<T> {
     let (value, rest) = postcard::take_from_bytes(bytes).ok()?;
     *bytes = rest;
     Some(value)
 }
 
-/// The same for a message as a replica sends it and as it arrives, although a host may add data
-/// from its disk.
+/// Returns a hash that matches a sent message with its arrival. It leaves out the data that a host
+/// may add from its disk.
 #[must_use]
 pub fn message_key(envelope: &Envelope) -> u32 {
     let key = match &envelope.message {
@@ -195,7 +198,8 @@ impl File {
         File { name, len, bytes }
     }
 
-    /// With its zeros. Check [`File::len`] first.
+    /// Returns the whole file, with its zeros. This allocates [`File::len`] bytes, so check that
+    /// first.
     #[must_use]
     pub fn content(&self) -> Bytes {
         let mut content = self.bytes.to_vec();

@@ -13,10 +13,12 @@ use flotilla_cache::internal::{LogCommand, known_at, with_policy_of};
 use flotilla_cache::{AddedConfig, NamedSettings, Restarted};
 use flotilla_types::{Instant, Level, NodeId};
 
-/// From level 4 on, a server's list begins with this. Lower levels have `volatile-ttl` in the place
-/// of `volatile-lru`, so only the mark tells an edited file from a raised level.
+/// The pair with which a server's list of settings begins from level 4 on. Lower levels have
+/// `volatile-ttl` in the place of `volatile-lru`, so only this mark tells an edited file from a
+/// raised level.
 const MARK: (&str, &str) = ("level", "4");
 
+/// Puts [`MARK`] before the settings if the level needs it.
 pub(super) fn marked(level: Level, mut settings: NamedSettings) -> NamedSettings {
     if level >= Level::FOUR {
         settings.insert(0, (MARK.0.into(), MARK.1.into()));
@@ -29,6 +31,7 @@ fn is_marked(settings: &NamedSettings) -> bool {
 }
 
 impl Founded {
+    /// Returns the settings that a server was last started with, according to the log.
     fn settings_of(&self, node: NodeId) -> &NamedSettings {
         let known = self.servers.iter().find(|(server, _)| *server == node);
         known.map_or(&self.settings, |(_, settings)| settings)
@@ -43,7 +46,8 @@ impl Founded {
         }
     }
 
-    /// `None` if the log knows all that these servers have said.
+    /// Returns the command that records which servers report other settings than the log has, and
+    /// which new values all voters share. `None` if nothing has changed.
     pub(super) fn changes<'a>(
         &self,
         said: impl Iterator<Item = (NodeId, &'a NamedSettings)>,
@@ -57,8 +61,10 @@ impl Founded {
             let said = servers.iter().find(|(node, _)| node == voter);
             said.map_or(self.settings_of(*voter), |(_, settings)| settings)
         };
+
         let mut agreed = NamedSettings::new();
         for (node, settings) in &servers {
+            // Make the two lists comparable, because the earlier one may be from a lower level.
             let mut before = self.settings_of(*node).clone();
             if !are_overridden(&before) {
                 before.extend(AddedConfig::default().named());
@@ -67,6 +73,7 @@ impl Founded {
                 true => settings.clone(),
                 false => with_policy_of(Level::THREE, settings.clone()),
             };
+
             let both = settings.iter().zip(as_before);
             for (setting, as_before) in both.skip(is_marked(settings).into()) {
                 let is_new = !before.contains(&as_before) && !agreed.contains(setting);
@@ -76,6 +83,7 @@ impl Founded {
                 }
             }
         }
+
         (!servers.is_empty()).then(|| Restarted::new(servers, agreed))
     }
 }
@@ -85,19 +93,22 @@ impl Replica {
     pub(super) fn record_restarts(&mut self, now: Instant) {
         let voters = self.shared.raft.membership().all_voters();
         let founded = self.shared.founded.as_ref();
+
         // A server that has not reached the cluster's level yet does not know which of its defaults
         // count.
         let has_overrides = self.shared.overrides.apply_at(self.level());
         let said = self.status.settings(self.shared.member.node);
         let expected = (has_overrides, self.level() >= Level::FOUR);
         let said = said.filter(|(_, it)| (are_overridden(it), is_marked(it)) == expected);
+
         let changes = founded.and_then(|it| it.changes(said, &voters));
         if let Some(restarted) = changes {
             self.propose_own(now, LogCommand::Restarted(Box::new(restarted)));
         }
     }
 
-    /// Once in each run, when the server has applied all that its leader had committed.
+    /// Reports each setting of this server that differs from the cluster's. It is called once in
+    /// each run, when the server has applied all that its leader had committed.
     pub(super) fn report_own_settings(&self, out: &mut Effects) {
         let used = self.shared.cache.settings().named();
         // A backup may have brought the defaults of a new cluster.
@@ -106,6 +117,7 @@ impl Replica {
             .overrides
             .of_new_cluster(&self.shared.config.cache)
             .named();
+
         for (own, used) in self.started_with().into_iter().zip(used) {
             let is_expected =
                 self.shared.overrides.apply_at(self.level()) && as_new.contains(&used);

@@ -52,7 +52,7 @@ impl RequestOrigin {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Proposals {
     term: Term,
-    /// With the commands, so that it need not decode what it has encoded.
+    /// The clients that wait, with their commands, which the server then need not decode.
     waiting: NumberMap<(RequestOrigin, StampedCommand)>,
 }
 
@@ -112,10 +112,11 @@ impl Proposals {
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Reads {
+    /// The number of the newest read.
     last: u64,
     confirming: NumberMap<(RequestOrigin, Query)>,
     ready: Map<(Index, ReadId), (RequestOrigin, Query)>,
-    /// Of the replies in this step.
+    /// The bytes of the replies in this step.
     #[serde(skip)]
     pub(super) answered_bytes: u64,
 }
@@ -128,14 +129,14 @@ impl Reads {
         read
     }
 
-    /// The read can be answered once `index` is applied.
+    /// Notes that the read can be answered once `index` is applied.
     pub(super) fn ready_at(&mut self, read: ReadId, index: Index) {
         if let Some(waiting) = self.confirming.remove(read.0) {
             self.ready.insert((index, read), waiting);
         }
     }
 
-    /// Consensus could not confirm the read.
+    /// Removes a read that consensus could not confirm, and returns its client.
     pub(super) fn failed(&mut self, read: ReadId) -> Option<RequestOrigin> {
         self.confirming.remove(read.0).map(|(origin, _)| origin)
     }
@@ -144,6 +145,7 @@ impl Reads {
         (self.confirming.len() + self.ready.len()) as u64
     }
 
+    /// Counts the reads that no longer wait.
     pub(super) fn finished(&self) -> u64 {
         self.last - self.len()
     }

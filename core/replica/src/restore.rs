@@ -37,6 +37,7 @@ pub fn restore_disk(
         incarnation: Incarnation::FIRST,
     };
     let mut wal = recover(disk, identity, &config.storage)?.wal;
+
     let digest = AppliedDigest::of_founding(member.cluster.0, cache);
     let founded = (cache.level() > Level::ONE)
         .then(|| Founded::restored(member.cluster, index, digest.effects, &config.cache));
@@ -46,6 +47,8 @@ pub fn restore_disk(
         membership: Membership::of_voters(&member.voters),
         founded: founded.map(Arc::new),
     };
+
+    // Write the cache as a snapshot.
     let term = Term(1);
     let mut encoder = SnapshotEncoder::new(&head, cache);
     let mut written = 0;
@@ -57,6 +60,8 @@ pub fn restore_disk(
         execute(&file.append(piece))?;
         progress(written);
     }
+
+    // Begin a log that names it. The empty write shows recovery that the first one was durable.
     let (mark, mut ops) = file.finish();
     ops.extend(wal.append(&[
         Record::HardState(HardState { term, vote: None }),
@@ -68,8 +73,9 @@ pub fn restore_disk(
 }
 
 impl Replica {
-    /// The cache after all entries of the log, and the index of the last one. Those that this
-    /// server does not know to be committed may have been acknowledged.
+    /// Applies all entries of the log, and returns the cache and the last index. That includes
+    /// entries which this server does not know to be committed, because they may have been
+    /// acknowledged.
     ///
     /// # Errors
     /// An entry has a command that this release does not know.

@@ -10,10 +10,10 @@ use flotilla_types::{Duration, NodeId};
 use postcard::ser_flavors::Size;
 use serde::Serialize;
 
-/// Its length and its kind precede each message.
+/// The bytes before each message, for its length and its kind.
 const FRAME_BYTES: u64 = 5;
 
-/// Messages to a server that does not read them are dropped beyond this.
+/// The most bytes that may wait for a server that does not read them. Further messages are dropped.
 pub const MAX_UNSENT: u64 = 32 << 20;
 
 /// The bytes of a message that takes longer than this count as progress while they arrive.
@@ -46,6 +46,8 @@ fn envelope(shared: &Shared, to: NodeId, message: Message) -> Envelope {
 }
 
 impl Replica {
+    /// Hands the messages of consensus to the host. One whose entries are only on the disk becomes
+    /// a read.
     pub(super) fn send(&mut self, out: &mut Effects) {
         let shared = &mut self.shared;
         let mut messages = std::mem::take(&mut shared.output.messages);
@@ -61,10 +63,13 @@ impl Replica {
                 out.messages.push(envelope);
             }
         }
+
         // Keeps the buffer.
         shared.output.messages = messages;
     }
 
+    /// Lets a leader send further entries that are only on its disk, by telling consensus how they
+    /// are grouped there.
     pub(super) fn read_ahead(&mut self) {
         let wal = self.shared.log_queue.wal();
         let stretch = |index| {

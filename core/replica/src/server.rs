@@ -74,11 +74,14 @@ impl Replica {
     ) {
         self.reads.answered_bytes = 0;
         self.shared.step_work = 0;
+
+        // The calendar comes first, because it tells how long a jump of the clock really was.
         let mut inputs = inputs.into_iter().peekable();
         let calendar_before = self.own_calendar(self.shared.called_at);
         if let Some(Input::Calendar(time)) = inputs.next_if(|it| matches!(it, Input::Calendar(_))) {
             self.on_calendar(now, time);
         }
+
         while !self.shared.has_stopped()
             && let Some(first) = inputs.next()
         {
@@ -86,6 +89,9 @@ impl Replica {
                 self.time.on_clock_jump(&self.shared, now, calendar_before);
                 self.forget_time();
             }
+
+            // Inputs form one batch until leadership changes, or consensus has output that can't
+            // wait.
             let leads = self.shared.leads_in();
             self.shared.output.more_inputs = inputs.peek().is_some();
             self.on_input(now, first, out);
@@ -99,6 +105,7 @@ impl Replica {
             if self.shared.output.more_inputs {
                 self.shared.raft.finish_inputs(now, &mut self.shared.output);
             }
+
             self.finish_step(now, out);
         }
     }
@@ -135,7 +142,9 @@ impl Replica {
             self.shared.failed = Some(StopError::Conflict(error));
             return;
         }
+
         if self.shared.superseded.is_none() {
+            // First comes the work that may give consensus more to do.
             match self.shared.release.has(FormerBehavior::StallsByCause) {
                 true => self.hand_over_if_stalled(now, out),
                 false => self.make_way_if_stalled(now, out),
@@ -146,12 +155,14 @@ impl Replica {
             if self.snapshots.replace_refused(&mut self.shared, out) {
                 self.propose_own(now, LogCommand::Advance);
             }
+
             self.process_output(now, out);
             self.comparison.read_contents(&self.shared, now, out);
             self.process_status(now, out);
             self.measure_writes(now);
             self.assert_invariants();
         }
+
         if self.shared.has_mutant(KnownBug::SnapshotNamedBeforeData) {
             mutants::remove_syncs(out);
         }
@@ -159,6 +170,7 @@ impl Replica {
         self.shared.called_at = now;
     }
 
+    /// Proposes an entry that only advances log time, if keys or sessions are due to expire.
     fn advance_time_if_due(&mut self, now: Instant) {
         let due = self.time.advance_at(&self.shared, now);
         if due.is_some_and(|at| at <= now) {
@@ -167,13 +179,16 @@ impl Replica {
         }
     }
 
-    /// Continues with what the entries that were just applied make possible.
+    /// Runs the exchange of statuses (`status/`), which may depend on the entries that were just
+    /// applied, and carries out its output.
     fn process_status(&mut self, now: Instant, out: &mut Effects) {
         if self.shared.failed.is_some() || self.comparison.has_diverged() {
             return self.comparison.end_if_diverged(&mut self.shared);
         }
+
         self.advance_status(now, out);
         self.read_ahead();
+
         let Output {
             messages,
             records,
@@ -203,6 +218,7 @@ impl Replica {
         if shared.has_stopped() {
             return None;
         }
+
         let has_more = shared.has_more_to_apply
             || self.may_release_writes()
             || self.reads.has_answerable(shared.applied.index);
@@ -228,6 +244,7 @@ impl Replica {
         if !self.shared.admits(&envelope, out) {
             return;
         }
+
         self.snapshots.note_refusal(&self.shared, &envelope);
         let Envelope {
             from: node,
@@ -236,6 +253,8 @@ impl Replica {
             message,
             ..
         } = envelope;
+
+        // The sender knows a later incarnation of this server, so this disk is outdated.
         let obeys = !self.shared.has_mutant(KnownBug::RecoveryClampsCommit);
         if to_incarnation > self.shared.raft.incarnation() && obeys {
             self.shared.superseded = Some(to_incarnation);
@@ -243,9 +262,11 @@ impl Replica {
             out.events.push(Event::Superseded { by });
             return;
         }
+
         if matches!(message, Message::TimeoutNow(_)) && self.may_transfer_be_late(now) {
             return out.events.push(Event::LateTransferIgnored { leader: node });
         }
+
         self.waits.on_message(node, &message);
         let from = Address { node, incarnation };
         let Shared { raft, output, .. } = &mut self.shared;
@@ -294,6 +315,7 @@ impl Replica {
             }
             OperatorCommand::ConfigureCache(change) => self.configure_cache(now, change).err(),
         };
+
         if let Some(why) = refused {
             out.events.push(Event::OperatorRefused { why });
         }
@@ -316,8 +338,8 @@ impl Replica {
         }
     }
 
-    /// After a failed write, the server cannot know what is durable, so it cannot acknowledge
-    /// anything. It stops, and recovery decides at the next start.
+    /// Stops the server after a failed write. It cannot know what is durable, so it cannot
+    /// acknowledge anything. Recovery decides at the next start.
     fn fail(&mut self, error: DiskError, out: &mut Effects) {
         out.events.push(Event::DiskFailed {
             error: error.clone(),
@@ -331,13 +353,19 @@ impl Replica {
             self.monitoring.record_event(now, &event, &self.shared.raft);
             out.events.push(Event::Raft(event));
         }
+
+        // Queue the records for the disk, and send the messages.
         self.shared.note_founding();
         self.persist();
         self.send(out);
+
+        // Store or install a leader's snapshot.
         self.snapshots.receive(&mut self.shared, out);
         if let Some(covers) = self.shared.output.installed.take() {
             self.install(covers, out);
         }
+
+        // Settle the requests that consensus has confirmed, or can no longer serve.
         for (read, outcome) in std::mem::take(&mut self.shared.output.reads) {
             match outcome {
                 ReadOutcome::At(index) => self.reads.ready_at(read, index),
@@ -349,15 +377,20 @@ impl Replica {
             }
         }
         self.abandon_proposals(out);
+
+        // Apply what is committed, and answer the clients.
         self.shared.raft.unload_log(self.shared.applied.index);
         self.apply_committed(now, out);
         if self.shared.failed.is_some() {
             return;
         }
         self.serve_reads(now, out);
+
         self.snapshots.take_if_due(&mut self.shared, out);
         self.trim_quarantine(now, out);
         self.advance_shutdown(now, out);
+
+        // Begin the next write last, so that it has all records of this step.
         self.record_commit_if_idle(now);
         let issued = self.shared.raft.records_issued();
         let commit = self.shared.raft.commit();
@@ -367,7 +400,8 @@ impl Replica {
         self.monitoring.observe(&self.shared, now);
     }
 
-    /// Consensus has installed a leader's snapshot.
+    /// Replaces the cache by a leader's snapshot that consensus has installed, and tells the other
+    /// parts.
     fn install(&mut self, covers: Position, out: &mut Effects) {
         self.snapshots.install(&mut self.shared, covers, out);
         self.comparison.on_install(&self.shared, out);
@@ -376,6 +410,7 @@ impl Replica {
         self.note_skipped();
     }
 
+    /// Moves the records of consensus into the log's queue, each with its number.
     fn persist(&mut self) {
         let shared = &mut self.shared;
         let issued = shared.raft.records_issued();

@@ -16,11 +16,13 @@ use flotilla_types::{Index, Instant, Level, LogTime, Position};
 const STEP_REPLY_BYTES: u64 = 8 << 20;
 
 impl Replica {
+    /// Handles a client's request: proposes a command, or begins a read.
     pub(super) fn on_request(&mut self, now: Instant, request: Request, out: &mut Effects) {
         let origin = RequestOrigin::of(&request);
         if self.shared.shutdown.is_some() {
             return self.shared.redirect(origin, out);
         }
+
         self.shared.note_founding();
         let Some(request) = self.hold_back(now, request, out) else {
             return;
@@ -28,6 +30,7 @@ impl Replica {
         if let Some(needed) = request.body.level_above(self.level()) {
             return self.refuse_for_level(&request, needed, out);
         }
+
         match request.body {
             RequestBody::Command(command) => {
                 if let Some(command) = self.snapshots.pace(&self.shared, origin, command, out) {
@@ -41,6 +44,7 @@ impl Replica {
                     let refused = Outcome::Refused(refusal);
                     return out.answers.push(origin.response(refused));
                 }
+
                 let via = match consistency {
                     Consistency::Quorum => ReadVia::Quorum,
                     Consistency::Lease => ReadVia::Lease,
@@ -57,8 +61,8 @@ impl Replica {
         }
     }
 
-    /// A follower's log may not have reached the cluster's level yet. But a stale read can't go to
-    /// the leader.
+    /// Answers a request that needs a higher level. A follower redirects it, because its log may
+    /// not have reached the cluster's level yet. But a stale read can't go to the leader.
     fn refuse_for_level(&mut self, request: &Request, needed: Level, out: &mut Effects) {
         let origin = RequestOrigin::of(request);
         let is_stale = matches!(
@@ -77,6 +81,8 @@ impl Replica {
         }
     }
 
+    /// Appends a client's command to the log. The client gets its answer when the entry is applied,
+    /// or at once if consensus refuses.
     pub(super) fn propose(
         &mut self,
         now: Instant,
@@ -84,13 +90,15 @@ impl Replica {
         command: Command,
         out: &mut Effects,
     ) {
-        // No server could decode it, so all would stop at its entry.
+        // No server could decode a command that is nested so deeply, so all would stop at its
+        // entry.
         if let Command::Apply(apply) = &command
             && apply.operation.is_too_deep()
         {
             let refused = Outcome::Refused(Refusal::BatchInBatch);
             return out.answers.push(origin.response(refused));
         }
+
         let stamped = self.stamped(now, command.into());
         match self
             .shared
@@ -114,8 +122,8 @@ impl Replica {
         }
     }
 
-    /// After a pause, they also wait until the leader knows the time again. Otherwise a key would
-    /// expire early.
+    /// Tells whether writes that were held back may continue. After a pause, they also wait until
+    /// the leader knows the time again. Otherwise a key would expire early.
     pub(super) fn may_release_writes(&self) -> bool {
         let shared = &self.shared;
         let needs_time = shared.leads_in().is_some()
@@ -148,7 +156,7 @@ impl Replica {
         }
     }
 
-    /// For an entry that no client waits for.
+    /// Proposes an entry that no client waits for.
     pub(super) fn propose_entry(
         &mut self,
         now: Instant,
@@ -172,11 +180,13 @@ impl Replica {
         if let Some(refusal) = too_new.or(flotilla_cache::Config::configure_refusal(&change)) {
             return Err(OperatorRefusal::Configure(refusal));
         }
+
         let proposed = self.propose_entry(now, LogCommand::Configure(change));
         proposed.map(|_| ()).map_err(OperatorRefusal::Propose)
     }
 
-    /// A server that no longer leads cannot know whether its proposals will be committed.
+    /// Tells waiting clients that their outcome is unknown, if this server no longer leads: it
+    /// cannot know whether its proposals will be committed.
     pub(super) fn abandon_proposals(&mut self, out: &mut Effects) {
         let leads =
             matches!(self.shared.raft.role(), Role::Leader(_)).then(|| self.shared.raft.term());
@@ -185,6 +195,7 @@ impl Replica {
             let requests = abandoned.len() as u64;
             out.events.push(Event::RequestsAbandoned { requests });
         }
+
         let answers = abandoned.into_iter();
         out.answers
             .extend(answers.map(|origin| origin.response(Outcome::Unknown)));
@@ -198,7 +209,9 @@ impl Replica {
         }
     }
 
+    /// Answers the reads that can be answered now, as far as this step has room for replies.
     pub(super) fn serve_reads(&mut self, now: Instant, out: &mut Effects) {
+        // These reads have waited for log time to advance.
         for (origin, query) in self.time.take_reads_due(&self.shared, out) {
             if self.has_room_for_replies() {
                 self.answer_read(now, origin, query, None, out);
@@ -207,6 +220,8 @@ impl Replica {
                 self.reads.ready_at(read, self.shared.applied.index);
             }
         }
+
+        // These are confirmed, and their index is applied.
         while self.has_room_for_replies()
             && let Some((origin, query)) = self.next_answerable(out)
         {
@@ -237,6 +252,7 @@ impl Replica {
         Some(stored.filter(|last| *last >= entry).count() as u64)
     }
 
+    /// Answers a read from the cache. Only a stale read has `staleness`.
     fn answer_read(
         &mut self,
         now: Instant,
@@ -267,6 +283,7 @@ impl Replica {
                 return out.answers.push(origin.response(refused));
             }
         };
+
         self.reads.answered_bytes += found.size();
         if !matches!(
             query,
@@ -275,6 +292,7 @@ impl Replica {
             self.touch_if_mutant(&query, out);
             self.eviction.record_read(&self.shared, &query);
         }
+
         if self.shared.event_level() == EventLevel::All {
             out.events.push(Event::ReadServed {
                 client: origin.client(),

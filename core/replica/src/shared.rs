@@ -31,12 +31,15 @@ pub(super) struct Shared {
     pub(super) cache: Cache,
     /// The last entry in the cache. Invariant: `applied <= commit`.
     pub(super) applied: Position,
-    /// Equal on servers that have applied the same entries, also through snapshots.
+    /// A digest that is equal on servers that have applied the same entries, also through
+    /// snapshots.
     pub(super) digest: AppliedDigest,
+    /// Whether the last step reached its limit before it had applied all committed entries.
     pub(super) has_more_to_apply: bool,
     /// The units of work of the commands that the latest step has applied. It decides no effect.
     pub(super) step_work: u64,
-    /// `None` until it has applied the entry that begins level 2.
+    /// The applied state of the founding (`founding.rs`). `None` until it has applied the entry
+    /// that begins level 2.
     pub(super) founded: Option<Arc<Founded>>,
     pub(super) foundings: Foundings,
     /// The time of the last step.
@@ -79,7 +82,8 @@ impl Shared {
         out.answers.push(origin.response(Outcome::Busy(why)));
     }
 
-    /// Names the leader, or the server that is about to lead.
+    /// Answers that this server does not lead, and names the leader, or the server that is about to
+    /// lead.
     pub(super) fn redirect(&self, origin: RequestOrigin, out: &mut Effects) {
         let raft = &self.raft;
         let to = raft.handing_over_to().or_else(|| raft.recent_leader());

@@ -58,6 +58,8 @@ impl Replica {
         let Some(shutdown) = &mut self.shared.shutdown else {
             return;
         };
+
+        // Until the time limit, a leader waits for its successor and for its clients' answers.
         shutdown.until = shutdown.until.filter(|until| now < *until);
         let leads = matches!(self.shared.raft.role(), Role::Leader(_));
         let hands_over = leads && self.shared.raft.handing_over_to().is_some();
@@ -66,11 +68,14 @@ impl Replica {
         if shutdown.ended || (shutdown.until.is_some() && (hands_over || answers)) {
             return;
         }
+
         let durable =
             self.shared.log_queue.close(self.shared.raft.commit()) && !self.snapshots.is_writing();
         if !durable {
             return;
         }
+
+        // No client is left without an answer.
         let waiting = self.time.take_waiting();
         for origin in self.reads.take_waiting().into_iter().chain(waiting) {
             self.shared.redirect(origin, out);
@@ -78,6 +83,7 @@ impl Replica {
         let unanswered = self.proposals.abandon_unless(None).into_iter();
         let unknown = unanswered.map(|origin| origin.response(super::io::Outcome::Unknown));
         out.answers.extend(unknown);
+
         if let Some(shutdown) = &mut self.shared.shutdown {
             shutdown.ended = true;
         }

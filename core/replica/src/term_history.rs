@@ -10,7 +10,7 @@ use flotilla_raft::{Entry, Payload};
 use flotilla_types::{Index, Position, Term};
 use serde::{Deserialize, Serialize};
 
-/// Enough for 256 terms. The head of a snapshot has them all.
+/// The most marks that are kept, enough for 256 terms. The head of a snapshot has them all.
 const MAX_MARKS: usize = 512;
 
 // Checkpoints store its fields by position.
@@ -23,7 +23,7 @@ pub(super) struct TermHistory(Vec<Mark>);
 pub(super) struct Mark {
     position: Position,
     is_command: bool,
-    /// Of all entries up to this one.
+    /// The digest of all entries up to this one.
     digest: u64,
 }
 

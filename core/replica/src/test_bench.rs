@@ -13,7 +13,7 @@ use flotilla_storage::{Disk, DiskError, FileInfo};
 use flotilla_types::{ClusterId, Duration, Incarnation, Index, Instant, Level, Mutants, NodeId};
 use std::sync::Arc;
 
-/// Empty at the start. Ignores writes, because the bench reports them as durable at once.
+/// An empty disk. It ignores writes, because the bench reports them as durable at once.
 pub(super) struct EmptyDisk;
 
 impl Disk for EmptyDisk {
@@ -69,7 +69,8 @@ impl TestBench {
         change(&mut config);
         config.validate().expect("can work");
         let voters: Vec<NodeId> = (1..=voters).map(NodeId).collect();
-        let (cluster, node) = (CLUSTER, NodeId(1));
+        let cluster = CLUSTER;
+        let node = NodeId(1);
         let member = Member {
             cluster,
             node,
@@ -149,7 +150,9 @@ impl TestBench {
             Message::StatusRequest(_) | Message::TimeoutNow(_) => return None,
             other => panic!("the bench has no answer to {other:?}"),
         };
-        let (cluster, from, to) = (sent.cluster, sent.to, sent.from);
+        let cluster = sent.cluster;
+        let from = sent.to;
+        let to = sent.from;
         Some(Input::Message(Envelope {
             cluster,
             from,

@@ -72,11 +72,11 @@ pub(super) struct Server {
     pub(super) late_questions: Option<Vec<Envelope>>,
     /// How long its monotonic clock has stood still.
     pub(super) suspended: Duration,
-    /// Of all its runs.
+    /// The events of all its runs.
     pub(super) events: Vec<Event>,
     pub(super) inputs: Inputs,
     disk: MemoryDisk,
-    /// From its newest checkpoint.
+    /// A copy that repeats its steps, from its newest checkpoint.
     replay: Option<Replica>,
 }
 
@@ -92,7 +92,7 @@ pub(super) struct TestCluster {
 }
 
 impl TestCluster {
-    /// Server 1 leads.
+    /// Starts a cluster in which server 1 leads.
     pub(super) fn new(servers: u32) -> TestCluster {
         let mut config = Config {
             level: Level::NEWEST,
@@ -151,7 +151,7 @@ impl TestCluster {
         self.settle();
     }
 
-    /// From its disk. A replica that runs is killed first.
+    /// Starts a server from its disk. A replica that runs is killed first.
     pub(super) fn start(&mut self, id: u32) {
         let member = Member {
             cluster: CLUSTER,
@@ -161,7 +161,9 @@ impl TestCluster {
             mutants: Mutants::default(),
             snapshots_in_files: true,
         };
-        let (config, now, mut out) = (self.config.clone(), self.clock(id), Effects::default());
+        let config = self.config.clone();
+        let now = self.clock(id);
+        let mut out = Effects::default();
         let server = self.server(id);
         let replica = Replica::start_from(
             Setup::new(config, member, id.into()),
@@ -190,7 +192,7 @@ impl TestCluster {
         self.answers.pop().expect("it answers at once")
     }
 
-    /// Through the leader.
+    /// Applies an operation through the leader.
     fn apply(&mut self, operation: Operation) -> Outcome {
         let apply = Command::Apply(Apply {
             session: self.session,
@@ -228,7 +230,8 @@ impl TestCluster {
 
     /// The reply, or `None` if the server passes the read on.
     pub(super) fn read(&mut self, id: u32, via: Consistency, words: &[&str]) -> Option<String> {
-        let (query, consistency) = (Query::Redis(vec![command(words)]), via);
+        let query = Query::Redis(vec![command(words)]);
+        let consistency = via;
         match self.request(id, RequestBody::Read { query, consistency }) {
             Outcome::Read {
                 found: flotilla_cache::Found::Replies(replies),
@@ -250,7 +253,7 @@ impl TestCluster {
         self.now = until;
     }
 
-    /// Fails if that takes more than two minutes.
+    /// Runs until the condition is met. Fails if that takes more than two minutes.
     pub(super) fn wait_until(&mut self, is_met: impl Fn(&TestCluster) -> bool) {
         let limit = self.now + Duration::secs(120);
         while !is_met(self) {
@@ -278,16 +281,20 @@ impl TestCluster {
     }
 
     fn step(&mut self, id: u32) {
-        let (now, calendar, replays) = (self.clock(id), CalendarTime(self.now.0), self.replays);
+        let now = self.clock(id);
+        let calendar = CalendarTime(self.now.0);
+        let replays = self.replays;
         let server = self.server(id);
         let replica = server.replica.as_mut().expect("it has inputs");
         if let Some(checkpoint) = replays.then(|| replica.checkpoint()).flatten() {
-            let (config, member) = (replica.shared.config.clone(), replica.shared.member.clone());
+            let config = replica.shared.config.clone();
+            let member = replica.shared.member.clone();
             let replay = Replica::from_checkpoint(config, member, Default::default(), &checkpoint);
             server.replay = Some(replay.expect("it was just written"));
         }
         let inputs = server.inputs.take(replica, now, calendar);
-        let (mut out, mut again) = (Effects::default(), Effects::default());
+        let mut out = Effects::default();
+        let mut again = Effects::default();
         replica.take_step(now, inputs.clone(), &mut out);
         if let Some(replay) = &mut server.replay {
             replay.take_step(now, inputs, &mut again);
@@ -322,9 +329,11 @@ impl TestCluster {
             if let Message::SnapshotRequest(piece) = &mut envelope.message
                 && piece.to_read > 0
             {
-                let (whole, part) = ((piece.covers, piece.total), (piece.offset, piece.to_read));
+                let whole = (piece.covers, piece.total);
+                let part = (piece.offset, piece.to_read);
                 let data = read_snapshot_piece(&self.server(id).disk, whole, part);
-                (piece.data, piece.to_read) = (data.unwrap(), 0);
+                piece.data = data.unwrap();
+                piece.to_read = 0;
             }
             let to = self.server(envelope.to.0);
             match (&mut to.late_questions, &envelope.message) {

@@ -20,21 +20,23 @@ use serde::{Deserialize, Serialize};
 const PART_WORK: u64 = 256 << 10;
 const PART_INTERVAL: Duration = Duration::millis(10);
 
-/// The frozen contents keep what writes replace. So the server also reads this many bytes for each
-/// one that is written, and is done before an eighth of its memory is replaced.
+/// How many bytes the server also reads for each one that is written. The frozen contents keep the
+/// values that writes replace, and so the reading ends before an eighth of the memory is replaced.
 const WORK_PER_WRITTEN: u64 = 8;
 const MAX_STEP_WORK: u64 = 8 << 20;
 
-/// What may be written during a round besides that eighth. Beyond it, the server gives the round
-/// up.
+/// How many bytes may be written during a round besides that eighth. Beyond them, the server gives
+/// the round up.
 const MEMORY_ALLOWED: u64 = 16 << 20;
 
-/// Between two rounds, at least, and as a multiple of the time that the reading takes.
+/// The pause between two rounds: its minimum, and its multiple of the time that a reading takes.
 const PAUSE: (Duration, u64) = (Duration::secs(60), 10);
 
-/// The same if a server has restored a snapshot. Verdicts on the last round need two seconds.
+/// The shorter pause after a server has restored a snapshot. Verdicts on the last round need two
+/// seconds.
 const PAUSE_AFTER_RESTORE: (Duration, u64) = (Duration::secs(3), 1);
 
+/// What one server knows of the comparisons of contents.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Contents {
@@ -42,7 +44,7 @@ pub(crate) struct Contents {
     round: Index,
     #[serde(skip)]
     reading: Option<Box<Reading>>,
-    /// Of that round. Its `effects` are the digest of the contents.
+    /// This server's digest of that round. Its `effects` are the digest of the contents.
     pub(super) own: Option<(Index, AppliedDigest)>,
     /// Whether the cache came from a snapshot, and was not read to its end since.
     is_restored: bool,
@@ -55,6 +57,7 @@ pub(crate) struct Contents {
     agreed: Index,
 }
 
+/// A pass over the frozen contents that is in progress.
 #[derive(Clone, Debug)]
 struct Reading {
     contents: FrozenContents,
@@ -77,7 +80,7 @@ pub(crate) struct ContentReport {
 }
 
 impl Contents {
-    /// For a cache that came from a snapshot.
+    /// Returns the state for a cache that came from a snapshot.
     pub(super) fn restored(cache: &Cache) -> Contents {
         Contents {
             is_restored: cache.level() >= Level::THREE,
@@ -89,7 +92,7 @@ impl Contents {
         self.reading.is_some()
     }
 
-    /// The host frees what only the frozen contents still have.
+    /// Ends the reading, and leaves it to the host to free the frozen contents.
     fn end_reading(&mut self, out: &mut Effects) {
         out.discarded
             .extend(self.reading.take().map(Discarded::new));
@@ -109,7 +112,7 @@ impl Comparison {
         self.contents.is_reading()
     }
 
-    /// A leader's snapshot has replaced the cache.
+    /// Starts afresh, because a leader's snapshot has replaced the cache.
     pub(crate) fn on_install(&mut self, shared: &Shared, out: &mut Effects) {
         self.contents.end_reading(out);
         self.contents = Contents::restored(&shared.cache);
@@ -133,7 +136,7 @@ impl Comparison {
         }
     }
 
-    /// The entry that was just applied begins a round.
+    /// Freezes the contents, because the entry that was just applied begins a round.
     pub(crate) fn freeze_contents(&mut self, shared: &Shared, out: &mut Effects) {
         let cache = &shared.cache;
         let contents = &mut self.contents;
@@ -141,6 +144,7 @@ impl Comparison {
         contents.round = shared.applied.index;
         contents.own = None;
         contents.is_wanted = false;
+
         let written_before = cache.memory_written();
         contents.reading = Some(Box::new(Reading {
             contents: FrozenContents::of(cache),
@@ -151,7 +155,8 @@ impl Comparison {
         }));
     }
 
-    /// Follows each entry, because one step may apply any number of them.
+    /// Gives the round up if writes have replaced too much. It runs after each entry, because one
+    /// step may apply any number of them.
     pub(crate) fn bound_frozen_contents(&mut self, shared: &Shared, out: &mut Effects) {
         let reading = self.contents.reading.as_ref();
         if reading.is_some_and(|it| shared.cache.memory_written() > it.written_limit) {
@@ -161,22 +166,25 @@ impl Comparison {
         }
     }
 
-    /// When the next part is due.
+    /// Returns when the next part of the contents must be read.
     pub(crate) fn read_contents_at(&self, shared: &Shared) -> Option<Instant> {
         let reading = self.contents.reading.as_ref()?;
         let last = reading.read_at.filter(|_| reading.owed(&shared.cache) == 0);
         Some(last.map_or(shared.called_at, |last| last + PART_INTERVAL))
     }
 
+    /// Reads the part of the frozen contents that is due, and keeps the digest after the last one.
     pub(crate) fn read_contents(&mut self, shared: &Shared, now: Instant, out: &mut Effects) {
         if shared.level() < Level::THREE {
             return;
         }
+
         let contents = &mut self.contents;
         // A repair needs the digests of the last round until its snapshot is written.
         let is_busy = contents.is_reading() || self.results.snapshot_wanted.is_some();
         let since = contents.idle_since.filter(|_| !is_busy);
         contents.idle_since = Some(since.map_or(now, |since| since.min(now)));
+
         let Some(reading) = &mut contents.reading else {
             return;
         };
@@ -185,6 +193,7 @@ impl Comparison {
             reading.read_at = Some(now);
             work = work.max(PART_WORK);
         }
+
         if let Some(effects) = reading.contents.read(work) {
             let entries = reading.entries;
             contents.own = Some((contents.round, AppliedDigest { entries, effects }));
@@ -196,7 +205,7 @@ impl Comparison {
         }
     }
 
-    /// The leader has collected digests for a second.
+    /// Reports, once for each round, that the digests which the leader has collected agree.
     pub(crate) fn report_agreement(&mut self, shared: &Shared, out: &mut Effects) {
         let digests = &self.content_digests;
         if digests.index > self.contents.agreed
@@ -208,8 +217,8 @@ impl Comparison {
         }
     }
 
-    /// The leader begins a round only if entries were applied or a snapshot was restored since the
-    /// last one, so an idle cluster writes nothing.
+    /// Returns why the leader should begin a round now, if it should. Entries must have been
+    /// applied or a snapshot restored since the last one, so an idle cluster writes nothing.
     pub(crate) fn reason_to_compare(
         &self,
         shared: &Shared,
@@ -224,6 +233,7 @@ impl Comparison {
         } else {
             return None;
         };
+
         let parts = FrozenContents::work_for(&shared.cache) / PART_WORK;
         let pause = least.max(Duration(readings * parts * PART_INTERVAL.0));
         let is_due = (contents.idle_since).is_some_and(|since| now.since(since) >= pause);

@@ -5,10 +5,10 @@ use flotilla_raft::quorum::Voters;
 use flotilla_types::{Index, NodeId, SmallMap};
 use serde::{Deserialize, Serialize};
 
-/// For how many rounds servers that differ wait for those that could decide.
+/// For how many rounds the leader waits for missing digests that could complete a majority.
 const UNDECIDED_ROUNDS: u32 = 10;
 
-/// What the leader has collected.
+/// The digests that the leader has collected for one index.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Digests {
@@ -16,15 +16,18 @@ pub(crate) struct Digests {
     pub(super) of: SmallMap<NodeId, AppliedDigest>,
     /// Rounds in a row in which servers differed, and no majority agreed.
     undecided: u32,
-    /// Those that were told in this round.
+    /// The servers that have got their verdict in this round.
     pub(super) told: Vec<NodeId>,
 }
 
 /// What the leader tells a server about its digest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Verdict {
+    /// It has applied other entries than the majority.
     OtherEntries,
+    /// It has applied the majority's entries, with other results.
     OtherResults,
+    /// The servers differ, and no majority agrees.
     NoMajority,
     /// It agrees with the majority, and the leader does not. The next leader needs a snapshot.
     LeaderDiffers,
@@ -70,20 +73,24 @@ impl Digests {
         self.of.values().any(|digest| Some(digest) != first)
     }
 
+    /// Returns the digest that a majority of the voters has.
     fn majority(&self, voters: Voters<'_>) -> Option<AppliedDigest> {
         let mut all = self.of.values().copied();
         all.find(|digest| voters.is_quorum(|node| self.of.get(&node) == Some(digest)))
     }
 
-    /// The servers that differ and were not told yet.
+    /// Returns a verdict for each server that differs and was not told yet.
     pub(super) fn verdicts(&self, voters: Voters<'_>) -> Vec<(NodeId, Verdict)> {
         if !self.differ() {
             return Vec::new();
         }
+
+        // Without a majority, the question stays open while missing digests could still make one.
         let majority = self.majority(voters);
         let may_win =
             |digest| voters.is_quorum(|node| self.of.get(&node).is_none_or(|it| it == digest));
         let is_open = self.undecided < UNDECIDED_ROUNDS && self.of.values().any(may_win);
+
         let verdict = |digest: &AppliedDigest| match majority {
             Some(right) if right == *digest => None,
             Some(right) if right.entries == digest.entries => Some(Verdict::OtherResults),

@@ -28,8 +28,9 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Comparison {
     results: Results,
     contents: Contents,
-    /// Only for a leader, like the next.
+    /// The digests of results that this server has collected as the leader.
     result_digests: Digests,
+    /// The digests of contents that it has collected as the leader.
     content_digests: Digests,
 }
 
@@ -53,7 +54,7 @@ pub(crate) struct Results {
     is_new: bool,
     /// Another server needs a snapshot that covers this, and must not get the entries instead.
     snapshot_wanted: Option<Index>,
-    /// The note is on its way to the disk.
+    /// Whether this server's results are wrong, and a note that says so is on its way to the disk.
     has_diverged: bool,
 }
 
@@ -68,7 +69,7 @@ pub(crate) enum Subject {
 pub(crate) type Judgement = (Index, AppliedDigest, Verdict);
 
 impl Comparison {
-    /// The cache is empty, or came from a snapshot.
+    /// Begins with a cache that is empty, or came from a snapshot.
     pub(crate) fn new(cache: &Cache) -> Comparison {
         Comparison {
             contents: Contents::restored(cache),
@@ -76,13 +77,13 @@ impl Comparison {
         }
     }
 
-    /// The leader wants this server's digest at `index`.
+    /// Notes that the leader wants this server's digest at `index`.
     pub(crate) fn want(&mut self, shared: &Shared, index: Index) {
         self.results.wanted = Some(index);
         self.note_applied(shared);
     }
 
-    /// Follows each entry.
+    /// Keeps the digest if the entry that was just applied is the one that the leader asked about.
     pub(crate) fn note_applied(&mut self, shared: &Shared) {
         let index = shared.applied.index;
         let results = &mut self.results;
@@ -116,7 +117,7 @@ impl Comparison {
         self.result_digests.add(from, digest);
     }
 
-    /// This server has begun or ceased to lead.
+    /// Drops the collected digests, when this server begins or ceases to lead.
     pub(crate) fn forget_collected(&mut self) {
         (self.result_digests, self.content_digests) = Default::default();
     }
@@ -128,7 +129,8 @@ impl Comparison {
         }
     }
 
-    /// Returns what the leader must tell other servers. It follows a verdict on itself at once.
+    /// Judges the collected digests, and returns the verdicts to send to other servers. The leader
+    /// follows a verdict on itself at once.
     pub(crate) fn judge(
         &mut self,
         shared: &mut Shared,
@@ -140,6 +142,7 @@ impl Comparison {
         let mut verdicts = digests.verdicts(shared.raft.membership().quorum());
         let own = verdicts.extract_if(.., |(node, _)| *node == id).next();
         let index = digests.index;
+
         let is_repair = |(_, verdict): &(NodeId, Verdict)| *verdict == Verdict::OtherResults;
         if own.is_some() {
             let others = digests.of.keys().filter(|node| **node != id);
@@ -147,10 +150,12 @@ impl Comparison {
             let right: Vec<_> = right.map(|node| (*node, Verdict::LeaderDiffers)).collect();
             verdicts.extend(right);
         } else if verdicts.iter().any(is_repair) && shared.raft.log().base().index < index {
-            // The same entries might lead it to the same results again.
+            // The same entries might lead that server to the same results again, so its verdict
+            // waits until a snapshot has replaced them.
             self.results.snapshot_wanted = Some(index);
             verdicts.retain(|verdict| !is_repair(verdict));
         }
+
         let mut to_tell = Vec::new();
         for (node, verdict) in verdicts {
             if verdict != Verdict::LeaderDiffers {
@@ -165,6 +170,7 @@ impl Comparison {
             let digest = digests.of[&node];
             to_tell.push((node, (index, digest, verdict)));
         }
+
         if let Some((_, verdict)) = own {
             let digest = self.digests_of(subject).of[&id];
             self.on_verdict(shared, (index, digest, verdict), out);
@@ -172,7 +178,8 @@ impl Comparison {
         to_tell
     }
 
-    /// Ignores a verdict on anything but the newest digests of this run.
+    /// Follows a verdict on this server, unless it is about anything but the newest digests of this
+    /// run.
     pub(crate) fn on_verdict(
         &mut self,
         shared: &mut Shared,
@@ -184,6 +191,7 @@ impl Comparison {
         if !own.contains(&Some((index, digest))) || shared.member.mutants.any() {
             return;
         }
+
         match verdict {
             Verdict::OtherEntries => shared.stop(StopError::OtherEntries { index }, out),
             Verdict::NoMajority => shared.stop(StopError::NoMajorityAgrees { index }, out),
@@ -212,14 +220,16 @@ impl Comparison {
         !is_covered
     }
 
-    /// Once the note is durable, the host starts the server again, and recovery follows the note.
+    /// Stops a server that has diverged, once its note is durable. The host starts it again, and
+    /// recovery follows the note.
     pub(crate) fn end_if_diverged(&self, shared: &mut Shared) {
         if self.results.has_diverged && shared.log_queue.pending() == 0 {
             shared.superseded = Some(Incarnation(shared.raft.incarnation().0.saturating_add(1)));
         }
     }
 
-    /// If so, the server only waits for its note to be durable.
+    /// Tells whether this server's results differ from a majority's. If so, the server only waits
+    /// for its note to be durable.
     pub(crate) fn has_diverged(&self) -> bool {
         self.results.has_diverged
     }

@@ -1,6 +1,8 @@
 //! The leader chooses the parameters of the learned policy from its [shadow caches](Shadows), and
 //! writes them to the log. Nothing waits for that entry: until it is applied, all servers evict by
 //! the former parameters.
+//!
+//! A shadow cache simulates the policy with other parameters, on a sample of the keys.
 
 use super::Eviction;
 use crate::event::Event;
@@ -11,7 +13,8 @@ use flotilla_cache::internal::{Applied, LogCommand, RemovalReason};
 use flotilla_cache::{Cache, Execution, Operation, ReadCount, key_hash};
 use flotilla_redis::{Run, find};
 
-/// Further reads in a row are hits in every shadow cache, and change none.
+/// The most reads of one key that are passed on at once. Further reads in a row are hits in every
+/// shadow cache, and change none.
 const MAX_READS: u32 = 4;
 
 impl Eviction {
@@ -20,7 +23,7 @@ impl Eviction {
         self.shadows.as_deref()
     }
 
-    /// For reads outside the log, on this server or on a follower.
+    /// Passes reads outside the log, on this server or on a follower, to the shadow caches.
     pub(super) fn learn_from_read(&mut self, shared: &Shared, read: ReadCount) {
         if let Some(shadows) = &mut self.shadows
             && let Some(entry) = shared.cache.entry(read.entry)
@@ -31,7 +34,7 @@ impl Eviction {
         }
     }
 
-    /// Right after the command was applied.
+    /// Passes a command that was just applied to the shadow caches.
     pub(crate) fn learn_from_entry(
         &mut self,
         shared: &Shared,
@@ -44,6 +47,7 @@ impl Eviction {
         {
             out.events.push(Event::ParametersChanged { parameters });
         }
+
         let Some(present) = parameters_to_choose(shared) else {
             self.shadows = None;
             return;
@@ -52,6 +56,7 @@ impl Eviction {
         let shadows = self
             .shadows
             .get_or_insert_with(|| Shadows::new(present, cache.len() as u64).into());
+
         for removed in &applied.removed {
             if removed.why == RemovalReason::Expired {
                 shadows.remove(key_hash(&removed.key));
@@ -62,19 +67,21 @@ impl Eviction {
         }
     }
 
-    /// This server has begun or ceased to lead.
+    /// Drops the shadow caches, when this server begins or ceases to lead.
     pub(crate) fn forget_shadows(&mut self) {
         self.shadows = None;
     }
 
-    /// What the shadow caches have chosen, unless the cache has it already.
+    /// Returns the parameters that the shadow caches have chosen, unless the cache has them
+    /// already.
     pub(crate) fn new_parameters(&self, shared: &Shared) -> Option<Parameters> {
         let chosen = self.shadows()?.chosen();
         (shared.cache.parameters()? != chosen).then_some(chosen)
     }
 }
 
-/// After FLUSHALL, the shadow caches begin anew too.
+/// Returns the policy's present parameters if this server needs shadow caches: it leads, and its
+/// cache has keys. So after FLUSHALL, the shadow caches begin anew too.
 fn parameters_to_choose(shared: &Shared) -> Option<Parameters> {
     shared
         .cache
@@ -93,6 +100,7 @@ fn learn_from_operation(shadows: &mut Shadows, cache: &Cache, operation: &Operat
             }
         }
     };
+
     match operation {
         Operation::Batch(all) | Operation::Series(all) => {
             all.iter()

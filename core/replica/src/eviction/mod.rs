@@ -55,7 +55,7 @@ impl Eviction {
         }
     }
 
-    /// A read outside the log has found this key.
+    /// Records that a read outside the log has found this key.
     pub(crate) fn record_use(&mut self, shared: &Shared, entry: EntryId) {
         self.read_digest.record_read(entry, &shared.config.digest);
         self.learn_from_read(shared, ReadCount { entry, times: 1 });
@@ -72,7 +72,7 @@ impl Eviction {
             .take_report(now, applied, pause, &shared.config.digest)
     }
 
-    /// The leader has got a follower's reads.
+    /// Records, on the leader, the reads that a follower has reported.
     pub(crate) fn hear(&mut self, shared: &Shared, reads: Vec<ReadCount>) {
         for read in reads {
             self.read_digest.add(read, &shared.config.digest);
@@ -94,7 +94,8 @@ impl Eviction {
             && shared.level() >= Level::THREE
             && shared.cache.bytes_to_free(500_000) > 0
         {
-            // Or the policy would learn of fewer reads, the more writes share an entry.
+            // The cache is more than half full. With a fixed limit for each entry, the policy would
+            // learn of fewer reads, the more writes share an entry.
             digest.keys_per_entry = digest
                 .keys_per_entry
                 .saturating_mul(apply.operation.count() as u32);

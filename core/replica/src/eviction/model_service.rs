@@ -42,7 +42,7 @@ settings! {
     }
 }
 
-/// Older samples are dropped.
+/// The most training samples that wait to be sent. Older ones are dropped.
 const SAMPLES_KEPT: usize = 4_096;
 const SAMPLES_PER_REQUEST: usize = 512;
 
@@ -90,7 +90,7 @@ pub(crate) struct ModelClient {
     eviction_in_flight: Option<(Term, Index)>,
     /// Unusable answers in a row.
     failures: u32,
-    /// While the circuit breaker is open.
+    /// When the leader may ask again, while the circuit breaker is open.
     paused_until: Option<Instant>,
     feedback: Feedback,
     /// Training data for the next question.
@@ -110,7 +110,7 @@ struct Question {
     candidates: SmallMap<EntryId, Candidate>,
 }
 
-/// For those who watch the server.
+/// The state of the leader's questions to the model service, for those who watch the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct ModelState {
     /// Questions in this run.
@@ -119,7 +119,7 @@ pub struct ModelState {
     pub waiting: bool,
     /// Unusable answers in a row.
     pub failures: u32,
-    /// While the circuit breaker is open.
+    /// When the leader may ask again, while the circuit breaker is open.
     pub paused_until: Option<Instant>,
 }
 
@@ -146,7 +146,7 @@ impl ModelClient {
         }
     }
 
-    /// Another server leads, and this one no longer sees all requests.
+    /// Drops the open question and the training data, because only a leader sees all requests.
     fn forget(&mut self) {
         *self = ModelClient {
             requests: self.requests,
@@ -170,13 +170,13 @@ impl Eviction {
         self.model_client.state()
     }
 
-    /// When the answer is late.
+    /// Returns when the answer to the open question is late.
     pub(crate) fn deadline(&self) -> Option<Instant> {
         let question = self.model_client.question.as_ref();
         question.map(|question| question.until)
     }
 
-    /// The leader has proposed what [`Eviction::on_model`] returned.
+    /// Notes that the leader has proposed what [`Eviction::on_model`] returned.
     pub(crate) fn proposed(&mut self, at: Position) {
         self.model_client.eviction_in_flight = Some((at.term, at.index));
     }
@@ -192,6 +192,7 @@ impl Eviction {
         if !leads {
             return self.model_client.forget();
         }
+
         if let Some(question) = self
             .model_client
             .question
@@ -200,6 +201,7 @@ impl Eviction {
             let waited = now.since(question.at);
             self.on_unusable_answer(shared, now, question.id, AnswerFlaw::Late { waited }, out);
         }
+
         if learns(shared)
             && self.model_client.question.is_none()
             && self.model_client.eviction_in_flight.is_none()
@@ -214,8 +216,8 @@ impl Eviction {
         }
     }
 
-    /// Requests show the leader whether earlier candidates were used again. `keys` is called only
-    /// if it needs them.
+    /// Gathers training data from the keys of a request, which show whether observed keys were used
+    /// again. `keys` is called only if the leader needs them.
     pub(crate) fn record_requested_keys<Keys: AsRef<[Bytes]>>(
         &mut self,
         shared: &Shared,
@@ -224,6 +226,7 @@ impl Eviction {
         if shared.leads_in().is_none() || !learns(shared) {
             return;
         }
+
         let uses = shared.cache.uses();
         for key in keys().as_ref() {
             let known = self
@@ -234,6 +237,8 @@ impl Eviction {
         }
         let overdue = self.model_client.feedback.end_overdue(uses);
         self.model_client.learn(overdue);
+
+        // Begin to observe one more key, drawn at random.
         let live = shared.cache.len() as u64;
         let Some(entry) = shared.cache.random_entry() else {
             return;
@@ -257,6 +262,7 @@ impl Eviction {
         if candidates.is_empty() {
             return;
         }
+
         self.model_client.requests += 1;
         let id = self.model_client.requests;
         out.events.push(Event::ModelAsked {
@@ -264,6 +270,7 @@ impl Eviction {
             candidates: candidates.len() as u64,
             bytes: bytes_to_free(shared),
         });
+
         let oldest = std::iter::from_fn(|| self.model_client.samples.pop_front());
         let samples = oldest.take(SAMPLES_PER_REQUEST).collect();
         out.questions.push(ModelRequest {
@@ -272,6 +279,7 @@ impl Eviction {
             samples,
             candidates: candidates.clone(),
         });
+
         let named = candidates
             .into_iter()
             .map(|candidate| (candidate.entry, candidate));
@@ -284,7 +292,7 @@ impl Eviction {
         });
     }
 
-    /// Returns the keys that the leader should evict.
+    /// Handles an answer of the model service. Returns the keys that the leader should evict.
     pub(crate) fn on_model(
         &mut self,
         shared: &Shared,
@@ -294,7 +302,7 @@ impl Eviction {
     ) -> Vec<Victim> {
         let ModelResponse { run, id, scores } = response;
         let ours = run == self.model_client.run;
-        // The late answer was reported before.
+        // An answer to any other question is late, and was reported at its deadline.
         let Some(question) = self
             .model_client
             .question
@@ -302,6 +310,7 @@ impl Eviction {
         else {
             return Vec::new();
         };
+
         let ranked = match &scores {
             Ok(scores) => rank_candidates(&question.candidates, scores),
             Err(ModelError::Unreachable) => Err(AnswerFlaw::Unreachable),
@@ -315,6 +324,8 @@ impl Eviction {
         }
     }
 
+    /// Picks the keys to evict, until the reserve is free. It skips those that were used since the
+    /// question.
     fn choose_worst(
         &mut self,
         shared: &Shared,
@@ -327,6 +338,7 @@ impl Eviction {
             out.events.push(Event::ModelUsableAgain);
         }
         self.model_client.failures = 0;
+
         let wanted = bytes_to_free(shared);
         let mut bytes = 0;
         let mut chosen = Vec::new();
@@ -342,6 +354,7 @@ impl Eviction {
             let entry = *entry;
             chosen.push(Victim { entry, version });
         }
+
         out.events.push(Event::ModelAnswered {
             request: question.id,
             after: now.since(question.at),
@@ -361,6 +374,7 @@ impl Eviction {
     ) {
         out.events
             .push(Event::ModelAnswerUnusable { request, flaw });
+
         let ModelConfig {
             failures, pause, ..
         } = shared.config.model;
@@ -384,7 +398,8 @@ fn bytes_to_free(shared: &Shared) -> u64 {
     shared.cache.bytes_to_free(shared.config.model.reserve_ppm)
 }
 
-/// Only the best eighth of a sample are good keys to evict. The policy's own rule evicts the rest.
+/// Returns how many of the candidates may be evicted. Only the best eighth of a sample are good
+/// keys to evict. The policy's own rule evicts the rest.
 fn max_evictions(candidates: usize) -> usize {
     candidates.div_ceil(8)
 }
@@ -412,11 +427,13 @@ fn rank_candidates(
             return Err(AnswerFlaw::Repeated { entry });
         }
     }
+
     if ranked.len() < candidates.len() {
         let scored = ranked.len() as u64;
         let asked = candidates.len() as u64;
         return Err(AnswerFlaw::Missing { scored, asked });
     }
+
     let mut order: Vec<(EntryId, u64)> = ranked.into_iter().collect();
     order.sort_by_key(|(entry, score)| (core::cmp::Reverse(*score), *entry));
     Ok(order.into_iter().map(|(entry, _)| entry).collect())

@@ -51,6 +51,7 @@ impl ReadDigest {
         if full && self.waiting.get(entry.0).is_none() {
             return;
         }
+
         self.recorded += 1;
         let (last, times) = self.waiting.get_or_insert_with(entry.0, Default::default);
         *last = self.recorded;
@@ -63,8 +64,9 @@ impl ReadDigest {
         self.take(config.keys_per_entry as usize)
     }
 
-    /// What a follower sends its leader now. Reads matter only when the leader writes entries, so
-    /// `applied` must have grown. Few keys wait for up to `pause`.
+    /// Takes the reads that a follower sends its leader now. Reads matter only when the leader
+    /// writes entries, so `applied` must have grown. If there are only a few keys, they wait for up
+    /// to `pause`.
     pub(super) fn take_report(
         &mut self,
         now: Instant,
@@ -89,6 +91,7 @@ impl ReadDigest {
             .collect();
         order.sort_by_key(|(last, _)| *last);
         order.truncate(keys);
+
         let taken = order.into_iter().filter_map(|(_, entry)| {
             let (_, times) = self.waiting.remove(entry.0)?;
             Some(ReadCount { entry, times })
@@ -96,7 +99,7 @@ impl ReadDigest {
         taken.collect()
     }
 
-    /// Another server leads.
+    /// Drops the reads that were not reported yet.
     pub(super) fn clear(&mut self) {
         self.waiting = NumberMap::new();
     }

@@ -14,8 +14,8 @@ pub(super) const EVICTION_MINUTES: u64 = 60;
 pub(crate) const NEARLY_FULL_PERCENT: u64 = 90;
 const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
 
-/// For each alert: its numbers, its name, its severity, its title in the page, its cause, and what
-/// an operator does about it. The last two are for `docs/reference/alerts.md`.
+/// Declares the alerts. For each alert: its numbers, its name, its severity, its title in the page,
+/// its cause, and what an operator does about it. The last two are for `docs/reference/alerts.md`.
 macro_rules! alerts {
     ($($([$($mark:ident)+])? $alert:ident $({ $($fields:tt)* })? $(($inner:ty))?:
         $name:literal, $severity:ident, $title:literal, $cause:literal, $advice:literal;
@@ -46,7 +46,7 @@ macro_rules! alerts {
         impl AlertKind {
             pub const ALL: &[AlertKind] = &[$(AlertKind::$alert),+];
 
-            /// For lists and filters: `quorum-at-risk`.
+            /// Returns the name for lists and filters: `quorum-at-risk`.
             #[must_use]
             pub fn name(self) -> &'static str {
                 match self { $(AlertKind::$alert => $name,)+ }
@@ -255,7 +255,7 @@ impl Alert {
     }
 }
 
-/// In bytes.
+/// How full a disk is, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub struct DiskUsage {
     pub used: u64,
@@ -274,7 +274,7 @@ impl DiskUsage {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub struct QuorumCount {
     pub voters: u64,
-    /// Including the leader.
+    /// The voters that the leader reaches, including the leader.
     pub reachable: u64,
     /// The size of the smallest majority.
     pub needed: u64,

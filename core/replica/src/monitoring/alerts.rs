@@ -8,7 +8,7 @@ use flotilla_raft::{Leader, Membership, Progress, Role, Standing};
 use flotilla_types::{Duration, Instant, NodeId};
 
 impl Monitoring {
-    /// `answered` says when a follower was last heard.
+    /// Returns the alerts that hold now. `answered` says when a follower was last heard.
     pub(crate) fn alerts(
         &self,
         shared: &Shared,
@@ -21,6 +21,7 @@ impl Monitoring {
         if shared.has_stopped() {
             return alerts;
         }
+
         let config = &shared.config.alerts;
         if let Some(since) = self.leaderless_since(shared, now) {
             let lasting = now.since(since);
@@ -29,6 +30,7 @@ impl Monitoring {
                 alerts.push(Alert::NoLeader { lasting, limit });
             }
         }
+
         if let Role::Leader(leader) = shared.raft.role() {
             let silence = |progress: &Progress| now.since(answered(progress));
             self.quorum_alerts(shared, leader, &silence, impaired, &mut alerts);
@@ -37,6 +39,7 @@ impl Monitoring {
             }
         }
         self.vote_alerts(shared, &mut alerts);
+
         if let Some(since) = self.observations.stall.since {
             let lasting = now.since(since);
             if lasting >= config.apply_stall {
@@ -49,10 +52,12 @@ impl Monitoring {
                 });
             }
         }
+
         let limit = config.disk_percent;
         if let Some(usage) = disk.filter(|disk| disk.is_above(limit)) {
             alerts.push(Alert::DiskNearlyFull { usage, limit });
         }
+
         if let Some((at, jump)) = self.observations.clock_jump {
             let ago = now.since(at);
             if ago < config.clock_jump {
@@ -71,6 +76,7 @@ impl Monitoring {
             (Some(best), Some(at)) => Some(best.min(at)),
             (best, at) => best.or(at),
         };
+
         let mut best = None;
         if let Some(gone) = self.leader_gone_at(shared) {
             best = soonest(best, gone + config.leaderless);
@@ -139,10 +145,12 @@ impl Monitoring {
             let known = known.filter(|_| !on_hold.contains(&node));
             node == shared.member.node || known.is_some_and(|p| silence(p) < limit)
         };
+
         let quorum = membership.quorum();
         if quorum.failures_tolerated(is_reachable).is_none() {
             return alerts.push(Alert::QuorumLost(count_voters(membership, is_reachable)));
         }
+
         let missing = impaired.missing(&membership.all_voters(), |node| !is_reachable(node));
         let is_able = |node| !missing.contains(&node);
         // A cluster that survives no failure even when all voters run is not at risk.
@@ -167,6 +175,7 @@ impl Monitoring {
         if progress.removed_at.is_some() {
             return;
         }
+
         let limit = config.follower_silence;
         if silence >= limit {
             alerts.push(Alert::FollowerSilent {
@@ -175,6 +184,7 @@ impl Monitoring {
                 limit,
             });
         }
+
         let behind = self
             .observations
             .behind
@@ -191,6 +201,7 @@ impl Monitoring {
                 });
             }
         }
+
         let bound_ppm = shared.config.raft.clock_drift_ppm;
         let beyond = progress.clock.rate().filter(|r| !r.is_within(bound_ppm));
         if let Some(rate) = beyond {

@@ -3,17 +3,19 @@
 use flotilla_cache::Cache;
 use flotilla_types::Level;
 
+/// A limit of the cache's size, and how much of it is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize)]
 #[non_exhaustive]
 pub struct CacheBound {
     /// The name under which an operator changes it.
     pub setting: &'static str,
     pub bytes: u64,
-    /// As that setting counts.
+    /// The bytes in use, as that setting counts them.
     pub used: u64,
 }
 
 impl CacheBound {
+    /// Returns the limit that the cache reaches first.
     #[must_use]
     pub fn of(cache: &Cache) -> CacheBound {
         let capacity = CacheBound {
@@ -26,6 +28,7 @@ impl CacheBound {
             bytes: cache.config().maxmemory,
             used: cache.memory(),
         };
+
         if cache.level() == Level::ONE || memory.bytes == 0 {
             return capacity;
         }

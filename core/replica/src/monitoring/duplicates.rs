@@ -1,5 +1,5 @@
-//! Notices two servers with one number. A server that has moved never reports from its former
-//! address again.
+//! Notices two running servers with the same number, by reports that alternate between two
+//! addresses. A server that has only moved never reports from its former address again.
 
 use crate::peer_report::PeerReport;
 use flotilla_types::{Instant, NodeId};
@@ -10,7 +10,7 @@ pub struct Duplicates(BTreeMap<NodeId, Server>);
 
 #[derive(Default)]
 struct Server {
-    /// The latest one, and the one before.
+    /// The address of its latest report, and the one before.
     addresses: [String; 2],
     changed_at: Instant,
     /// When it last returned to the address before.
@@ -31,6 +31,7 @@ impl Duplicates {
         *before = std::mem::replace(latest, address.into());
     }
 
+    /// Returns the servers that have recently reported from two addresses, with both.
     #[must_use]
     pub fn found(&self, now: Instant) -> Vec<(NodeId, [String; 2])> {
         let is_recent = |at| now.since(at) < PeerReport::LIFE;

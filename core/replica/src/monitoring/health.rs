@@ -20,19 +20,20 @@ use flotilla_types::{Duration, Fingerprint, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// A leader that makes way has a successor by then, so that raises no alert.
+/// How much longer than a leader's patience work may stall without an alert. A stalled leader has a
+/// successor by then.
 const BEYOND_PATIENCE: Duration = Duration::secs(2);
 pub(super) const NO_PROGRESS_SECONDS: u64 =
     (crate::progress::PATIENCE.0 + BEYOND_PATIENCE.0) / 1_000_000;
 
-/// A report that is older says nothing about progress.
+/// The age beyond which a report says nothing about progress.
 const RECENT: Duration = PeerReport::PAUSE.times(2);
 
-/// A client may pause so long between its attempts.
+/// The longest pause between a client's attempts that still counts as one wait.
 pub(super) const LONGEST_GAP: Duration = Duration::secs(2);
 
-/// A release before 0.5.0 does not report its progress. While work waits for so long, it may be
-/// moving a large entry.
+/// For how long a server of a release before 0.5.0, which reports no progress, is assumed to be
+/// receiving a large entry.
 const UNREPORTED_WORK: Duration = Duration::secs(60);
 
 /// What a host has seen since the last update.
@@ -40,14 +41,14 @@ const UNREPORTED_WORK: Duration = Duration::secs(60);
 pub struct Connectivity {
     /// The servers to which it has no connection.
     pub unreachable: Vec<NodeId>,
-    /// Those from which bytes of a large message have arrived, or that run a long command.
+    /// The servers from which bytes of a large message have arrived, or that run a long command.
     pub working: Vec<NodeId>,
-    /// While nothing waits on the links.
+    /// The round trip to each server, measured while nothing waits on the link.
     pub round_trips: Vec<(NodeId, Duration)>,
     pub writes: ClientWrites,
 }
 
-/// Of the clients of one server.
+/// The state of the writes of one server's clients.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ClientWrites {
     pub are_waiting: bool,
@@ -59,16 +60,17 @@ pub struct ClientWrites {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct HealthReport {
-    /// Of the work that has been without progress for the longest time.
+    /// The longest time for which any of its work has made no progress.
     pub stalled_for: Duration,
-    /// It leads, and works through a queue of writes.
+    /// Whether it leads, and works through a queue of writes.
     pub is_busy: bool,
     pub longest_write: Duration,
-    /// As in [`Connectivity`].
+    /// Its [`Connectivity::working`].
     pub working: Vec<NodeId>,
     pub unreachable: Vec<NodeId>,
 }
 
+/// The likely reason why a server makes no progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum StallCause {
     OwnDisk,
@@ -80,6 +82,7 @@ pub enum StallCause {
     LeaderStalled(NodeId),
 }
 
+/// Measures for how long a server's work has made no progress.
 #[derive(Clone, Debug, Default)]
 pub struct Health {
     updated_at: Instant,
@@ -87,20 +90,20 @@ pub struct Health {
     catching_up: Wait,
     writes: Wait,
     stalled_writes: StalledWrites,
-    /// Since an entry was last applied, whatever the others report.
+    /// The wait since an entry was last applied, whatever the others report.
     any_work: Wait,
     own: HealthReport,
-    /// Work has waited for too long.
+    /// The work that has waited for `limit` or longer, with its time.
     stall: Option<(Work, Duration)>,
     applies_nothing: bool,
     limit: Duration,
-    /// For the replica.
+    /// What the replica must be told about the progress of other servers.
     inputs: Vec<Input>,
 }
 
 #[derive(Clone, Debug)]
 struct Peer {
-    /// `None` from a release before 0.5.0.
+    /// Its latest report. A release before 0.5.0 sends none.
     report: Option<HealthReport>,
     commit: Index,
     at: Instant,
@@ -108,16 +111,18 @@ struct Peer {
     since: Instant,
 }
 
+/// A stopwatch for work that waits, which each progress resets.
 #[derive(Clone, Copy, Debug, Default)]
 struct Wait {
     mark: u64,
     lasting: Duration,
-    /// Since there last was work.
+    /// The time since there last was work.
     gap: Duration,
 }
 
 impl Wait {
-    /// Of `span`, only `counted` makes a wait longer. `mark` changes with each progress.
+    /// Lets `span` pass, of which only `counted` makes the wait longer. `mark` is any number that
+    /// changes with each progress.
     fn advance(&mut self, span: Duration, counted: Duration, has_work: bool, mark: u64) {
         self.gap = if has_work {
             Duration::ZERO
@@ -133,7 +138,7 @@ impl Wait {
 }
 
 impl Health {
-    /// Only for a server with the same founding.
+    /// Keeps the report of another server, which must have the same founding.
     pub fn on_report(
         &mut self,
         from: NodeId,
@@ -167,7 +172,7 @@ impl Health {
         (self.reports_within(RECENT)).find_map(|(node, report)| (node == of).then_some(report))
     }
 
-    /// Whether bytes of a large message from this server, `own`, may be arriving there.
+    /// Tells whether bytes of a large message from this server, `own`, may be arriving at `other`.
     fn may_receive(&self, other: NodeId, own: NodeId) -> bool {
         let peer = self.peers_within(RECENT).find(|(node, _)| *node == other);
         peer.is_some_and(|(_, peer)| match &peer.report {
@@ -176,7 +181,7 @@ impl Health {
         })
     }
 
-    /// After each [`PeerReport::PAUSE`].
+    /// Advances all waits, and judges the server anew. It runs after each [`PeerReport::PAUSE`].
     pub(super) fn update(&mut self, replica: &Replica, now: Instant, seen: &Connectivity) {
         // A longer span was a pause, or a long command.
         let span = now.since(std::mem::replace(&mut self.updated_at, now));
@@ -184,6 +189,7 @@ impl Health {
         if replica.shared.release.has(FormerBehavior::StallsByCause) {
             return;
         }
+
         let id = replica.id();
         let raft = replica.raft();
         let leads = replica.shared.leads_in().is_some();
@@ -194,6 +200,7 @@ impl Health {
             seen.writes.are_waiting || replica.waits.stall().is_some(),
             Fingerprint::of(&(applied, applied < raft.log().last().index)),
         );
+
         let leader = raft.leader();
         let of_leader = leader.and_then(|leader| self.recent_report(leader));
         let is_leader_working = leader.is_some_and(|leader| seen.working.contains(&leader));
@@ -205,6 +212,7 @@ impl Health {
         let is_behind = is_member && !leads && commit > Some(applied);
         self.catching_up
             .advance(span, span, is_behind, catch_up_mark(replica));
+
         let writes = seen.writes;
         self.stalled_writes.update(replica, span, writes);
         // A queue at the leader explains a wait, but doesn't show that this server's writes reach
@@ -216,6 +224,8 @@ impl Health {
             is_member && writes.are_waiting,
             writes.answered,
         );
+
+        // Bytes that move between this server and its leader are progress.
         if is_leader_working || !is_behind {
             self.catching_up.lasting = Duration::ZERO;
         }
@@ -234,6 +244,7 @@ impl Health {
         self.limit = replica.patience() + BEYOND_PATIENCE;
         self.stall = longest.filter(|(_, lasting)| *lasting >= self.limit);
         self.applies_nothing = self.catching_up.lasting >= self.limit;
+
         self.own = HealthReport {
             stalled_for: longest.map_or(Duration::ZERO, |(_, lasting)| lasting),
             is_busy: replica.waits.is_busy(),
@@ -245,7 +256,7 @@ impl Health {
         self.inputs = Vec::from_iter(others.filter_map(|from| self.input_about(from, replica)));
     }
 
-    /// `None` if there is nothing to tell.
+    /// Returns what the replica must know of another server's progress, if anything.
     fn input_about(&self, from: NodeId, replica: &Replica) -> Option<Input> {
         let report = self.recent_report(from);
         let at_least = |least, time: Option<Duration>| time.filter(|it| *it >= least);
@@ -259,7 +270,7 @@ impl Health {
         (progress != PeerProgress::default()).then_some(Input::PeerProgress { from, progress })
     }
 
-    /// The host passes them to the replica.
+    /// Takes the inputs that the host must pass to the replica.
     pub fn take_inputs(&mut self) -> Vec<Input> {
         std::mem::take(&mut self.inputs)
     }
@@ -269,7 +280,7 @@ impl Health {
         &self.own
     }
 
-    /// Beside the reasons of [`Readiness`](crate::Readiness).
+    /// Returns why the server is not ready, beside the reasons of [`Readiness`](crate::Readiness).
     #[must_use]
     pub fn not_ready(&self, replica: &Replica) -> Option<NotReady> {
         let leader = replica.raft().leader();
@@ -280,7 +291,8 @@ impl Health {
             .or(stalled)
     }
 
-    /// Clients that wait for elements or messages would miss them here.
+    /// Tells whether the server is behind, and has not caught up at all for too long. Clients that
+    /// wait for elements or messages would miss them here.
     #[must_use]
     pub fn applies_nothing(&self) -> bool {
         self.applies_nothing
@@ -290,6 +302,7 @@ impl Health {
         if replica.shared.release.has(FormerBehavior::StallsByCause) {
             return Vec::new();
         }
+
         let members = replica.raft().membership().members();
         let timeout = replica.config().raft.election_timeout_max;
         let far = (seen.round_trips.iter()).filter(|(server, round_trip)| {
@@ -301,6 +314,7 @@ impl Health {
             timeout,
             advised: Duration::millis(round_trip.times(2).0.div_ceil(100_000) * 100),
         }));
+
         let has_no_leader = |it: Duration| it >= replica.config().alerts.leaderless;
         // The alert `no-leader` says more.
         let is_leaderless =
@@ -317,6 +331,7 @@ impl Health {
         alerts
     }
 
+    /// Returns the first cause that can explain a stall.
     fn cause(&self, replica: &Replica, is_far: bool) -> Option<StallCause> {
         let hanging = (self.reports_within(PeerReport::LIFE))
             .filter_map(|(node, report)| (report.longest_write >= STALL).then_some(node));
@@ -328,6 +343,7 @@ impl Health {
             self.recent_report(*node)
                 .is_some_and(|it| it.stalled_for >= STALL)
         };
+
         let causes = [
             (self.own.longest_write >= STALL).then_some(StallCause::OwnDisk),
             was_paused.then_some(StallCause::Pauses),
@@ -341,13 +357,15 @@ impl Health {
         causes.into_iter().flatten().next()
     }
 
-    /// `own` is this server.
+    /// Returns the servers and links that don't work, according to the reports. `own` is this
+    /// server.
     #[must_use]
     pub fn impaired(&self, own: NodeId) -> Impaired {
         let reports = Vec::from_iter(self.reports_within(PeerReport::LIFE));
         let is_impaired =
             |it: &HealthReport| it.longest_write >= STALL || it.stalled_for > self.limit;
         let all = reports.iter().copied().chain([(own, &self.own)]);
+
         // The others may not have connected yet to a server that has just started.
         let has_run = |node: &&NodeId| {
             (self.peers.get(node)).is_some_and(|it| it.at.since(it.since) >= PeerReport::LIFE)
@@ -359,6 +377,7 @@ impl Health {
                 .filter(has_run)
                 .map(|to| (*from, *to))
         });
+
         Impaired {
             servers: all
                 .filter_map(|(node, it)| is_impaired(it).then_some(node))
@@ -368,7 +387,7 @@ impl Health {
     }
 }
 
-/// It changes whenever a follower gets, stores or applies something.
+/// Returns a number that changes whenever a follower gets, stores or applies something.
 fn catch_up_mark(replica: &Replica) -> u64 {
     let raft = replica.raft();
     Fingerprint::of(&(
@@ -383,14 +402,14 @@ fn catch_up_mark(replica: &Replica) -> u64 {
 /// Servers that answer their leader, and on which a majority still can't count.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Impaired {
-    /// They can't store, or make no progress.
+    /// The servers that can't store, or make no progress.
     servers: Vec<NodeId>,
-    /// The first can't reach the second.
+    /// Pairs of servers of which the first can't reach the second.
     cuts: Vec<(NodeId, NodeId)>,
 }
 
 impl Impaired {
-    /// Those of `voters` that count as down. All that remain reach each other.
+    /// Returns those of `voters` that count as down. All that remain reach each other.
     pub(crate) fn missing(
         &self,
         voters: &[NodeId],
@@ -398,6 +417,8 @@ impl Impaired {
     ) -> Vec<NodeId> {
         let mut able = voters.to_vec();
         able.retain(|node| !is_silent(*node) && !self.servers.contains(node));
+
+        // Drop the server with the most cut links, until no such link is left.
         loop {
             let cuts = self.cuts.iter();
             let cuts = cuts.filter(|(from, to)| able.contains(from) && able.contains(to));
@@ -416,7 +437,7 @@ impl Impaired {
 }
 
 impl fmt::Display for Work {
-    /// As in "It has waited for …".
+    /// Writes the words that complete "It has waited for …".
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Work::Storing => "its disk to store the log",

@@ -10,7 +10,7 @@ pub struct Metric<T> {
     pub name: &'static str,
     /// Empty for words, indexes and plain counts.
     pub unit: &'static str,
-    /// What the name doesn't say.
+    /// An explanation that continues the name.
     pub help: &'static str,
     pub value: fn(&T) -> Value,
 }
@@ -22,7 +22,7 @@ pub enum Value {
     Word(&'static str),
     Text(String),
     Number(u64),
-    /// In milliseconds.
+    /// A time, which is shown in milliseconds.
     Span(Duration),
 }
 
@@ -108,6 +108,7 @@ metrics! { FollowerMetrics;
     SENDING: "Snapshot", "bytes", "how far the transfer to it has come", |of| Value::part(of.sending);
 }
 
+/// A server's metrics, under the headings with which they are shown.
 pub const GROUPS: [(&str, &[Metric<Metrics>]); 4] = [
     (
         "Leadership",

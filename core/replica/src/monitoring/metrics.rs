@@ -12,16 +12,16 @@ use serde::Serialize;
 pub struct Metrics {
     pub term: Term,
     pub role: RoleKind,
-    /// According to its own log.
+    /// Its kind of membership, according to its own log.
     pub standing: Standing,
-    /// According to what it has heard recently.
+    /// Its leader, according to what it has heard recently.
     pub leader: Option<NodeId>,
     pub leaderless_for: Option<Duration>,
     pub elections_started: u64,
     pub elections_won: u64,
-    /// One per term and leader, including this server.
+    /// The leaderships that it has seen: one per term and leader, including this server.
     pub leaders_seen: u64,
-    /// `None` if it has no lease.
+    /// How long its lease still lasts, if it has one.
     pub lease_left: Option<Duration>,
 
     /// The last entry of its log.
@@ -32,19 +32,19 @@ pub struct Metrics {
     pub applied: Index,
     /// Committed entries that are not applied.
     pub apply_lag: u64,
-    /// Without those that a snapshot has replaced.
+    /// The number of entries, without those that a snapshot has replaced.
     pub log_entries: u64,
-    /// Their payload.
+    /// The payload bytes of the entries in memory.
     pub log_bytes: u64,
-    /// Only while it leads.
+    /// The payload bytes that wait for a majority. `None` unless it leads.
     pub uncommitted_bytes: Option<u64>,
-    /// Only while it leads.
+    /// Its followers. Empty unless it leads.
     pub followers: Vec<FollowerMetrics>,
     /// A snapshot that it receives.
     pub receiving: Option<Sent>,
 
     pub cache_keys: u64,
-    /// All keys and values.
+    /// The size of all keys and values.
     pub cache_bytes: u64,
     pub sessions: u64,
 
@@ -86,7 +86,7 @@ pub struct FollowerMetrics {
     pub inflight_appends: u64,
     /// The payload of appends in flight, or of a snapshot.
     pub inflight_bytes: u64,
-    /// Relative to the leader's clock. `None` until it is measured.
+    /// The speed of its clock, relative to the leader's clock. `None` until it is measured.
     pub clock_rate: Option<ClockRate>,
     /// A snapshot that the leader sends to it.
     pub sending: Option<Sent>,
@@ -125,6 +125,7 @@ impl Monitoring {
             }
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => (Vec::new(), None),
         };
+
         Metrics {
             term: raft.term(),
             role: RoleKind::of(raft.role()),
@@ -192,6 +193,7 @@ fn follower(progress: &Progress, last: Index, now: Instant) -> FollowerMetrics {
             (transfer.in_flight(), Some(Sent { bytes, total }))
         }
     };
+
     FollowerMetrics {
         node: progress.node,
         matched,

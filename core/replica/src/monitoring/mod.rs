@@ -51,7 +51,7 @@ pub(crate) type Stored = (Observations, KeyStats);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeyStats {
-    /// Of the Redis commands that this server has answered outside the log.
+    /// The keys found by the Redis commands that this server has answered outside the log.
     pub hits: u64,
     pub misses: u64,
     pub expired: u64,
@@ -63,7 +63,7 @@ impl Monitoring {
         self.observations.record_event(now, event, raft);
     }
 
-    /// At the end of a step.
+    /// Updates the observations at the end of a step.
     pub(crate) fn observe(&mut self, shared: &Shared, now: Instant) {
         self.observations.observe(
             now,
@@ -89,7 +89,8 @@ impl Monitoring {
         }
     }
 
-    /// The latest one. Nothing else here changes what the server does.
+    /// Returns the latest jump of the clock, with its time. It is the only observation that changes
+    /// what the server does.
     pub(crate) fn clock_jump(&self) -> Option<(Instant, ClockJump)> {
         self.observations.clock_jump
     }

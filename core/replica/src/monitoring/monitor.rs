@@ -35,36 +35,37 @@ pub struct HostFacts {
     pub duplicates: Vec<(NodeId, [String; 2])>,
 }
 
-/// A host has one for each run of its server.
+/// Keeps a server's alerts up to date. A host has one for each run of its server.
 #[derive(Clone, Debug, Default)]
 pub struct Monitor {
-    /// It is updated with [`Monitor::cluster_alerts`].
+    /// The server's health, which [`Monitor::cluster_alerts`] updates.
     pub health: Health,
     /// When the start was complete, or last made progress.
     started: Instant,
-    /// What the server has applied, up to what its disk calls committed. Applying these belongs to
-    /// the start.
+    /// The committed entries from the disk that are not applied yet. Applying them belongs to the
+    /// start.
     replay: Range<Index>,
     raised: Vec<Alert>,
     of_cluster: Vec<Alert>,
     has_skipped_update: bool,
-    /// Empty unless this server leads.
+    /// When each follower last answered. Empty unless this server leads.
     contacts: BTreeMap<NodeId, Contact>,
     connected: BTreeMap<NodeId, Instant>,
-    /// They stay when a server goes down, because that is when its settings matter.
+    /// The latest report of each server. It stays when the server goes down, because that is when
+    /// its settings matter.
     reports: BTreeMap<NodeId, (Instant, PeerReport)>,
-    /// The cache's count at the last update.
+    /// How many queues the cache had evicted at the last update.
     evicted_queues: u64,
     /// When the count last grew, and by how much since the alert began.
     recently_evicted: Option<(Instant, u64)>,
 }
 
-/// If a jump of its clock restarts its waits, Raft treats all followers as if they had just
-/// answered.
+/// When a follower really last answered. Raft's own time won't do: if a jump of the clock restarts
+/// its waits, it treats all followers as if they had just answered.
 #[derive(Clone, Copy, Debug)]
 struct Contact {
     round: u64,
-    /// [`Progress::heard_at`].
+    /// The time that Raft assumes: [`Progress::heard_at`].
     assumed: Instant,
     /// The time of the last answer, moved by the jumps since then.
     answered: Instant,
@@ -74,7 +75,8 @@ impl Monitor {
     pub const CERTIFICATE_NOTICE: Duration = Duration::secs(CERTIFICATE_DAYS * 86_400);
     /// How long the alert lasts after the last eviction of a queue.
     pub const EVICTION_NOTICE: Duration = Duration::secs(EVICTION_MINUTES * 60);
-    /// `now` is after [`Replica::start`], which can take minutes.
+
+    /// Begins to watch a replica. `now` is after [`Replica::start`], which can take minutes.
     #[must_use]
     pub fn new(replica: &Replica, now: Instant) -> Monitor {
         Monitor {
@@ -85,7 +87,7 @@ impl Monitor {
         }
     }
 
-    /// The host has a new connection to this server, which may have restarted.
+    /// Notes that the host has a new connection to this server, which may have restarted.
     pub fn on_connected(&mut self, node: NodeId, now: Instant) {
         self.connected.insert(node, now);
     }
@@ -94,13 +96,13 @@ impl Monitor {
         self.reports.insert(from, (now, *report));
     }
 
-    /// As of the last update.
+    /// Returns the alerts as of the last update.
     #[must_use]
     pub fn alerts(&self) -> &[Alert] {
         &self.raised
     }
 
-    /// The host calls this after each [`PeerReport::PAUSE`].
+    /// Works out the alerts anew. The host calls this after each [`PeerReport::PAUSE`].
     pub fn update(&mut self, replica: &Replica, now: Instant, host: &HostFacts) {
         // After a pause, all others seem silent until the replica has handled the inputs that wait.
         let late = replica.shared.raft.deadline().map(|due| now.since(due));
@@ -109,6 +111,7 @@ impl Monitor {
         if self.has_skipped_update {
             return;
         }
+
         let others = self.cluster_alerts(replica, now, host).to_vec();
         self.raised = match host.is_removed {
             true => Vec::new(),
@@ -117,8 +120,8 @@ impl Monitor {
         self.raised.extend(others);
     }
 
-    /// The alerts that change slowly: of the other servers, of the host and of the cache. A removed
-    /// server has only one.
+    /// Updates and returns the alerts that change slowly: of the other servers, of the host and of
+    /// the cache. A removed server has only one.
     pub fn cluster_alerts(
         &mut self,
         replica: &Replica,
@@ -130,6 +133,7 @@ impl Monitor {
             self.of_cluster = vec![Alert::Removed];
             return &self.of_cluster;
         }
+
         self.health.update(replica, now, &host.connectivity);
         let mut alerts = self.health.alerts(replica, &host.connectivity);
         let duplicates = host.duplicates.iter().cloned();
@@ -137,6 +141,7 @@ impl Monitor {
             duplicates.map(|(server, addresses)| Alert::DuplicateServer { server, addresses }),
         );
         self.founding_alerts(replica, now, host, &mut alerts);
+
         let alert = |(server, by, is_ahead)| Alert::WallClockDiffers {
             server,
             by,
@@ -144,17 +149,19 @@ impl Monitor {
         };
         match replica.time.differing_calendars(&replica.shared, now) {
             Some(differing) => alerts.extend(differing.into_iter().map(alert)),
-            // It is asking for the clocks again.
+            // The leader is asking for the clocks again, so the alerts so far stay.
             None if replica.shared.leads_in().is_some() => {
                 alerts.extend(self.of_kind(AlertKind::WallClockDiffers).cloned());
             }
             None => {}
         }
+
         let end = host.certificate_end;
         alerts.extend(end.and_then(|end| Monitor::certificate_alert(end, host.calendar)));
         let failure = host.renewal_failure.clone();
         alerts.extend(failure.map(|why| Alert::RenewalFailed { why }));
         self.cache_alerts(replica, now, &mut alerts);
+
         self.of_cluster = alerts;
         &self.of_cluster
     }
@@ -168,7 +175,8 @@ impl Monitor {
             .then_some(Alert::CertificateEndsSoon { end })
     }
 
-    /// [`Replica::present_alerts`], corrected for starts, for pauses, and by the reports of others.
+    /// Returns [`Replica::present_alerts`], corrected for starts, for pauses, and by the reports of
+    /// others.
     pub fn replica_alerts(
         &mut self,
         replica: &Replica,
@@ -179,11 +187,13 @@ impl Monitor {
             self.started = now;
             self.replay.start = replica.shared.applied.index;
         }
+
         self.follow_contacts(replica);
         let answered = |progress: &Progress| self.contacts[&progress.node].answered;
         let impaired = self.health.impaired(replica.id());
         let mut alerts = replica.alerts_by(now, disk, &answered, &impaired);
         alerts.retain(|alert| !self.is_caused_by_start(alert, replica, now));
+
         let has_vote = |node| {
             self.reports
                 .get(&node)
@@ -206,10 +216,12 @@ impl Monitor {
             .filter(move |alert| alert.kind() == kind)
     }
 
+    /// Updates when each follower last answered.
     fn follow_contacts(&mut self, replica: &Replica) {
         let Role::Leader(leader) = replica.shared.raft.role() else {
             return self.contacts.clear();
         };
+
         for progress in &leader.progress {
             let fresh = Contact {
                 round: progress.round,
@@ -229,6 +241,8 @@ impl Monitor {
         }
     }
 
+    /// Tells whether an alert is false, and comes only from a start of this server or of a
+    /// follower.
     fn is_caused_by_start(&self, alert: &Alert, replica: &Replica, now: Instant) -> bool {
         let running = now.since(self.started);
         let config = &replica.shared.config;
@@ -262,6 +276,7 @@ impl Monitor {
                 alerts.push(Alert::OtherFounding { server });
             }
         }
+
         let members = replica.shared.raft.membership().members();
         for &server in &members {
             let listed = match self.reports.get(&server) {

@@ -7,18 +7,17 @@ use flotilla_raft::{ClockJump, Progress, Raft, Role};
 use flotilla_types::{Index, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
-/// Updated at the end of every step.
+/// What a server has observed in this run. It is updated at the end of every step.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Observations {
-    /// In this run, like the counts below.
     pub(super) elections_started: u64,
     pub(super) elections_won: u64,
-    /// One per term and leader, including this server.
+    /// The leaderships seen: one per term and leader, including this server.
     pub(super) leaders_seen: u64,
     /// The newest of them.
     last_leader: Option<(Term, NodeId)>,
-    /// Set while the server knows no leader.
+    /// Since when the server has known no leader.
     pub(super) leaderless_since: Option<Instant>,
     pub(super) stall: Stall,
     /// Followers that are far behind, and since when. Empty unless this server leads.
@@ -45,8 +44,8 @@ impl Observations {
         }
     }
 
-    /// Like the timeouts of Raft, alerts count only the time for which the server has certainly
-    /// run.
+    /// Moves the start times of all waits after a jump of the clock. Like the timeouts of Raft,
+    /// alerts count only the time for which the server has certainly run.
     fn move_beginnings(&mut self, moved: impl Fn(Instant) -> Instant) {
         self.leaderless_since = self.leaderless_since.map(&moved);
         self.stall.since = self.stall.since.map(&moved);
@@ -68,11 +67,13 @@ impl Observations {
             self.leaders_seen += 1;
             self.last_leader = leadership;
         }
+
         self.leaderless_since = match leader {
             Some(_) => None,
             None => self.leaderless_since.or(Some(now)),
         };
         self.stall.observe(now, applied, raft.commit());
+
         match raft.role() {
             Role::Leader(leader) => {
                 let last = raft.log().last().index;
@@ -82,9 +83,10 @@ impl Observations {
         }
     }
 
-    /// A follower is behind from the moment when it lacks more than `max` entries until it lacks at
-    /// most half of that. So a follower near the limit does not raise the alert again and again. A
-    /// leader does not know what a follower lacks that has not answered it.
+    /// Updates which followers are behind. A follower is behind from the moment when it lacks more
+    /// than `max` entries until it lacks at most half of that. So a follower near the limit does
+    /// not raise the alert again and again. A leader does not know what a follower lacks that has
+    /// not answered it.
     fn observe_followers(&mut self, now: Instant, all: &[Progress], last: Index, max: u64) {
         for progress in all {
             let lag = last.since(progress.matched);
@@ -99,6 +101,7 @@ impl Observations {
                 _ => {}
             }
         }
+
         // Forget followers that left the cluster.
         self.behind
             .retain(|(id, _)| all.iter().any(|progress| progress.node == *id));
@@ -115,8 +118,9 @@ pub(super) struct Stall {
 }
 
 impl Stall {
-    /// The server also stalls if only the commit index moves. With a snapshot from another cluster,
-    /// its applied index can be higher than its log, and it skips every entry.
+    /// Begins or ends the stall. The server also stalls if only the commit index moves. With a
+    /// snapshot from another cluster, its applied index can be higher than its log, and it skips
+    /// every entry.
     pub(super) fn observe(&mut self, now: Instant, applied: Index, commit: Index) {
         let moved = applied != self.applied;
         let owes = commit > applied || (commit != self.commit && commit != applied);

@@ -1,19 +1,20 @@
-//! How far away the other servers are. Each report returns the time in the latest one that has
-//! arrived, so this needs no leader.
+//! Measures the round trip to each other server, without a leader. Each report has the time at
+//! which it was sent, and echoes that of the latest report from each other server.
 
 use crate::peer_report::PeerReport;
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The shortest of so many counts, because a report may wait behind other work.
+/// How many measurements are kept. The shortest counts, because a report may wait behind other
+/// work.
 const SAMPLES: usize = 8;
 
-/// In microseconds.
+/// The timestamps in a report, in microseconds.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Times {
-    /// By the sender's clock.
+    /// When it was sent, by the sender's clock.
     sent_at: u64,
     /// For each server, what its own clock would show if its latest report had taken no time.
     returned: BTreeMap<u32, u64>,
@@ -30,6 +31,7 @@ struct Peer {
 }
 
 impl RoundTrips {
+    /// Returns the timestamps for a report that is sent now.
     pub fn times(&self, now: Instant) -> Times {
         let returned = self.recent(now).map(|(node, peer)| {
             let held = now.since(peer.arrived_at);
@@ -41,7 +43,7 @@ impl RoundTrips {
         }
     }
 
-    /// `is_link_full`: large messages delay the reports.
+    /// Takes a measurement from a report, unless `is_link_full` says that large messages delay it.
     pub fn on_report(
         &mut self,
         now: Instant,
@@ -59,6 +61,7 @@ impl RoundTrips {
         }
     }
 
+    /// Returns the round trip to each server that has enough measurements and a recent report.
     pub fn measured(&self, now: Instant) -> Vec<(NodeId, Duration)> {
         let complete = self
             .recent(now)

@@ -53,6 +53,7 @@ impl StalledWrites {
     }
 }
 
+/// Begins or prolongs a stall while writes wait. A success or a long gap ends it.
 fn advance(stall: &mut Option<Stall>, span: Duration, are_waiting: bool, successes: u64) {
     stall.take_if(|it| it.successes != successes || it.gap >= LONGEST_GAP);
     match stall {

@@ -1,5 +1,5 @@
-//! The whole state of a running replica: role, progress, timers, random generator, and all that
-//! waits.
+//! A *checkpoint* lets a recording begin while a server runs. It has the whole state of a running
+//! replica: role, progress, timers, random generator, and all that waits.
 //!
 //! It is encoded by position, in the layout of `format.rs`, so a stored struct must keep its fields
 //! and their order. A level or a release that stores more does so behind a mark of its own, so
@@ -23,16 +23,17 @@ use flotilla_types::{Level, Mutants};
 use std::iter;
 use std::sync::Arc;
 
-/// Precedes [`format::LevelThree`]. A snapshot begins with its format, and none has this one.
+/// The mark before [`format::LevelThree`]. It can't be taken for the cache's snapshot, which begins
+/// with its format, because none has this one.
 const LEVEL_THREE: &[u8] = &[0, 0];
 
-/// Precedes [`format::ReleaseFour`]. No snapshot has this format either.
+/// The mark before [`format::ReleaseFour`]. No snapshot has this format either.
 const RELEASE_FOUR: &[u8] = &[0, 4];
 
-/// Precedes [`format::ReleaseFive`].
+/// The mark before [`format::ReleaseFive`].
 const RELEASE_FIVE: &[u8] = &[0, 5];
 
-/// A piece stays in the processor's cache until it is copied.
+/// The size of a piece, small enough to stay in the processor's cache until it is copied.
 const PIECE_BYTES: usize = 32 << 10;
 
 impl Replica {
@@ -55,14 +56,15 @@ impl Replica {
                 head.extend_from_slice(RELEASE_FIVE);
                 encode(&self.release_five(), &mut head);
             }
+
             let mut writer = SnapshotWriter::new(&self.shared.cache);
             let pieces = iter::from_fn(move || writer.next_piece(PIECE_BYTES));
             iter::once(Bytes::from(head)).chain(pieces)
         })
     }
 
-    /// `None` unless [`Replica::has_checkpoint`]. It takes as long as a snapshot, so encode a clone
-    /// in another thread.
+    /// Encodes the whole state. Returns `None` unless [`Replica::has_checkpoint`]. It takes as long
+    /// as a snapshot, so encode a clone in another thread.
     #[must_use]
     pub fn checkpoint(&self) -> Option<Vec<u8>> {
         let mut all = Vec::new();
@@ -71,8 +73,8 @@ impl Replica {
         Some(all)
     }
 
-    /// False while it writes or installs a snapshot, while it reads its contents for a comparison,
-    /// and once it stops.
+    /// Tells whether a checkpoint can be made now. It can't while the server writes or installs a
+    /// snapshot, while it reads its contents for a comparison, and once it stops.
     #[must_use]
     pub fn has_checkpoint(&self) -> bool {
         self.snapshots.is_idle()
@@ -81,7 +83,7 @@ impl Replica {
             && !self.shared.has_stopped()
     }
 
-    /// The write to the log that it waits for.
+    /// Returns the write to the log that is in progress.
     #[must_use]
     pub fn log_write(&self) -> Option<WriteId> {
         let queue = DiskQueue::Log;
@@ -91,8 +93,8 @@ impl Replica {
             .map(|number| WriteId { queue, number })
     }
 
-    /// For a simulation that takes over a recorded server. The cache and the log's files keep their
-    /// settings.
+    /// Replaces the settings and the known bugs, for a simulation that takes over a recorded
+    /// server. The cache and the log's files keep their settings.
     pub fn configure(&mut self, config: Arc<Config>, mutants: Mutants) {
         self.shared
             .raft
@@ -117,6 +119,7 @@ impl Replica {
         }
     }
 
+    /// Gathers the state of all parts into the layout of a checkpoint.
     fn stored(&self) -> (format::Replica, format::LevelThree) {
         let shared = &self.shared;
         let status = self.status.clone();
@@ -125,6 +128,7 @@ impl Replica {
         let comparison = self.comparison.stored();
         let (read_digest, model_client, shadows) = self.eviction.stored();
         let (observations, key_stats) = self.monitoring.stored();
+
         let heard = status.heard.into_iter().map(|(node, heard)| {
             let heard = format::Heard {
                 at: heard.at,
@@ -150,6 +154,7 @@ impl Replica {
             digests: comparison.result_digests,
             calendars_disagree: time.calendars_disagree,
         };
+
         let stored = format::Replica {
             raft: shared.raft.clone(),
             key_stats,
@@ -178,6 +183,7 @@ impl Replica {
             snapshot_refusals: snapshots.refusals,
             observations,
         };
+
         let added = format::LevelThree {
             contents: comparison.contents,
             content_digests: comparison.content_digests,
@@ -189,6 +195,7 @@ impl Replica {
         (stored, added)
     }
 
+    /// Decodes a checkpoint. Returns `None` if this release can't read it.
     pub(crate) fn from_checkpoint(
         config: Arc<Config>,
         member: Member,
@@ -201,6 +208,7 @@ impl Replica {
             bytes = rest;
             added = take(&mut bytes)?;
         }
+
         stored.raft.set_release(release);
         let mut of_release = format::ReleaseFour::default();
         if let Some(rest) = bytes.strip_prefix(RELEASE_FOUR) {
@@ -208,12 +216,15 @@ impl Replica {
             of_release = take(&mut bytes)?;
             stored.raft.restore_release_four(of_release.raft);
         }
+
         let mut five = format::ReleaseFive::default();
         if let Some(rest) = bytes.strip_prefix(RELEASE_FIVE) {
             bytes = rest;
             five = take(&mut bytes)?;
             stored.raft.restore_release_five(&five.raft);
         }
+
+        // Hand the stored fields back to the parts that own them.
         stored.log_queue.commit_waits_since = added.commit_waits_since;
         let status = stored.status;
         let readings = status
@@ -239,6 +250,7 @@ impl Replica {
             };
             (node, heard)
         });
+
         let mut replica = Replica {
             shared: Shared {
                 config: Arc::clone(&config),

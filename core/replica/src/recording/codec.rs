@@ -1,6 +1,8 @@
-//! Two things are stored with the bytes of an older case, which only this file knows. Notes are the
-//! reply of a script, in a step without inputs. An unreadable snapshot is a failed read of the log
-//! that names the snapshot's file.
+//! Encodes records and inputs so that earlier releases can read them. Two newer variants are stored
+//! as older ones:
+//!
+//! - Notes are stored as the reply of a script, in a step without inputs.
+//! - An unreadable snapshot is stored as a failed read of the log that names the snapshot's file.
 
 use super::ScriptRun;
 use super::records::{Record, Step};
@@ -11,7 +13,7 @@ use flotilla_types::Instant;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 impl Step {
-    /// For the files of a running server, which have only steps.
+    /// Wraps notes in a step, for the files of a running server, which have only steps.
     #[must_use]
     pub fn storing_notes(at: Instant, encoded: Bytes) -> Step {
         let scripts = vec![ScriptRun::carrying(encoded)];
@@ -24,6 +26,7 @@ impl Step {
 }
 
 impl Record {
+    /// Returns the notes that a stored step wraps, or else the step itself.
     #[must_use]
     pub fn of_stored_step(step: Step) -> Record {
         let first = step.scripts.first().filter(|_| step.inputs.is_empty());
@@ -58,6 +61,7 @@ impl<'de> Deserialize<'de> for Record {
 }
 
 impl Input {
+    /// Tells an unreadable snapshot from a failed read of the log, by the name of the file.
     pub(crate) fn of_stored_read_error(failed: ReadError) -> Input {
         let (DiskError::NotFound { file }
         | DiskError::Full { file }

@@ -20,7 +20,7 @@ use flotilla_types::{CalendarTime, Index, Instant, Level, NodeId, Position, Smal
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The snapshot of its cache follows it.
+/// The part that every checkpoint begins with. The snapshot of the cache comes last.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Replica {
     pub(super) raft: Raft,
@@ -51,7 +51,7 @@ pub(super) struct Replica {
     pub(super) observations: Observations,
 }
 
-/// From level 3 on, it stands between [`Replica`] and the snapshot.
+/// What level 3 adds. It follows [`Replica`].
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct LevelThree {
     pub(super) contents: Contents,
@@ -62,14 +62,14 @@ pub(super) struct LevelThree {
     pub(super) shadows: Option<Box<Shadows>>,
 }
 
-/// From release 0.4.0 on, at every level, it stands before the snapshot.
+/// What release 0.4.0 adds, at every level. It follows the parts above.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct ReleaseFour {
     pub(super) raft: flotilla_raft::internal::ReleaseFour,
     pub(super) disk_stall: DiskStall,
 }
 
-/// From release 0.5.0 on, it follows [`ReleaseFour`].
+/// What release 0.5.0 adds. It follows [`ReleaseFour`].
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct ReleaseFive {
     pub(super) raft: flotilla_raft::internal::ReleaseFive,

@@ -8,11 +8,12 @@ use flotilla_types::{Duration, Fingerprint};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
-/// Connections have the numbers that CLIENT ID shows.
+/// Something that the host has observed. Connections have the numbers that CLIENT ID shows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Note<'a> {
-    /// Before its first note after a checkpoint, and when its name may have changed.
+    /// Describes a connection, before its first note after a checkpoint, and when its name may have
+    /// changed.
     Connection {
         connection: u64,
         address: String,
@@ -26,7 +27,7 @@ pub enum Note<'a> {
         connection: u64,
         words: Cow<'a, [Bytes]>,
     },
-    /// To the oldest command that has none. A long one is cut.
+    /// The server has replied to the oldest command that had no reply. A long reply is cut.
     Reply {
         connection: u64,
         reply: Cow<'a, Bytes>,
@@ -48,7 +49,8 @@ pub enum Note<'a> {
     },
 }
 
-/// The same for words that are whole and for words that a recording has cut.
+/// Hashes the beginning of a command's words, so that the result is the same after a recording has
+/// cut them.
 pub fn words_digest(words: &mut dyn Iterator<Item = &Bytes>) -> u64 {
     const WORDS: usize = 32;
     const WORD_BYTES: usize = 256;
@@ -60,7 +62,7 @@ pub fn words_digest(words: &mut dyn Iterator<Item = &Bytes>) -> u64 {
 }
 
 impl Note<'_> {
-    /// Up to the first one that this release does not know.
+    /// Decodes notes, up to the first one that this release does not know.
     pub fn decode_all(mut encoded: &[u8]) -> impl Iterator<Item = Note<'static>> {
         core::iter::from_fn(move || take(&mut encoded))
     }

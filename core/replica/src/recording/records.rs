@@ -11,10 +11,11 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 open! {
+    /// A record, with its server and its time.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
     pub struct Timed {
-        /// Servers make their checkpoints at different times. All that happened before the last of
-        /// them has time 0.
+        /// The time on the recording's common clock. Servers make their checkpoints at different
+        /// times. All that happened before the last of them has time 0.
         pub time: Instant,
         pub node: NodeId,
         /// For each of [`Step::sent`], the microseconds until it arrived. `None` if no recorded
@@ -41,7 +42,7 @@ open! {
         /// One [encoded](encode) [`Note`](super::Note) after the other. Level 3.
         #[serde(skip)]
         Notes {
-            /// By the server's own clock.
+            /// The time by the server's own clock.
             at: Instant,
             encoded: Bytes,
         },
@@ -52,7 +53,7 @@ open! {
     /// One call of [`Replica::take_step`].
     #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
     pub struct Step {
-        /// By the server's own clock.
+        /// The time by the server's own clock.
         pub at: Instant,
         pub inputs: Vec<Input>,
         pub scripts: Vec<ScriptRun>,
@@ -68,7 +69,7 @@ open! {
     /// All that is needed to continue with the next step of a server.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
     pub struct Begin {
-        /// Of that server.
+        /// The release that the server runs.
         pub release: String,
         /// See [`Config::named`] and [`CacheOverrides::named`].
         pub settings: Vec<(String, String)>,
@@ -86,8 +87,8 @@ open! {
     }
 }
 
-/// Of all that leaves the replica. Events don't count, because a replay builds more of them than a
-/// server.
+/// Returns a hash of all that leaves the replica. Events don't count, because a replay builds more
+/// of them than a server.
 #[must_use]
 pub fn digest(effects: &Effects) -> u32 {
     let Effects {
@@ -111,6 +112,7 @@ pub fn sent(effects: &Effects) -> Vec<(NodeId, u32)> {
             .get(at + 1)
             .is_some_and(|next| next.includes(&messages[at]))
     };
+
     let left = (0..messages.len())
         .filter(|at| !is_merged(*at))
         .map(|at| &messages[at]);
@@ -120,8 +122,8 @@ pub fn sent(effects: &Effects) -> Vec<(NodeId, u32)> {
 }
 
 impl Begin {
-    /// What [`encode`] would write before and after a checkpoint of `len` bytes, in the place of
-    /// its own.
+    /// Returns the bytes that [`encode`] would write before and after a checkpoint of `len` bytes,
+    /// so that a host can write the checkpoint itself in pieces.
     #[must_use]
     pub fn around_checkpoint(&self, len: Option<u64>) -> [Vec<u8>; 2] {
         let mut before = Vec::new();
@@ -135,7 +137,8 @@ impl Begin {
         [before, after]
     }
 
-    /// `None` if this release does not know the level or a setting, or refuses its value.
+    /// Returns the recorded settings, or `None` if this release does not know the level or a
+    /// setting, or refuses its value.
     #[must_use]
     pub fn config(&self) -> Option<Config> {
         self.all_settings().map(|(config, _)| config)
@@ -147,6 +150,7 @@ impl Begin {
             level: Level::new(self.level.number())?,
             ..Config::default()
         };
+
         for (path, value) in &self.settings {
             if overrides.add(path, value) {
                 continue;
@@ -161,7 +165,8 @@ impl Begin {
         config.validate().ok().map(|()| (config, overrides))
     }
 
-    /// The replica as it was. `disk` has [`Begin::files`], and `scripts` those of [`Begin::step`].
+    /// Rebuilds the replica as it was. `disk` has [`Begin::files`], and `scripts` those of
+    /// [`Begin::step`].
     ///
     /// # Errors
     /// It does not start, or its checkpoint can't be read.
@@ -182,6 +187,7 @@ impl Begin {
             snapshots_in_files: true,
         };
         let release = Release::of_version(&self.release);
+
         let mut replica = match &self.checkpoint {
             Some(checkpoint) => {
                 let mut replica = Replica::from_checkpoint(config, member, release, checkpoint)

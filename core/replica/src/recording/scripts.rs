@@ -11,11 +11,12 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScriptRun {
     key: u64,
-    /// Each with the work that was charged before it, and whether it wanted RESP3.
+    /// Its calls of commands: the work that was charged before each, its words, and whether it
+    /// wanted RESP3.
     calls: Vec<(u64, Vec<Bytes>, bool)>,
-    /// After the last call.
+    /// The work that was charged after the last call.
     work: u64,
-    /// In RESP3.
+    /// Its reply, encoded in RESP3.
     reply: Result<Bytes, ScriptError>,
 }
 
@@ -26,6 +27,7 @@ fn key(script: &Script<'_>) -> u64 {
     Fingerprint::of(&(script.sha1, script.keys, script.arguments, script.seed))
 }
 
+/// A script's context that records all that passes through it.
 struct Watched<'a> {
     context: &'a mut dyn ScriptContext,
     run: ScriptRun,
@@ -47,17 +49,18 @@ impl ScriptContext for Watched<'_> {
 }
 
 impl ScriptRun {
-    /// Names it among all runs.
+    /// Returns the hash that identifies this run.
     #[must_use]
     pub fn key(&self) -> u64 {
         self.key
     }
 
-    /// The words of each.
+    /// Returns the words of each command that the script called.
     pub fn calls(&self) -> impl Iterator<Item = &[Bytes]> {
         self.calls.iter().map(|(_, words, _)| &words[..])
     }
 
+    /// Wraps notes in a run, as `codec.rs` stores them.
     pub(crate) fn carrying(notes: Bytes) -> ScriptRun {
         ScriptRun {
             key: NOTES,
@@ -67,11 +70,12 @@ impl ScriptRun {
         }
     }
 
+    /// Returns the notes, if this run only wraps some.
     pub(crate) fn carried(&self) -> Option<&Bytes> {
         self.reply.as_ref().ok().filter(|_| self.key == NOTES)
     }
 
-    /// [`ScriptEngine::run`], with what it did.
+    /// Calls [`ScriptEngine::run`], and records what the script did.
     pub fn of(
         engine: &dyn ScriptEngine,
         script: &Script<'_>,
@@ -80,7 +84,7 @@ impl ScriptRun {
         ScriptRun::watch(key(script), context, |context| engine.run(script, context))
     }
 
-    /// [`ScriptEngine::compile`], with what it did.
+    /// Calls [`ScriptEngine::compile`], and records what it did.
     pub fn of_compiling(
         engine: &dyn ScriptEngine,
         source: &[u8],
@@ -105,6 +109,7 @@ impl ScriptRun {
         };
         let mut watched = Watched { context, run };
         let result = work(&mut watched);
+
         let reply = result
             .as_ref()
             .map(|reply| reply.encoded(Version::Resp3))
@@ -127,7 +132,7 @@ pub struct RecordedScripts(NumberMap<Arc<ScriptRun>>);
 impl core::panic::RefUnwindSafe for RecordedScripts {}
 
 impl RecordedScripts {
-    /// By [`ScriptRun::key`].
+    /// Finds a run by its [`ScriptRun::key`].
     #[must_use]
     pub fn get(&self, key: u64) -> Option<&Arc<ScriptRun>> {
         self.0.get(key)
@@ -148,6 +153,7 @@ impl RecordedScripts {
         let Some(run) = self.0.get(key) else {
             return Ok(Value::Error("ERR scripts need the real server".into()));
         };
+
         // If the work was used up, the recorded reply says so.
         for (work, words, is_resp3) in run.calls.iter().filter(|(_, words, _)| !words.is_empty()) {
             let _ = context.charge(*work);
@@ -160,6 +166,7 @@ impl RecordedScripts {
                 },
             );
         }
+
         let _ = context.charge(run.work);
         run.reply
             .clone()

@@ -1,4 +1,5 @@
-//! The alerts of release 0.2.0, and the list of release 0.3.0 that includes them.
+//! The alerts of release 0.2.0, and the list of release 0.3.0 that includes them. They keep the
+//! released interface, and only convert from `monitoring/`, where the alerts are decided.
 
 use crate::monitoring::NEARLY_FULL_PERCENT;
 use crate::{
@@ -35,7 +36,7 @@ impl Alert {
 impl AlertKind {
     pub const ALL: &[AlertKind] = <AlertKind as strum::VariantArray>::VARIANTS;
 
-    /// For lists and filters: `quorum-at-risk`.
+    /// Returns the name for lists and filters: `quorum-at-risk`.
     #[must_use]
     pub fn name(self) -> &'static str {
         open::AlertKind::from(self).name()
@@ -50,7 +51,7 @@ impl AlertKind {
 /// The alerts that release 0.3.0 has added, with the names of their fields.
 macro_rules! server_alerts {
     ($($alert:ident $({ $($field:ident: $type:ty),+ })? $(($inner:ident: $inner_type:ty))?,)+) => {
-        /// [`Monitor`] raises them.
+        /// An alert that [`Monitor`] raises.
         #[derive(Clone, Debug, PartialEq, Eq)]
         #[non_exhaustive]
         pub enum ServerAlert {
@@ -144,7 +145,8 @@ impl Replica {
 }
 
 impl Bootstrap {
-    /// For a server that bootstraps with a list of so many, which lacks some of the members.
+    /// Returns an alert if a server that may bootstrap lists only `listed` servers, and so lacks
+    /// some members.
     #[must_use]
     pub fn alert(server: NodeId, listed: u32, members: &[NodeId]) -> Option<ServerAlert> {
         Bootstrap::unsafe_list_alert(server, listed, members)?.convert()
@@ -162,10 +164,10 @@ impl Monitor {
     pub const CERTIFICATE_NOTICE: Duration = open::Monitor::CERTIFICATE_NOTICE;
     /// How long the alert lasts after the last eviction of a queue.
     pub const EVICTION_NOTICE: Duration = open::Monitor::EVICTION_NOTICE;
-    /// The alert ends 5 points lower.
+    /// How full a cache that evicts nothing must be for an alert. The alert ends 5 points lower.
     pub const NEARLY_FULL_PERCENT: u64 = NEARLY_FULL_PERCENT;
 
-    /// `now` is after [`Replica::start`], which can take minutes.
+    /// Begins to watch a replica. `now` is after [`Replica::start`], which can take minutes.
     #[must_use]
     pub fn new(replica: &Replica, now: Instant) -> Monitor {
         let open = open::Monitor::new(replica, now);
@@ -173,7 +175,7 @@ impl Monitor {
         Monitor { open, raised }
     }
 
-    /// The host has a new connection to this server, which may have restarted.
+    /// Notes that the host has a new connection to this server, which may have restarted.
     pub fn on_connected(&mut self, node: NodeId, now: Instant) {
         self.open.on_connected(node, now);
     }
@@ -182,13 +184,13 @@ impl Monitor {
         self.open.on_report(from, report, now);
     }
 
-    /// As of the last update.
+    /// Returns the alerts as of the last update.
     #[must_use]
     pub fn alerts(&self) -> &[ServerAlert] {
         &self.raised
     }
 
-    /// The host calls this after each [`PeerReport::PAUSE`].
+    /// Works out the alerts anew. The host calls this after each [`PeerReport::PAUSE`].
     pub fn update(&mut self, replica: &Replica, now: Instant, host: &HostFacts) {
         self.open.update(replica, now, host);
         self.raised = convert_all(self.open.alerts().iter().cloned());
@@ -199,7 +201,7 @@ impl Monitor {
         open::Monitor::certificate_alert(end, now)?.convert()
     }
 
-    /// [`Replica::alerts`], corrected for starts and pauses.
+    /// Returns [`Replica::alerts`], corrected for starts and pauses.
     pub fn released_alerts(
         &mut self,
         replica: &Replica,

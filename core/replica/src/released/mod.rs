@@ -1,4 +1,7 @@
 //! The inputs, effects and events of release 0.3.0, and the functions that take them.
+//!
+//! Released types can't get new variants without breaking their users. So the crate works with
+//! *open* types, which can, and the functions here only convert between the two.
 
 pub(crate) mod alerts;
 pub(crate) mod recording;
@@ -54,7 +57,7 @@ released! {
 }
 
 impl Effects {
-    /// Keeps the buffers.
+    /// Removes all effects, and keeps the buffers.
     pub fn clear(&mut self) {
         self.events.clear();
         self.fill(open::Effects::clear);
@@ -72,7 +75,7 @@ impl Effects {
         self.fill(|all| later.fill(|later| all.append(later)));
     }
 
-    /// Converts only the events that `call` adds.
+    /// Lends these effects to `call` as the open type. Only the events that it adds are converted.
     fn fill<T>(&mut self, call: impl FnOnce(&mut open::Effects) -> T) -> T {
         let mut events = take(&mut self.events);
         let mut open = open::Effects::from(take(self));
@@ -174,7 +177,7 @@ impl Inputs {
         self.open.is_empty(replica)
     }
 
-    /// The inputs of the next step. At `now`, the calendar clock shows `calendar`.
+    /// Takes the inputs of the next step. At `now`, the calendar clock shows `calendar`.
     pub fn take(&mut self, replica: &Replica, now: Instant, calendar: CalendarTime) -> Vec<Input> {
         convert_all(self.open.take(replica, now, calendar))
     }

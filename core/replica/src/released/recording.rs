@@ -1,4 +1,5 @@
-//! Recordings, with the inputs and effects of release 0.3.0.
+//! Recordings, with the inputs and effects of release 0.3.0. These types keep the released
+//! interface, and only convert to the *open* ones of `recording/records.rs`, which may still grow.
 
 use super::{Effects, Input};
 use crate::internal::{self as open};
@@ -32,8 +33,8 @@ released! {
     pub struct Begin from open::recording::Begin;
 }
 
-/// Of all that leaves the replica. Events don't count, because a replay builds more of them than a
-/// server.
+/// Returns a hash of all that leaves the replica. Events don't count, because a replay builds more
+/// of them than a server.
 #[must_use]
 pub fn digest(effects: &Effects) -> u32 {
     open::recording::digest(&effects.clone().into())
@@ -46,7 +47,8 @@ pub fn sent(effects: &Effects) -> Vec<(NodeId, u32)> {
 }
 
 impl Step {
-    /// `encoded` has one [encoded](crate::recording::encode) note after the other.
+    /// Wraps notes in a step. `encoded` has one [encoded](crate::recording::encode) note after the
+    /// other.
     #[must_use]
     pub fn of_notes(at: Instant, encoded: Bytes) -> Step {
         open::recording::Step::storing_notes(at, encoded)
@@ -54,7 +56,7 @@ impl Step {
             .expect("it has no inputs")
     }
 
-    /// `None` for a step of a replica.
+    /// Returns the notes that this step wraps, or `None` for a step of a replica.
     #[must_use]
     pub fn notes(&self) -> Option<&Bytes> {
         self.scripts
@@ -71,20 +73,22 @@ impl Step {
 }
 
 impl Begin {
-    /// What [`encode`](crate::recording::encode) would write before and after a checkpoint of `len`
-    /// bytes, in the place of its own.
+    /// Returns the bytes that [`encode`](crate::recording::encode) would write before and after a
+    /// checkpoint of `len` bytes, so that a host can write the checkpoint itself in pieces.
     #[must_use]
     pub fn around_checkpoint(&self, len: Option<u64>) -> [Vec<u8>; 2] {
         self.to_open().around_checkpoint(len)
     }
 
-    /// `None` if this release does not know the level or a setting, or refuses its value.
+    /// Returns the recorded settings, or `None` if this release does not know the level or a
+    /// setting, or refuses its value.
     #[must_use]
     pub fn config(&self) -> Option<Config> {
         self.to_open().config()
     }
 
-    /// The replica as it was. `disk` has [`Begin::files`], and `scripts` those of [`Begin::step`].
+    /// Rebuilds the replica as it was. `disk` has [`Begin::files`], and `scripts` those of
+    /// [`Begin::step`].
     ///
     /// # Errors
     /// It does not start, or its checkpoint can't be read.

@@ -52,7 +52,8 @@ impl Replica {
         &self.shared.cache
     }
 
-    /// For a simulation with several servers in one memory: see [`Cache::share_with`].
+    /// Lets two caches share memory, for a simulation with several servers: see
+    /// [`Cache::share_with`].
     pub fn share_with(&mut self, other: &Replica) {
         self.shared.cache.share_with(&other.shared.cache);
     }
@@ -91,7 +92,7 @@ impl Replica {
         self.shared.step_work
     }
 
-    /// Equal on servers that have applied the same entries.
+    /// Returns a digest that is equal on servers that have applied the same entries.
     #[must_use]
     pub fn applied_digest(&self) -> AppliedDigest {
         self.shared.digest
@@ -108,7 +109,7 @@ impl Replica {
         &self.quarantine
     }
 
-    /// Writes that are not durable yet.
+    /// Counts the writes that are not durable yet.
     #[must_use]
     pub fn writes_pending(&self) -> u64 {
         self.shared.log_queue.pending() + u64::from(self.snapshots.is_writing())
@@ -163,7 +164,8 @@ impl Replica {
         snapshots::log_allowance(&self.shared)
     }
 
-    /// `None` unless this server leads, and the policy [has parameters](Cache::parameters).
+    /// Returns the shadow caches, from which the leader chooses the policy's parameters. `None`
+    /// unless this server leads, and the policy [has parameters](Cache::parameters).
     #[must_use]
     pub fn shadows(&self) -> Option<&Shadows> {
         self.eviction.shadows()
@@ -184,7 +186,7 @@ impl Replica {
         self.alerts_by(now, disk, &heard_at, &Impaired::default())
     }
 
-    /// `answered` says when a follower was last heard.
+    /// Returns the present alerts. `answered` says when a follower was last heard.
     pub(crate) fn alerts_by(
         &self,
         now: Instant,
@@ -203,7 +205,7 @@ impl Replica {
     /// When [`Replica::alerts`] changes by itself, if nothing happens to the server until then.
     #[must_use]
     pub fn alert_deadline(&self, now: Instant) -> Option<Instant> {
-        // Otherwise its own steps come often enough.
+        // A server with a timer takes steps often enough to notice a stalled disk.
         let unwatched = self
             .longest_write(now)
             .filter(|it| *it < STALL && self.shared.raft.deadline().is_none());
@@ -211,7 +213,8 @@ impl Replica {
         earlier(self.monitoring.alert_deadline(&self.shared, now), stalls)
     }
 
-    /// Counts some numbers on each call, which takes time in proportion to the length of the log.
+    /// Returns the server's metrics. Some are counted on each call, which takes time in proportion
+    /// to the length of the log.
     #[must_use]
     pub fn metrics(&self, now: Instant) -> Metrics {
         let reads = self.reads.len()
@@ -231,13 +234,13 @@ impl Replica {
         self.monitoring.key_stats()
     }
 
-    /// For simulations only: see [`Cache::flip_bit`].
+    /// Damages a value, for simulations only: see [`Cache::flip_bit`].
     #[doc(hidden)]
     pub fn flip_bit(&mut self, key: &[u8]) -> bool {
         self.shared.cache.flip_bit(key)
     }
 
-    /// For teaching only: see [`Raft::set_election_timer`].
+    /// Sets when the election timer fires, for teaching only: see [`Raft::set_election_timer`].
     pub fn set_election_timer(&mut self, fires_at: Instant) {
         self.shared.raft.set_election_timer(fires_at);
     }

@@ -48,6 +48,8 @@ impl Replica {
             overrides,
             release,
         } = setup;
+
+        // Recover the disk, and restore the cache from the snapshot.
         let (mut recovered, unloaded) = long_log::recover(&config, &member, disk)?;
         let restored = match &recovered.snapshot_before_repairs() {
             Some(file) => Some(restore_file(&config, &member, disk, file)?),
@@ -66,6 +68,8 @@ impl Replica {
         let mut applied = snapshot
             .as_ref()
             .map_or(Position::ZERO, |snapshot| snapshot.covers);
+
+        // Report what recovery found. Two known bugs ignore it.
         let mut incarnation = recovered.identity.incarnation;
         let mutant = KnownBug::RecoveryClampsCommit;
         if member.mutants.is_on(mutant) {
@@ -84,6 +88,8 @@ impl Replica {
             let steps = recovered.report.steps.iter().cloned();
             out.events.extend(steps.map(Event::Recovery));
         }
+
+        // Start consensus with the stored term, vote and log.
         let entries = recovered.entries.into_iter().map(|stored| {
             let position = stored.position;
             codec::entry(stored).ok_or(StartError::UnknownEntry { position })
@@ -103,6 +109,7 @@ impl Replica {
         let mut raft = Raft::new(member.node, setup, restored, now).with_mutants(member.mutants);
         raft.set_release(release);
         raft.expect_read_ahead();
+
         let commit = raft.commit();
         let aside = flotilla_storage::list_quarantine(disk, &recovered.repairs);
         let quarantine = Quarantine::found(aside, now);
@@ -110,6 +117,7 @@ impl Replica {
             last: raft.log().last(),
             commit,
         });
+
         let awaits_repairs = !recovered.repairs.is_empty();
         let shared = Shared {
             config,
@@ -147,6 +155,9 @@ impl Replica {
             quarantine,
             shared,
         };
+
+        // A server with an empty log may become the first leader, whose first entry founds the
+        // cluster.
         if replica.shared.config.level > Level::ONE
             && replica.shared.raft.log().last() == Position::ZERO
         {
@@ -159,6 +170,8 @@ impl Replica {
                 .raft
                 .set_founding_command(StampedCommand::from(founding).encode());
         }
+
+        // Apply the committed entries, and begin to write the repairs.
         replica.apply_from_disk(disk, unloaded, now, out)?;
         replica.process_output(now, out);
         replica.measure_writes(now);

@@ -1,3 +1,5 @@
+//! Replaces a snapshot that followers can't use.
+//!
 //! A leader with snapshots in files sends what its disk returns. If that is damaged, followers find
 //! a wrong checksum at the end and begin again, so the leader replaces the snapshot. It does the
 //! same if the file is gone.
@@ -10,7 +12,8 @@ use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
 use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};
 
-/// A follower also begins again after a restart, or if the first piece was lost.
+/// After this many refusals, a snapshot counts as damaged. One proves nothing: a follower also
+/// begins again after a restart, or if the first piece was lost.
 const MAX_REFUSALS: u32 = 3;
 
 /// How often a follower had nothing of a snapshot although all of it was sent.
@@ -22,7 +25,8 @@ pub(crate) struct Refusals {
 }
 
 impl Snapshots {
-    /// After a failure of an earlier snapshot, the follower gets the newest one.
+    /// Handles a snapshot, ending at `last`, that the host can't read. The newest one is marked for
+    /// replacement. In place of an earlier one, the follower gets the newest.
     pub(crate) fn on_unreadable(&mut self, shared: &mut Shared, last: Index) {
         shared.raft.drop_snapshot_before(last.next());
         let newest = shared.raft.snapshot().map(|held| held.covers);
@@ -32,13 +36,15 @@ impl Snapshots {
         }
     }
 
-    /// Before consensus sees the message.
+    /// Counts a follower's answer that it has nothing of a snapshot that was sent in full. Call it
+    /// before consensus sees the message.
     pub(crate) fn note_refusal(&mut self, shared: &Shared, envelope: &Envelope) {
         let (Message::SnapshotResponse(response), Role::Leader(leader)) =
             (&envelope.message, shared.raft.role())
         else {
             return;
         };
+
         let covers = response.covers;
         let mut followers = leader
             .progress
@@ -50,6 +56,7 @@ impl Snapshots {
         let was_sent = followers.any(|one| {
             matches!(&one.state, ProgressState::Snapshot(it) if it.covers == covers && due.unwrap_or(it.sent) == it.total)
         });
+
         if was_sent
             && shared.member.snapshots_in_files
             && response.outcome == (SnapshotOutcome::Received { bytes: 0 })
@@ -64,8 +71,8 @@ impl Snapshots {
         }
     }
 
-    /// Returns whether the log needs a further entry first, because the next snapshot must cover
-    /// more.
+    /// Takes a new snapshot if the newest one counts as damaged. Returns whether the log needs a
+    /// further entry first, because the next snapshot must cover more.
     pub(crate) fn replace_refused(&mut self, shared: &mut Shared, out: &mut Effects) -> bool {
         let Refusals { covers, count } = self.refusals;
         if count < MAX_REFUSALS || covers.index != self.taken_at {

@@ -70,7 +70,8 @@ fn piles_up(shared: &Shared, why: &SnapshotReason) -> bool {
 }
 
 impl Snapshots {
-    /// `awaits_repairs` holds all files back until [`Snapshots::on_log_durable`].
+    /// Begins with the snapshot that the server has started from. `awaits_repairs` holds all files
+    /// back until [`Snapshots::on_log_durable`].
     pub(crate) fn new(shared: &Shared, awaits_repairs: bool) -> Snapshots {
         let mut queue = SnapshotQueue::new(awaits_repairs, shared.member.snapshots_in_files);
         queue.sync_bytes = shared.config.snapshot.sync_bytes;
@@ -81,7 +82,7 @@ impl Snapshots {
         }
     }
 
-    /// The entry is about to be applied.
+    /// Counts the bytes of an entry that is about to be applied, toward the next snapshot.
     pub(crate) fn count_entry(&mut self, shared: &Shared, entry: &Entry) {
         self.applied_bytes += entry.payload.len();
         if shared.founded.is_some() {
@@ -93,13 +94,14 @@ impl Snapshots {
         self.applied_work += work;
     }
 
-    /// A follower that catches up delays the leader's next snapshot, but not beyond the limits in
-    /// bytes and work.
+    /// Takes a snapshot if enough was applied since the last one. A follower that catches up delays
+    /// the leader's next snapshot, but not beyond the limits in bytes and work.
     pub(crate) fn take_if_due(&mut self, shared: &mut Shared, out: &mut Effects) {
         let entries = shared.applied.index.since(self.taken_at);
         let threshold = entries_interval(shared);
         let limit = snapshot_interval(shared);
         let bytes = self.applied_bytes;
+
         let why = if bytes >= limit {
             SnapshotReason::LogBytes { bytes, limit }
         } else if shared
@@ -117,6 +119,7 @@ impl Snapshots {
         } else {
             return;
         };
+
         self.take(shared, why, out);
     }
 
@@ -133,6 +136,7 @@ impl Snapshots {
         if first < shared.raft.log().first() || self.queue.is_busy() {
             return;
         }
+
         out.events.push(Event::EntriesUnreadable(failed));
         if first <= self.taken_at {
             shared.raft.drop_covered_entries(now, &mut shared.output);
@@ -153,11 +157,13 @@ impl Snapshots {
         if shared.log_queue.has_too_many_snapshots() && !piles_up(shared, &why) {
             return;
         }
+
         self.taken_at = shared.applied.index;
         self.applied_bytes = 0;
         self.applied_work = 0;
         shared.cache.expect_copies();
         self.pacing.begin_snapshot(&shared.cache);
+
         let covers = shared.applied;
         let membership = Arc::clone(shared.raft.membership_at(covers.index));
         let head = SnapshotHead {
@@ -166,6 +172,7 @@ impl Snapshots {
             membership: Membership::clone(&membership),
             founded: shared.founded.clone(),
         };
+
         let bytes = shared.cache.bytes();
         out.events.push(Event::SnapshotTaken { covers, bytes, why });
         let mutant = KnownBug::SnapshotWithoutSessions;
@@ -173,6 +180,7 @@ impl Snapshots {
             let effect = BugEffect::SessionsLeftOut { covers };
             out.events.push(Event::KnownBug { mutant, effect });
         }
+
         let encoder = SnapshotEncoder::new(&head, &mutants::cache_for_snapshot(shared));
         let job = SnapshotJob::own(identity(shared), covers, membership, encoder);
         self.queue
@@ -191,11 +199,13 @@ impl Snapshots {
         let Some(mut saved) = self.queue.durable(number, max, out) else {
             return;
         };
+
         if self.queue.in_files {
             let bytes = saved.snapshot.data.forget();
             out.discarded.push(Discarded::new(bytes));
         }
         out.discarded.extend(saved.encoded);
+
         self.unnamed.push(saved.mark);
         match saved.restored {
             None => shared
@@ -224,6 +234,7 @@ impl Snapshots {
         panic!("consensus names the snapshot that covers {covers} only once its file is durable");
     }
 
+    /// Lets snapshot files be written: the log's first write had the repairs of recovery.
     pub(crate) fn on_log_durable(&mut self, shared: &Shared, out: &mut Effects) {
         self.queue.release(shared.config.snapshot.piece_bytes, out);
     }
@@ -232,12 +243,12 @@ impl Snapshots {
         self.queue.is_busy()
     }
 
-    /// Its number.
+    /// Returns the number of the write in progress.
     pub(crate) fn write_in_progress(&self) -> Option<u64> {
         self.queue.in_progress()
     }
 
-    /// Files that are not durable.
+    /// Counts the files that are not durable.
     pub(crate) fn pending(&self) -> u64 {
         self.queue.pending()
     }

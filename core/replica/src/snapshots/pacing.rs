@@ -16,19 +16,20 @@ use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Level, List};
 use serde::{Deserialize, Serialize};
 
-/// What an entry needs in a segment besides its payload, at most.
+/// The most bytes that an entry needs in a segment besides its payload.
 pub(super) const RECORD_BYTES: u64 = 48;
 
-/// About what a key needs in a snapshot besides its bytes.
+/// About how many bytes a key needs in a snapshot besides its name and value.
 const ROW_BYTES: u64 = 20;
 
-/// What may be written during a snapshot besides a share of `maxmemory`.
+/// How many bytes may be written during a snapshot besides a share of `maxmemory`.
 const MEMORY_ALLOWED: u64 = 32 << 20;
 
 /// A start repeats the [work](flotilla_cache::MAX_WORK) since the last snapshot, so this much
 /// causes the next one.
 const SNAPSHOT_WORK: u64 = 300_000_000;
-/// For each byte of the cache. So snapshots take a small share of the time, however large they are.
+/// The work that is added to that limit for each byte of the cache. So snapshots take a small share
+/// of the time, however large they are.
 const WORK_PER_BYTE: u64 = 4;
 
 /// From level 3 on, `snapshot.entries` counts for each so many bytes of the cache.
@@ -37,6 +38,7 @@ const BYTES_PER_THRESHOLD: u64 = 64 << 20;
 /// A write is small if so many of them fit into one append.
 const SMALL_PER_APPEND: u64 = 32;
 
+/// The writes that a leader holds back, and what their pace is measured against.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Pacing {
@@ -54,8 +56,8 @@ impl Pacing {
         self.written_before = cache.memory_written();
     }
 
-    /// An eighth of `whole` is allowed at once, and the rest as `done` approaches the snapshot's
-    /// size.
+    /// Returns how much of a budget may be used when `done` bytes of the snapshot are written. An
+    /// eighth of `whole` is allowed at once, and the rest as `done` approaches the snapshot's size.
     fn allowed(&self, whole: u64, done: u64) -> u64 {
         let total = u128::from(self.snapshot_bytes.max(1));
         let rest = u128::from(whole - whole / 8) * u128::from(done).min(total) / total;
@@ -63,12 +65,13 @@ impl Pacing {
     }
 }
 
+/// Estimates the size of a snapshot of this cache.
 fn snapshot_bytes(cache: &Cache) -> u64 {
     cache.bytes() + ROW_BYTES * cache.len() as u64
 }
 
-/// After how many bytes of entries the next snapshot begins. Large ones are rarer, or the disk
-/// would write little else.
+/// Returns after how many bytes of entries the next snapshot begins. Large ones are rarer, or the
+/// disk would write little else.
 pub(super) fn snapshot_interval(shared: &Shared) -> u64 {
     let largest = shared
         .log_queue
@@ -80,7 +83,7 @@ pub(super) fn snapshot_interval(shared: &Shared) -> u64 {
     shared.config.snapshot.log_bytes + largest.unwrap_or(0) / 9 * 4
 }
 
-/// The same for their number.
+/// Returns after how many entries the next snapshot begins.
 pub(super) fn entries_interval(shared: &Shared) -> u64 {
     let times = match shared.level() >= Level::THREE {
         true => snapshot_bytes(&shared.cache) / BYTES_PER_THRESHOLD,
@@ -89,7 +92,7 @@ pub(super) fn entries_interval(shared: &Shared) -> u64 {
     shared.config.snapshot.entries * times.max(1)
 }
 
-/// The same for their work.
+/// Returns after how much work of commands the next snapshot begins.
 pub(super) fn work_interval(shared: &Shared) -> u64 {
     SNAPSHOT_WORK + WORK_PER_BYTE * snapshot_bytes(&shared.cache)
 }
@@ -104,7 +107,8 @@ impl Snapshots {
         self.pacing.held.len() as u64
     }
 
-    /// Only while this server has work that needs no other one, so it never stays true.
+    /// Tells whether writes have outrun the snapshot in progress, or the applying of entries.
+    /// Neither needs another server, so this never stays true.
     fn is_behind(&self, shared: &Shared) -> bool {
         let logged = || shared.log_queue.wal().bytes_after(self.taken_at);
         let Some(done) = self.queue.own_progress() else {
@@ -113,6 +117,7 @@ impl Snapshots {
             return shared.has_more_to_apply
                 && (shared.raft.log().bytes() > in_memory || logged() > log_allowance(shared));
         };
+
         let pacing = &self.pacing;
         let maxmemory = shared.cache.config().maxmemory;
         let written = shared
@@ -173,6 +178,7 @@ impl Snapshots {
         if !waits || shared.leads_in().is_none() || !matches!(command, Command::Apply(_)) {
             return Some(command);
         }
+
         let bytes = self.pacing.held_bytes;
         let limit = MAX_HELD_BYTES;
         if bytes >= limit || self.pacing.held.len() >= MAX_HELD {
@@ -184,7 +190,8 @@ impl Snapshots {
         None
     }
 
-    /// The next command that may continue. `room` is how many bytes the step may still release.
+    /// Takes the next command that may continue. `room` is how many bytes the step may still
+    /// release.
     pub(crate) fn release(
         &mut self,
         shared: &Shared,
@@ -197,6 +204,7 @@ impl Snapshots {
         for large in overtaken.into_iter().rev() {
             held.push_front(large);
         }
+
         self.pacing.held_bytes -= command_size(&command);
         *room = room.saturating_sub(command_size(&command));
         assert!(
@@ -206,13 +214,13 @@ impl Snapshots {
         Some((origin, command))
     }
 
-    /// Whether commands wait that need not.
+    /// Tells whether a command that was held back may continue.
     pub(crate) fn may_release(&self, shared: &Shared) -> bool {
         self.next_to_release(shared).is_some()
     }
 
-    /// Its place among the commands that wait. Small ones go first, unless they are all that a
-    /// large one waits for.
+    /// Returns the place in the queue of the next command that may continue. Small ones go first,
+    /// unless they are all that a large one waits for.
     fn next_to_release(&self, shared: &Shared) -> Option<usize> {
         let (_, oldest) = self.pacing.held.front()?;
         let (Role::Leader(leader), None) = (shared.raft.role(), &shared.shutdown) else {
@@ -221,6 +229,7 @@ impl Snapshots {
         if self.holds_back_writes(shared) {
             return None;
         }
+
         let config = &shared.config.raft;
         let small = config.append_bytes / SMALL_PER_APPEND;
         let oldest_fits = !Self::must_wait_for_room(shared, oldest);
@@ -235,6 +244,7 @@ impl Snapshots {
         };
         let may_overtake =
             small + reserved < room && !shared.release.has(FormerBehavior::HoldsRequestsInOrder);
+
         let mut sizes = self.pacing.held.iter().map(|(_, it)| command_size(it));
         let first_small = may_overtake.then(|| sizes.position(|bytes| bytes <= small));
         first_small.flatten().or(oldest_fits.then_some(0))

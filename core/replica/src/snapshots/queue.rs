@@ -20,6 +20,7 @@ use std::sync::Arc;
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct SnapshotQueue {
+    /// The write in progress, with its number.
     #[serde(skip)]
     inflight: Option<(u64, Writing)>,
     #[serde(skip)]
@@ -27,6 +28,7 @@ pub(crate) struct SnapshotQueue {
     /// A leader's snapshot whose next piece has not arrived.
     #[serde(skip)]
     paused: Option<SnapshotJob>,
+    /// The number of writes so far.
     written: u64,
     /// Set until the repairs of recovery are durable: they may rename a file that this queue would
     /// write.
@@ -87,6 +89,7 @@ pub(super) struct SavedSnapshot {
 }
 
 impl SnapshotJob {
+    /// Makes the job for a snapshot of this server's cache.
     pub(super) fn own(
         identity: Identity,
         covers: Position,
@@ -97,7 +100,8 @@ impl SnapshotJob {
         SnapshotJob::new(identity, snapshot, Source::Own(Box::new(encoder)))
     }
 
-    /// `data` is what is there. `arriving` is the checksum of the whole if that is not all.
+    /// Makes the job for a leader's snapshot, of which `data` has arrived. `arriving` is the
+    /// checksum of the whole if more is to come.
     pub(super) fn received(
         identity: Identity,
         data: Rope,
@@ -131,6 +135,7 @@ impl SnapshotJob {
         let (piece, done) = self.next_piece(max);
         self.unsynced += piece.len() as u64;
         ops.push(self.file.append(piece));
+
         if !done {
             if self.unsynced >= sync_bytes {
                 self.unsynced = 0;
@@ -141,6 +146,7 @@ impl SnapshotJob {
             }
             return Ok((ops, Writing::Pieces(self)));
         }
+
         let (mark, finishes) = self.file.finish();
         ops.extend(finishes);
         let snapshot = self.snapshot;
@@ -195,7 +201,7 @@ impl SnapshotJob {
         }
     }
 
-    /// How much is there and not written yet, of a leader's snapshot.
+    /// Returns how many bytes of a leader's snapshot have arrived and are not written yet.
     fn unwritten(&self) -> u64 {
         match &self.source {
             Source::Leader { offset, .. } => self.snapshot.data.len() - offset,
@@ -231,7 +237,7 @@ impl SnapshotQueue {
         }
     }
 
-    /// The repairs of recovery are durable.
+    /// Lets the queue begin to write, because the repairs of recovery are durable.
     pub(super) fn release(&mut self, max: u64, out: &mut Effects) {
         self.held = false;
         if self.inflight.is_none()
@@ -245,7 +251,7 @@ impl SnapshotQueue {
         self.pending() > 0
     }
 
-    /// Only then can it be encoded.
+    /// Tells whether the queue is empty. Only then can a checkpoint store it.
     pub(super) fn has_no_snapshot(&self) -> bool {
         self.inflight.is_none() && self.waiting.is_none() && self.paused.is_none()
     }
@@ -269,7 +275,7 @@ impl SnapshotQueue {
         self.inflight.as_ref().map(|(number, _)| *number)
     }
 
-    /// Files that are not durable.
+    /// Counts the files that are not durable.
     pub(super) fn pending(&self) -> u64 {
         let all = [
             self.inflight.is_some(),
@@ -279,7 +285,7 @@ impl SnapshotQueue {
         all.into_iter().map(u64::from).sum()
     }
 
-    /// The snapshot of which more is on its way.
+    /// Returns the job of a leader's snapshot that is still arriving.
     pub(super) fn arriving(&mut self) -> Option<&mut SnapshotJob> {
         let inflight = match &mut self.inflight {
             Some((_, Writing::Pieces(job))) => Some(job),
@@ -293,7 +299,7 @@ impl SnapshotQueue {
         all.find(|job| job.arriving().is_some())
     }
 
-    /// Whether something of it waits to be written.
+    /// Tells whether bytes of a snapshot that is still arriving wait to be written.
     pub(super) fn has_arrived(&self) -> bool {
         let inflight = match &self.inflight {
             Some((_, Writing::Pieces(job))) => Some(job),
@@ -303,12 +309,14 @@ impl SnapshotQueue {
         all.any(|job| job.arriving().is_some() && job.unwritten() > 0)
     }
 
-    /// Abandons the snapshot of which more is on its way, unless it is this one.
+    /// Abandons a snapshot that is still arriving, unless it has the `wanted` position and
+    /// checksum.
     pub(super) fn keep_arriving(&mut self, wanted: Option<(Position, u32)>, out: &mut Effects) {
         let is_other = |job: &SnapshotJob| {
             let arriving = job.arriving();
             arriving.is_some() && arriving != wanted
         };
+
         self.waiting.take_if(|job| is_other(job));
         if let Some((_, writing)) = &mut self.inflight
             && let Writing::Pieces(job) = writing
@@ -340,6 +348,7 @@ impl SnapshotQueue {
             self.advance(job, max, out);
             return None;
         }
+
         let replaced = self.waiting.replace(job);
         let unfinished = match &self.inflight {
             Some((number, Writing::Pieces(job))) => {
@@ -354,11 +363,13 @@ impl SnapshotQueue {
         replaced.and_then(|job| job.own_covers())
     }
 
+    /// Begins the job's next write, or pauses the job until more has arrived.
     fn advance(&mut self, job: SnapshotJob, max: u64, out: &mut Effects) {
         if job.arriving().is_some() && job.unwritten() == 0 {
             self.paused = Some(job);
             return;
         }
+
         let covers = job.snapshot.covers;
         let unfinished = job.file.clone().abandon();
         let (ops, mut writing) = job.advance(max, self.sync_bytes).unwrap_or_else(|error| {
@@ -404,6 +415,7 @@ impl SnapshotQueue {
                 (None, next)
             }
         };
+
         if let Some(next) = next {
             self.advance(next, max, out);
         }

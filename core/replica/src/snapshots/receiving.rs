@@ -9,7 +9,8 @@ use crate::shared::Shared;
 use flotilla_raft::IncomingSnapshot;
 use flotilla_types::{Index, KnownBug, Position};
 
-/// The head of a snapshot, which lists the members, is shorter.
+/// How many bytes must have arrived before a snapshot's head, which lists the members, is read. No
+/// head is this long.
 const HEAD_BYTES: u64 = 16 << 10;
 
 impl Snapshots {
@@ -37,6 +38,7 @@ impl Snapshots {
             restoration.read(&data, max)?;
             Ok(restoration)
         });
+
         match begun {
             Ok(restoration) => {
                 let job = SnapshotJob::received(identity(shared), data, restoration, None);
@@ -56,6 +58,7 @@ impl Snapshots {
         let incoming = incoming.filter(|incoming| incoming.covers.index > commit && !stops);
         let wanted = incoming.map(|incoming| (incoming.covers, incoming.checksum));
         self.queue.keep_arriving(wanted, out);
+
         let has_head = |incoming: &IncomingSnapshot| incoming.data.len() >= HEAD_BYTES;
         if !is_complete && !incoming.is_none_or(has_head) {
             return;
@@ -65,14 +68,16 @@ impl Snapshots {
         let Some((covers, checksum)) = wanted.filter(|_| has_more) else {
             return;
         };
+
         if let Some(job) = self.queue.arriving() {
             job.add(&arrived, is_complete);
             return self.queue.resume(max, out);
         }
         if arrived.start() > 0 {
-            // It could not be read.
+            // The beginning of this snapshot could not be read, so the rest is of no use.
             return;
         }
+
         match Restoration::begin(&shared.config, shared.member.cluster, covers, &arrived) {
             Ok(restoration) => {
                 let arriving = (!is_complete).then_some(checksum);
@@ -88,7 +93,8 @@ impl Snapshots {
         self.queue.has_arrived()
     }
 
-    /// An unfinished snapshot of this server is abandoned, because it covers less.
+    /// Queues a leader's snapshot for the disk. An unfinished snapshot of this server is abandoned,
+    /// because it covers less.
     fn submit_received(&mut self, shared: &Shared, job: SnapshotJob, out: &mut Effects) {
         let max = shared.config.snapshot.piece_bytes;
         if let Some(covers) = self.queue.submit(job, max, out) {

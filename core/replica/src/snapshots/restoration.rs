@@ -17,6 +17,7 @@ pub(super) fn restore_failed(covers: Position, error: &StartError) -> Event {
     Event::RestoreFailed { covers, error }
 }
 
+/// A snapshot as consensus keeps it, with the state that it contains.
 pub(crate) struct RestoredSnapshot {
     pub(crate) snapshot: Snapshot,
     pub(crate) state: RestoredState,
@@ -32,6 +33,7 @@ pub(super) struct Restoration {
     pub(super) cache: CacheDecoder,
 }
 
+/// What a server takes over from a snapshot.
 #[derive(Clone, Debug)]
 pub(crate) struct RestoredState {
     pub(crate) cache: Cache,
@@ -40,6 +42,7 @@ pub(crate) struct RestoredState {
 }
 
 impl Restoration {
+    /// Reads the head at the start of `data`, and checks that the snapshot is of this cluster.
     pub(super) fn begin(
         config: &Config,
         cluster: ClusterId,
@@ -53,6 +56,7 @@ impl Restoration {
             let error = format!("it belongs to cluster {found}, and this is {cluster}");
             return Err(unusable(covers, error));
         }
+
         Ok(Restoration {
             covers,
             membership: Arc::new(head.membership),
@@ -110,6 +114,7 @@ pub(crate) fn restore_file(
         let piece = file.read(disk, offset, PIECE);
         piece.map_err(|error| StartError::Recovery(RecoveryError::Disk(error)))
     };
+
     let covers = file.mark.position;
     let mut data = Rope::from(piece(0)?);
     let mut restoration = Restoration::begin(config, member.cluster, covers, &data)?;
@@ -120,6 +125,7 @@ pub(crate) fn restore_file(
         }
         data.push(piece(data.len())?);
     }
+
     let mut restored = restoration.finish_with(data)?;
     if member.snapshots_in_files {
         restored.snapshot.data.forget();

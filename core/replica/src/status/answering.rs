@@ -1,4 +1,5 @@
-//! What a member does with the leader's questions, and what it reports without one.
+//! A member's side of the exchange of statuses: it answers the leader's questions, and reports
+//! digests and reads without being asked.
 
 use super::encoding::{Addition, Answer, Question, Report, encode};
 use crate::io::Effects;
@@ -8,6 +9,8 @@ use flotilla_raft::Message;
 use flotilla_types::{Instant, Level, NodeId, Term};
 
 impl Replica {
+    /// Handles the leader's message, which is a verdict, the echo of a clock reading, or a question
+    /// to answer.
     pub(super) fn on_question(
         &mut self,
         now: Instant,
@@ -19,12 +22,14 @@ impl Replica {
         if let Some(verdict) = question.verdict {
             return self.comparison.on_verdict(&mut self.shared, verdict, out);
         }
+
         if let Some((asked, (time, index))) = question.echo.zip(question.state) {
             if self.time.measure_time(&self.shared, now, asked, time) {
                 self.learn_time(Source::Leader, index);
             }
             return;
         }
+
         if let Some((time, index)) = question.state {
             self.time.set(time, now);
             if !self.time.measures_time(&self.shared) {
@@ -32,6 +37,7 @@ impl Replica {
             }
             self.comparison.want(&self.shared, index);
         }
+
         let highest = self.shared.release.highest_level();
         let answer = Answer {
             asked: question.asked,
@@ -42,6 +48,7 @@ impl Replica {
         self.report(now, leader, term, Some(answer));
     }
 
+    /// Sends the leader the answer, a new digest and recent reads, if there is any of them.
     pub(super) fn report(
         &mut self,
         now: Instant,

@@ -7,7 +7,8 @@ use flotilla_raft::Status;
 use flotilla_types::{CalendarTime, Index, Instant, Level, LogTime, Term};
 use serde::{Deserialize, Serialize};
 
-/// A later release may add fields at the end of both.
+/// What the leader sends a member. A later release may add fields at its end, as at that of a
+/// report.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Question {
     pub(super) asked: Asked,
@@ -18,7 +19,7 @@ pub(super) struct Question {
     /// only then, so all other questions and answers are those of release 0.2.0.
     #[serde(skip)]
     pub(super) level: Option<Level>,
-    /// Returns [`Addition::asked`]. It follows the level, and such a question needs no answer.
+    /// The echo of [`Addition::asked`]. It follows the level, and such a question needs no answer.
     #[serde(skip)]
     pub(super) echo: Option<Instant>,
 }
@@ -44,19 +45,20 @@ impl Question {
     }
 }
 
+/// What a member sends the leader.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Report {
     pub(super) digest: Option<(Index, AppliedDigest)>,
-    /// `None` if it only adds to an earlier report.
+    /// The answer to a question. `None` if this only adds to an earlier report.
     pub(super) answer: Option<Answer>,
     /// A sample of the reads that it has answered.
     pub(super) reads: Vec<ReadCount>,
 }
 
-/// From level 3 on, it follows each report that has an answer.
+/// What level 3 adds after each report that has an answer.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Addition {
-    /// By the member's monotonic clock. See `time/follower.rs`.
+    /// A reading of the member's monotonic clock, for the leader to echo. See `time/follower.rs`.
     pub(super) asked: Option<Instant>,
     pub(super) contents: ContentReport,
 }
@@ -64,7 +66,7 @@ pub(super) struct Addition {
 #[derive(Serialize, Deserialize)]
 pub(super) struct Answer {
     pub(super) asked: Asked,
-    /// The highest that it can use, up to the level in the question, or else up to 2.
+    /// The highest level that the member can use, up to the one in the question, or else up to 2.
     pub(super) highest_level: Level,
     pub(super) calendar: Option<CalendarTime>,
     pub(super) settings: NamedSettings,

@@ -49,6 +49,7 @@ impl Replica {
         if self.level() == Level::ONE {
             return self.hold_raise(now, request);
         }
+
         let knows_time = match request.body {
             RequestBody::Read {
                 consistency: Consistency::Stale,
@@ -67,6 +68,7 @@ impl Replica {
         if knows_time || (!self.time.has_calendar() && self.shared.founded.is_some()) {
             return self.hold_raise(now, request);
         }
+
         let held = &mut self.status.held;
         let is_unbounded = (self.shared.release).has(FormerBehavior::HoldsRequestsInOrder);
         if leads && held.len() < MAX_HELD && (held.bytes < MAX_HELD_BYTES || is_unbounded) {

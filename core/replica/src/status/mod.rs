@@ -29,14 +29,14 @@ use std::sync::Arc;
 
 const INTERVAL: Duration = Duration::secs(1);
 
-/// An answer outlasts two lost rounds.
+/// How long an answer is valid. It outlasts two lost rounds.
 pub(crate) const ANSWER_LASTS: Duration = Duration(3 * INTERVAL.0);
 
 /// The latest answer of a member.
 #[derive(Clone, Debug)]
 pub(crate) struct Heard {
     pub(crate) at: Instant,
-    /// It took too long to tell the time.
+    /// Whether the answer took too long to tell the time.
     pub(crate) was_slow: bool,
     pub(crate) highest_level: Level,
     pub(crate) settings: Arc<NamedSettings>,
@@ -48,10 +48,12 @@ impl Heard {
     }
 }
 
-/// Outside this folder, only checkpoints use the fields.
+/// A server's state in the exchange of statuses. Outside this folder, only checkpoints use the
+/// fields.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Statuses {
-    /// Made when they are first needed, and again at a new level.
+    /// The settings that this server reports. They are made when first needed, and again at a new
+    /// level.
     pub(crate) own_settings: Option<Arc<NamedSettings>>,
     /// When this is applied, the server compares its settings with the cluster's.
     pub(crate) report_settings_at: Option<Index>,
@@ -71,12 +73,13 @@ pub(crate) struct Statuses {
 }
 
 impl Statuses {
-    /// The level or the founding has changed.
+    /// Drops the settings that this server reports, because the level or the founding has changed.
     pub(crate) fn forget_own_settings(&mut self) {
         self.own_settings = None;
     }
 
-    /// What the leader `own` and those that answered were started with.
+    /// Returns the settings that the leader `own`, and the members that answered, were started
+    /// with.
     pub(crate) fn settings(&self, own: NodeId) -> impl Iterator<Item = (NodeId, &NamedSettings)> {
         let others = self
             .heard
@@ -86,7 +89,7 @@ impl Statuses {
         own.into_iter().chain(others)
     }
 
-    /// Requests that wait here.
+    /// Counts the requests that wait here.
     pub(crate) fn waiting(&self) -> u64 {
         let raising = self.raising.as_ref().map_or(0, |(_, all)| all.len());
         (self.held.len() + raising) as u64
@@ -100,7 +103,7 @@ impl Statuses {
 }
 
 impl Replica {
-    /// Times that were measured so far say nothing about the present.
+    /// Voids all answers and measured times, after a pause or a change of leadership.
     pub(crate) fn forget_time(&mut self) {
         self.status.period += 1;
         self.status.heard.clear();
@@ -114,6 +117,7 @@ impl Replica {
         self.status.own_settings.insert(own)
     }
 
+    /// Resets the leader's state if this server has begun or ceased to lead.
     fn note_leadership(&mut self) {
         let leads = self.shared.leads_in();
         if std::mem::replace(&mut self.status.leads, leads) != leads {
@@ -155,7 +159,7 @@ impl Replica {
         }
     }
 
-    /// `commit` is that of the leader.
+    /// Notes that this server now knows the time. `commit` is the leader's commit index.
     fn learn_time(&mut self, source: Source, commit: Index) {
         if !self.time.was_known() {
             self.status.report_settings_at = Some(commit);
@@ -164,8 +168,8 @@ impl Replica {
         self.waits.on_progress(Work::LearningTime);
     }
 
-    /// Ends a step in which everything else is done. It needs no deadline: heartbeats come more
-    /// often.
+    /// Asks, reports and proposes what is due, at the end of a step. It needs no deadline of its
+    /// own, because heartbeats cause steps more often.
     pub(crate) fn advance_status(&mut self, now: Instant, out: &mut Effects) {
         self.note_leadership();
         if self.status.leads.is_none() || self.shared.shutdown.is_some() {
@@ -178,6 +182,7 @@ impl Replica {
         if let (None, Some(leader)) = (self.status.leads, self.shared.raft.leader()) {
             self.report(now, leader, self.term(), None);
         }
+
         let applied = self.shared.applied.index;
         if self
             .status
@@ -187,6 +192,7 @@ impl Replica {
         {
             self.report_own_settings(out);
         }
+
         if self.comparison.prepare_repair(&mut self.shared, now) {
             self.snapshots
                 .take(&mut self.shared, SnapshotReason::ServerDiffers, out);

@@ -1,4 +1,5 @@
-//! The leader raises the level once every member has said that it can use it.
+//! The leader raises the cluster's level, the version of its features, once every member has said
+//! that it can use the new one.
 //!
 //! A request for that waits here until the level is reached. Then it goes through the log as a
 //! request for level 2, which changes nothing.
@@ -46,6 +47,7 @@ impl Replica {
             }
             return Some(request);
         }
+
         let until = now + self.raise_timeout();
         let (_, waiting) = self.status.raising.get_or_insert((until, Vec::new()));
         waiting.push(request);
@@ -84,7 +86,8 @@ impl Replica {
             self.status.held = Held::of(self.status.take_waiting());
             return;
         };
-        // That entry may raise the level already.
+
+        // An entry that the leader has proposed, and not applied yet, may raise the level already.
         if self.status.proposed > self.shared.applied.index {
             return;
         }
@@ -113,6 +116,7 @@ impl Replica {
         {
             return;
         }
+
         let commands = match self.shared.cache.calendar() {
             Some(calendar) => {
                 let founding =
@@ -122,6 +126,7 @@ impl Replica {
             }
             None => self.leave_level_one(now, level),
         };
+
         if let Ok(position) =
             self.shared
                 .raft
@@ -135,8 +140,8 @@ impl Replica {
         }
     }
 
-    /// The entries for it. Keys keep the lifetimes that they have left, and what each server was
-    /// started with changes nothing.
+    /// Returns the commands that raise the cluster from level 1. Keys keep the lifetimes that they
+    /// have left, and what each server was started with changes no setting.
     fn leave_level_one(&mut self, now: Instant, level: Level) -> Vec<Bytes> {
         let calendar = self
             .time
@@ -149,11 +154,13 @@ impl Replica {
         let founding =
             self.shared
                 .draw_founding(level, CalendarTime(epoch), self.shared.cache.config());
+
         let said = self.status.settings(self.shared.member.node);
         let said = said.filter(|(_, settings)| **settings != founding.settings);
         let servers: Vec<_> = said
             .map(|(node, settings)| (node, settings.clone()))
             .collect();
+
         let mut commands = vec![StampedCommand::from(founding).encode()];
         if !servers.is_empty() {
             let restarted = Restarted::new(servers, Vec::new());

@@ -1,4 +1,5 @@
-//! The leader's rounds: it asks, hands the answers to the parts, and proposes what they conclude.
+//! The leader's side of the exchange of statuses. In each round it asks all members, hands their
+//! answers to `time/`, `comparison/` and `eviction/`, and proposes the entries that those need.
 
 use super::encoding::{Addition, Asked, Question, Report};
 use super::{Heard, INTERVAL};
@@ -19,10 +20,12 @@ impl Replica {
         if let Some(digest) = report.digest {
             self.comparison.hear_results(from, digest);
         }
+
         let Some(answer) = (report.answer).filter(|it| it.asked.period == self.status.period)
         else {
             return;
         };
+
         // A slow answer says too little about the clock, but it tells the level and the settings.
         let was_slow = now.since(answer.asked.at) > self.shared.config.raft.election_timeout_max;
         if was_slow {
@@ -42,6 +45,7 @@ impl Replica {
             });
             self.time.hear(from, reading);
         }
+
         let heard = Heard {
             at: now,
             was_slow,
@@ -52,6 +56,7 @@ impl Replica {
         self.status.has_news = true;
     }
 
+    /// Takes a member's report on its contents, and echoes its clock reading with the log time.
     pub(super) fn on_addition(&mut self, now: Instant, from: NodeId, addition: &Addition) {
         self.comparison.hear_contents(from, addition.contents);
         if addition.asked.is_some() && self.time.is_known() {
@@ -63,9 +68,12 @@ impl Replica {
         }
     }
 
+    /// Does the leader's part at the end of a step.
     pub(super) fn lead_status(&mut self, now: Instant, out: &mut Effects) {
         self.own_settings();
         self.advance_raise(now, out);
+
+        // The leader knows the time only while a majority answers.
         if !self.may_know_time(now) {
             self.time.lose_majority();
             if self.steps_down_if_far(now) {
@@ -76,6 +84,7 @@ impl Replica {
             self.learn_time(Source::Majority, self.shared.raft.commit());
             self.status.next_round = now;
         }
+
         if now >= self.status.next_round {
             self.comparison.report_agreement(&self.shared, out);
             self.begin_round(now);
@@ -83,6 +92,8 @@ impl Replica {
         if !self.time.is_known() {
             return;
         }
+
+        // Propose what the answers call for, once the last such entry is applied.
         if self.status.proposed <= self.shared.applied.index
             && std::mem::take(&mut self.status.has_news)
         {
@@ -102,9 +113,12 @@ impl Replica {
         {
             self.propose_own(now, LogCommand::SetParameters(chosen));
         }
+
+        // Serve the requests that have waited for the time.
         for request in std::mem::take(&mut self.status.held).into_requests() {
             self.on_request(now, request, out);
         }
+
         if let Some(digest) = self.comparison.take_new() {
             self.comparison
                 .hear_results(self.shared.member.node, digest);
@@ -121,7 +135,8 @@ impl Replica {
         }
     }
 
-    /// The state must have the founding and the latest time, and a majority must have answered.
+    /// Tells whether this leader can know the time. The state must have the founding and the latest
+    /// time, and a majority must have answered.
     pub(super) fn may_know_time(&self, now: Instant) -> bool {
         let Role::Leader(leader) = self.shared.raft.role() else {
             return false;
@@ -140,6 +155,8 @@ impl Replica {
                 .is_quorum(has_answered)
     }
 
+    /// Asks all members. Until the time is known, rounds follow each other as quickly as
+    /// heartbeats.
     fn begin_round(&mut self, now: Instant) {
         self.status.next_round = now + self.shared.config.raft.heartbeat_interval;
         if self.time.is_known() {
@@ -148,6 +165,7 @@ impl Replica {
             self.time.adopt_majority(&self.shared, now);
             self.comparison.begin_round(&self.shared);
         }
+
         for member in self.shared.raft.membership().members() {
             if member != self.shared.member.node {
                 self.ask_status(now, member, None);
@@ -185,7 +203,8 @@ impl Replica {
         self.shared.output.messages.push((member, question));
     }
 
-    /// Returns false if consensus refuses it. The next round then finds the same reason again.
+    /// Proposes an entry on the leader's own behalf. Returns false if consensus refuses it. The
+    /// next round then finds the same reason again.
     pub(crate) fn propose_own(&mut self, now: Instant, command: LogCommand) -> bool {
         self.propose_entry(now, command)
             .map(|position| self.status.proposed = position.index)

@@ -25,7 +25,7 @@ pub(crate) struct TimeAdvance {
     in_flight: Option<(Term, Index)>,
     /// When the leader may propose the next one, if no read waits for it.
     not_before: Instant,
-    /// The same, if a read waits for it. Later after a refusal.
+    /// When it may propose the next one if a read waits for it. A refusal moves this later.
     again_at: Instant,
     /// Reads that wait until log time has passed a moment.
     waiting: Vec<(LogTime, RequestOrigin, Query)>,
@@ -64,6 +64,7 @@ impl Time {
         if self.advance.in_flight.is_some() || shared.raft.handing_over_to().is_some() {
             return None;
         }
+
         // For keys that have expired already, any entry is enough.
         let due = earlier(
             shared.cache.next_expiry(),
@@ -73,6 +74,7 @@ impl Time {
         if overdue || !self.advance.waiting.is_empty() {
             return Some(self.advance.again_at);
         }
+
         let resolution = shared.config.log_time.resolution.as_micros();
         let rounded = LogTime(due?.0.div_ceil(resolution) * resolution);
         let at = match self.follows_calendar(shared) {
@@ -82,8 +84,8 @@ impl Time {
         Some(at.max(self.advance.not_before))
     }
 
-    /// The leader has proposed an entry that advances time. `at` is `None` if consensus has refused
-    /// it.
+    /// Notes that the leader has proposed an entry that advances time. `at` is `None` if consensus
+    /// has refused it.
     pub(crate) fn advance_proposed(&mut self, shared: &Shared, now: Instant, at: Option<Position>) {
         self.advance.not_before = now + shared.config.log_time.advance_interval;
         match at {
@@ -116,15 +118,18 @@ impl Time {
             }
             until = self.log_time(shared, now) + lag;
         }
+
         if !expires_by(&shared.cache, &query, until) {
             return Some(query);
         }
+
         let mutant = KnownBug::ServesExpiredKeys;
         if shared.has_mutant(mutant) {
             let effect = BugEffect::ExpiredKeyServed;
             out.events.push(Event::KnownBug { mutant, effect });
             return Some(query);
         }
+
         if matches!(shared.raft.role(), Role::Leader(_)) {
             self.advance.waiting.push((until, origin, query));
         } else {
@@ -147,6 +152,7 @@ impl Time {
             }
             self.advance.in_flight = None;
         }
+
         let time = shared.cache.time();
         let due = self
             .advance

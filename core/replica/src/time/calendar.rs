@@ -1,5 +1,5 @@
-//! From level 2 on, log time follows the latest calendar time that the clocks of a majority have
-//! reached.
+//! From level 2 on, log time, by which keys expire, follows the latest calendar (wall clock) time
+//! that the clocks of a majority have reached.
 //!
 //! A follower reads its clock at some moment between the leader's question and the answer, so the
 //! leader knows a range for each clock. If its own clock lies within the range of the majority, it
@@ -54,7 +54,7 @@ impl Time {
             .is_some_and(|expected| time.since(expected) > bound)
     }
 
-    /// The host has read this server's calendar clock.
+    /// Takes the host's reading of this server's calendar clock.
     pub(crate) fn set_calendar(&mut self, shared: &Shared, now: Instant, time: CalendarTime) {
         self.calendar = Some((time, now));
         self.set_clock_rate(shared);
@@ -64,7 +64,7 @@ impl Time {
         self.calendar.is_some()
     }
 
-    /// A member has answered the leader. `reading` is `None` if it has no calendar clock.
+    /// Keeps the reading in a member's answer. It is `None` if the member has no calendar clock.
     pub(crate) fn hear(&mut self, from: NodeId, reading: Option<Reading>) {
         match reading {
             Some(reading) => self.readings.insert(from, reading),
@@ -80,6 +80,7 @@ impl Time {
         ))
     }
 
+    /// Returns what a member's calendar clock shows now, at least and at most.
     fn range_of(
         &self,
         shared: &Shared,
@@ -93,7 +94,8 @@ impl Time {
         Some(reading.range(now, shared.config.raft.clock_drift_ppm))
     }
 
-    /// `None` unless this server leads, and knows the clocks of a majority.
+    /// Returns the latest time that the clocks of a majority have reached. `None` unless this
+    /// server leads, and knows the clocks of a majority.
     pub(crate) fn majority_calendar(&self, shared: &Shared, now: Instant) -> Option<CalendarTime> {
         let own = self
             .own_calendar(now)
@@ -107,6 +109,7 @@ impl Time {
         if !quorum.is_quorum(|node| known(node).is_some()) {
             return None;
         }
+
         // What a majority has reached is found as for the commit index.
         let range = |node| known(node).unwrap_or_default();
         let least = CalendarTime(quorum.committed(|node| Index(range(node).0.0)).0);
@@ -142,6 +145,7 @@ impl Time {
         Some(LogTime(self.majority_calendar(shared, now)?.since(epoch).0))
     }
 
+    /// Tells whether the clocks of a majority are within [`NOTABLE`] of `time`.
     fn majority_shows(&self, shared: &Shared, now: Instant, time: CalendarTime) -> bool {
         shared.raft.membership().quorum().is_quorum(|node| {
             let range = self.range_of(shared, node, now);
@@ -149,9 +153,9 @@ impl Time {
         })
     }
 
-    /// The leader has just heard the clocks of a majority, after a start, an election or a pause.
-    /// If log time was ahead of them, it gets as far ahead again, so the time counts in which no
-    /// monotonic clock has measured it.
+    /// Adds the time that no monotonic clock has measured, once the leader has heard a majority
+    /// after a start, an election or a pause. If log time was ahead of their clocks, it gets as far
+    /// ahead again.
     ///
     /// Clocks that have reached log time may have been behind, and were corrected. That must let no
     /// key expire.
@@ -162,12 +166,13 @@ impl Time {
         let Some((time, known)) = both else {
             return;
         };
+
         let own = self.exact_log_time(shared, now);
         if time + NOTABLE < known.epoch + Duration(own.0)
             && self.majority_shows(shared, now, time)
             && !shared.release.has(FormerBehavior::DowntimeLostWhileAhead)
         {
-            // The log says only to within this how far it is ahead.
+            // The log says only to within `NOTABLE` how far it is ahead.
             let earliest = (time + known.ahead).since(known.epoch + NOTABLE);
             self.log_clock.set(own.max(LogTime(earliest.0)), now);
         }
@@ -188,6 +193,7 @@ impl Time {
         if !std::mem::replace(&mut self.calendars_disagree, disagree) && disagree {
             out.events.push(Event::CalendarsDisagree);
         }
+
         let ahead = (known.epoch + Duration(self.log_time(shared, now).0)).since(time);
         let ahead = if ahead > NOTABLE {
             ahead

@@ -27,12 +27,12 @@ pub(crate) struct FollowerTime {
     asked: Option<Instant>,
     /// When the newest round trip began and ended.
     measured: Option<(Instant, Instant)>,
-    /// From the newest measurement, or from before a pause.
+    /// The estimate of log time, from the newest measurement, or from before a pause.
     clock: Option<LogClock>,
 }
 
 impl FollowerTime {
-    /// The server can't know how long ago it has read its clock.
+    /// Drops the measurement, because the server can't know how long ago it has read its clock.
     pub(super) fn forget_measurement(&mut self) {
         self.asked = None;
         self.measured = None;
@@ -44,6 +44,7 @@ impl FollowerTime {
 }
 
 impl Time {
+    /// Tells whether this server, as a follower, measures the time by round trips.
     pub(crate) fn measures_time(&self, shared: &Shared) -> bool {
         self.follows_calendar(shared) && shared.level() >= Level::THREE
     }
@@ -54,8 +55,8 @@ impl Time {
         measures.then(|| *self.follower.asked.insert(now))
     }
 
-    /// The leader has returned the reading `asked`. Returns whether that tells the time. A slow
-    /// measurement does so only for stale reads.
+    /// Completes a measurement, when the leader has returned the reading `asked`. Returns whether
+    /// that tells the time. A slow measurement does so only for stale reads.
     pub(crate) fn measure_time(
         &mut self,
         shared: &Shared,
@@ -68,6 +69,7 @@ impl Time {
         if own.asked.take_if(|own| *own == asked).is_none() {
             return false;
         }
+
         if is_quick {
             own.measured = Some((asked, now));
         } else if shared.release.has(FormerBehavior::SlowStatusesIgnored)
@@ -95,9 +97,9 @@ impl Time {
         (age <= ANSWER_LASTS).then(|| answered.since(asked) + Duration(drift))
     }
 
-    /// The monotonic clock has jumped since the last step, when the calendar showed `before`. As
-    /// far as the calendar has moved too, that was a pause, and stale reads must count it even if
-    /// no leader answers.
+    /// Adds a pause to the follower's estimate. The monotonic clock has jumped since the last step,
+    /// when the calendar showed `before`. As far as the calendar has moved too, that was a pause,
+    /// and stale reads must count it even if no leader answers.
     pub(super) fn count_pause(
         &mut self,
         shared: &Shared,
@@ -108,6 +110,7 @@ impl Time {
         let Some((before, calendar)) = calendars.filter(|_| self.measures_time(shared)) else {
             return;
         };
+
         let last = shared.called_at;
         let known = self.follower.estimate(last);
         self.set_follower_clock(shared, known.max(self.log_clock.estimate(last)), last);

@@ -53,7 +53,7 @@ impl LogClock {
         self.at + time.since(self.time)
     }
 
-    /// An entry with this time was applied. A leader stamped its own entries with this clock some
+    /// Follows the time of an applied entry. A leader stamped its own entries with this clock some
     /// time ago, so only a later stamp changes its clock.
     pub(super) fn observe(&mut self, stamp: LogTime, now: Instant, leads: bool) {
         if !leads || stamp > self.estimate(now) {
@@ -61,7 +61,7 @@ impl LogClock {
         }
     }
 
-    /// The server's clock jumped after `before`, so the time since then does not count.
+    /// Skips the time since `before`, because the server's clock has jumped.
     pub(super) fn jumped(&mut self, before: Instant, now: Instant) {
         self.set(self.estimate(before), now);
     }

@@ -1,4 +1,5 @@
-//! Log time: what the leader adds to each entry, and by what a server answers reads.
+//! *Log time* is the cluster's clock, by which keys and sessions expire. The leader adds it to each
+//! entry, and every server estimates it to answer reads.
 //!
 //! It doesn't know how readings of other clocks travel (`status/`), and proposes no entry itself.
 //! Start with [`Time::log_time`]. It takes the latest of three sources: `log_clock.rs` at every
@@ -37,7 +38,7 @@ pub(crate) struct Time {
     log_clock: LogClock,
     /// What the calendar clock showed, and when.
     calendar: Option<(CalendarTime, Instant)>,
-    /// For a leader: of the calendar clocks of other members.
+    /// What a leader has heard of the other members' calendar clocks.
     readings: SmallMap<NodeId, Reading>,
     calendars_disagree: bool,
     /// Who has told this server the time since its last start, election or pause.
@@ -52,7 +53,7 @@ pub(crate) struct Time {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Source {
     Leader,
-    /// This server leads.
+    /// A majority has answered this server, which leads.
     Majority,
 }
 
@@ -96,6 +97,7 @@ impl Time {
         rounded(shared, self.exact_log_time(shared, now))
     }
 
+    /// Returns the time of [`Time::stamp_time`] before it is rounded.
     pub(crate) fn exact_log_time(&self, shared: &Shared, now: Instant) -> LogTime {
         let estimate = self.log_clock.estimate(now).max(shared.cache.time());
         estimate.max(self.calendar_log_time(shared, now).unwrap_or_default())
@@ -105,7 +107,7 @@ impl Time {
         self.calendar.is_some() && shared.founded.is_some()
     }
 
-    /// The command is about to be applied.
+    /// Follows the time of a command that is about to be applied.
     pub(crate) fn observe_stamp(
         &mut self,
         shared: &Shared,
@@ -113,41 +115,44 @@ impl Time {
         now: Instant,
     ) {
         if let LogCommand::Found(_) = stamped.command {
-            // It has no time. From here on, an estimate from level 1 could only be ahead of the
-            // calendar.
+            // A founding has no time. From here on, an estimate from level 1 could only be ahead of
+            // the calendar.
             if self.calendar.is_some() && shared.founded.is_none() {
                 self.log_clock.set(shared.cache.time(), now);
             }
             return;
         }
+
         let knows_better = shared.leads_in().is_some() || self.follows_calendar(shared);
         self.log_clock.observe(stamped.time, now, knows_better);
     }
 
-    /// Must follow each change of what [`Time::follows_calendar`] says.
+    /// Slows the estimate once the calendar decides. Call it after each change of what
+    /// [`Time::follows_calendar`] says.
     pub(crate) fn set_clock_rate(&mut self, shared: &Shared) {
         if self.follows_calendar(shared) {
             self.log_clock.slow_down(shared.config.raft.clock_drift_ppm);
         }
     }
 
-    /// By this server's monotonic clock alone.
+    /// Estimates log time by this server's monotonic clock alone.
     pub(crate) fn own_estimate(&self, now: Instant) -> LogTime {
         self.log_clock.estimate(now)
     }
 
-    /// The leader's question names this time.
+    /// Sets the estimate to the time in the leader's question.
     pub(crate) fn set(&mut self, time: LogTime, now: Instant) {
         self.log_clock.set(time, now);
     }
 
-    /// The majority's time replaces what this leader has estimated alone.
+    /// Replaces what this leader has estimated alone by the majority's time.
     pub(crate) fn adopt_majority(&mut self, shared: &Shared, now: Instant) {
         self.log_clock.set(self.exact_log_time(shared, now), now);
         self.follower = FollowerTime::default();
     }
 
-    /// The monotonic clock has jumped since the last step, when the calendar showed `before`.
+    /// Handles a jump of the monotonic clock since the last step, when the calendar showed
+    /// `before`.
     pub(crate) fn on_clock_jump(
         &mut self,
         shared: &Shared,
@@ -158,12 +163,12 @@ impl Time {
         self.log_clock.jumped(shared.called_at, now);
     }
 
-    /// Since the server's last start, election or pause.
+    /// Tells whether the server has learned the time since its last start, election or pause.
     pub(crate) fn is_known(&self) -> bool {
         self.told_by.is_some()
     }
 
-    /// Since the server's start.
+    /// Tells whether the server has ever known the time since its start.
     pub(crate) fn was_known(&self) -> bool {
         self.was_known
     }
@@ -173,12 +178,12 @@ impl Time {
         self.was_known = true;
     }
 
-    /// The answers of a majority are missing. The readings stay.
+    /// Marks the time as unknown, because the answers of a majority are missing. The readings stay.
     pub(crate) fn lose_majority(&mut self) {
         self.told_by = None;
     }
 
-    /// Times that were measured so far say nothing about the present.
+    /// Drops all readings and measurements, because they say nothing about the present.
     pub(crate) fn forget(&mut self) {
         self.readings.clear();
         self.told_by = None;
