@@ -1,17 +1,20 @@
 //! The inputs and the effects of a replica.
 
+mod client;
+mod model;
+
+pub use client::{Busy, ClientId, Consistency, Outcome, Request, RequestBody, Response, Staleness};
+pub use model::{ModelError, ModelRequest, ModelResponse, Score, Scored};
+
 use super::codec;
 use super::event::Event;
 use super::progress::PeerProgress;
 use core::any::Any;
-use flotilla_cache::eviction::Sample;
-use flotilla_cache::{Answer, Candidate, Command, Configure, EntryId, Found, Query, Refusal};
-use flotilla_raft::{Contact, MembershipChange, Message};
-use flotilla_redis::internal::ALL_COMMANDS;
-use flotilla_redis::{operation_level, query_level};
+use flotilla_cache::Configure;
+use flotilla_raft::{MembershipChange, Message};
 use flotilla_storage::{Disk, DiskError, DiskOp, EntryRange};
 use flotilla_types::open;
-use flotilla_types::{CalendarTime, ClusterId, Incarnation, Index, Level, NodeId};
+use flotilla_types::{CalendarTime, ClusterId, Incarnation, Index, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -54,59 +57,6 @@ open! {
             error: DiskError,
         },
     }
-}
-
-/// The leader's question to the model service: which of these keys should be evicted?
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct ModelRequest {
-    /// The run of the server that asked.
-    pub run: u64,
-    /// The number of the question, which the answer repeats.
-    pub id: u64,
-    /// Later uses of keys from earlier questions, for training.
-    pub samples: Vec<Sample>,
-    pub candidates: Vec<Candidate>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct ModelResponse {
-    /// The run of the server that asked.
-    pub run: u64,
-    /// The number of the question.
-    pub id: u64,
-    /// One score per candidate.
-    pub scores: Result<Vec<Scored>, ModelError>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Scored {
-    pub entry: EntryId,
-    pub score: Score,
-}
-
-/// The model's score for a key: from 0, keep the key, to 1, evict it. The service may send any
-/// bits, even NaN, so two scores are equal if their bits are.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Score(pub f64);
-
-impl PartialEq for Score {
-    fn eq(&self, other: &Score) -> bool {
-        self.0.to_bits() == other.0.to_bits()
-    }
-}
-
-impl Eq for Score {}
-
-impl core::hash::Hash for Score {
-    fn hash<H: core::hash::Hasher>(&self, state: &mut H) {
-        self.0.to_bits().hash(state);
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
-pub enum ModelError {
-    #[error("the model service cannot be reached")]
-    Unreachable,
 }
 
 /// A command of a person to one server. Its result is an event.
@@ -303,125 +253,6 @@ pub enum DiskQueue {
 pub struct Write {
     pub id: WriteId,
     pub ops: Vec<DiskOp>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-pub struct ClientId(pub u32);
-
-impl core::fmt::Display for ClientId {
-    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        write!(f, "c{}", self.0)
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Request {
-    pub client: ClientId,
-    /// The number of the request. The client chooses it, and the answer repeats it.
-    pub id: u64,
-    pub body: RequestBody,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum RequestBody {
-    /// A command that goes through the log.
-    Command(Command),
-    /// A read that any server can answer, without an entry in the log.
-    Read {
-        query: Query,
-        consistency: Consistency,
-    },
-}
-
-impl RequestBody {
-    /// Returns the lowest level whose servers all know this request, and the Redis commands in it.
-    #[must_use]
-    pub fn level(&self) -> Level {
-        match self {
-            RequestBody::Command(Command::Apply(apply)) => operation_level(&apply.operation),
-            RequestBody::Command(command) => command.level(),
-            RequestBody::Read { query, .. } => query_level(query),
-        }
-    }
-
-    /// Returns the level that the request needs, if that is above `level`. At a level that has all
-    /// commands, none is looked up.
-    pub(super) fn level_above(&self, level: Level) -> Option<Level> {
-        let needed = (level < ALL_COMMANDS).then(|| self.level());
-        needed.filter(|needed| *needed > level)
-    }
-}
-
-/// How fresh the answer to a read must be.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Consistency {
-    /// Linearizable: the leader checks with a majority that it still leads (ReadIndex;
-    /// dissertation, section 6.4).
-    #[default]
-    Quorum,
-    /// Linearizable if clocks stay within their bound: the leader answers alone while its lease
-    /// lasts, and checks with a majority otherwise (dissertation, section 6.4.1).
-    Lease,
-    /// Any server answers from its own state, and says how outdated that may be.
-    Stale,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Response {
-    pub client: ClientId,
-    /// The [`Request::id`] that this answers.
-    pub id: u64,
-    pub outcome: Outcome,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Outcome {
-    /// The command is committed and applied.
-    Applied {
-        /// The entry of the command.
-        index: Index,
-        answer: Answer,
-    },
-    Read {
-        /// The last entry that the server had applied.
-        index: Index,
-        found: Found,
-        /// How outdated the answer may be. Only stale reads have it.
-        staleness: Option<Staleness>,
-    },
-    /// The server did nothing. Ask the leader.
-    NotLeader {
-        /// The leader, if this server knows it.
-        leader: Option<NodeId>,
-    },
-    /// The server did nothing: the request exceeds a limit.
-    Refused(Refusal),
-    /// The server did nothing. Ask again after a pause.
-    Busy(Busy),
-    /// The server lost its leadership before it could answer. The command may be applied or not.
-    /// The client can safely repeat it with the same session and sequence number.
-    Unknown,
-}
-
-/// Why a server accepts no requests for a while.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Busy {
-    /// Too many bytes are not committed yet.
-    Uncommitted { bytes: u64, limit: u64 },
-    /// The server hands over leadership.
-    HandingOver { to: NodeId },
-}
-
-/// How outdated a stale read may be.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Staleness {
-    /// Committed entries that the server has not applied.
-    pub entries: u64,
-    /// The server's last contact with the cluster. The server may lack entries that were committed
-    /// since.
-    pub contact: Contact,
 }
 
 #[cfg(test)]
