@@ -19,6 +19,7 @@ const MAX_OPERATIONS_AT_LEVEL_TWO: u64 = 65_536;
 #[non_exhaustive]
 pub struct ClusterSettings {
     pub config: Config,
+    /// The settings of level 3 and later, for which the released `Config` has no fields.
     pub added: AddedConfig,
     /// Whether the capacity is [`AUTO_CAPACITY`]. `config` then has the resulting number.
     pub has_auto_capacity: bool,
@@ -183,7 +184,8 @@ impl Config {
         let most = MAX_OPERATIONS_AT_LEVEL_TWO;
         match check_range(OPERATIONS, self.batch_operations, 1, most) {
             Err(error) if level < Level::THREE => {
-                // An earlier field may be wrong too.
+                // Report the first wrong field, which may be an earlier one. The invalid 0 stops
+                // `validate` at this field, so that it can't report a later one.
                 let mut wrong = self.clone();
                 wrong.batch_operations = 0;
                 let earlier = wrong.validate().err().filter(|it| it.field != OPERATIONS);

@@ -36,7 +36,7 @@ const MOST_METADATA: usize = 32;
 /// The bytes to reserve for each operation besides its key and value.
 const OPERATION_METADATA: usize = 24;
 
-/// [`LogCommand::Compare`] is [`Command::Advance`] with this byte behind it.
+/// [`LogCommand::Compare`] is stored as [`Command::Advance`], followed by this byte.
 const COMPARISON_TAG: u8 = b'c';
 
 /// The names under which parameters, and a level above 2, are stored as settings.

@@ -2,8 +2,8 @@
 //!
 //! Each is a [tree](tree) of [`Item`]s, so finding, adding or removing one by its name or its rank
 //! takes logarithmic time, also while a snapshot or a transaction has a clone. No result depends on
-//! the shape of a tree, which differs between servers. What Redis's commands mean is not known
-//! here.
+//! the shape of a tree, which differs between servers. An item's *rank* is its position, from 0.
+//! What Redis's commands mean is not known here.
 
 mod groups;
 mod item;
@@ -76,7 +76,8 @@ pub struct Collection {
     /// The items: a list's in list order, a stream's by id, and the others' by the hash of the
     /// name.
     items: Tree,
-    /// The members of a sorted set again, by score; or the [records] of a stream.
+    /// The members of a sorted set again, by score; or the [records] of a stream, which hold its
+    /// consumer groups and counters.
     second: Tree,
     last_id: StreamId,
     /// The bytes of all names and values, plus the whole size of the records.
@@ -213,6 +214,7 @@ impl Collection {
     /// Returns how many members have a lower score, or with `or_equal` no higher one.
     #[must_use]
     pub fn below_score(&self, score: f64, or_equal: bool) -> usize {
+        // The closure says whether a member with exactly this score counts as below it.
         self.second.search(score_order(score), &|_| or_equal).0
     }
 
@@ -231,6 +233,7 @@ impl Collection {
     /// Returns the items from this [cursor](Item::cursor) on. An item keeps its cursor, and several
     /// may have the same one.
     pub fn scan(&self, cursor: u64) -> impl Iterator<Item = &Item> {
+        // The closure says which items with exactly this cursor to skip: none.
         let (first, _) = self.items.search(cursor, &|_| false);
         self.items.items(first..self.len())
     }
@@ -275,6 +278,7 @@ impl Collection {
 
     /// Adds to a list.
     pub fn insert(&mut self, rank: usize, element: &[u8]) {
+        // A list is not sorted, so all its items have the sort key 0.
         self.insert_item(rank, Item::new(0, element, &[]));
         (self.bytes, self.changes) = (self.bytes + element.len() as u64, self.changes + 1);
     }
@@ -359,6 +363,7 @@ impl Collection {
             Kind::SortedSet => value
                 .try_into()
                 .is_ok_and(|score| !f64::from_le_bytes(score).is_nan()),
+            // An entry's name is its id, in 16 bytes.
             Kind::Stream => name.len() == 16 && StreamId::named(name) <= self.last_id,
         };
         let before = self.len();

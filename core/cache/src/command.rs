@@ -1,4 +1,5 @@
-//! The operations of clients, and their answers.
+//! The operations of clients, and their answers. A note such as "Level 2" names the lowest level of
+//! a cluster that accepts the item.
 
 use super::level::NamedSettings;
 use super::query::{Found, Query};
@@ -132,8 +133,8 @@ pub enum Operation {
         version: Option<u64>,
     },
     /// Executes the operations as if each had come alone, one after the other. It ends early once
-    /// they have found `found_bytes`, or Redis commands among them have taken long; the number of
-    /// answers shows how many were executed.
+    /// their results reach the setting `found_bytes`, or Redis commands among them have taken long;
+    /// the number of answers shows how many were executed.
     Series(Vec<Operation>),
     /// Lets a key expire at a calendar time. Value and version stay. Level 2.
     ExpireAt {
@@ -200,7 +201,7 @@ impl RedisCommand {
         self.words.iter().skip(1).map(Bytes::len).sum()
     }
 
-    /// Estimates how many keys the command names, at least 1.
+    /// Estimates how many keys the command names, at least 1. It assumes pairs of key and value.
     #[must_use]
     pub fn count(&self) -> usize {
         (self.words.len() / 2).max(1)
@@ -225,7 +226,8 @@ pub enum Expiry {
     At(CalendarTime),
 }
 
-// `nesting.rs` has the counterpart, `Deserialize`.
+// This calls the inherent function that `serde(remote = "Self")` derives, so it is no recursion.
+// `Deserialize` is written by hand in `nesting.rs`, to limit the depth.
 impl Serialize for Operation {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         Operation::serialize(self, serializer)

@@ -36,7 +36,8 @@ impl Config {
         if let Some(refusal) = self.refusal(operation) {
             return Some(Answer::Refused(refusal));
         }
-        // The operations of a series are refused one by one.
+        // Only a batch, which is atomic, fails as a whole for one operation. The operations of a
+        // series are independent, and each is checked when it runs.
         let Operation::Batch(operations) = operation else {
             return None;
         };

@@ -5,9 +5,9 @@
 //! level. The order is that of the numbers and names which the log has given: neither a hash secret
 //! nor the shape of a tree matters.
 //!
-//! It leaves out the settings, to which a release may add, and the state of eviction. A server that
-//! differs in those gets other results from an entry before a client can see it, and the digest of
-//! results shows that.
+//! It leaves out the settings, to which a release may add, and the state of eviction. A difference
+//! in those matters to clients only once it changes the result of a log entry, and servers compare
+//! a separate digest of those results.
 
 use super::command::{EntryId, SessionId};
 use super::scripts::{Rank, Scripts};
@@ -22,7 +22,8 @@ use flotilla_types::{Fingerprint, NumberMap};
 const ROW_WORK: u64 = 64;
 
 /// The keys, sessions, scripts and subscriptions of a cache at one entry. It shares them with that
-/// cache, so it keeps only what has been replaced since: see [`Cache::memory_written`].
+/// cache, so it costs memory only for what the cache has replaced since: see
+/// [`Cache::memory_written`].
 #[derive(Clone, Debug)]
 pub struct FrozenContents {
     entries: NumberMap<Entry>,
@@ -40,6 +41,7 @@ enum Place {
     Keys(EntryId),
     /// The items and then the records of this entry, from this rank on.
     Items(EntryId, usize),
+    /// The sessions after this one, or all of them.
     Sessions(Option<SessionId>),
     Scripts(Rank),
     Subscriptions(Vec<u8>),
@@ -175,6 +177,7 @@ impl FrozenContents {
             return Place::End;
         };
         self.rows.add(b'u', &[server], &[key]);
+        // Appending a zero byte gives the smallest key after this one.
         Place::Subscriptions([key, &[0]].concat())
     }
 }

@@ -50,6 +50,7 @@ fn guess(shard: &[(u64, EntryId)], hash: u64) -> usize {
 
 /// Returns the first place whose hash is at least this one.
 fn place(shard: &[(u64, EntryId)], hash: u64) -> usize {
+    // A shard this large suggests uneven hashes, for which the walk from a guess could be long.
     if shard.len() > 4 * PER_SHARD {
         return shard.partition_point(|(known, _)| *known < hash);
     }
@@ -73,6 +74,7 @@ impl KeyIndex {
     fn shard_of(&self, hash: u64) -> u64 {
         let shards = self.shards.len() as u64;
         let mask = shards.next_power_of_two() - 1;
+        // If the last bits name a shard that is not split off yet, use one bit less.
         if hash & mask < shards {
             hash & mask
         } else {

@@ -95,8 +95,8 @@ impl Founding {
     }
 
     /// Decodes a founding, or returns `None` for the payload of any other entry. A level that this
-    /// version does not know reads as 2: the server needs the identity to follow the leader up to
-    /// that entry.
+    /// version does not know reads as 2: the server still needs the cluster's `id`, so that it can
+    /// follow the leader until it has to apply this entry.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Founding> {
         let rest = bytes.strip_prefix(&FOUNDING_PREFIX)?;

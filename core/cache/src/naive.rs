@@ -28,6 +28,7 @@ pub struct NaiveCache {
 
 #[derive(Clone, Debug)]
 struct NaiveSession {
+    /// The log time and the log index of the latest request.
     active: (LogTime, u64),
     acknowledged: u64,
     answers: SmallMap<u64, Answer>,
@@ -38,9 +39,9 @@ struct NaiveSession {
 pub enum Incomparable {
     /// The real cache removed a key that it must keep, or kept too much.
     Wrong(String),
-    /// A batch failed after it had evicted keys, which are back, and what it found then is not
-    /// known. Or a scan follows the order in which entries were created. Or `maxmemory` counts what
-    /// a policy remembers. Or it is a Redis command, whose meaning is written only once.
+    /// The answer depends on something that the naive cache lacks: the evictions that a failed
+    /// batch has undone, the order of creation that a scan follows, the policy's state that counts
+    /// towards `maxmemory`, or an implementation of Redis commands.
     Unknown,
 }
 
@@ -286,7 +287,7 @@ impl NaiveCache {
                     && keys.iter().all(|key| self.keys.contains_key(key))
                     && (!is_whole || keys.len() == self.keys.len())
             }
-            // What these find is not known here.
+            // The naive cache can't compute these results, so it accepts any.
             (Query::Redis(_), Found::Replies(_))
             | (Query::Copies(_), Found::Copies(_))
             | (Query::Watch { .. }, Found::Watched(_)) => true,
@@ -363,7 +364,8 @@ impl NaiveCache {
     }
 
     /// Replays the real cache's evictions until a write of `given` bytes fits. That cache makes
-    /// room before it writes, so the former value still counts.
+    /// room before it writes, so the former value still counts. An empty key with 0 bytes only
+    /// enforces the capacity.
     fn make_room(
         &mut self,
         (key, given): (&Bytes, u64),
@@ -616,7 +618,8 @@ impl NaiveCache {
             };
             let is_batch = matches!(operation, Operation::Batch(_));
             if is_batch && evicted.len() < before {
-                // Perhaps the batch failed, and a later operation evicted these keys.
+                // These evictions may belong to a later operation, because the real cache reports
+                // none for a batch that failed. So there is nothing sure to compare with.
                 return Err(Stop::Unknown);
             }
             let inner = match &answer {

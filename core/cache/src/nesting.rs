@@ -11,8 +11,8 @@ use serde::de::{
     Visitor,
 };
 
-/// Levels below a value. Two, because a series may contain batches, and because a batch in a batch
-/// must be decoded before the cache can refuse it with a reason.
+/// The deepest nesting that is decoded. Two, because a series may contain batches, and because a
+/// batch in a batch must be decoded before the cache can refuse it with a reason.
 const LEVELS: u8 = 2;
 
 /// The encoded numbers of the variants that nest.

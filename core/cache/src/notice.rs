@@ -13,8 +13,8 @@ pub enum Notice {
     /// A list, a sorted set or a stream was written.
     Written {
         entry: EntryId,
-        /// False if the key already had elements to take. Clients then wait for it only behind
-        /// others.
+        /// False if the key already had elements to take. A client that still waits for such a key
+        /// is queued behind other clients, so this write does not wake it.
         may_end_waits: bool,
     },
     /// A message was published, and has at least one subscriber.

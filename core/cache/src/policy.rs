@@ -35,8 +35,8 @@ open! {
 }
 
 released! {
-    /// An eviction policy of levels 1 to 3, as [`Config`](crate::Config) has it. In the place of a
-    /// later one stands the one that may evict the same keys, and
+    /// An eviction policy of levels 1 to 3, as [`Config`](crate::Config) has it. A later policy is
+    /// represented by the variant that may evict the same keys, and
     /// [`ClusterSettings::named`](crate::ClusterSettings::named) has its real name.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
     #[derive(IntoStaticStr, VariantArray, strum::VariantNames)]
@@ -132,7 +132,8 @@ impl PolicyKind {
         !PolicyKind::ALL.contains(&self)
     }
 
-    /// Returns the policy that tracks uses for this one. At level 1, that policy also evicts.
+    /// Returns the policy whose queues record the uses of keys. A policy that refuses has no queues
+    /// of its own, and borrows S3-FIFO's. Level 1 can't refuse, so there S3-FIFO also evicts.
     pub(super) fn tracked(self) -> PolicyKind {
         if self.refuses() {
             PolicyKind::S3Fifo

@@ -1,4 +1,5 @@
-//! Reads, and what they find. A read may go through the log or not.
+//! Reads, and what they find. A read may go through the log or not. The note "Level 2" marks those
+//! that a cluster at level 1 refuses.
 
 use super::command::{EntryId, RedisCommand};
 use super::level::NamedSettings;

@@ -11,7 +11,8 @@ use serde::{Deserialize, Serialize};
 ///
 /// Every request up to `forgotten` was applied, or the client gave it up; it is never applied
 /// again. Above it, exactly the requests in `answers` were applied. No request beyond `forgotten`
-/// plus the window is applied, so no answer is forgotten before the client acknowledges it.
+/// plus the window (`Config::answers`) is applied, so no answer is forgotten before the client
+/// acknowledges it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Session {
     forgotten: u64,
@@ -68,7 +69,8 @@ impl Session {
             return Lookup::Refused(Refusal::WindowExceeded { sequence, limit });
         }
         let (bytes, limit) = (self.bytes, config.answer_bytes);
-        // The client can acknowledge later answers only once it has this one.
+        // The oldest open request is exempt from the limit. Without its answer, the client can't
+        // acknowledge the later ones that fill the session, so a refusal would block it for ever.
         let is_first = sequence.0 == self.forgotten + 1;
         if bytes > limit && !is_first {
             return Lookup::Refused(Refusal::AnswersTooLarge { bytes, limit });
@@ -227,8 +229,8 @@ impl Sessions {
         let Some(session) = self.open.get_mut(id.0) else {
             return Lookup::Refused(Refusal::SessionExpired { session: id });
         };
-        // A late copy of an old request acknowledges less than the session knows already. And no
-        // request can acknowledge itself.
+        // The `min` keeps a request from acknowledging its own answer. A late copy of an old
+        // request does no harm either, because `forget_below` never moves back.
         session.forget_below(acknowledged.min(sequence), &mut self.memory);
         session.look_up(sequence, config)
     }

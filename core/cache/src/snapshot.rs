@@ -2,9 +2,10 @@
 //!
 //! A snapshot is a format number and rows: the head, the settings, the keys with their metadata
 //! (the one that came first is first), the sessions in order, what eviction remembers of keys that
-//! left, the scripts, the subscriptions, and the end. Each row is its length in four bytes,
-//! little-endian, followed by its postcard encoding. Indexes that the rows determine, such as the
-//! order of expiry, are not stored. Equal states give equal bytes, whatever the size of the pieces.
+//! left (*remnants*), the scripts, the subscriptions, and the end. Each row is its length in four
+//! bytes, little-endian, followed by its postcard encoding. Indexes that the rows determine, such
+//! as the order of expiry, are not stored. Equal states give equal bytes, whatever the size of the
+//! pieces.
 //!
 //! [`SnapshotWriter`] has a clone of all that it writes, which shares its structure with the cache,
 //! and encodes only what the next piece needs. [`SnapshotReader`] buffers at most one incomplete
@@ -204,7 +205,8 @@ impl SnapshotWriter {
     pub fn next_piece(&mut self, max_bytes: usize) -> Option<Bytes> {
         let max_bytes = max_bytes.max(1);
         if self.encoded.len() < max_bytes {
-            // With room for the row that ends beyond the piece, the buffer is seldom moved.
+            // Reserve an eighth more for the row that ends beyond the piece, so that the buffer
+            // seldom has to grow.
             self.rest.reserve(max_bytes.min(self.bytes) / 8 * 9);
             self.rest.extend_from_slice(&self.encoded);
             while self.rest.len() < max_bytes && self.place != Place::Nothing {
@@ -329,6 +331,7 @@ impl SnapshotWriter {
             Place::Subscriptions(from) => match state.subscriptions.first_from(from.clone()) {
                 Some((key, server)) => {
                     encode(&Row::Subscription { key, server }, &mut self.rest);
+                    // Appending a zero byte gives the smallest key after this one.
                     self.place = Place::Subscriptions([key, &[0]].concat());
                 }
                 None => self.place = Place::End,
@@ -356,6 +359,7 @@ pub struct SnapshotReader {
     cache: Cache,
     /// Keys that were read, and are not in the store yet.
     keys: Vec<(EntryId, Entry)>,
+    /// The collection whose items are being read.
     open: Option<OpenKey>,
     /// The beginning of an incomplete row.
     rest: Vec<u8>,
@@ -372,7 +376,8 @@ enum Stage {
     Head,
     Settings,
     Commands,
-    /// Like remnants and scripts, these have no order of their own; the cache refuses duplicates.
+    /// Keys may come in any order among themselves, as may remnants and scripts. Duplicates are
+    /// refused when they are inserted.
     Key,
     Session(SessionId),
     Remnant,
@@ -547,7 +552,8 @@ impl SnapshotReader {
                 entries_created,
                 mut eviction,
             } => {
-                // With `maxmemory`, the policy has a capacity of its own.
+                // From level 2 on, keep the policy's stored capacity: `maxmemory` may have made it
+                // lower than the cache's.
                 if state.level == Level::ONE {
                     eviction.set_capacity(capacity);
                 }
@@ -610,6 +616,7 @@ impl SnapshotReader {
                     ..Removals::default()
                 });
                 state.scripts.kept = scripts;
+                // Refuse a counter so high that it could overflow later.
                 scripts < u64::MAX / 2
                     && removed
                         .into_iter()

@@ -218,6 +218,8 @@ impl Cache {
             LogCommand::Apply(apply) => self.apply_once(index, apply, applier, &mut out),
             LogCommand::Advance => Answer::Advanced,
             LogCommand::Compare => {
+                // Servers clone the contents at this entry to compare digests, so later writes
+                // copy.
                 self.expect_copies();
                 Answer::Advanced
             }
@@ -229,12 +231,13 @@ impl Cache {
                 self.state.eviction.set_parameters(*new);
                 Answer::Configured
             }
+            // Below level 3 this is refused as an unknown setting, as older releases refuse it.
             LogCommand::SetParameters(new) => self.change_settings(&new.named(), &mut out),
             LogCommand::Ahead(by) => self.set_ahead(*by),
         };
 
         // Free deleted collections in proportion to the work done. Adding an item costs more than 8
-        // units, so garbage can't pile up.
+        // units, so items are freed faster than they can be added.
         self.state.store.garbage.free(applier.work / 8);
         for session in &out.sessions_expired {
             self.state.end_subscriptions(*session, applier.notices);

@@ -40,7 +40,8 @@ pub struct Entry {
     pub(super) apart: Option<Arc<Apart>>,
 }
 
-/// A string has the digest that it had before there were collections.
+/// Hashes a string as key and value in one piece, however it is stored, so that digests equal those
+/// of earlier releases.
 impl Hash for Entry {
     fn hash<H: Hasher>(&self, state: &mut H) {
         match self.long_string() {

@@ -91,6 +91,7 @@ fn key(start: &[u8], scope: Scope, name: &[u8]) -> Bytes {
     [start, &[scope as u8], name].concat().into()
 }
 
+/// Decodes the first 8 bytes. In a key of `servers`, they are the session's id.
 fn number(bytes: &[u8]) -> u64 {
     u64::from_be_bytes(bytes.first_chunk().copied().unwrap_or_default())
 }
@@ -211,6 +212,7 @@ impl Subscriptions {
 
     /// Adds a subscription. Returns whether it is new.
     fn insert(&mut self, key: Bytes, server: u64) -> bool {
+        // `name` begins with one byte for the scope, which `name_bytes` doesn't count.
         let name = key.slice(OWNER_BYTES..);
         let is_new = self.servers.insert(key, server).is_none();
         if is_new {

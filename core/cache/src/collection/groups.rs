@@ -1,4 +1,9 @@
-//! The consumer groups of a stream, read from and written to its [records](super::records).
+//! The consumer groups of a stream, read from and written to its [records](super::records). A
+//! record has a name and a few numbers, and is an item of the tree `Collection::second`, sorted
+//! by *section* (a number) and then by name. Each group and each consumer owns two sections. A
+//! group's first lists its consumers, and a consumer's first holds only its name. The second,
+//! `section.pending()`, lists the owner's pending ids. So each pending id has two records: the
+//! group's has the details, and the consumer's is only an index.
 //!
 //! Finding, counting or changing takes logarithmic time. Only removing a consumer or a group visits
 //! all its pending entries. Times are milliseconds since 1970.
@@ -14,7 +19,7 @@ const ABSENT: u64 = u64::MAX;
 pub struct Group<'a> {
     pub name: &'a [u8],
     pub last_delivered: StreamId,
-    /// How many entries the stream has had up to that id, if that is known.
+    /// How many entries the stream has had up to `last_delivered`, if that is known.
     pub entries_read: Option<u64>,
     section: Section,
     stream: &'a Collection,
@@ -92,6 +97,7 @@ impl<'a> Group<'a> {
     /// Returns what a group counts towards the capacity, without its consumers and pending entries.
     #[must_use]
     pub fn size(name: &[u8]) -> u64 {
+        // One record, with the four numbers that `read` decodes.
         record_size(name.len(), 4)
     }
 
@@ -154,6 +160,7 @@ impl<'a> Consumer<'a> {
     /// Returns what a consumer counts towards the capacity, without its pending entries.
     #[must_use]
     pub fn size(name: &[u8]) -> u64 {
+        // The group's record of it has three numbers, and the record of its own name has none.
         record_size(name.len(), 3) + record_size(name.len(), 0)
     }
 
@@ -182,7 +189,8 @@ impl<'a> Consumer<'a> {
 }
 
 impl<'a> Pending<'a> {
-    /// The bytes that a pending entry counts towards the capacity.
+    /// The bytes that a pending entry counts towards the capacity. Both its records are named by
+    /// the id, in 16 bytes. The group's has three numbers, and the consumer's none.
     pub const SIZE: u64 = record_size(16, 3) + record_size(16, 0);
 
     fn read(stream: &'a Collection, id: StreamId, record: Option<&Item>) -> Pending<'a> {
@@ -199,6 +207,8 @@ impl<'a> Pending<'a> {
     /// Returns the name of the consumer that owns the entry.
     #[must_use]
     pub fn consumer(self) -> &'a [u8] {
+        // Find the only record of the consumer's first section. The closure says which records of
+        // that section to skip: none.
         let (_, record) = self.stream.second.search(self.consumer.0, &|_| false);
         record.map_or(&[], |it| it.read().name())
     }
@@ -282,6 +292,7 @@ impl GroupMut<'_> {
         self.stream.remove_record(Section::GROUPS, self.name);
     }
 
+    /// Removes the record of a consumer's name, and both records of each of its pending ids.
     fn clear_consumer(&mut self, consumer: Section) {
         self.stream.pop_record(consumer);
         while let Some(gone) = self.stream.pop_record(consumer.pending()) {

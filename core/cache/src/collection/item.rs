@@ -180,6 +180,8 @@ impl<'a> ItemRef<'a> {
 /// Maps a score to an integer that sorts the same way. Adding 0.0 turns -0 into 0.
 pub(super) fn score_order(score: f64) -> u64 {
     let bits = (score + 0.0).to_bits();
+    // The bits of a negative float grow as its value falls, so invert them. Set the sign bit of the
+    // others, so that they sort above all negative ones.
     if bits >> 63 == 1 {
         !bits
     } else {

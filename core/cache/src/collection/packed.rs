@@ -19,6 +19,7 @@ impl Packed {
     /// Packs the items. Returns `None` if one doesn't belong to this kind, or has more than 255
     /// bytes, where packing would save little.
     pub(super) fn of(items: &[Item], kind: Kind) -> Option<Packed> {
+        // The sort key and the name's length are not stored, so `read` must be able to infer them.
         let suits = |item: &Item| match kind {
             Kind::List => item.order == 0,
             _ => item.name().len() == size_of::<StreamId>(),

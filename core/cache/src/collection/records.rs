@@ -26,7 +26,8 @@ impl Section {
     const COUNTERS: Section = Section(0);
     pub(super) const GROUPS: Section = Section(1);
 
-    /// Returns the second section of a group or a consumer.
+    /// Returns the second section of a group or a consumer. First sections have even numbers, and
+    /// the second is the next one.
     pub(super) fn pending(self) -> Section {
         Section(self.0 | 1)
     }
@@ -128,6 +129,8 @@ impl Collection {
 
     /// Returns the ranks of a section's records.
     pub(super) fn section(&self, section: Section) -> Range<usize> {
+        // `search` skips the section's records for which the closure is true: none to find the
+        // start, and all to find the end.
         let rank = |is_end: bool| self.second.search(section.0, &|_| is_end).0;
         rank(false)..rank(true)
     }
@@ -169,6 +172,7 @@ impl Collection {
 
     /// Removes the first record of a section.
     pub(super) fn pop_record(&mut self, section: Section) -> Option<Item> {
+        // The closure is false, so the search skips no record of the section.
         let (rank, first) = self.second.search(section.0, &|_| false);
         (first?.read().order == section.0).then(|| self.remove_record_at(rank))
     }
@@ -200,6 +204,7 @@ impl Collection {
     /// Adds a record of a snapshot; false if it is impossible or out of order.
     pub(crate) fn restore_record(&mut self, section: u64, name: &[u8], value: &[u8]) -> bool {
         let (rank, _) = place(&self.second, section, name);
+        // Records arrive sorted, the counters first. Each has no, three or four numbers of 8 bytes.
         let is_possible = self.kind == Kind::Stream
             && rank == self.second.len()
             && (rank == 0) == (Section(section) == Section::COUNTERS)

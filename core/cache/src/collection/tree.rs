@@ -17,8 +17,8 @@ const FULL: usize = 31;
 pub(super) struct Tree {
     node: Node,
     len: usize,
-    /// The [`Item::order`] of the last item, so that a search seldom looks into a child that it
-    /// passes.
+    /// The [`Item::order`] of the last item, so that a search can usually skip this subtree without
+    /// descending into it.
     last: u64,
 }
 
@@ -110,6 +110,8 @@ impl Tree {
                     return (rank + at, Leaf::Items(items).slot(at));
                 }
                 Node::Packed(packed) => {
+                    // A packed leaf is not a slice, so do the binary search on an array of its
+                    // indexes.
                     let places: [usize; FULL] = core::array::from_fn(|at| at);
                     let at = places[..packed.len()].partition_point(|at| {
                         let item = packed.read(*at);
@@ -140,7 +142,8 @@ impl Tree {
     /// Inserts an item. If `kind` is given, for a list or a stream, it also packs the full leaf
     /// that a split leaves behind.
     pub(super) fn insert_and_pack(&mut self, rank: usize, item: Item, kind: Option<Kind>) {
-        // A list or a stream grows at an end, and leaves full nodes behind.
+        // A list or a stream keeps growing at the same end. So an insert at an end splits off only
+        // the new item, which leaves the other node full instead of half empty.
         let cut = match rank {
             0 => 1,
             _ if rank == self.len => FULL - 1,

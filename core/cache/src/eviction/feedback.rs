@@ -48,7 +48,7 @@ pub struct Feedback {
     last_number: u64,
     /// The observations, by the key's hash and a serial number.
     pending: Map<(u64, u64), Observation>,
-    /// The end of each observation, with its key.
+    /// The tick at which each observation ends, followed by its key in `pending`.
     ends: Set<(u64, u64, u64)>,
 }
 

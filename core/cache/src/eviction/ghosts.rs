@@ -7,10 +7,13 @@ use serde::{Deserialize, Serialize};
 /// Hashes of keys in order of eviction, limited by the bytes that their entries had.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Ghosts {
+    /// The place of each key hash.
     #[serde(skip)]
     places: Map<u64, u64>,
+    /// The key hash and the entry's size at each place.
     #[serde(skip)]
     order: NumberMap<(u64, u64)>,
+    /// The place that the next key gets.
     next: u64,
     #[serde(skip)]
     bytes: u64,

@@ -100,8 +100,8 @@ impl Past {
 
 impl Usage {
     /// Returns the entry's key in `History::classes`. Entries of a class differ in little but
-    /// recency. The class is the octave of the size and the number of uses (one, two, three to
-    /// seven, more).
+    /// recency. The class is the binary logarithm of the size and the number of uses (one, two,
+    /// three to seven, more).
     fn place(&self, entry: EntryId) -> (u8, u64, EntryId) {
         let octave = self.size.max(1).ilog2() as u8;
         let uses = match self.past.frequency {
@@ -169,6 +169,7 @@ impl History {
             return;
         };
         self.classes.remove(&usage.place(entry));
+        // Keep the slots consecutive: the entry of the last slot moves into the freed one.
         let last = self.slots.remove(self.slots.len() as u64 - 1);
         let newest = last.expect("slots have consecutive numbers");
         if newest != entry {
@@ -245,6 +246,7 @@ impl History {
         let slots = self.slots.len() as u64;
         let draws = (0..slots).map(move |draw| {
             let bits = mix(mix(self.tick).wrapping_add(draw));
+            // Scale the random bits to `0..slots`.
             ((u128::from(bits) * u128::from(slots)) >> 64) as u64
         });
         draws.map(|slot| self.slots[slot])

@@ -3,7 +3,8 @@
 //! [`Eviction`] is replicated state: every server reports the same uses in the same order, so all
 //! evict the same keys. The learned policy is S3-FIFO with one of two additions:
 //!
-//! - From level 3 on, its [`Parameters`] can change. The leader chooses them from its [`Shadows`].
+//! - From level 3 on, its [`Parameters`] can change. The leader chooses them from its [`Shadows`],
+//!   small simulated caches that try out alternatives.
 //! - Or a model scores keys by their usage history. Before room is needed, the leader asks it about
 //!   [`Eviction::candidates`] and evicts its choice through the log. What the model learns from
 //!   ([`Feedback`]) stays on the leader.
@@ -190,9 +191,9 @@ impl Eviction {
     pub fn remove(&mut self, entry: EntryId, entries: &mut dyn Entries) {
         if let Some(history) = &mut self.history {
             history.remove(entry);
-            // S3-FIFO moves entries on only when it looks for a victim. If the model always
-            // answers, nothing else makes it do so, and each call of `next_victims` would have to
-            // start with all of them.
+            // Look for a victim only for the side effect: S3-FIFO then moves used entries to the
+            // back of its main queue. While the model chooses all victims, nothing else does that,
+            // and each call of `next_victims` would have to repeat all those moves on its copy.
             self.active.policy().victim(entries);
         }
         self.active.policy().remove(entries.known(entry));
@@ -218,7 +219,8 @@ impl Eviction {
     }
 
     /// Returns the entries to ask the model about, each once: a quarter are the next victims, then
-    /// come the least recently used entries of each class, then random ones.
+    /// come the least recently used entries of each class (similar size and number of uses), then
+    /// random ones.
     #[must_use]
     pub fn candidates<E: Entries + Clone>(&self, entries: &E, count: usize) -> Vec<EntryId> {
         let Some(history) = &self.history else {
@@ -322,6 +324,7 @@ impl Eviction {
     /// Changes the policy. The new one receives all entries in the order in which the former one
     /// would have evicted them.
     pub fn switch<E: Entries + Clone>(&mut self, kind: PolicyKind, entries: &mut E) {
+        // These policies ignore expiry, so the closure can say that no entry has one.
         self.replace(Eviction::new(kind, self.capacity), entries, |_, _| false);
     }
 

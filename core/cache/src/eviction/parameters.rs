@@ -1,4 +1,6 @@
-//! The parameters of S3-FIFO that the learned policy chooses.
+//! The parameters of S3-FIFO that the learned policy chooses. In S3-FIFO, a new key enters a small
+//! queue. When it reaches the end, it moves to the main queue if it was used often enough, and is
+//! evicted otherwise.
 
 use core::fmt;
 use serde::{Deserialize, Serialize};
@@ -11,13 +13,14 @@ pub struct Parameters {
     pub small_percent: u8,
     /// How many uses move a key from the small queue to the main one.
     pub uses_to_stay: u8,
-    /// Whether evicted keys are remembered.
+    /// Whether evicted keys are remembered, so that one that returns enters the main queue at once.
     pub has_ghosts: bool,
     /// Whether uses in the newest quarter of the small queue are ignored. A burst says little about
     /// later use.
     pub ignores_bursts: bool,
-    /// Whether size counts: a key is credited one use for each halving of the mean size, and needs
-    /// one more for each doubling.
+    /// Whether small keys stay more easily than large ones. A key of half the mean size gets one
+    /// use for free, one of a quarter gets two, and so on. A key of twice the mean size needs one
+    /// extra use to stay, one of four times needs two, and so on.
     pub prefers_small: bool,
 }
 

@@ -2,7 +2,8 @@
 //!
 //! New entries start in a small queue. At its end, entries with at least two uses move to the main
 //! queue. The others are evicted, and their keys are remembered as ghosts. A ghost that returns
-//! enters the main queue at once. The main queue is a clock with two bits.
+//! enters the main queue at once. At the end of the main queue, an entry without uses is evicted,
+//! and any other goes round again with one use less.
 //!
 //! The numbers are those of libCacheSim: the small queue has a tenth of the capacity, and ghosts
 //! stand for nine tenths of it. As there, new entries that do not fit into the small queue enter
@@ -26,7 +27,7 @@ const MAIN: u8 = 1;
 /// The most uses that a key gets or needs for its size.
 const USES_FOR_SIZE: u8 = 8;
 /// The most ghosts that the learned policy drops in one call. New parameters may leave no room for
-/// any, and no step may take long.
+/// any ghost, and dropping all at once would stall the server.
 const FORGOTTEN_AT_ONCE: u64 = 256;
 
 /// Stands in for the [`Parameters`] of plain S3-FIFO. It adds nothing to a snapshot or a digest.
@@ -90,6 +91,7 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
 
     fn small_bound(&self) -> u64 {
         let percent = u64::from(self.parameters().small_percent);
+        // This is `capacity * percent / 100` without overflow.
         self.capacity / 100 * percent + self.capacity % 100 * percent / 100
     }
 
@@ -129,7 +131,8 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
             Size::of_key(size).memory(),
             self.size().memory() / self.size().keys,
         );
-        // 10/7 is about the root of 2, so the logarithm is rounded.
+        // 10/7 is about the root of 2, so the logarithm is rounded to the nearest integer, and not
+        // down.
         let doublings =
             |from: u64, to: u64| (to * 10 / 7 / from).checked_ilog2().unwrap_or(0) as u8;
         (
@@ -184,6 +187,8 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
             let entry = queue.oldest()?;
             let (size, position) = entries.known(entry);
             let (given, needed) = self.uses_for(size);
+            // Return the entry as the victim, or compute the uses with which it goes to the back of
+            // the main queue.
             let uses = match from_main {
                 true if position.uses <= needed => return Some(entry),
                 true => position.uses - needed - 1,

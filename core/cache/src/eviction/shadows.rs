@@ -52,9 +52,11 @@ const TRIED: [Parameters; COUNT] = {
         by_size(with(70, false, false)),
     ]
 };
+/// The index of the usual parameters in `TRIED`.
 const USUAL: usize = 0;
 
-/// The sample is halved when the usual shadow cache has more keys, or all together remember more.
+/// The sample is halved when the usual shadow cache has more than `MAX_KEYS` keys, or all together
+/// have more than `MAX_REMEMBERED` keys and ghosts (remembered evicted keys).
 const MAX_KEYS: u64 = 4_096;
 const MAX_REMEMBERED: u64 = 50_000;
 /// The sample is doubled when the shadow caches are full with fewer keys than this.
@@ -62,7 +64,8 @@ const MIN_KEYS: usize = 512;
 /// The most halvings of the sample. By then, its share of any limit is 0.
 const MAX_HALVINGS: u8 = 48;
 
-/// The choice is reviewed whenever misses have replaced this part of a shadow cache.
+/// The choice is reviewed whenever misses have replaced `1 / REVIEWED_PART` of a shadow cache's
+/// keys, but not before `MIN_MISSES` misses.
 const REVIEWED_PART: u64 = 8;
 const MIN_MISSES: u64 = 16;
 
@@ -145,7 +148,7 @@ impl Shadows {
         if !self.samples(key_hash) {
             return;
         }
-        // Like the cache, they refuse what can never fit.
+        // Like the cache, the shadow caches refuse a key that alone exceeds a limit.
         let smallest = self
             .share(limits.maxmemory)
             .min(self.share(limits.capacity_bytes));
@@ -219,6 +222,8 @@ impl Shadows {
         while policy.size().bytes > bytes
             || policy.size().memory() + GHOST_MEMORY * policy.ghosts() > memory
         {
+            // The policy sizes its queues as shares of its capacity, so tell it how much really
+            // fits.
             policy.set_capacity(policy.size().bytes);
             let Some(victim) = policy.victim(&mut KeysOf(shadow, &mut self.keys)) else {
                 break;

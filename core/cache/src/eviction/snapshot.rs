@@ -17,7 +17,7 @@ pub(crate) struct Kept {
 /// Something that eviction remembers about keys that left.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Remnant {
-    /// A ghost of S3-FIFO.
+    /// A key that S3-FIFO has evicted, with its place in the queue of such keys.
     Evicted {
         place: u64,
         key_hash: u64,
@@ -30,7 +30,9 @@ pub(crate) enum Remnant {
 /// The next remnant to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Cursor {
+    /// The first `Remnant::Evicted` at or after this place.
     OfPolicy(u64),
+    /// The first `Remnant::Ghost` at or after this key hash.
     OfHistory(u64),
     End,
 }

@@ -99,8 +99,8 @@ impl Eviction {
     ) -> Position {
         match &mut self.active {
             ActivePolicy::VolatileLru(active) if has_expiry => {
-                // Snapshots and digests contain the places, so for compatibility every new entry
-                // uses up one of the persistent queue.
+                // Use up a place (a serial number) of the persistent queue too, as earlier releases
+                // do. Snapshots and digests contain the places, so all releases must count alike.
                 active.queue(PERSISTENT).skip_place();
                 active.push(EXPIRING, entry, size)
             }

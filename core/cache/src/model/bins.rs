@@ -1,7 +1,9 @@
 //! Maps the features of a cache entry to the weights of the eviction model that apply to it.
 //!
-//! Each table crosses two features, because the meaning of a long wait depends on how often the key
-//! has returned. A bin is half an octave wide, so bins are finer where a tick or a byte matters.
+//! A feature's values are grouped into *bins*. Each table has a weight for each pair of bins of two
+//! features, because the meaning of a long wait depends on how often the key has returned. A bin is
+//! half an octave wide, so bins are finer for small values. A *gap* is the time between two uses of
+//! a key.
 
 use crate::eviction::Features;
 

@@ -1,4 +1,5 @@
-//! Logarithms and exponentials in fixed point, with 16 fractional bits.
+//! Logarithms and exponentials in fixed point, with 16 fractional bits. The long literals are the
+//! coefficients in the comments times `ONE`.
 
 pub(super) const ONE: i64 = 1 << 16;
 

@@ -1,10 +1,10 @@
 //! A model that learns how soon clients request a key again.
 //!
-//! From [`Features`], the model estimates the rate at which clients request a key, per tick. An
-//! entry is worth its rate for each byte, and the entry of least worth is the best victim. This is
-//! the hit density of LHD (Beckmann and others, NSDI 2018), here as a regression over many
-//! features: the logarithm of the rate is the sum of one weight from each of a few tables of
-//! crossed bins.
+//! From [`Features`], the model estimates the rate at which clients request a key, per tick (one
+//! use of the cache). An entry is worth its rate for each byte, and the entry of least worth is the
+//! best victim. This is the hit density of LHD (Beckmann and others, NSDI 2018), here as a
+//! regression over many features: the logarithm of the rate is the sum of one weight from each of a
+//! few tables of crossed bins.
 //!
 //! A sample says how long the leader observed an entry and whether a client requested it in that
 //! time. Given the rate, that is a censored Poisson process: a key without a request counts as not
@@ -104,6 +104,7 @@ impl Model {
             let weight = &mut self.weights[bin];
             weight.moved = weight.moved.saturating_add(square);
             let moved = (i64::from(weight.moved) * ONE).isqrt();
+            // The added half keeps the divisor above 0 for a weight that has not moved yet.
             let value = i64::from(weight.value) + STEP * error / (moved + ONE / 2);
             weight.value = value.clamp(-MAX_WEIGHT, MAX_WEIGHT) as i32;
         }

@@ -11,8 +11,11 @@ use ecow::EcoVec;
 /// meanwhile is freed in steps.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ItemWriter {
+    /// The unwritten leaves of both trees: the items, and a stream's records or a sorted set's
+    /// index by score.
     leaves: [Leaves; 2],
     leaf: EcoVec<Item>,
+    /// How many items of `leaf` are written.
     written: usize,
     has_records: bool,
     /// How many items are still to write. The rows after them are records.
@@ -40,6 +43,8 @@ impl ItemWriter {
             };
             (self.leaf, self.written) = (from.next_leaf().unwrap_or_default(), 0);
             if !self.has_records {
+                // A sorted set's index is not written, so release it alongside. Its leaves may be
+                // half empty, hence the factor 2.
                 second.free(2 * self.leaf.len() as u64);
             }
         }

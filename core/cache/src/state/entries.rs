@@ -152,7 +152,8 @@ impl State {
         };
         self.check_room(given, more, own, when_full)?;
 
-        // A clone keeps a long string only once, however many patches follow.
+        // `written` bounds the memory that a snapshot keeps alive. Only the first patch of a long
+        // string copies it, so later patches count only their growth.
         let is_counted = matches!(value, NewValue::Patched(..))
             && self.level >= Level::FIVE
             && own.is_some_and(|id| !self.store.patched.insert(id));
@@ -336,7 +337,8 @@ impl State {
             return;
         };
         let position = self.eviction.access(id, entry.known());
-        // A change copies what a snapshot or the page's timeline shares, so make none without need.
+        // `get_mut` copies tree nodes that a clone of the cache shares, so call it only for a real
+        // change.
         if position != entry.position {
             entries.get_mut(id.0).expect("it was just found").position = position;
         }

@@ -284,7 +284,8 @@ impl<'a> Keyspace<'a> {
         let all = &self.state().store.entries;
         let (oldest, youngest) = (all.first()?.0, all.last()?.0);
         let draw = || oldest + self.random() % (youngest - oldest + 1);
-        // Where ids have long gaps, the entry below a gap is chosen more often.
+        // Try 32 random ids, which is fair. If none names a visible key, take the nearest key below
+        // a random id, although that favors keys below long gaps, and else the youngest.
         let mut drawn = (0..32).filter_map(|_| all.get(draw()));
         let below = |id| self.entries(EntryId(id)).find_map(|(_, entry)| entry);
         drawn
@@ -458,6 +459,7 @@ impl State {
         out: &mut Applied,
     ) -> Executed {
         let interpreter = applying.interpreter.ok_or(Refusal::NoInterpreter)?;
+        // From the first Redis command on, remember removed keys for WATCH.
         self.removals.get_or_insert_default();
         let written = self.store.written;
 
@@ -487,7 +489,7 @@ impl State {
             keyspace.used.get_mut().clear();
         }
         for id in keyspace.used.into_inner() {
-            // A write has counted its use already.
+            // Skip the keys that this log entry wrote, because the write has counted their use.
             if self
                 .store
                 .get(id)

@@ -183,8 +183,10 @@ impl State {
         out: &mut Applied,
     ) -> Executed {
         let expects = |operation: &&Operation| matches!(operation, Operation::Expect { .. });
+        // Leading `Expect`s and the first operation after them fail before anything has changed.
         let mut later = operations.iter().skip_while(expects).skip(1);
-        // A script may fail after it has written.
+        // A Redis command always needs the savepoint, because it may be a script that fails after
+        // it has written.
         let has_commands = operations
             .iter()
             .any(|one| matches!(one, Operation::Redis(_)));
@@ -309,7 +311,7 @@ impl State {
 /// Parses the value as a number, if an increment would write it the same way. So `+1` and `01` are
 /// not numbers, and adding 0 never changes a value.
 fn parse_number(value: &[u8]) -> Option<i64> {
-    // No number is longer, and the rest of a long value is not read.
+    // An `i64` has at most 20 characters, so don't scan the rest of a long value.
     let digits = &value[..value.len().min(20)];
     let number: i64 = core::str::from_utf8(digits).ok()?.parse().ok()?;
     (number.to_string().as_bytes() == value).then_some(number)

@@ -20,7 +20,7 @@ impl State {
             string.transpose().map(|it| it.map(Entry::versioned))
         };
         match query {
-            // `value_bytes` limits a single value.
+            // A single value needs no check, because `value_bytes` limited it when it was written.
             Query::Get { key } => Ok(Found::Value(value(key)?)),
             Query::GetMany { keys } => {
                 let live = keys.iter().filter_map(|key| self.live(key));
@@ -30,7 +30,7 @@ impl State {
                         found,
                         limit: max_bytes,
                     }),
-                    // As for MGET, a collection is no value.
+                    // As for MGET, a key that holds a collection reads as absent.
                     false => Ok(Found::Values(
                         keys.iter().map(|key| value(key).unwrap_or(None)).collect(),
                     )),
@@ -68,7 +68,7 @@ impl State {
                 keys.iter().map(|key| self.seen(*database, key)).collect(),
             )),
             Query::Redis(_) => Err(Refusal::NoInterpreter),
-            // A cache knows no other servers.
+            // The leader answers this query itself. The cache knows only of its own copy.
             Query::Copies(_) => Ok(Found::Copies(1)),
         }
     }

@@ -93,7 +93,8 @@ impl State {
     }
 
     fn memory(&self, size: Size) -> u64 {
-        // From level 4 on, a remembered reply takes no key's room.
+        // From level 4 on, sessions don't count, so that the replies which they remember evict no
+        // keys.
         let sessions = if self.level < Level::FOUR {
             self.sessions.memory()
         } else {
@@ -258,8 +259,8 @@ impl Cache {
     }
 
     /// Notes that a clone now has the long strings, so the next partial write of each copies it,
-    /// and counts that as [written](Cache::memory_written). Real copies are not counted, because a
-    /// replay makes other ones.
+    /// and counts that as [written](Cache::memory_written). Counting the copies that really happen
+    /// would not be deterministic, because a replay holds other clones.
     #[doc(hidden)]
     pub fn expect_copies(&mut self) {
         self.state.store.patched = Set::new();

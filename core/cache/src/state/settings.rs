@@ -50,7 +50,8 @@ impl Cache {
 
     fn set_policy(&mut self, policy: EvictionPolicy) {
         let (nearest, is_volatile_lru) = (policy.nearest(), policy == EvictionPolicy::VolatileLru);
-        // The other policies that refuse use the queues of S3-FIFO.
+        // `noeviction` and `volatile-ttl`, which refuse writes when full, record uses in the queues
+        // of S3-FIFO. So a change among these three needs no new queues.
         let keeps_queues = (nearest.refuses() || self.policy().refuses())
             && nearest.tracked() == self.state.eviction.kind()
             && !self.state.eviction.is_volatile_lru();
@@ -110,8 +111,8 @@ impl Cache {
         }
         let (epoch, ahead) = (founding.epoch, Duration::ZERO);
         self.state.calendar = Some(Calendar { epoch, ahead });
-        // Servers may have started with different settings, which must leave no trace in an unused
-        // cache.
+        // Servers may have started with different settings, so rebuild the eviction state of an
+        // unused cache from the founding's. It is then equal on all servers.
         if self.state.entries_created == 0
             && let Ok(config) = self.config.with(&founding.settings)
         {

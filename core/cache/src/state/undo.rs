@@ -9,6 +9,8 @@ pub(super) struct Savepoint(State);
 
 impl State {
     pub(super) fn begin_changes(&mut self) -> Savepoint {
+        // Clone the state with an empty store swapped in. If the savepoint shared the real store,
+        // each later write would have to copy parts of it.
         let without_keys = self.store.begin_changes();
         let store = core::mem::replace(&mut self.store, without_keys);
         let state = self.clone();
@@ -21,7 +23,9 @@ impl State {
     }
 
     pub(super) fn undo_changes(&mut self, savepoint: Savepoint) {
+        // Go back to the saved state, whose store has only counters and no keys.
         let changed = core::mem::replace(self, savepoint.0);
+        // Swap the real store back in, and roll it back with its undo log and those counters.
         let before = core::mem::replace(&mut self.store, changed.store);
         self.store.undo_changes(before);
     }

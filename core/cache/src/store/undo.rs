@@ -4,8 +4,8 @@
 //! the store notes the former value of each entry that changes, and is cloned only before a change
 //! of many keys.
 //!
-//! A note shares a long string with the store, also while that changes in place. It then keeps the
-//! overwritten bytes.
+//! A note shares a long string with the store, even while a partial write (a *patch*) changes the
+//! string in place. The note then keeps the overwritten bytes.
 
 use super::{Apart, Entry, Patch, Store};
 use crate::EntryId;
@@ -253,7 +253,8 @@ impl Store {
                 self.insert(EntryId(*id), entry.clone());
             }
         }
-        // Without these references, the strings change back in place.
+        // Drop the notes' references to the long strings first, or patching them back would copy
+        // them.
         drop(entries);
         for FormerString {
             id,

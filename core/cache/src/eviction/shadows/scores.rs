@@ -10,7 +10,7 @@ const ONE: u32 = 256;
 const FADING_PART: u32 = 64;
 
 /// The lead that a challenger needs over the usual parameters (plain S3-FIFO) and over the chosen
-/// ones, in standard deviations. The usual ones return with any lead.
+/// ones, in standard deviations. The usual ones are chosen again as soon as they have any lead.
 const OVER_USUAL: u64 = 3;
 const OVER_CHOSEN: u64 = 1;
 
@@ -78,6 +78,8 @@ impl Scores {
     /// equals, `won - lost` has the variance `won + lost`.
     fn leads(&self, one: usize, other: usize, deviations: u64) -> bool {
         let [won, lost] = [self.wins[one][other], self.wins[other][one]].map(u64::from);
+        // Both sides are squared to avoid a root. That squares the fixed-point scale on the left,
+        // so the right needs another factor `ONE`.
         won.saturating_sub(lost).pow(2) > deviations.pow(2) * (won + lost) * u64::from(ONE)
     }
 

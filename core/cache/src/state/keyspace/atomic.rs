@@ -3,13 +3,15 @@
 use super::{Access, Keyspace};
 use flotilla_types::{Fingerprint, Level};
 
-/// The most bytes of source that count as compiled within one log entry. An engine can keep that
-/// much.
+/// A script that runs several times in one log entry is charged the work of compiling only once.
+/// This is the most bytes of source per entry that get this discount. It is small enough for the
+/// script engine to really keep them compiled.
 const COMPILED_BYTES: usize = 256 << 10;
 
 /// The scripts that the present entry has compiled.
 #[derive(Debug, Default)]
 pub(in crate::state) struct Compiled {
+    /// The hashes of the scripts' names.
     names: std::collections::BTreeSet<u64>,
     bytes: usize,
 }
@@ -64,8 +66,8 @@ impl Keyspace<'_> {
         self.state().beyond_excess()
     }
 
-    /// Tells whether this entry has paid for compiling the script. What a server has cached does
-    /// not count.
+    /// Tells whether this entry has paid for compiling the script. The engine's own cache must not
+    /// decide that, because it differs between servers, and all must charge the same work.
     #[must_use]
     pub fn has_compiled(&self, name: &str) -> bool {
         self.compiled.names.contains(&Fingerprint::of(name))

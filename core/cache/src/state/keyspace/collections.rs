@@ -1,5 +1,7 @@
 //! Typed access to keys for Redis commands. A command names the type that it expects, and gets
 //! `WrongType` for any other.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use super::{Keyspace, WRITE_WORK};
 use crate::collection::EMPTY;
@@ -51,6 +53,8 @@ impl Keyspace<'_> {
         self.count_changes(changes);
         self.count_bytes(growth as usize);
         if growth > 0 && is_awaited(kind) {
+            // An existing list or sorted set already had items to pop. Only a stream's readers wait
+            // for new entries in a key that is not empty.
             self.notices.push(Notice::Written {
                 entry: id,
                 may_end_waits: kind == Kind::Stream,
@@ -92,8 +96,8 @@ impl Keyspace<'_> {
         Ok(())
     }
 
-    /// Counts the work of changes. It also frees more garbage (items of deleted collections) than
-    /// they can become, so that none piles up within a log entry.
+    /// Counts the work of changes. It also frees garbage (items of deleted collections) faster than
+    /// changes can add items, so that none piles up within a log entry.
     fn count_changes(&mut self, changes: u64) {
         self.count(CHANGE_WORK * changes);
         self.writable()

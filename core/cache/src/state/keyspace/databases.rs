@@ -13,6 +13,8 @@ impl Keyspace<'_> {
         let doomed = database.map_or(all, |database| {
             store.counts()[usize::from(database)].keys as usize
         });
+        // If all keys go, and they are more than WATCH could remember as removed, drop the whole
+        // store at once. Otherwise remove them one by one, so that WATCH knows which were there.
         if doomed == all && all > REMEMBERED {
             self.charge(PASS_WORK * REMEMBERED as u64)?;
             let (state, ..) = self.writable();
