@@ -49,6 +49,8 @@ impl Hasher for Fingerprint {
             let last = rest
                 .iter()
                 .rfold(0, |last, byte| last << 8 | u64::from(*byte));
+            // The top byte is free and takes the length, so that trailing zero bytes change the
+            // digest.
             self.word(last ^ ((rest.len() as u64) << 56));
         }
     }

@@ -18,7 +18,7 @@ use std::sync::{Arc, OnceLock};
 /// Declares an enum or a struct. New cases and fields go at the end, behind `[later]`.
 ///
 /// An enum of events ends with a mark such as `[since V0_6]`. The cases behind it stay out of the
-/// fingerprints of earlier releases.
+/// fingerprint (the digest of all events) of a run that behaves as an earlier release.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! open {
@@ -72,8 +72,8 @@ macro_rules! open {
     };
 }
 
-/// Declares the released part of an [open](crate::open) type as a closed type. The names of its
-/// fields' types are those of the place where this stands.
+/// Declares the released part of an [open](crate::open) type as a closed type. Its fields' types
+/// are resolved where this macro is called, so they can be released types too.
 ///
 /// ```text
 /// released! {
@@ -144,6 +144,8 @@ macro_rules! released {
             }
         }
     };
+    // Expands to `$name`. The unused type lets a caller's `$(…)?` depend on whether a tuple field
+    // exists.
     (@name $name:ident $_type:ty) => { $name };
 }
 
@@ -225,7 +227,8 @@ impl<T> Convertible<T> {
     }
 }
 
-// The copy never changes.
+// `dyn Any` would take these traits away. They still hold, because the cached copy is immutable, so
+// a panic can't leave it half changed.
 impl<T: UnwindSafe> UnwindSafe for Convertible<T> {}
 impl<T: RefUnwindSafe> RefUnwindSafe for Convertible<T> {}
 

@@ -12,7 +12,8 @@ pub fn cause_of_syntax_error(text: &str, offset: usize) -> Option<String> {
         let line = line.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
         line.starts_with("```") || line.starts_with("~~~")
     };
-    // Sentences may precede the fence.
+    // The error may be in a sentence that precedes the fence, so also look at all lines before the
+    // first assignment.
     let mut head = text.lines().take_while(|line| !line.contains('='));
     if is_fence(line) || head.any(is_fence) {
         return Some(
@@ -32,7 +33,8 @@ fn in_line(line: &str, offset: usize) -> Option<String> {
             (_, '\r') => {
                 return Some("a line ends with CR alone: save the file with LF or CRLF".into());
             }
-            // The longest escape has ten bytes.
+            // Blame a backslash if the error is within its escape. The longest, `\UXXXXXXXX`, has
+            // ten bytes.
             (Some('"'), '\\') if (at..=at + 10).contains(&offset) => {
                 return Some(
                     "a backslash in double quotes begins an escape: put a path in single quotes, like 'C:\\data'".into(),

@@ -103,7 +103,7 @@ pub enum FormerBehavior {
     /// If a scenario has the policy `volatile-lru`, `edit_setting` can't change it to
     /// `volatile-ttl`.
     LaterPolicyStays,
-    /// Simulated clients have no dialogues on long strings.
+    /// Simulated clients don't send the command sequences that test long strings.
     NoLongStrings,
     /// A leader makes way only if its log's disk hangs or it is far from all others, and a server's
     /// health ignores progress.
@@ -120,7 +120,8 @@ pub enum FormerBehavior {
     SlowStatusesIgnored,
     /// One step answers all reads that are confirmed, however large their replies are.
     ReadsAnsweredAtOnce,
-    /// A server's write window counts only the bytes of requests, and knows only the latest delay.
+    /// A server's write window (its limit on writes in flight) counts only the bytes of requests,
+    /// and knows only the latest delay.
     WindowOfBytes,
     /// A follower waits only briefly for a read index. After one slow read, it passes all reads on
     /// to the leader for a while.

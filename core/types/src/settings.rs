@@ -20,6 +20,7 @@ pub struct Setting {
     pub kind: SettingKind,
     /// What a number counts; empty if the value names its own unit.
     pub unit: &'static str,
+    /// The current value.
     pub given: String,
     pub default: String,
     pub low: String,
@@ -215,12 +216,14 @@ impl SettingValue for Duration {
         SettingKind::Duration
     }
 
-    /// Accepts only the spellings of release 0.1.0, because servers apply log entries with it.
+    /// Accepts only the spellings of release 0.1.0, because log entries hold settings as text, and
+    /// servers of all releases must accept the same ones.
     fn read(text: &str) -> Result<Duration, String> {
         let text = text.trim();
         let unit = text.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.' || c == '_');
         let number = text[..text.len() - unit.len()].replace('_', "");
         let (whole, fraction) = number.split_once('.').unwrap_or((&number, ""));
+        // Each unit allows only so many decimals that the result is whole microseconds.
         let is_plain = matches!(
             (unit.trim(), fraction.len()),
             ("us" | "µs", 0) | ("ms", ..=3) | ("s" | "min", ..=6)

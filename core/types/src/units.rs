@@ -155,6 +155,7 @@ pub fn set(table: &mut dyn Settings, name: &str, text: &str) -> Result<(), Confi
 pub fn typed(kind: SettingKind, plain: &str) -> String {
     match (kind, plain.parse::<u64>()) {
         (SettingKind::Bytes, Ok(bytes @ 1..)) => {
+            // Choose the largest unit that divides the size exactly. Each takes ten more zero bits.
             let power = (bytes.trailing_zeros() as usize / 10).min(3);
             format!("{}{}", bytes >> (10 * power), ["", "kb", "mb", "gb"][power])
         }

@@ -32,7 +32,8 @@ type Items<K, T> = EcoVec<(K, T)>;
 type Rest<K, V> = Option<(K, Node<K, V>)>;
 
 /// Returns the capacity of a node, chosen so that a full one with its 16-byte header fits into
-/// 1 kB. Allocators have a size class for that, and a write copies a shared node whole.
+/// 1 kB. Allocators have a size class for that, and a write copies a shared node whole. The result
+/// is clamped to `6..=31` items.
 const fn max<K, T>() -> usize {
     match (1_024 - 16) / size_of::<(K, T)>() {
         0..6 => 6,

@@ -156,7 +156,8 @@ impl<V: Item> NumberMap<V> {
     /// case the caller must insert the value.
     fn add(&mut self, number: u64) -> (&mut Vec<V>, usize, bool) {
         let empty: fn() -> Values = || Arc::new(Vec::<V>::new());
-        // A leaf that continues the one before it will probably get all its digits.
+        // If this number begins a leaf and its predecessor exists, the numbers are probably
+        // consecutive. So allocate the whole leaf at once.
         let is_dense = number.is_multiple_of(WIDTH as u64)
             && self.len > WIDTH
             && self.get(number.wrapping_sub(1)).is_some();

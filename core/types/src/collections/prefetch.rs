@@ -18,6 +18,7 @@ pub fn prefetch<T>(items: &[T]) {
     for at in (0..items.len()).step_by(step).take(MOST_LINES) {
         prefetch_index(items, at);
     }
-    // The last item may reach into another line.
+    // The last item may reach into another line, so prefetch the slice's end too. A prefetch out of
+    // bounds is harmless.
     prefetch_index(items, items.len());
 }

@@ -41,7 +41,7 @@ pub(super) struct Found<'a> {
     pub(super) number: u64,
     pub(super) values: &'a Values,
     pub(super) at: usize,
-    /// The digits of the values after it.
+    /// One bit for the digit of each later value in the leaf.
     later: u32,
 }
 
@@ -53,6 +53,7 @@ impl<'a> Found<'a> {
             number: base_of(self.number, 0) + u64::from(self.later.trailing_zeros()),
             values: self.values,
             at: self.at + 1,
+            // Clear the lowest set bit.
             later: self.later & (self.later - 1),
         })
     }
@@ -82,7 +83,8 @@ impl Node {
     /// Returns the index of a digit's child or value.
     fn place(&self, bit: u32) -> usize {
         let before = self.digits & (bit - 1);
-        // Usually no digit is missing, and counting bits is slow on some processors.
+        // If no lower digit is missing, as is usual, the index is the digit itself. That avoids
+        // `count_ones`, which is slow on some processors.
         match before == bit - 1 {
             true => bit.trailing_zeros() as usize,
             false => before.count_ones() as usize,
@@ -106,13 +108,15 @@ impl Node {
     /// Like [`Node::get`] for each number, one level of the tree after the other. See [`prefetch`].
     pub(super) fn get_all(&self, numbers: &[u64]) -> Vec<Option<(&Values, usize)>> {
         let mut found = vec![None; numbers.len()];
+        // The unfinished lookups: each one's index in `numbers`, and the node that it has reached.
         let mut open = Vec::from_iter((0..numbers.len()).map(|turn| (turn, self)));
         while !open.is_empty() {
             open.retain_mut(
                 |(turn, node)| match (&node.below, node.place_of(numbers[*turn])) {
                     (Below::Children(children), Some(at)) => {
-                        // A write reads the reference count, which is stored before the first
-                        // child.
+                        // Besides the wanted child, prefetch the start of the vector. Its reference
+                        // count is stored there, and a write that follows this lookup reads it to
+                        // see whether the node is shared.
                         prefetch_index(children, 0);
                         prefetch(&children[at..=at]);
                         *node = &children[at];
@@ -209,6 +213,8 @@ impl Node {
 
     /// Returns the lowest number that is at least `from`.
     pub(super) fn first_from(&self, from: u64) -> Option<Found<'_>> {
+        // Keep the digits from that of `from` upwards: `bit - 1` has all lower bits set. If `from`
+        // is beyond this node, `bit` is 0 and wraps to all ones, so no digit is kept.
         let mut digits = self.digits & !self.bit(from.max(self.base)).wrapping_sub(1);
         while digits != 0 {
             let digit = digits.trailing_zeros();
@@ -222,6 +228,8 @@ impl Node {
 
     /// Returns the highest number that is at most `to`.
     pub(super) fn last_to(&self, to: u64) -> Option<Found<'_>> {
+        // Keep the digits up to that of `to`. If `to` is outside this node, `bit` is 0 and wraps to
+        // all ones, which keeps all digits. The loop's condition excludes a `to` below the node.
         let mut digits = self.digits & (self.bit(to) << 1).wrapping_sub(1);
         while digits != 0 && to >= self.base {
             let digit = digits.ilog2();

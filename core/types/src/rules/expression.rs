@@ -73,6 +73,7 @@ impl Expression {
             (rest, count) = (rest[length..].trim_start(), count + 1);
         }
         let expression = Expression { kind, words };
+        // Evaluate once with all values 0, only to find errors of syntax and type.
         match expression.evaluate(&[]) {
             Ok(_) => Ok(expression),
             Err((place, why)) => Err(wrong(offsets[place], why.into())),
@@ -146,6 +147,7 @@ fn first_word(kind: RuleKind, text: &str) -> Result<(u8, usize), String> {
     }
 }
 
+/// Returns the operator or keyword with this code, or "" for any other code.
 fn sign(code: u8) -> &'static str {
     let place = usize::from(code).wrapping_sub(1);
     SIGNS.get(place).copied().unwrap_or_default()
@@ -154,6 +156,7 @@ fn sign(code: u8) -> &'static str {
 /// Writes the expression with normalized spaces.
 impl fmt::Display for Expression {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // Begin as if after a parenthesis, so that the first token gets no space.
         let mut before = "(";
         for code in self.words.into_iter().take_while(|code| *code != 0) {
             if !matches!(before, "(" | "!") && sign(code) != ")" {
@@ -189,6 +192,7 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
+    /// Returns the code of the current token, or 0 at the end.
     fn code(&self) -> u8 {
         self.words.get(self.place).copied().unwrap_or(0)
     }
@@ -214,6 +218,8 @@ impl Reader<'_> {
                 return Ok(left);
             }
             self.place += 1;
+            // Only the literals from 1 on have codes above `ZERO`, so this rules out division by
+            // zero.
             if sign == "/" && self.code() <= ZERO {
                 return Err((self.place, "divide by a number from 1 on, such as 2"));
             }
