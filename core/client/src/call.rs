@@ -74,8 +74,9 @@ pub enum CallError {
     })]
     DeadlineExceeded {
         /// Whether the client sent a copy of a write. Even if a server rejected it, the network may
-        /// have duplicated it. The cluster rejects late copies once it has applied a write that the
-        /// client first sent after this one and all earlier ones were over.
+        /// have duplicated it. The cluster rejects late copies only once it has applied a later
+        /// write that acknowledges this one. The client acknowledges a write when it and all
+        /// earlier ones are answered or given up.
         may_have_been_applied: bool,
     },
     #[error("the client was shut down before the request was sent")]

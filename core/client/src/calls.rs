@@ -73,8 +73,8 @@ pub struct Answered<W> {
 pub struct Calls<W> {
     client: Client,
     consistency: Consistency,
-    /// The cache's limits, as far as this server knows. From level 2 on they may be outdated, so
-    /// only the cluster refuses.
+    /// The cache's limits, as far as this server knows. From level 2 on they may be outdated, so a
+    /// write that seems too large is checked against the cluster's own limits.
     limits: Config,
     /// The limits that this server's replica had at the last call of `follow`.
     replica_limits: Config,
@@ -91,8 +91,8 @@ pub struct Calls<W> {
     too_large: VecDeque<Question<Operation, W>>,
     reads: SmallMap<ReadKind, VecDeque<Question<Query, W>>>,
     in_flight: SmallMap<CallId, InFlight<W>>,
-    /// The most operations in a series. It falls when one has ended early, because the rest is sent
-    /// again.
+    /// The most operations in a series. It is lowered when the cluster has executed only a part of
+    /// a series, because sending the rest twice wastes bandwidth.
     series_length: usize,
     /// See [`RELEASED_BYTES`].
     release_at: Option<Instant>,
@@ -218,8 +218,8 @@ impl<W> Calls<W> {
     }
 
     /// Learns the level, the limits and the leader from this server's replica, after each of its
-    /// steps. The former leader may be paused or cut off, so it may never say that it lost its
-    /// leadership.
+    /// steps. Open requests move to a new leader at once, because the former one may be paused or
+    /// cut off, and never redirect them.
     pub fn follow(&mut self, now: Instant, replica: &Replica) {
         self.level = replica.level();
         self.own = Some((replica.id(), replica.applied().index));
@@ -352,6 +352,7 @@ impl<W> Calls<W> {
         self.on_unsent(now, member, request, Outcome::Refused(refusal));
     }
 
+    /// Handles a request that was never sent as if `server` had answered it with `outcome`.
     fn on_unsent(&mut self, now: Instant, server: NodeId, request: &Request, outcome: Outcome) {
         let client = request.client;
         let id = request.id;

@@ -1,9 +1,9 @@
 //! The connections of Redis clients to one server: commands in; replies, requests and closings out.
 //!
 //! A client may send many commands before it reads a reply. They take effect in their order,
-//! whatever happens to the cluster meanwhile: a connection asks one question at a time, and the
-//! commands that arrive before its answer form the next one. [`Calls`] combines the questions of
-//! all connections into requests.
+//! whatever happens to the cluster meanwhile: a connection asks the cluster one *question* (a group
+//! of reads or writes) at a time, and the commands that arrive before its answer form the next one.
+//! [`Calls`] combines the questions of all connections into requests.
 //!
 //! It knows nothing of sockets, passwords or statistics: those belong to a [`ConnectionHost`].
 //! Start with `connection.rs` (the order of commands and replies), then `commands.rs` and
@@ -138,6 +138,7 @@ struct Shared {
     /// The connections whose blocking command may still take something, although their input has
     /// ended.
     last_tries: BTreeSet<ConnectionId>,
+    /// The sockets that the host must read after the process has stood still (`standstill.rs`).
     unread: Unread,
     rng: Rng,
     now: Instant,
@@ -178,7 +179,8 @@ impl<H: ConnectionHost> Connections<H> {
     #[must_use]
     pub fn new(config: &ConnectionsConfig, mut rng: Rng) -> Connections<H> {
         let own = Rng::new(rng.below(u64::MAX));
-        // Every language can represent these numbers, and no run reaches the last one.
+        // Number the requests from a random start, so that they differ from an earlier run's. The
+        // range leaves room to count on below 2^53, where even JavaScript's numbers are exact.
         let client = Client::new(config.client, config.of_client(), config.servers, own)
             .with_first_request(rng.between(1 << 32, 1 << 52));
         let calls = Calls::new(client, config.limits.clone(), config.reads)
@@ -307,6 +309,7 @@ impl<H: ConnectionHost> Connections<H> {
         shared.subscribers.level = shared.level;
         shared.limits = cache.settings();
         shared.voters = replica.raft().membership().voters.len();
+        // Comparing sizes is cheap. It may miss a change, which is harmless for a mere hint.
         if shared.scripts.bytes() != cache.scripts().bytes() {
             shared.scripts = cache.scripts().clone();
         }
@@ -347,7 +350,8 @@ impl<H: ConnectionHost> Connections<H> {
     }
 
     /// Sets whether other `Connections` follow the same replica. Their subscriptions look like
-    /// those of an earlier run, so all of them are left to end with their sessions.
+    /// those of an earlier run, so this one then cleans up no subscriptions, and leftovers end when
+    /// their sessions expire.
     pub fn set_neighbors(&mut self, has_neighbors: bool) {
         self.has_neighbors = has_neighbors;
     }
@@ -408,8 +412,8 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Takes the requests to send, each with its server.
     pub fn take_requests(&mut self) -> Vec<(NodeId, Request)> {
-        // An answer that waited during a standstill may have caused a retry, before the deadline
-        // was noticed.
+        // After the process has stood still, an old answer may have queued a retry of a call that
+        // has since timed out. Drop such retries, because the client may have moved on.
         if std::mem::take(&mut self.shared.unread.may_have_expired_requests) {
             self.shared.calls.drop_expired_requests();
         }

@@ -5,6 +5,7 @@ use flotilla_cache::{Apply, Command, Operation, Query, Sequence, SessionId};
 use flotilla_replica::{Consistency, RequestBody};
 use flotilla_types::{Duration, Instant, NodeId, Rng};
 
+/// A write gets one more `Config::timeout` for each so many bytes, and for each so many operations.
 const BYTES_PER_TIMEOUT: u64 = 4 << 20;
 const OPERATIONS_PER_TIMEOUT: u64 = 20_000;
 
@@ -24,7 +25,8 @@ pub(super) struct InFlight {
     pub(super) pausing: bool,
     /// The end of the pause, or when the client stops waiting for the server.
     pub(super) wake_at: Instant,
-    /// Hints followed since the last pause. Two servers may name each other.
+    /// The redirects followed since the last pause. They are limited, because two servers may name
+    /// each other as the leader for ever.
     pub(super) redirects: u32,
     /// Whether a server has ever named another one for it.
     pub(super) was_redirected: bool,
@@ -130,6 +132,7 @@ impl InFlight {
             first_sent: since,
             attempts: 0,
             turned_away: 0,
+            // No server has the id 0. `sent` sets the real one.
             asked: NodeId(0),
             pausing: false,
             wake_at: since,

@@ -1,6 +1,7 @@
 //! What a server sends in place of an answer that is too large for a connection between servers.
 //!
-//! The receiver would close that connection, which all its clients share, and ask again.
+//! If it got such an answer, the receiver would close that connection, which all its clients share,
+//! and ask again.
 
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found, Refusal};
@@ -9,8 +10,8 @@ use flotilla_replica::internal::encoded_size;
 use flotilla_replica::{Outcome, Response};
 use serde::Serialize;
 
-/// Replaces replies by errors that name `limit`, until the response has at most so many bytes. The
-/// limit has room for an error in place of each reply.
+/// Replaces replies by errors that name `limit`, until the response has at most so many bytes.
+/// `limit` must have room for an error in place of each reply.
 pub fn fit_response(response: &mut Response, limit: u64) {
     while encoded_size(response) > limit {
         match &mut response.outcome {
@@ -21,11 +22,12 @@ pub fn fit_response(response: &mut Response, limit: u64) {
                 };
                 let Some(largest) = largest else { return };
                 let why = too_large(largest, limit);
-                // Every other error would say that it has changed nothing.
+                // The code must be UNCERTAIN, because any other error tells the client that its
+                // command changed nothing.
                 *largest =
                     Answer::Reply(reply(format!("UNCERTAIN the command has run, but {why}")));
             }
-            // The rest is asked again.
+            // Drop the last reply. The receiver asks again for the reads that got none.
             Outcome::Read {
                 found: Found::Replies(all),
                 ..

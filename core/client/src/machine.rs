@@ -21,7 +21,8 @@ use nearby::Nearby;
 ///    cluster remembers the answers to all requests that the client may repeat.
 /// 3. A write that was given up is no longer in flight. Later requests acknowledge past it, once
 ///    all earlier writes are over too. From then on, the cluster rejects late copies. If the client
-///    acknowledged only answered writes, one lost write would close the window.
+///    acknowledged only answered writes, one lost write would soon block all others, because the
+///    cluster accepts only a window of numbers above `acknowledged`.
 #[derive(Clone, Debug)]
 pub struct Client {
     id: ClientId,
@@ -65,7 +66,7 @@ struct Waiting {
     since: Instant,
 }
 
-/// How many hints a client follows before it pauses.
+/// How many redirects to a leader a client follows before it pauses.
 const REDIRECTS: u32 = 2;
 
 impl Client {
@@ -124,9 +125,9 @@ impl Client {
     }
 
     /// Stops treating a refusal for the level as final. A server that refuses a write for its level
-    /// speaks only for that copy: it may be a former leader, which has missed a raise. So the
-    /// client goes on asking until every copy was turned away, or the write has its answer or its
-    /// deadline.
+    /// speaks only for that copy: it may be a former leader, which has missed a raise of the level.
+    /// So the client goes on asking until every copy was turned away, or the write has its answer
+    /// or its deadline.
     pub(super) fn doubt_refusals(&mut self) {
         self.doubts_refusals = true;
     }
@@ -259,6 +260,8 @@ impl Client {
             return;
         };
 
+        // Count the copies that were certainly not applied. If that is all of them, the write had
+        // no effect.
         sent.turned_away += u64::from(match &response.outcome {
             Outcome::Refused(_) | Outcome::NotLeader { .. } | Outcome::Busy(_) => true,
             Outcome::Applied {
@@ -398,7 +401,7 @@ impl Client {
             (Purpose::Write { .. }, Answer::Refused(refusal)) => {
                 self.finish(now, request, Err(CallError::Refused(refusal)), out);
             }
-            // No server sends such an answer to this request.
+            // Ignore answers that don't fit the request. No correct server sends them.
             (
                 Purpose::OpenSession
                 | Purpose::KeepAlive(_)

@@ -2,8 +2,8 @@
 //!
 //! A change goes through the log, and takes effect here when this server applies its entry. So a
 //! connection gets exactly the messages of the entries between its SUBSCRIBE and its UNSUBSCRIBE,
-//! and those are the ones that have counted it. Whenever that can't be kept up, the connection is
-//! closed.
+//! which are those whose PUBLISH counted it as a receiver. Whenever that can't be kept up, the
+//! connection is closed.
 
 mod local;
 #[cfg(test)]
@@ -30,6 +30,7 @@ pub struct Subscribers<W> {
     all: BTreeMap<u64, Subscriber<W>>,
     /// The subscribers' ids, by scope and name.
     by_name: [BTreeMap<Bytes, BTreeSet<u64>>; 3],
+    /// The number of the latest question to the cluster.
     changes: u64,
     /// Former sessions whose subscriptions it has asked to end, until the answer.
     ending: BTreeSet<SessionId>,
@@ -268,6 +269,8 @@ impl<W: Clone> Subscribers<W> {
                 let why = "this server has caught up by a snapshot, and may have skipped messages";
                 let known = BTreeSet::from_iter(self.all.keys().copied());
                 self.close_where(&|_| true, why);
+                // The snapshot may also hold subscriptions of connections that left earlier. Remove
+                // those too.
                 let kept = session
                     .into_iter()
                     .flat_map(|it| subscriptions.subscribers(it));
@@ -286,6 +289,7 @@ impl<W: Clone> Subscribers<W> {
         });
 
         match (answers.as_deref(), own) {
+            // No answers mean that the cluster has not executed the change, so ask again.
             (Ok([]), Some(_)) => self.questions.push(ticket),
             (Ok([]) | Err(_), None) if ticket.number.is_none() && !self.is_cut_off => {
                 self.questions.push(ticket)
@@ -400,8 +404,8 @@ impl<W: Clone> Subscribers<W> {
                 self.apply(*subscriber, (false, *scope), names);
                 self.ask_next(*subscriber);
             }
-            // Requests may overtake each other, so the connection's last one may be applied
-            // already.
+            // The connection has left, but its removal may have overtaken this subscription on the
+            // way to the log. So remove it again.
             (Change::Add { subscriber, .. }, None) if Some(of) == session => {
                 self.remove_from_cluster(*subscriber);
             }

@@ -55,6 +55,7 @@ impl Cluster {
             cache: Cache::new(Config::default()),
             index: Index::ZERO,
             time: LogTime::ZERO,
+            // A session's id is the index of the entry that opens it, which is the second below.
             session: SessionId(2),
             notices: Vec::new(),
         };

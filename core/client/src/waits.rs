@@ -24,7 +24,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use streams::GroupReview;
 use turns::Turns;
 
-/// No server has applied this entry, so a read that must see it is never a stale one.
+/// Passed as the entry that a read must see, to rule out a stale read: no server has applied this
+/// index, so none can answer from its own state alone.
 const NEVER_STALE: Index = Index(u64::MAX);
 
 /// The length below which a reply is decoded. A nil, a count and a status are shorter.
@@ -93,6 +94,7 @@ enum Known {
 
 #[derive(Clone, Debug)]
 enum Due {
+    /// Check the keys of the wait with this number.
     Look(u64),
     Release(Claim),
     /// A wait that was woken at this time has got its element.
@@ -197,7 +199,8 @@ impl<W> Waits<W> {
         self.timeouts.extend(until.map(|until| (until, number)));
 
         match pops {
-            // Even without an entry to take, XREADGROUP writes that its consumer was seen.
+            // Even without an entry to take, XREADGROUP writes that its consumer was seen, so it
+            // always makes a first attempt.
             true if has_group => self.attempt(number, None),
             true => self.defer(Index::ZERO, Due::Look(number)),
             false => self.begin_reading(number),
@@ -296,7 +299,8 @@ impl<W> Waits<W> {
                 };
                 self.defer(Index::ZERO, Due::Look(number));
                 if count > 0 {
-                    // The key may be of another type, and that gives no notice.
+                    // Look again once this server has caught up. The key may have the wrong type,
+                    // and then no notice would wake the wait for its error.
                     self.defer(index, Due::Look(number));
                 }
             }
@@ -306,9 +310,11 @@ impl<W> Waits<W> {
                 (wait.phase, wait.known) = (Phase::Paused, Known::Empty);
                 match wait.is_late || wait.has_left {
                     true => self.end_with(number, None),
-                    // A push may follow the pop in its entry.
+                    // Look again as soon as the pop's own entry is applied, because a push may
+                    // follow the pop within that entry.
                     false if wait.blocking.pops => self.defer(index, Due::Look(number)),
-                    // A read may miss a key that has expired, and that only a later entry removes.
+                    // Wait for one more entry. The read may have skipped an expired key that this
+                    // server's cache still has, so looking now would repeat the attempt in a loop.
                     false => self.defer(index.next(), Due::Look(number)),
                 }
             }
@@ -396,6 +402,8 @@ impl<W> Waits<W> {
 }
 
 impl<W> Waits<W> {
+    /// Schedules an action for when this server has applied `index`. With `Index::ZERO`, the next
+    /// `advance` runs it.
     fn defer(&mut self, index: Index, due: Due) {
         self.due.entry(index).or_default().push(due);
     }
@@ -409,8 +417,8 @@ impl<W> Waits<W> {
         });
     }
 
-    /// Queues the wait. A key of another type is an error only before the keys were seen empty, and
-    /// the attempt says so.
+    /// Queues the wait. A key of another type is an error only before the keys were seen empty. In
+    /// that case it makes an attempt instead, which gets the error.
     fn look(&mut self, number: u64, cache: &Cache) {
         let Some(wait) = self.all.get_mut(&number) else {
             return;

@@ -1,5 +1,5 @@
-//! How a connection asks the cluster: one question at a time, for as many commands as can go
-//! together.
+//! How a connection asks the cluster: each command that needs the cluster is a *question*. As many
+//! as can go together are sent as one batch, and the next batch waits for their answers.
 
 use super::connection::{Connection, Pause};
 use super::host::{ConnectionHost, Translated};
@@ -18,7 +18,8 @@ const MAX_ASKED: usize = 100;
 /// How often WAIT asks for the number of copies.
 const WAIT_PAUSE: Duration = Duration::millis(10);
 
-/// The error for a write that has waited in vain for room in its server's window.
+/// The error for a write that has waited in vain for room in its server's limit on writes in
+/// flight.
 pub const OVERLOADED: &str = "CLUSTERDOWN the cluster is overloaded: the command had no effect";
 
 impl<H: ConnectionHost> Connection<H> {
@@ -107,7 +108,9 @@ impl<H: ConnectionHost> Connection<H> {
             let Some(mut question) = self.questions.pop_front() else {
                 return;
             };
-            // Only the log can keep a script. The reads behind it are asked again.
+            // A script was tried as a read, but the cluster has not cached it. Caching is a write,
+            // so repeat the command through the log. The later reads stay queued, to keep their
+            // order.
             if !were_writes && matches!(&answer, Answer::Reply(it) if it.starts_with(b"-NOSCRIPT "))
             {
                 question.writes = true;
@@ -135,6 +138,7 @@ impl<H: ConnectionHost> Connection<H> {
                 self.was_too_new
             }
             (Purpose::Wait(wanted), Answer::Found(Found::Copies(copies))) => {
+                // One copy stands for Redis's primary, so `replicas` copies are still one too few.
                 self.is_resting = *copies as i64 <= wanted.replicas
                     && !self.has_input_ended
                     && wanted.until.is_none_or(|until| shared.now < until);
@@ -164,6 +168,8 @@ impl<H: ConnectionHost> Connection<H> {
         if let (Purpose::Exec(commands), Operation::Batch(all)) =
             (&mut question.purpose, &question.operation)
         {
+            // The batch has a check for each watched key, and then the commands that go through the
+            // log, which are `None` in `commands`.
             let watched = all.len() - commands.iter().filter(|own| own.is_none()).count();
             return self.executed(number, std::mem::take(commands), watched, answer, shared);
         }
@@ -218,8 +224,8 @@ impl<H: ConnectionHost> Connection<H> {
             (Purpose::Settings(patterns), _, Answer::Found(Found::Settings(level, settings))) => {
                 self.host.settings(&patterns, level, &settings)
             }
-            // An older leader takes a request for a level that it lacks for one to change a
-            // setting.
+            // A raise of the level is encoded as a change of a setting. A leader that lacks that
+            // level refuses it as a bad setting, so give the real reason instead.
             (_, asked, Answer::Refused(Refusal::Setting(_) | Refusal::Level { .. }))
                 if Raise::of(&asked).is_some() =>
             {

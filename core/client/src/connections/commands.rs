@@ -130,6 +130,8 @@ impl<H: ConnectionHost> Connection<H> {
                 if command == Flotilla && is_order(args) {
                     self.check_in_time(shared)?;
                 }
+                // These commands mark an operator's connection, which must stay open while this
+                // server is cut off.
                 self.needs_cluster &= !matches!(command, Flotilla | Monitor);
                 return self.run_in_host(number, command, args, shared.level);
             }
@@ -231,9 +233,10 @@ fn acts_at_once(row: &Command) -> bool {
     )
 }
 
-/// Builds the question for WAIT or WAITAOF. The connection fills in the entry, once its earlier
-/// commands are answered.
+/// Builds the question for WAIT or WAITAOF. The connection fills in the log index of its latest
+/// write, once its earlier commands are answered.
 fn wait(number: u64, args: &[Bytes], now: Instant) -> Result<CommandQuestion, Error> {
+    // Only WAITAOF has the argument `local`.
     let [local @ .., replicas, timeout] = args else {
         return Err(Error::syntax());
     };

@@ -24,6 +24,7 @@ pub(super) struct Connection<H> {
     pub replies: Replies,
     pub no_touch: bool,
     pub transaction: Transaction,
+    /// An EXEC that waits for the host's reply to one of its commands.
     pub executing: Option<Box<Executing>>,
     /// Its subscriber id in the cluster, from its first SUBSCRIBE on.
     pub subscriber: Option<u64>,
@@ -50,15 +51,18 @@ pub(super) struct Connection<H> {
     pub asked: usize,
     /// Whether a WAIT is pausing before it asks again.
     pub is_resting: bool,
-    /// The cluster has said that it is at level 1, before this server knew.
+    /// Whether the cluster has refused a command because it is still at level 1, which this server
+    /// did not know. The queued commands must then be translated for that level.
     pub was_too_new: bool,
 
-    /// It has read, written, waited or subscribed, and has sent no command of an operator since.
+    /// It has read, written, waited or subscribed, and has sent no FLOTILLA or MONITOR since. Only
+    /// such a connection is closed when this server is cut off.
     pub needs_cluster: bool,
     /// Whether it is closed while this server is cut off: it was open when that began, or the
     /// cluster has failed to answer it.
     pub leaves_at_cut_off: bool,
     pub has_input_ended: bool,
+    /// Whether its commands are held back or refused after a pause of this process.
     pub lateness: Lateness,
     /// See [`ConnectionOutput::late_write`].
     pub late_write: Option<Duration>,
@@ -70,6 +74,7 @@ pub(super) struct Connection<H> {
     is_closed: bool,
     /// What the host was told last.
     told: ConnectionState,
+    /// Whether it is in `Connections::touched`, waiting to be advanced.
     pub is_touched: bool,
 }
 
@@ -81,7 +86,8 @@ pub(super) enum Pause {
     Answer,
     /// The end of the blocking command with this number.
     Blocked(u64),
-    /// The changes of subscriptions with these numbers. Only further ones may follow them at once.
+    /// The changes of subscriptions with these numbers. Meanwhile, only further changes of
+    /// subscriptions may begin.
     Subscribing(VecDeque<u64>),
 }
 
@@ -277,7 +283,8 @@ impl<H: ConnectionHost> Connection<H> {
         self.fill(number, pieces, Sent::Message(last), now);
     }
 
-    /// Tells whether a write of its own is in flight, or an earlier message still waits.
+    /// Tells whether a Pub/Sub message must queue behind the open commands. It must if a write of
+    /// this connection is in flight, or an earlier message still waits.
     pub fn holds_messages(&self) -> bool {
         let is_message = |slot: &Slot| matches!(slot.reply, Some(Sent::Message(_)));
         self.questions.front().is_some_and(|first| first.writes)

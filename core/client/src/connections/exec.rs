@@ -1,5 +1,6 @@
-//! The reply to EXEC. After the batch is applied, the connection runs its own commands of the
-//! transaction.
+//! The reply to EXEC. A transaction's commands about data go through the log as one batch. Once
+//! that is applied, the connection runs the others itself, such as SELECT or INFO, and merges the
+//! replies.
 
 use super::Shared;
 use super::commands::Begun;
@@ -19,7 +20,8 @@ use std::vec;
 pub(super) struct Executing {
     number: u64,
     reply: Vec<u8>,
-    /// The rest of [`Purpose::Exec`].
+    /// The remaining commands: the words of one that the connection runs, or `None` for one that
+    /// went through the log.
     commands: vec::IntoIter<Option<Words>>,
     /// The remaining answers to the commands that went through the log.
     answers: vec::IntoIter<Answer>,
@@ -47,6 +49,7 @@ impl<H: ConnectionHost> Connection<H> {
                     .nth(at as usize - watched)
                     .map_or(0, |(place, _)| place);
                 let why = plain(*answer, version, shared.level);
+                // Skip the `-` with which an encoded error begins.
                 let why = String::from_utf8_lossy(&why[1..]);
                 Value::from(transaction_undone(failed, why.trim_end())).encoded(version)
             }
@@ -120,7 +123,8 @@ impl<H: ConnectionHost> Connection<H> {
                     let all = shared.limits.in_force(shared.level);
                     self.host.settings(&patterns, shared.level, &all)
                 }
-                // As in Redis, it does not wait here. A majority has stored all that was answered.
+                // As in Redis, WAIT does not block in a transaction. It reports a majority, because
+                // at least so many servers have stored every answered write.
                 Purpose::Wait(wanted) => wanted.reply(shared.voters as u64 / 2 + 1),
                 Purpose::Reply | Purpose::Watch | Purpose::Exec(_) => not_in_transaction().into(),
             },

@@ -86,7 +86,8 @@ impl CommandNumber {
     }
 }
 
-/// What is left to do for a command that the host has run. In a transaction, it changes no setting.
+/// What is left to do for a command that the host has run. In a transaction, `Configure` gets an
+/// error.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Handled {
@@ -146,8 +147,8 @@ pub struct ConnectionOutput {
     /// Nothing more follows. The host closes the connection, and
     /// [removes](super::Connections::remove) it.
     pub closing: Option<Closing>,
-    /// It has just refused a write, because its input had ended when the process had stood still
-    /// for this time.
+    /// Set if a write was just refused because the client hung up while this process was paused.
+    /// The value is the length of the pause.
     #[doc(hidden)]
     pub late_write: Option<Duration>,
     /// SENTINEL has just named this member as the master, because this server has no leader.

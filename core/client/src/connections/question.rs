@@ -43,6 +43,7 @@ pub(super) struct Copies {
     /// How many copies are wanted besides one, which stands for Redis's primary.
     pub replicas: i64,
     pub until: Option<Instant>,
+    /// Whether the reply also counts the local copy, as that of WAITAOF does.
     pub names_local: bool,
 }
 
@@ -121,7 +122,8 @@ impl From<CallError> for Error {
     fn from(error: CallError) -> Error {
         match error {
             CallError::Refused(refusal) => refusal.into(),
-            // Clients know this code, and some then send the command again.
+            // Some client libraries repeat a command after CLUSTERDOWN, which is safe only in these
+            // cases.
             CallError::DeadlineExceeded {
                 may_have_been_applied: false,
             }

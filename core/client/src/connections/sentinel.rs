@@ -13,8 +13,8 @@
 //! `+switch-master`. After a second without a leader it publishes `+sdown`. If the same leader
 //! returns, `-sdown` follows, and `+switch-master` if the server has named another member
 //! meanwhile. Those other members are not published, because that would move clients that have a
-//! healthy master. On the clients' port, a pattern gets these messages only if it leaves nothing
-//! but the sign open.
+//! healthy master. On the clients' port, a pattern gets these messages only if its sole wildcard
+//! stands for the leading `+` or `-`.
 
 mod port;
 mod substitute;
@@ -92,8 +92,8 @@ pub(super) struct Sentinel {
     leader: Option<(Term, NodeId)>,
     /// A request could not be sent to the leader, which has answered none since.
     is_leader_unreachable: bool,
-    /// How many election timeouts in a row have passed without a leader. They are counted, so that
-    /// a pause of this server counts as one.
+    /// How many election timeouts in a row have passed without a leader. They are counted one by
+    /// one, and not computed from the clock, so that a pause of this server counts as one.
     without_leader: u32,
     next_count: Instant,
     /// What subscribers know: the address of the latest master, and whether it is down.
@@ -211,14 +211,15 @@ impl Sentinel {
             return messages;
         };
 
-        // Jedis would stay at a substitute for ever, also at one that is down.
+        // If a substitute was named, publish a switch away from it even if the master is unchanged.
+        // Otherwise the client library Jedis would stay there for ever, even when it is down.
         let substitutes = self.substitutes.end().into_iter();
         let mut left = substitutes
             .map(|member| self.announced[&member].address())
             .find(|address| *address != new);
         match old {
-            // node-redis ignores +switch-master, and asks again at +sdown. So that comes when the
-            // answer is new.
+            // node-redis ignores +switch-master, and asks again at +sdown. So publish +sdown now,
+            // when asking again finds the new master.
             Some((old, _)) if old != new => {
                 messages.push(("+sdown", format!("master {name} {old}")));
                 left = Some(old);
@@ -271,8 +272,8 @@ impl Sentinel {
                     self.name
                 )));
             }
-            // After an error, node-redis asks the next server. After the flag s_down, it would ask
-            // this one again.
+            // Without a master, reply with an error, after which node-redis asks the next server.
+            // After a record with the flag s_down, it would ask this one again.
             (b"MASTER", [_]) => {
                 let master = master(self).ok_or_else(|| {
                     Error::new("this server has no leader, so it names no master: ask another one")
@@ -283,7 +284,8 @@ impl Sentinel {
                 .other_sentinels(only_sentinel)
                 .map(|(node, address)| record(node.to_string(), address, "sentinel", []))
                 .collect(),
-            // Every server has the role `master`, and clients refuse a replica that says so.
+            // List no replicas, because every server answers ROLE with `master`, and clients refuse
+            // such a replica.
             (b"REPLICAS" | b"SLAVES", [_]) => Value::Array(Vec::new()),
             _ => return Err(refusal(&args[0])),
         };
@@ -416,8 +418,8 @@ impl<H: ConnectionHost> Connection<H> {
             let why = "this server is cut off from the cluster, and clients of Sentinel must find another one";
             self.close(Closing::CutOff(why), shared);
             self.questions.truncate(self.asked);
-            // Its client may repeat a write elsewhere, so this server must not send it after its
-            // return.
+            // Its client may repeat a write elsewhere, so withdraw this connection's writes. They
+            // must not be sent once this server reaches the cluster again.
             let is_own = |waiter: &_| matches!(waiter, Waiter::Connection(id) if *id == self.id);
             shared.calls.withdraw(is_own);
         }

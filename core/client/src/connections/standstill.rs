@@ -2,9 +2,10 @@
 //! step.
 //!
 //! Meanwhile a client may have given up a write, repeated it at another server, and written
-//! something newer. The first copy still waits in a socket here, and would undo that. Behind it
-//! stands the end of the input. So the host reads each socket before its commands begin, and a
-//! connection whose input has ended begins no further write.
+//! something newer. The first copy still waits in a socket here, and would undo that. Such a client
+//! has closed the connection, so the end of the input follows that copy. So the host reads each
+//! socket before its commands begin, and a connection whose input has ended begins no further
+//! write.
 //!
 //! A client that has only closed its sending side looks the same. It gets an error, which says that
 //! nothing was done.
@@ -21,8 +22,8 @@ use std::collections::BTreeSet;
 /// The shortest standstill that counts. Few clients give up sooner.
 const LONG_STANDSTILL: Duration = Duration::secs(1);
 
-/// What the host still has to read. It answers each request once, also if the process stands still
-/// again before that.
+/// What the host still has to read. The host confirms each request to read once, even if the
+/// process stands still again before that.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Unread {
     /// How long the process has stood still the last time.
@@ -88,7 +89,8 @@ impl<H: ConnectionHost> Connections<H> {
         let unread = &mut self.shared.unread;
         (unread.stood, unread.may_have_expired_requests) = (stood, true);
         unread.backlogs += 1;
-        // A write that waits for the window has not begun either.
+        // Writes that are queued but not sent yet may be outdated too. Return them to their
+        // connections, so that they get the same check.
         let is_connection = |waiter: &Waiter| matches!(waiter, Waiter::Connection(_));
         self.shared.calls.hand_back_writes(is_connection);
         for id in Vec::from_iter(self.all.keys().copied()) {

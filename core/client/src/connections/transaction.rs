@@ -26,7 +26,8 @@ pub(super) struct Transaction {
 
 #[derive(Clone, Debug, Default)]
 struct Queued {
-    /// See [`Purpose::Exec`].
+    /// For each command, its words if the connection runs it itself, or `None` if it is in
+    /// `operations`.
     commands: Vec<Option<Words>>,
     operations: Vec<Operation>,
     /// The database that a queued SELECT has chosen.

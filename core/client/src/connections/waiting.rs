@@ -24,8 +24,8 @@ pub(super) fn waits(row: &Command, words: &[Bytes]) -> bool {
     changes_subscriptions(row) || row.flags.contains(&Flag::Blocking) && blocking(words).is_some()
 }
 
-/// Limits the number of keys in a wait, or of names in a subscription. This server handles those
-/// before the cluster could refuse them.
+/// Limits the number of keys in a wait, or of names in a subscription. The check is here because
+/// this server works on them before the cluster sees the command.
 fn check_count(count: usize, shared: &Shared) -> Result<(), Error> {
     let (given, limit) = (count as u64, shared.limits.config.batch_operations);
     match given > limit {
@@ -58,6 +58,8 @@ impl<H: ConnectionHost> Connection<H> {
         Ok(Begun::Later)
     }
 
+    /// Handles the end of the client's input. A blocking command that has just begun gets one last
+    /// try, unless the input ended during a pause of this process. Any other wait ends.
     pub(super) fn end_input(&mut self, shared: &mut Shared) {
         self.has_input_ended = true;
         if self.is_unread() {
@@ -116,7 +118,7 @@ impl<H: ConnectionHost> Connection<H> {
         self.needs_cluster = true;
         let only_sentinel = self.host.is_only_sentinel();
         shared.sentinel.has_clients |= only_sentinel || wanted.adds_only_sentinel();
-        // As in Redis, confirmations count as messages.
+        // As in Redis, confirmations count as messages, so CLIENT REPLY does not turn them off.
         self.slot(number).is_silent = false;
         match &mut self.pause {
             Pause::Subscribing(changes) => changes.push_back(number),
@@ -139,7 +141,7 @@ impl<H: ConnectionHost> Connection<H> {
     pub(super) fn on_delivery(&mut self, delivery: Delivery, shared: &mut Shared) {
         let (version, now) = (self.version, shared.now);
         match delivery {
-            // It was in flight at RESET, or when the connection was closed.
+            // Drop a delivery that was under way when RESET or a close ended the subscriptions.
             _ if self.subscriber.is_none() => {}
             Delivery::Message(_) if self.closing.is_some() || self.has_input_ended => {}
             // As in Redis, a client that publishes to itself gets the reply first.
@@ -165,7 +167,7 @@ impl<H: ConnectionHost> Connection<H> {
             Delivery::Refused(error) => {
                 self.finish_change(vec![Value::from(error).encoded(version)], now);
             }
-            // Clients expect no error between messages.
+            // Close without sending an error, because clients expect none between messages.
             Delivery::Closed(why) => {
                 self.subscriber = None;
                 self.closing = Some(Closing::CutOff(why));

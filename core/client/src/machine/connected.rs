@@ -63,8 +63,8 @@ impl Client {
         (self.nearby_for(now, sent) == Some(sent.asked)).then(|| self.nearby_timeout())
     }
 
-    /// Tells whether a write may have been applied, or may still be. Without connections, a
-    /// duplicate of a copy that was turned away may still arrive.
+    /// Tells whether a write may have been applied, or may still be. Without reliable connections,
+    /// a duplicate of a copy that was turned away may still arrive.
     pub(super) fn may_be_applied(&self, sent: &InFlight) -> bool {
         match self.connected {
             Some(_) => sent.may_be_applied(),
@@ -94,9 +94,9 @@ impl Client {
         self.connected.as_mut()?.given_up.remove(&call)
     }
 
-    /// Tells whether a write that was given up could be applied after the next one, which may be of
-    /// the same connection. The next one prevents that by acknowledging past it, which it can once
-    /// all earlier ones are over.
+    /// Tells whether the next write must wait, so that a write that was given up can't be applied
+    /// after it. The cluster rejects the abandoned write once a request acknowledges its number,
+    /// and the next write can do that only when all writes with lower numbers are over.
     pub(super) fn must_wait_for_order(&self, session: SessionId) -> bool {
         let uncertain = self.connected.as_ref().and_then(|it| it.uncertain);
         uncertain.is_some_and(|(of, number)| of == session && self.acknowledged(of) <= number)

@@ -37,7 +37,8 @@ impl Client {
             true => {
                 !sent.was_redirected && self.leader().is_some() && !self.lags(now, nearby, sent)
             }
-            // Any slow read may be lost.
+            // Over unreliable links, a slow read may be a lost one. So only the first attempt goes
+            // here, and none soon after a timeout. Older releases always did that.
             false => sent.attempts == 0 && nearby.avoided_until <= now,
         };
         let is_read = matches!(sent.purpose, Purpose::Read { server: None, .. });
@@ -47,6 +48,7 @@ impl Client {
     /// Tells whether the server has long been behind a read index, or this read has waited far
     /// longer.
     fn lags(&self, now: Instant, nearby: Nearby, sent: &InFlight) -> bool {
+        // Even four times this leaves half of the deadline for asking the leader.
         let patience = Duration((self.config.timeout.0 / 2).min(self.config.deadline.0 / 8));
         nearby
             .awaited

@@ -42,8 +42,8 @@ impl Client {
     }
 
     /// Removes an unanswered request. The server that did not answer may be down, so the following
-    /// requests go to another one. A deadline may be shorter than the time after which the client
-    /// repeats a request.
+    /// requests go to another one. Retries alone would not ensure that, because a call's deadline
+    /// may come before its first retry.
     fn abandon(&mut self, request: u64) -> Option<InFlight> {
         let sent = self.requests.get(&request)?;
         if !sent.pausing && !self.is_on_its_way(sent) {
@@ -63,13 +63,14 @@ impl Client {
                     }),
                 });
             }
-            // If the session has expired, the next write finds out.
+            // Count the keep-alive as confirmed, so that the next one waits a full interval. If the
+            // session has expired, the next write finds out.
             Purpose::KeepAlive(session) => {
                 if let Some(open) = self.session.as_mut().filter(|open| open.id == *session) {
                     open.confirmed_at = now;
                 }
             }
-            // The session will expire.
+            // Stop trying to close the session, because it will expire by itself.
             Purpose::CloseSession(_) => self.session = None,
             Purpose::OpenSession => {}
         }

@@ -26,7 +26,8 @@ fn is_of_sentinel(scope: Scope, name: &[u8]) -> bool {
         Scope::Shard => &[],
     };
     let mut rests = (signs.iter()).filter_map(|sign| name.strip_prefix(sign.as_bytes()));
-    // node-redis leaves out this sign.
+    // The client library node-redis subscribes to `switch-master` without the `+`, so accept that
+    // too.
     (scope == Scope::Pattern && name == b"switch-master")
         || rests.any(|rest| EVENTS.iter().any(|event| event.as_bytes() == rest))
 }

@@ -1,5 +1,6 @@
 //! The queue of blocked commands (waits) for each key, and which of them can succeed. Only keys
-//! that have changed are examined. `waits.rs` explains attempts and claims.
+//! that have changed are examined. A wait that can succeed sends its command to the cluster
+//! (an *attempt*), and meanwhile *claims* its elements, so that no other wait tries for them.
 
 use bytes::Bytes;
 use flotilla_cache::{Cache, Collection, EntryId, Kind, StreamId};
@@ -80,7 +81,8 @@ impl Queue {
     fn ready(&self, key: &Key, cache: &Cache) -> Option<u64> {
         let (seen, number) = self.waits.first()?;
         let is_ready = match (key.kind, &key.group) {
-            // Without its group, a wait ends with the error that its attempt gets.
+            // A wait whose group is gone counts as ready too, so that its attempt gets the error
+            // and ends it.
             (_, Some(_)) => key.elements(cache).is_none_or(|count| count > self.claimed),
             (Kind::Stream, None) => key.collection(cache)?.read_all().next_back()?.id() > *seen,
             _ => key.elements(cache)? > self.claimed,

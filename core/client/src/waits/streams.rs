@@ -1,4 +1,5 @@
-//! The parts of blocking that only XREAD and XREADGROUP need.
+//! The parts of blocking that only XREAD and XREADGROUP need. An *attempt* runs the command once at
+//! the cluster, without blocking.
 
 use super::{Phase, Purpose, Wait, Waits};
 use crate::{Answers, Asked};
@@ -43,7 +44,7 @@ impl<W> Waits<W> {
                 words[1] = wait.blocking.keys[at].clone();
                 queries.push(wait.query(words.into()));
             } else {
-                // The attempt refuses any other word.
+                // An invalid id needs no error here, because the attempt below gets one.
                 wait.keys[at].1 = flotilla_redis::stream_id(id, 0).unwrap_or(StreamId::MIN);
             }
         }
@@ -94,6 +95,7 @@ fn newest_id(answer: &Answer) -> Option<Bytes> {
             Value::Bulk(id) => Some(id.clone()),
             _ => None,
         },
+        // The stream is empty or absent, so any entry will be new.
         _ => Some("0-0".into()),
     }
 }

@@ -5,9 +5,9 @@
 //! to have such a client. If an element is still there after a short time, the server takes it, and
 //! counts one server less.
 //!
-//! Waiting is not in the log. So a server finds the others by leaving one more element now and
-//! then. Nothing is left while a key has more elements than the others are due, so a busy queue is
-//! never slowed.
+//! Waiting is not in the log. So a server finds out whether more servers wait by leaving one more
+//! element now and then, and seeing whether it is taken. Nothing is left while a key has more
+//! elements than the others are due, so a busy queue is never slowed.
 
 use super::queues::{Key, Unclaimed};
 use flotilla_types::{Duration, Fingerprint, Instant};

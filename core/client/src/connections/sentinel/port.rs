@@ -20,7 +20,8 @@ impl Sentinel {
                 let masters = Value::Array(vec![Value::text(self.name.clone())]);
                 Some(Ok(Value::Array(vec![Value::text("sentinel"), masters])))
             }
-            // It begins as the error of a Redis Sentinel, which some libraries look for.
+            // The error begins with the same words as a Redis Sentinel's, because some libraries
+            // look for them.
             (_, name) => Some(Err(Error::new(format_args!(
                 "unknown command '{name}': this port is only a Sentinel. \
                  Send it to the address that `SENTINEL GET-MASTER-ADDR-BY-NAME {}` names",

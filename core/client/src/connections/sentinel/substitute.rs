@@ -1,5 +1,6 @@
-//! The member that a server without a leader names as the master. Several libraries ask no further
-//! Sentinel after "none", and any member that has a leader serves them.
+//! The member that a server without a leader names as the master. It names the other members in
+//! turn, because several client libraries give up when a Sentinel names no master, while any member
+//! that has a leader could serve them.
 
 use flotilla_replica::PeerReport;
 use flotilla_types::{Duration, Instant, NodeId};
@@ -38,7 +39,8 @@ impl Substitutes {
         let latest = known.clone().map(|(_, at)| at).max()?;
         let (recent, silent): (Vec<_>, Vec<_>) =
             known.partition(|(_, at)| latest.since(*at) <= RECENTLY);
-        // The members that this server hears may be cut off together with it.
+        // The members that this server hears may be cut off together with it. So if the silent ones
+        // could form a majority, every second turn goes to one of them.
         let (group, turn) = match (silent.len() >= majority, self.turns % 2) {
             (false, _) => (recent, self.turns),
             (true, 0) => (recent, self.turns / 2),
