@@ -130,6 +130,7 @@ pub(crate) fn lenient_float(word: &[u8]) -> Option<f64> {
 
 /// Parses a float strictly: it refuses spaces, and numbers that overflow or underflow an `f64`.
 pub(crate) fn float(word: &[u8]) -> Result<f64, Error> {
+    // The result is 0 or infinite although the mantissa has a nonzero digit.
     let is_lost = |number: f64| {
         let mut digits = word.iter().take_while(|byte| !b"eEpP".contains(byte));
         (number == 0.0 || number.is_infinite()) && digits.any(|byte| matches!(byte, b'1'..=b'9'))

@@ -1,4 +1,6 @@
 //! BITFIELD and BITFIELD_RO: integers of up to 64 bits, at any bit offset of a string.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Options, Outcome, integer, number};
 use crate::bits::{bit, offset, set_bit};
@@ -79,6 +81,7 @@ impl Field {
     fn fitted(self, number: i128, overflow: Overflow) -> Option<i128> {
         match overflow {
             Overflow::Wrap => Some(self.wrapped(number)),
+            // One below the minimum wraps around to the maximum.
             Overflow::Saturate => Some(number.clamp(self.min(), self.wrapped(self.min() - 1))),
             Overflow::Fail => (self.wrapped(number) == number).then_some(number),
         }
@@ -105,7 +108,8 @@ impl Field {
         let before = self.get(value);
         let after = match action {
             Action::Get => return Some(before),
-            // Redis takes a negative number for a large one here.
+            // For an unsigned field, Redis casts a negative number to `u64`, so it overflows
+            // upwards.
             Action::Set(number, overflow) if !self.is_signed => {
                 self.fitted((number as u64).into(), overflow)?
             }

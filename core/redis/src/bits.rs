@@ -1,5 +1,7 @@
 //! The bitmap commands, which treat a string as an array of bits. Bit 0 is the highest of the first
 //! byte.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Outcome, integer, number, places};
 use crate::strings::{bytes, padded_len};
@@ -96,6 +98,7 @@ pub(crate) fn bitcount(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         }
         args => range(entry.value(), args)?,
     };
+    // Each byte of 8 bits is charged like two copied bytes, here and in `bitpos`.
     keyspace.count_bytes(bits.len() / 4);
     let counts =
         masked(entry.value(), bits).map(|(_, byte, mask)| (byte & mask).count_ones() as usize);
@@ -105,6 +108,7 @@ pub(crate) fn bitcount(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let is_set = zero_or_one(&args[1])?;
     let Some(entry) = keyspace.string(&args[0])? else {
+        // An absent key is all zeros: a 0 is at position 0, and a 1 is not found (-1).
         return Ok(Value::Integer(-i64::from(is_set)));
     };
     let bits = range(entry.value(), &args[2..])?;
@@ -114,7 +118,8 @@ pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     });
     let passed = found.map_or(bits.len(), |found| found - bits.start);
     keyspace.count_part(passed / 4, bits.len() / 4);
-    // Without an end, the range continues with clear bits.
+    // If the command names no end, the string counts as padded with zeros, so a search for 0 finds
+    // the first bit after it.
     let beyond = (!is_set && args.len() <= 3 && !bits.is_empty()).then_some(bits.end);
     Ok(found.or(beyond).map_or(Value::Integer(-1), Value::from))
 }

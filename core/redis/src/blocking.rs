@@ -41,6 +41,7 @@ pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
     let kind = if is_list { Kind::List } else { Kind::SortedSet };
     let is_first = row.syntax.starts_with("timeout");
     let timeout = timeout(&args[if is_first { 0 } else { args.len() - 1 }]);
+    // BLMOVE and BRPOPLPUSH wait only for their first key, the source.
     let awaited = if row.syntax.contains("destination") {
         1
     } else {

@@ -21,7 +21,7 @@ fn or_zero(score: f64) -> f64 {
 }
 
 const SUM: Aggregate = |one, other| or_zero(one + other);
-// `f64::min` may return either zero, and targets differ.
+// These avoid `f64::min` and `max`, whose choice between 0.0 and -0.0 differs between platforms.
 const MIN: Aggregate = |one, other| if other < one { other } else { one };
 const MAX: Aggregate = |one, other| if other > one { other } else { one };
 
@@ -151,6 +151,7 @@ impl<'a> Sources<'a> {
                     } else {
                         &result
                     };
+                    // The clone is cheap, and lets the loop remove from `result` while it iterates.
                     for member in smaller.clone().iter() {
                         if self.find(set, member)?.is_some() {
                             result.remove(member.name());

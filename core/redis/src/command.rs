@@ -177,6 +177,7 @@ pub fn commands_at(level: Level) -> impl Iterator<Item = &'static Command> {
 }
 
 pub(crate) fn named(level: Level, name: &[u8]) -> Option<&'static Command> {
+    // `EMPTY` is beyond `COMMANDS`, so the probing ends at the first empty slot.
     let rows = (slot(name)..).map_while(|slot| COMMANDS.get(usize::from(INDEX[slot % SLOTS])));
     rows.into_iter()
         .find(|row| row.name.as_bytes().eq_ignore_ascii_case(name))?
@@ -223,6 +224,8 @@ impl Command {
     /// Returns the command's index in [`COMMANDS`].
     #[must_use]
     pub fn number(&self) -> usize {
+        // A row within `COMMANDS` is found by its address. An older level's row is in another
+        // table, and is found by its name.
         let own = core::ptr::from_ref(self);
         if COMMANDS.as_ptr_range().contains(&own) {
             return (own.addr() - COMMANDS.as_ptr().addr()) / size_of::<Command>();
@@ -256,6 +259,7 @@ impl Command {
             Keys::Counted { at } => (counted(at), 1),
             Keys::Stored => (2..counted(2).end, 1),
             Keys::Sorted => match crate::sort::destination(&words[1..]) {
+                // A step of `at` yields just two words: the source, and the key after STORE.
                 Some(at) => (1..at + 2, at),
                 None => (1..2, 1),
             },
@@ -270,7 +274,8 @@ impl Command {
         } else {
             0..0
         };
-        // The destination stands before the count.
+        // For `Keys::Stored`, the range begins at the count (word 2). Yield the destination
+        // (word 1) in its place.
         let is_stored = self.keys == Keys::Stored;
         let word = move |at| &words[if is_stored && at == 2 { 1 } else { at }];
         places.step_by(step).map(word)

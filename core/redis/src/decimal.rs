@@ -20,6 +20,7 @@ impl Decimal {
         let text = text.to_ascii_lowercase();
         let unsigned = text.strip_prefix(['+', '-']).unwrap_or(&text);
         let mut number = match (unsigned, unsigned.strip_prefix("0x")) {
+            // Infinity becomes a number that is too large, so that `sum_text` refuses it.
             ("inf" | "infinity", _) => Decimal {
                 digits: 1,
                 exponent: MAX_MAGNITUDE,
@@ -50,6 +51,7 @@ impl Decimal {
 
     /// Multiplies the number by 2 to the power of `times`, which may be negative.
     fn doubled(mut self, times: i32) -> Decimal {
+        // Halving is multiplying by 5 and dividing by 10.
         let (factor, shift) = if times < 0 { (5, -1) } else { (2, 0) };
         for _ in 0..times.abs() {
             while length(self.digits) >= DIGITS {

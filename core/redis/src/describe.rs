@@ -93,7 +93,7 @@ fn info(row: &Command) -> Value {
         (has(Flag::Unordered), "nondeterministic_output_order"),
     ];
 
-    // The last two are for the specifications of keys, and for subcommands.
+    // The last two elements, Redis's key specifications and subcommands, stay empty.
     Value::Array(vec![
         Value::text(row.name),
         row.arity.into(),

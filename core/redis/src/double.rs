@@ -14,7 +14,8 @@ pub fn double_text(number: f64) -> String {
         return number.to_string().to_lowercase();
     };
     let digits = mantissa.bytes().filter(u8::is_ascii_digit).count() as i32;
-    // The power of ten of the last digit.
+    // Redis chooses the notation by the power of ten of the last digit. The bounds are those of
+    // `fpconv_dtoa`.
     match exponent + 1 - digits {
         -6..=7 => number.to_string(),
         _ if exponent.abs() < 4 => number.to_string(),

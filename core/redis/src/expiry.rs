@@ -68,7 +68,8 @@ impl Scale {
             keyspace.limits().ttl_max.0,
         );
 
-        // Programs write "for ever" as 9999999999 seconds, which is above the setting's range.
+        // Programs write "for ever" as 9999999999 seconds, which is above the setting's range. So
+        // from level 6 on, the highest `ttl_max` means no limit.
         let has_limit = keyspace.level() < Level::SIX || limit < HIGHEST_TTL_MAX.0;
         match u64::try_from(micros) {
             Ok(given) if self.from_now && given > limit && has_limit => Err(keyspace
@@ -160,6 +161,7 @@ pub(crate) fn ttl(keyspace: &Keyspace<'_>, args: &[Bytes], scale: Scale) -> Outc
     let unit = scale.unit_ms as u64 * 1_000;
     Ok(Value::Integer(
         match keyspace.peek(&args[0]).map(|entry| keyspace.expiry(entry)) {
+            // Redis replies -2 for an absent key, and -1 for one without an expiry.
             None => -2,
             Some(None) => -1,
             Some(Some(at)) => ((at.since(scale.origin(keyspace)).0 + unit / 2) / unit) as i64,

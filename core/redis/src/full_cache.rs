@@ -42,8 +42,8 @@ pub(crate) enum Declared {
 
 /// Tracks how far one run of a script may exceed the cache's limits.
 pub(crate) struct Room {
-    /// [`Keyspace::beyond_excess`] at the start: a script that frees memory runs however full the
-    /// cache is. `None` below level 3.
+    /// [`Keyspace::beyond_excess`] at the start. Only growth beyond it stops a script, so one that
+    /// frees memory runs however full the cache is. `None` below level 3.
     before: Option<u64>,
     may_exceed: bool,
 }
@@ -85,8 +85,9 @@ impl Room {
         if !denies(row, words) {
             self.allow_excess(keyspace);
         }
-        // Refuse even a write that adds nothing: a producer that first counts its job must not use
-        // up the excess.
+        // Refuse even a write that needs no room, such as INCR of a job counter. Its success would
+        // let the rest of the script exceed the limits, so producers could use up the excess that
+        // consumers need to drain the cache.
         if self.before.is_some() && !self.may_exceed && keyspace.is_over_limit() {
             return Err(keyspace.refuse(Refusal::OutOfMemory).into());
         }

@@ -3,6 +3,8 @@
 //!
 //! The hash, the estimate and the [bytes](sketch) are those of Redis, so a value can move between
 //! the two.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 mod sketch;
 
@@ -90,7 +92,7 @@ fn decode(keyspace: &Keyspace<'_>, value: &[u8]) -> Result<Sketch, Error> {
     let read = value.len().min(2 * REGISTERS);
     keyspace.count_part(read, value.len());
     let sketch = Sketch::decode(value);
-    // A sparse one is decoded byte by byte.
+    // A sparse value costs extra, because it is decoded byte by byte.
     if !sketch.as_ref().is_ok_and(Sketch::is_dense) {
         keyspace.charge(read as u64)?;
     }
@@ -124,6 +126,8 @@ fn add(
         keyspace.count_bytes(element.len());
         keyspace.charge(ELEMENT_WORK)?;
         let hash = hash(element);
+        // The low bits choose the register. The rank is the position of the first 1 in the others,
+        // and the added bit caps it if they are all 0.
         let rank = (hash >> INDEX_BITS | 1 << RANK_BITS).trailing_zeros() + 1;
         has_changed |= raise((hash % REGISTERS as u64) as u16, rank as u8);
     }
@@ -136,6 +140,7 @@ pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         && let Some(packed) = dense(value)
     {
         let (len, mut changes) = (value.len(), Changes::default());
+        // Only levels below 5 charge for the whole value here.
         keyspace.count_part(0, len);
         let has_changed = add(keyspace, elements, |index, rank| {
             changes.raise(packed, index, rank)

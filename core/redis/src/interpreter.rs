@@ -1,4 +1,6 @@
 //! Runs commands: in the log, outside of it, and for scripts.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Outcome};
 use crate::command::{Command, Keys, Run, find, find_at};
@@ -71,7 +73,8 @@ pub(crate) fn run(
         Run::Write(function) => {
             check_keys(keyspace, row, words)?;
             let reply = function(keyspace, &words[1..])?;
-            // The reply of GETEX or LMOVE is a copy, however little the command has written.
+            // Charge for the reply too, because GETEX or LMOVE copies a whole value into it,
+            // however little the command has written.
             if let Value::Bulk(value) = &reply
                 && keyspace.level() >= Level::FIVE
             {
@@ -101,7 +104,8 @@ fn run_read(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Outcome 
             )));
         }
     };
-    // `value_bytes` limits a single value, and listings have limits of their own.
+    // Two kinds of reply need no size check: a single value, which `value_bytes` limits, and that
+    // of a command without keys, such as KEYS, which has its own limit.
     if !matches!(reply, Value::Bulk(_)) && row.keys != Keys::None {
         check_found(keyspace, reply.size())?;
     }

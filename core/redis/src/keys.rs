@@ -255,8 +255,9 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(Value::Array(found))
 }
 
-/// A cursor is this plus the entry where the next page begins. Lower ones are from level 1, which
-/// scans in the other direction: below level 6, they begin again. JavaScript can hold the sum.
+/// A cursor is this plus the entry where the next page begins. The offset tells it from a cursor of
+/// level 1, which scans in the other direction. Below level 6, such a cursor restarts the scan. The
+/// sum is still exact as a JavaScript number.
 pub(crate) const CURSORS: u64 = 1 << 52;
 
 /// How many entries a page passes at most for each that it may return.
@@ -275,11 +276,13 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     for (id, entry) in keyspace.entries(EntryId(from.unwrap_or(u64::MAX))) {
         let name = entry.map(name);
         bytes += name.as_ref().map_or(0, Value::size);
-        // With half of the limit, the cursor fits as well.
+        // Keys may take only half of the size limit, which leaves room for the cursor.
         if room == 0 || (!found.is_empty() && check_found(keyspace, 2 * bytes).is_err()) {
             next = CURSORS + id.0;
             break;
         }
+        // A visible key uses up one of `count`. One that has expired or is in another database uses
+        // only `1 / PASSED` of that.
         room = room.saturating_sub(entry.map_or(1, |_| PASSED));
         if let Some(entry) = entry
             && wanted.is_none_or(|name| name.eq_ignore_ascii_case(entry.type_name().as_bytes()))

@@ -1,4 +1,6 @@
 //! The longest common subsequence of two values, by dynamic programming.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Options, Outcome, integer};
 use crate::strings::bytes;
@@ -74,7 +76,7 @@ pub(crate) fn lcs(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 /// subsequences, it chooses the one that Redis does.
 fn runs(a: &[u8], b: &[u8]) -> Vec<Run> {
     // The table has the subsequence's length for each pair of prefixes. The charge keeps the
-    // shorter value below 65,536 bytes.
+    // shorter value below 65,536 bytes, so a `u16` holds any length.
     let width = b.len() + 1;
     let mut table = vec![0_u16; (a.len() + 1) * width];
     for (i, in_a) in a.iter().enumerate() {

@@ -9,8 +9,8 @@ use flotilla_types::Level;
 /// From this level on, no command needs a higher one.
 pub const ALL_COMMANDS: Level = Level::SIX;
 
-/// Returns the lowest level that has a row for these words. If none has, every level gives an
-/// error.
+/// Returns the lowest level that has a row for these words. If none has, the command fails at every
+/// level, so it demands no higher one than its encoding does.
 fn command_level(command: &RedisCommand) -> Level {
     let least = if command.no_touch {
         Level::THREE

@@ -46,6 +46,7 @@ impl End {
     }
 
     fn push(self, list: &mut Collection, element: &[u8]) {
+        // The empty range at this end starts at 0 or at the length, which is where to insert.
         list.insert(self.ranks(0, list.len()).start, element);
     }
 }
@@ -166,6 +167,7 @@ pub(crate) fn ltrim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let len = keyspace.collection(&args[0], List)?.len();
     let kept = ranks(start, stop, len);
     if kept.len() == len {
+        // Nothing is removed, but WATCH must still see a write, as in Redis.
         keyspace.change(&args[0], List, 0, &mut Collection::touch)?;
     } else {
         let mut others = (0..kept.start).chain(kept.end..len);

@@ -1,4 +1,6 @@
 //! What the commands of all collections share: replies with many items, scans, and random members.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Options, Outcome, WHOLE_CURSORS, cursor, integer};
 use crate::interpreter::check_found;
@@ -135,6 +137,7 @@ pub(crate) fn random_ranks(
     count: u64,
     len: usize,
 ) -> Result<Vec<usize>, Refusal> {
+    // The map serves as a sorted set, and its values mean nothing.
     let (len, mut chosen) = (len as u64, NumberMap::<u64>::default());
     keyspace.charge(2 * FIND_WORK * count.min(len))?;
     for highest in len.saturating_sub(count)..len {
@@ -161,6 +164,7 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
         (Some(b"WITHSCORES"), Kind::SortedSet, []) => Some(score(keyspace)),
         _ => return Err(Error::syntax()),
     };
+    // As in Redis, the reply's length must fit an `i64`, so pairs halve the highest count.
     if count.unsigned_abs() > i64::MAX as u64 >> u32::from(second.is_some()) {
         return Err(Error::new("value is out of range"));
     }
@@ -192,10 +196,12 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
 
     let (mut found, mut bytes, mut next, mut last) = (Vec::new(), 0, 0, None);
     for (item, passed) in all.scan(from).zip(0..) {
-        // With half of the limit, the cursor fits as well.
+        // Allow 64 bytes for an item's headers and score. Count it twice, so that the items take
+        // only half of the size limit, which leaves room for the cursor.
         bytes += 2 * (item.name().len() + item.value().len() + 64);
         let is_full =
             (passed >= count && all.len() > SMALL) || check_found(keyspace, bytes).is_err();
+        // Items with the same cursor must share a page, because no cursor points between them.
         if is_full && last.is_some_and(|last| last != item.cursor()) {
             next = item.cursor();
             if adds_to_low && next < WHOLE_CURSORS.start {

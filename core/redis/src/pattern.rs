@@ -1,5 +1,7 @@
 //! The patterns of KEYS, SCAN and CONFIG GET: `*`, `?`, `[a-z]`, `[^a]`, and `\` before any of
 //! these.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use flotilla_cache::MAX_WORK;
 
@@ -18,6 +20,8 @@ pub(crate) fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
     if pattern == b"*" || text.is_empty() {
         return (matches!(pattern, b"*" | b""), 0);
     }
+    // `place` is in the pattern, and `at` in the text. `star` has both positions after the last
+    // `*`.
     let (mut place, mut at, mut star, mut steps) = (0, 0, None, 0);
     while at < text.len() && steps < MAX_WORK * STEPS_PER_WORK {
         let (is_match, len) = first_part(&pattern[place..], text[at]);

@@ -102,7 +102,7 @@ struct Query {
     by: By,
     from: End,
     with_scores: bool,
-    /// Offset and count.
+    /// The offset and count of LIMIT. `(0, -1)` selects everything.
     limit: (i64, i64),
 }
 
@@ -142,7 +142,8 @@ impl Query {
         args: &[Bytes],
     ) -> Result<(&'a Collection, Range<usize>), Error> {
         let (set, all) = select(keyspace, args, self.by, self.from)?;
-        // A negative number is as good as a large one.
+        // The cast makes a negative number huge. So, as in Redis, a negative offset selects
+        // nothing, and a negative count all the rest.
         let at_most = |given: i64, most: usize| (given as u64).min(most as u64) as usize;
         let start = at_most(self.limit.0, all.len());
         let places = start..start + at_most(self.limit.1, all.len() - start);

@@ -1,4 +1,6 @@
 //! EVAL and SCRIPT. The host's [`ScriptEngine`] runs the Lua; its calls come back to the table.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Outcome, database, integer, quoted};
 use crate::command::{Command, Keys, Run, ServerCommand, find_at};
@@ -18,6 +20,7 @@ pub(crate) enum Access {
 }
 
 fn sha1(keyspace: &Keyspace<'_>, source: &[u8]) -> String {
+    // Hashing is charged four times as much as copying.
     keyspace.count_bytes(4 * source.len());
     sha1_smol::Sha1::from(source).digest().to_string()
 }
@@ -139,6 +142,7 @@ pub(crate) fn evalsha(
     engine: &dyn ScriptEngine,
     access: Access,
 ) -> Outcome {
+    // A SHA-1 has 40 hexadecimal digits.
     if args[0].len() != 40 {
         return Err(missing());
     }
@@ -165,6 +169,7 @@ fn call(
         access: allowed,
         declared,
     } = body(source)?;
+    // `lua` is shorter only if the script has a `#!` line.
     if lua.len() < source.len() && (access, allowed) == (Access::OnlyReads, Access::MayWrite) {
         return Err(Error::new(
             "Can not execute a script with write flag using *_ro command.",
@@ -295,7 +300,8 @@ impl<'a, 'b> Context<'a, 'b> {
             Run::Server(ServerCommand::Info) if self.keyspace.level() >= Level::THREE => {
                 Ok(crate::server::replicated_info(self.keyspace, &words[1..]))
             }
-            // As in Redis, it does not wait here. The number of copies is no replicated fact.
+            // As in Redis, WAIT does not block in a script. It replies 0, because servers would
+            // disagree on the real number of copies.
             Run::Server(ServerCommand::Wait) if self.keyspace.level() >= Level::THREE => {
                 Ok(Value::Integer(0))
             }
@@ -320,13 +326,15 @@ impl ScriptContext for Context<'_, '_> {
             | Value::Integer(_)
             | Value::Bulk(_)
             | Value::Nil) => plain,
-            // The script sees what a client would.
+            // Encode and decode the reply, so that it has the shape that a client of this RESP
+            // version would see.
             other => Value::decode(&mut &other.encoded(version)[..]).unwrap_or(Value::Nil),
         };
         self.keyspace.count_bytes(reply.size());
         self.room
             .check_running(self.keyspace)
             .map_err(|_| Stopped)?;
+        // Charging nothing only checks whether the command has used up the work.
         self.charge(0).map(|()| reply)
     }
 

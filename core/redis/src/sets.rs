@@ -29,11 +29,12 @@ pub(crate) fn smove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (source, destination, member) = (&args[0], &args[1], &args[2]);
     let set = keyspace.collection(source, Set)?;
     if !set.is_empty() {
+        // This only checks the destination's type, which Redis does if the source exists.
         keyspace.collection(destination, Set)?;
     }
     let is_member = set.find(member).is_some();
     if is_member && source != destination {
-        // Add before removing, because only adding can be refused.
+        // Add before removing, so that a refusal never loses the member.
         sadd(keyspace, &args[1..])?;
         remove(keyspace, &[source.clone(), member.clone()], Set)?;
     }

@@ -1,5 +1,7 @@
 //! SORT and SORT_RO: the members of a list, a set or a sorted set, in the order of their own values
 //! or of other keys'.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Options, Outcome, float, integer};
 use crate::interpreter::check_found;
@@ -34,6 +36,7 @@ impl<'a> Pattern<'a> {
             return Pattern::Nothing;
         };
         let rest = &word[star + 1..];
+        // The window of 3 accepts `->` only if a field name follows.
         let arrow = rest.windows(3).position(|it| it.starts_with(b"->"));
         Pattern::Key {
             before: &word[..star],
@@ -132,7 +135,8 @@ impl<'a> Sorting<'a> {
 
     fn weight<'k>(&self, member: &'k [u8], text: Option<&'k [u8]>) -> Result<Weight<'k>, Error> {
         Ok(match (self.by, text) {
-            // A set has no order to keep. Redis, too, sorts it by name before it stores it.
+            // BY without `*` keeps the collection's order. Only a set gets here, which has none, so
+            // it is sorted by name, as Redis does before it stores one.
             (Pattern::Nothing, _) => Weight::Text(Some(member)),
             _ if self.as_text => Weight::Text(text),
             (_, None | Some([])) => Weight::Number(0.0, member),

@@ -81,6 +81,7 @@ impl Adding {
     fn run(mut self, keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         let pairs = self.read(&args[1..])?;
         keyspace.charge(FIND_WORK * pairs.len() as u64)?;
+        // A score takes 8 bytes.
         let bytes = pairs.iter().map(|(_, member)| member.len() as u64 + 8);
         let (growth, mut counted, mut last) =
             (SortedSet.size(pairs.len(), bytes.sum()), 0_usize, None);

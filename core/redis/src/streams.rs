@@ -85,6 +85,7 @@ fn entries(
 }
 
 pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outcome {
+    // XREVRANGE has its upper bound as the first argument after the key.
     let (min, max) = if from == End::Left { (1, 2) } else { (2, 1) };
     let (min, max) = (
         bound(&args[min], End::Left)?,
@@ -119,6 +120,7 @@ enum Threshold {
 #[derive(Default)]
 struct Trimming {
     threshold: Option<Threshold>,
+    /// Whether the threshold has `~`, so that only whole blocks are removed.
     is_rough: bool,
     limit: Option<u64>,
     only_existing: bool,
@@ -161,6 +163,7 @@ impl Trimming {
             Some(Threshold::MinId(id)) => stream.below_id(id),
         };
         let allowed = match self.limit.unwrap_or((BLOCK * BLOCK) as u64) {
+            // LIMIT 0 means no limit.
             0 => exact,
             limit => limit.min(exact as u64) as usize,
         };

@@ -1,4 +1,6 @@
 //! The string commands, such as GET, SET and APPEND.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Options, Outcome, integer, places};
 use crate::expiry::{self, Scale};
@@ -24,6 +26,7 @@ pub(crate) fn padded_len(
 ) -> Result<usize, Refusal> {
     keyspace.check_value(end)?;
     let len = before.len().max(end as usize);
+    // Only levels below 5 charge for the whole value here.
     keyspace.count_part(0, len);
     Ok(len)
 }
@@ -49,7 +52,8 @@ pub(crate) fn getrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         .filter(|_| start >= 0 || start <= end)
         .unwrap_or_default();
     let places = places(start, end, value.len());
-    // A reply that shares the value keeps all of it, and makes the next partial write copy it.
+    // Copy a small part instead of sharing it. A reply that shares the value keeps all of it in
+    // memory, and makes the next partial write copy it.
     Ok(Value::Bulk(match places.len() < value.len() / 2 {
         true => Bytes::copy_from_slice(&value[places]),
         false => value.slice(places),

@@ -72,11 +72,13 @@ impl Command {
         let mut words = vec![self.name.to_ascii_uppercase().into()];
         draw(&self.arguments(), rng, word, &mut words);
         let at = match self.keys {
-            // A script takes the other words as its arguments.
+            // Find `numkeys`, to set it to the number of keys that were drawn. A script needs no
+            // such correction, because it takes any further words as its arguments.
             Keys::Counted { at } if !matches!(self.run, Run::Script(_)) => at,
             Keys::Stored => 2,
             _ => return words,
         };
+        // The keys end at the first option, which is in capitals.
         let is_key = |word: &&Bytes| !word.first().is_some_and(u8::is_ascii_uppercase);
         words[at] = words[at + 1..]
             .iter()

@@ -186,6 +186,8 @@ impl Value {
         match self {
             Value::Bulk(bytes) if bytes.len() >= SHARED_BYTES => {
                 header(out, b'$', bytes.len() as i64);
+                // End the current piece, and begin the next with the line end that follows the
+                // string.
                 pieces.extend([
                     core::mem::replace(out, b"\r\n".into()).into(),
                     bytes.clone(),
@@ -259,6 +261,7 @@ impl Value {
                 header(
                     out,
                     choose(b'*', b'%'),
+                    // RESP2 counts keys and values, and RESP3 pairs.
                     pairs.len() as i64 * i64::from(choose(2, 1)),
                 );
                 pairs

@@ -55,6 +55,7 @@ impl Claim {
 /// The options of XCLAIM that set the state of a pending entry or of its group directly.
 #[derive(Default)]
 struct Overrides {
+    /// FORCE: whether an entry that is not pending becomes so.
     creates: bool,
     delivered_ms: Option<u64>,
     deliveries: Option<u64>,
@@ -108,6 +109,7 @@ pub(crate) fn xclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             delivery.dropped.push(id);
             continue;
         };
+        // If the command names an id twice, the second claim sees the result of the first.
         let repeated = delivery
             .given
             .get(&id)
@@ -145,6 +147,8 @@ fn autoclaim_options(words: &[Bytes], claim: &mut Claim) -> Result<u64, Error> {
         match &name[..] {
             b"JUSTID" => claim.only_ids = true,
             b"COUNT" => {
+                // The upper bound is that of Redis, and keeps `LOOKS_PER_CLAIM * count` from
+                // overflowing.
                 let given =
                     number(options.value()?).filter(|given| (1..=i64::MAX / 16).contains(given));
                 count = given.ok_or_else(|| Error::new("COUNT must be > 0"))? as u64;

@@ -1,4 +1,4 @@
-//! XREADGROUP, and what it shares with the claims. Each first works out its reply and a
+//! XREADGROUP, and what it shares with XCLAIM and XAUTOCLAIM. Each first works out its reply and a
 //! [`Delivery`], and then applies that. So an entry never becomes pending by a command that fails.
 
 use super::lag::History;
@@ -31,6 +31,7 @@ pub(super) struct Delivery<'a> {
     pub(super) given: BTreeMap<StreamId, u64>,
     /// Pending ids whose entries are gone.
     pub(super) dropped: Vec<StreamId>,
+    /// The bytes that the new consumer and pending entries add to the stream.
     growth: u64,
     /// The number of the group's consumers and pending entries afterwards. It is counted only if
     /// the cache has used up its margin above the limits.
@@ -114,7 +115,8 @@ impl Page {
         keyspace.charge(FIND_WORK)?;
         match self.entries {
             1 => check_found(keyspace, size).map(|()| true),
-            // With half of the limit, the rest of the reply fits as well.
+            // Entries may take only half of the size limit, which leaves room for the rest of the
+            // reply.
             count => {
                 Ok(count <= MAX_ENTRIES
                     && check_found(keyspace, self.bytes.saturating_mul(2)).is_ok())
@@ -163,7 +165,8 @@ impl GroupRead<'_> {
         let (stream, group) = find_group(keyspace, key, self.group)?;
         let mut delivery = Delivery::new(keyspace, group, self.consumer)?;
         let (history, mut entries) = (History::of(stream), Vec::new());
-        // Without any reserve, it tries one entry, and the client learns that the cache is full.
+        // In a full cache, deliver only what is left of `RESERVED_RECORDS`. If nothing is left,
+        // still try one entry, so that the client gets an error and not an empty reply.
         let reserve = delivery
             .records
             .map(|count| RESERVED_RECORDS.saturating_sub(count).max(1));
@@ -208,7 +211,8 @@ impl GroupRead<'_> {
                 if !entries.is_empty() {
                     break;
                 }
-                // An empty list would say that nothing is pending.
+                // Return at least one entry of this stream, or fail, because an empty list would
+                // tell the client that nothing is pending.
                 check_found(keyspace, self.page.bytes)?;
             }
             entries.push(entry);

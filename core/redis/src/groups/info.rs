@@ -1,4 +1,6 @@
 //! XPENDING and XINFO.
+//!
+//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use super::lag::History;
 use super::{find_group, group_in, now_ms};
@@ -69,7 +71,8 @@ pub(crate) fn xpending(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             Some(None) => return Ok(Value::Array(Vec::new())),
         };
     let idle_ms = |pending: &Pending<'_>| now.saturating_sub(pending.delivered_ms);
-    // Once the work is used up, `each` gets the next one and refuses.
+    // A filter can't return an error. So once the work is used up, it lets the entry pass, and the
+    // next charge in `each` fails.
     let due = all.filter(|it| keyspace.charge(work).is_err() || idle_ms(it) >= min_idle_ms);
     each(keyspace, due.take(count), |it| {
         Ok(pending_row(it, idle_ms(&it)))
@@ -176,7 +179,8 @@ fn full_count(options: &[Bytes]) -> Result<Option<usize>, Error> {
 }
 
 fn stream_info(keyspace: &Keyspace<'_>, stream: &Collection, options: &[Bytes]) -> Outcome {
-    // There is no radix tree, but clients expect its two fields.
+    // Flotilla's streams have no radix tree, but clients expect its two fields, so they get
+    // plausible numbers.
     let blocks = stream.len().div_ceil(BLOCK);
     let mut fields: Vec<Field> = vec![
         ("length", stream.len().into()),
