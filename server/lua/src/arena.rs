@@ -2,6 +2,8 @@
 //!
 //! Lua hashes the low 32 bits of the address of a table, function or coroutine that is a key. The
 //! arena begins at a multiple of 2^32, so those bits depend only on the allocations before.
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 #![allow(unsafe_code)]
 
 use crate::reservation::Reservation;
@@ -15,9 +17,9 @@ const ALIGNMENT: usize = 1 << 32;
 /// The highest value of the setting `script_bytes`.
 pub const LARGEST_LIMIT_BYTES: usize = 512 << 20;
 
-/// The size of the arena. The meter checks the limit between instructions, so that no allocation
-/// has to fail: Lua would jump over Rust's frames. This leaves room for the largest step, the
-/// growth of the largest table.
+/// The size of the arena. The meter checks the limit between instructions, and no allocation may
+/// fail, because Lua would then `longjmp` over Rust's frames. So the arena has room beyond the
+/// limit for the most that one instruction allocates, when it grows the largest table.
 const CAPACITY_BYTES: usize = 8 * LARGEST_LIMIT_BYTES;
 
 /// The arena becomes writable in steps of this size, which is a multiple of every system's page.
@@ -114,6 +116,8 @@ impl Arena {
         }
         // SAFETY: the caller's promise.
         let arena = unsafe { &*arena.cast::<Arena>() };
+        // The newest block grows in place. Any other is copied to the end. Blocks are aligned to 8
+        // bytes.
         let offset = block.addr() % ALIGNMENT;
         let is_last = !block.is_null() && offset + old_size.next_multiple_of(8) == arena.used();
         let start = if is_last { offset } else { arena.used() };

@@ -1,6 +1,8 @@
 //! The hook that Lua calls before every instruction. It charges those that can take long by the
 //! size of their operands, keeps the library read-only, and replaces results that depend on the
 //! platform.
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 #![allow(unsafe_code)]
 
 use crate::error::{Error, Result};
@@ -28,6 +30,7 @@ pub const TAILCALL: u32 = 29;
 pub const RETURN: u32 = 30;
 pub const FORPREP: u32 = 32;
 pub const VARARG: u32 = 37;
+/// An operand from this number on names a constant, and a lower one a register.
 pub const FIRST_CONSTANT: usize = 256;
 
 /// A search in a hash part of this size is quick even if all keys collide.
@@ -119,6 +122,7 @@ impl Frame<'_> {
         lua.meter.charge(1)?;
         // SAFETY: Lua has fetched the instruction and saved the address of the next.
         let instruction = unsafe { *(*thread).next_instruction.sub(1) };
+        // From the lowest bit: the opcode (6 bits), and the operands A (8), C (9) and B (9).
         let a = (instruction >> 6 & 0xff) as usize;
         let b = (instruction >> 23) as usize;
         let c = (instruction >> 14 & 0x1ff) as usize;
@@ -143,11 +147,13 @@ impl Frame<'_> {
             FORPREP => (a..a + 3).try_for_each(|register| self.charge_coercion(register)),
             CONCAT => self.concatenate(a, b..=c),
             LT | LE => match (self.operand(b), self.operand(c)) {
-                // C compares up to each zero byte in a call of its own.
+                // Charge a whole unit per byte, because Lua calls `strcoll` again after every zero
+                // byte.
                 (Value::String(x), Value::String(y)) => lua.meter.charge(x.len().min(y.len())),
                 _ => Ok(()),
             },
-            // With 0, the values reach up to the top of the stack.
+            // With `b == 0`, the instruction moves all values up to the top of the stack, so charge
+            // by the frame's height.
             TAILCALL | RETURN if b == 0 => lua.meter.charge(lua.argument_count / ENTRIES_PER_UNIT),
             VARARG => {
                 // SAFETY: the extra arguments lie between the function and its base.
@@ -235,12 +241,14 @@ impl Frame<'_> {
         for operand in operands {
             match self.operand(operand) {
                 Value::String(text) => bytes += text.len(),
-                // C would print its sign, which depends on the processor.
+                // Replace NaN by its text, because C would print its sign, which depends on the
+                // processor.
                 Value::Number(number) if number.is_nan() => {
                     self.set_register(operand, lua.string(number::NAN)?.into());
                 }
                 Value::Number(_) => lua.meter.charge(number::PRINTING_UNITS)?,
-                // A metamethod runs first, so the next instruction is not of this frame.
+                // A metamethod runs first, so the next instruction is not of this frame, and the
+                // hook can't read the result's register then.
                 _ => pending = None,
             }
         }

@@ -1,5 +1,7 @@
 //! One Lua state for each thread, and the images from which every run starts. An image is a copy of
 //! the arena, which holds all of Lua's memory.
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 #![allow(unsafe_code)]
 
 use crate::arena::Arena;
@@ -44,6 +46,7 @@ pub struct Machine {
 struct Compiled {
     source: Box<[u8]>,
     level: Level,
+    /// The work that compiling it costs.
     units: usize,
     image: Box<[u8]>,
     /// The script's function, which is valid whenever the image is restored.
@@ -119,8 +122,8 @@ impl Machine {
         })
     }
 
-    /// Meters `action`. It restores an image before it uses the state, and fails only by a stop or
-    /// with the compiler's message.
+    /// Meters `action`. The action must restore an image before it uses the state, and may fail
+    /// only at a limit or with the compiler's message.
     fn enter<T>(
         &mut self,
         context: &mut dyn ScriptContext,
@@ -161,6 +164,8 @@ impl Machine {
         let cached = self.cache.get(script.sha1);
         let cached = cached.filter(|it| *it.source == *script.source && it.level == script.level);
         let units = cached.map_or_else(|| compiling_units(script.source), |cached| cached.units);
+        // If this log entry has already paid for compiling the script, charge only for recognizing
+        // it.
         let charged = match script.is_compiled {
             true => script.source.len() / COMPARED_BYTES_PER_UNIT,
             false => units,

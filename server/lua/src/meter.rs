@@ -1,4 +1,6 @@
 //! Counts the work and the memory of one run, and remembers why it was stopped.
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arena::{Arena, LARGEST_LIMIT_BYTES};
 use crate::error::{Error, Result};
@@ -48,8 +50,8 @@ impl<'a> Meter<'a> {
         }
     }
 
-    /// Charges the bytes that are not reported yet as one copy, which is faster than to allocate
-    /// them one by one.
+    /// Charges the bytes that are not reported yet at a lower rate, because they were restored in
+    /// one copy from the memory image of a compiled script.
     pub fn charge_as_image(&self) -> Result {
         let bytes = self.allocated_bytes();
         self.charge((bytes - self.reported_bytes.replace(bytes)) / IMAGE_BYTES_PER_UNIT)
@@ -101,6 +103,7 @@ impl<'a> Meter<'a> {
         let units = self.unreported_units.take() + new_bytes / BYTES_PER_UNIT;
         let charged = self.context.borrow_mut().charge(units as u64);
         charged.map_err(|Stopped| self.stop(ScriptError::TooMuchWork))?;
+        // Check that what is allocated already is within the limit.
         self.require_room(0)
     }
 

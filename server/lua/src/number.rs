@@ -3,6 +3,7 @@
 /// The text of NaN. It has no sign, because processors disagree about that.
 pub const NAN: &str = "nan";
 
+/// The work that a script is charged for formatting a number, and for a function of `math`.
 pub const PRINTING_UNITS: usize = 30;
 pub const MATH_UNITS: usize = 5;
 
@@ -59,6 +60,7 @@ pub fn general(number: f64, digits: usize) -> String {
     if number.is_infinite() {
         return number.to_string();
     }
+    // As a shortcut, a whole number that fits into `digits` is printed as an integer.
     let integer = number as i64;
     let length = integer.unsigned_abs().checked_ilog10();
     if integer as f64 == number && length.is_some_and(|length| (length as usize) < digits.min(18)) {

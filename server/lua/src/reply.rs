@@ -1,5 +1,7 @@
 //! Replies as values of Lua, and back.
 //! <https://redis.io/docs/latest/develop/programmability/lua-api/#data-type-conversion>
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::error::Result;
 use crate::library;
@@ -137,6 +139,7 @@ fn element(lua: &State, value: Value, depth: usize) -> Result<Reply> {
     })
 }
 
+/// Converts a table that stands for one value, such as `{err = …}`. Returns `None` for any other.
 fn scalar(lua: &State, table: Table) -> Result<Option<Reply>> {
     if let Value::String(error) = lua.field(table, "err")? {
         return Ok(Some(Reply::Error(counted_line(lua, &error)?)));
@@ -145,6 +148,7 @@ fn scalar(lua: &State, table: Table) -> Result<Option<Reply>> {
         return Ok(Some(Reply::Status(counted_line(lua, &status)?.into())));
     }
     if let Value::Number(double) = lua.field(table, "double")? {
+        // Give every NaN the same bits, because processors differ in them.
         let double = f64::from_bits(number::double_bits(double));
         return Ok(Some(Reply::double_at(lua.run.level, double)));
     }

@@ -6,6 +6,8 @@
 //!
 //! Lua grants 20 free slots to a function or hook. Each method uses at most [`SCRATCH_SLOTS`] of
 //! them and frees them again, and whatever pushes more asks for room first.
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 #![allow(unsafe_code)]
 
 use crate::arena::Arena;
@@ -24,7 +26,8 @@ use std::ffi::{CStr, CString, c_char, c_int, c_void};
 use std::{mem, ptr};
 
 const SCRATCH_SLOTS: usize = 4;
-/// The most results of a library function, and the most arguments of a call that it makes.
+/// The most results of a library function, and the most arguments of a call that it makes. 8000 is
+/// Lua's `LUAI_MAXCSTACK`.
 pub const MAX_VALUES: usize = 8000 - SCRATCH_SLOTS;
 const CALL_UNITS: usize = 3;
 const COMPILE_UNITS_PER_BYTE: usize = 2;
@@ -173,8 +176,9 @@ impl<'a> State<'a> {
         if height - self.argument_count + slots > MAX_VALUES {
             return Err(Error::message("stack overflow (too many values)"));
         }
-        // Lua limits the whole frame. Its arguments must not count, because `pcall` and others push
-        // them again.
+        // Lua limits the size of the whole frame, but the arguments must not count, because `pcall`
+        // and others push them again. So move `base` up during the check, which makes the frame
+        // look empty.
         // SAFETY: `lua_checkstack` only allocates, and moves `top` along with the stack.
         let has_room = unsafe {
             (*thread).base = (*thread).top;
@@ -245,6 +249,7 @@ impl<'a> State<'a> {
 
     /// Creates a new table with room for so many entries in its two parts.
     pub fn table(&self, array: usize, hash: usize) -> Result<Table> {
+        // A Lua value takes 16 bytes.
         self.meter.require_room((array + hash) * 16)?;
         // SAFETY: it only allocates, and the sizes are below Lua's limit of 2^26.
         unsafe { ffi::lua_createtable(self.raw, array as c_int, hash as c_int) };
@@ -360,6 +365,7 @@ impl<'a> State<'a> {
         results
     }
 
+    /// Makes a protected call. `handler` is the stack index of the message handler, or 0 for none.
     fn call_with_handler(
         &self,
         function: Value,
@@ -407,6 +413,8 @@ impl<'a> State<'a> {
         let status =
             unsafe { ffi::lua_load(self.raw, read_source, (&raw mut rest).cast(), name.as_ptr()) };
         let result = self.pop();
+        // If memory ran out, `read_source` has cut the source short, so the result must not be
+        // used.
         self.meter.require_room(0)?;
         match status {
             0 => Ok(result),

@@ -2,6 +2,8 @@
 //!
 //! The collector is off, so a value stays valid until the arena is restored. Nothing may keep a
 //! value beyond its run.
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 #![allow(unsafe_code)]
 
 use crate::error::{Error, Result};
@@ -148,7 +150,7 @@ impl Text {
 
     /// Returns the work of comparing two strings of the same length. Lua hashes at most 32 bytes of
     /// a string, so similar records meet in one bucket. A comparison of two ends at their first
-    /// difference, and from level 3 on, the charge knows that.
+    /// difference, so from level 3 on, it is free unless their first 128 bytes are equal.
     fn comparing_units(self, other: Text, level: Level) -> usize {
         match self.get(..128) {
             _ if level < Level::THREE => self.len() / 128,
@@ -197,6 +199,8 @@ impl Table {
     pub fn find(self, key: Value, meter: &Meter) -> Result<Option<usize>> {
         let nodes = self.nodes();
         let mask = nodes.len() - 1;
+        // The node at which the key's chain begins, by the hashes of `mainposition` in Lua's
+        // `ltable.c`.
         let first = match key {
             Value::Nil => return Ok(None),
             Value::Number(number) => {

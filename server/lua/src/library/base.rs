@@ -1,4 +1,6 @@
 //! The basic functions. <https://www.lua.org/manual/5.1/manual.html#5.1>
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use super::{Functions, catch, with_functions};
 use crate::error::{Error, Result};
@@ -28,6 +30,7 @@ const FUNCTIONS: Functions = &[
 ];
 
 pub fn open(lua: &State) -> Result<Table> {
+    // Leave room for the globals that are added later, such as the libraries, KEYS and ARGV.
     let globals = with_functions(lua, FUNCTIONS, 15)?;
     let (next, next_index) = (lua.field(globals, "next")?, lua.function(next_index, None));
     let pairs = lua.function(|lua| iterate(lua, Value::Nil), Some(next));
@@ -77,7 +80,8 @@ fn error(lua: &State) -> Result {
 
 pub fn with_position(lua: &State, message: Text, level: i64) -> Result<Value> {
     let level = i32::try_from(level).unwrap_or(i32::MAX);
-    // Lua walks up the calls, of which there are at most 20,000.
+    // Charge for each call that Lua walks up to find the position, of which there are at most
+    // 20,000.
     lua.meter.charge(level.min(20_000) as usize)?;
     let position = describe(lua, lua.position(level))?;
     lua.meter.allocate(message.len())?;
@@ -173,8 +177,9 @@ fn pcall(lua: &State) -> Result {
     lua.give_all([false.into(), error])
 }
 
-/// Implements `xpcall`. The handler runs after the stack is unwound: inside an error of the hook,
-/// Lua would run it without the hook. Without `debug`, it has no use for the stack.
+/// Implements `xpcall`. The handler runs after the stack is unwound, unlike in Lua. Otherwise it
+/// would run unmetered after an error of the metering hook, because Lua turns hooks off inside a
+/// hook. Scripts have no `debug` library, so a handler can't inspect the stack anyway.
 fn xpcall(lua: &State) -> Result {
     let handler = lua.any_at(2)?;
     let error = match lua.call(lua.argument(1), &[]) {

@@ -21,7 +21,8 @@ pub const FUNCTIONS: Functions = &[
 ];
 
 fn bits_at(lua: &State, position: usize) -> Result<i32> {
-    // The sum has the rounded number, modulo 2^32, in the low bits of its mantissa.
+    // Adding 2^52 + 2^51 gives a double whose last bit is worth 1. So the sum has the rounded
+    // number, modulo 2^32, in the low bits of its mantissa.
     let sum = lua.number_at(position)? + (3u64 << 51) as f64;
     Ok(number::double_bits(sum) as i32)
 }

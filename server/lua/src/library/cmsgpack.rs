@@ -71,6 +71,7 @@ fn pack_table(lua: &State, buffer: &mut Buffer, table: Table, depth: usize) -> R
         count += 1;
         max_index = max_index.max(match key {
             Value::Number(index) if index >= 1.0 && index.floor() == index => index as u32,
+            // Any other key makes `max_index` differ from `count`, so the table becomes a map.
             _ => u32::MAX,
         });
         Ok(())
@@ -106,6 +107,7 @@ fn unpack(lua: &State, limit: i64, offset: i64) -> Result {
     }
     let mut values = Vec::new();
     while !unpacker.rest.is_empty() && (values.len() as i64) < limit {
+        // A Lua value takes 16 bytes.
         lua.meter.allocate(16)?;
         values.push(unpacker.value(0)?);
     }

@@ -1,5 +1,7 @@
 //! Lua's own coroutines. They inherit the hook that meters instructions. `resume` and `wrap` are
 //! replaced, so that they can't catch the error that stops a script at a limit.
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use super::base::with_position;
 use crate::error::{Error, Result};
@@ -25,6 +27,7 @@ fn resume(lua: &State) -> Result {
     }
     let results = lua.call(lua.captured(), &arguments)?;
     if results.first() == Some(&false.into()) {
+        // If the coroutine was stopped at a limit, this charge fails too, and stops the caller.
         lua.charge_error()?;
     }
     lua.give_all(results)

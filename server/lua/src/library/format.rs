@@ -78,7 +78,8 @@ impl<'a> Conversion<'a> {
             b'q' => return quote(&lua.text_at(position)?, buffer),
             b's' => {
                 let text = lua.text_at(position)?;
-                // Lua passes only short strings to C, where a zero byte ends them.
+                // Lua 5.1 copies a string of 100 bytes or more whole, unless a precision is given.
+                // It passes any other to C's `sprintf`, which stops at a zero byte. Do the same.
                 if self.precision.is_none() && text.len() >= 100 {
                     return buffer.add(&*text);
                 }

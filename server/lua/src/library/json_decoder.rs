@@ -142,7 +142,7 @@ impl Decoder<'_, '_> {
         self.lua.meter.charge(word.len())?;
         match str::from_utf8(word).ok().and_then(|word| word.parse().ok()) {
             Some(number) => Ok(Some(number)),
-            // Lua also reads hexadecimal numbers.
+            // Fall back on Lua's parser, which also reads hexadecimal numbers.
             None => self.lua.to_number(self.lua.string(word)?.into()),
         }
     }
@@ -176,7 +176,8 @@ impl Decoder<'_, '_> {
             b'f' => '\x0c',
             b'r' => '\r',
             byte @ (b'"' | b'\\' | b'/') => byte.into(),
-            // It takes a second unit only after a high surrogate.
+            // Anything else must be `\uXXXX`. The decoder is lazy, and reads a second such escape
+            // only after a high surrogate.
             _ => {
                 return char::decode_utf16(std::iter::from_fn(|| self.code_unit()))
                     .next()?

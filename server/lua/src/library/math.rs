@@ -85,6 +85,7 @@ fn modf(lua: &State) -> Result {
 
 fn random(lua: &State) -> Result {
     let bits = lua.run.settings.borrow_mut().random.next_u64();
+    // A double holds 53 bits exactly, so the top 53 give a uniform number in [0, 1).
     let fraction = (bits >> 11) as f64 / (1u64 << 53) as f64;
     let (low, high) = match lua.argument_count {
         0 => return lua.give(fraction),

@@ -76,7 +76,8 @@ pub fn install_level_three(lua: &State) -> Result {
     lua.set_field(globals, "server", lua.field(globals, "redis")?)
 }
 
-/// Creates a table of `functions` with room for `more` entries: growing it would enlarge the image.
+/// Creates a table of `functions` with room for `more` entries: growing it would enlarge the memory
+/// image that is copied before each run.
 fn with_functions(lua: &State, functions: Functions, more: usize) -> Result<Table> {
     let table = lua.table(0, functions.len() + more)?;
     for &(name, function) in functions {
@@ -85,8 +86,9 @@ fn with_functions(lua: &State, functions: Functions, more: usize) -> Result<Tabl
     Ok(table)
 }
 
-/// Returns the deepest nesting that `cjson` and `cmsgpack` follow. They share the stack with the
-/// open calls, and without optimization, either can take half of 2 MiB.
+/// Returns the deepest nesting that `cjson` and `cmsgpack` follow. It is lower while many calls
+/// from Rust into Lua are open, because both recursions share the thread's 2 MiB stack, and in a
+/// debug build each can take half of it.
 fn max_nesting(lua: &State) -> usize {
     match lua.run.open_calls.get() {
         ..=16 => MAX_NESTING,

@@ -1,5 +1,7 @@
 //! Matches Lua's patterns by backtracking, and charges for every step.
 //! <https://www.lua.org/manual/5.1/manual.html#5.4.1>
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::error::{Error, Result};
 use crate::meter::Meter;
@@ -95,6 +97,7 @@ impl<'a, 'r> Matcher<'a, 'r> {
 
     fn repetition(&mut self, at: usize, class: Class, kind: u8, rest: &[u8], depth: usize) -> End {
         let mut end = at;
+        // `-` tries the shortest repetition first. The others take the longest, and then back off.
         if kind == b'-' {
             loop {
                 let found = self.matches(end, rest, depth + 1)?;
@@ -203,7 +206,8 @@ impl<'a, 'r> Matcher<'a, 'r> {
             [b'%', byte, rest @ ..] => Ok((Class::Escaped(*byte), rest)),
             [b'.', rest @ ..] => Ok((Class::Any, rest)),
             [b'[', rest @ ..] => {
-                // The first member may be `]`.
+                // Skip one member before looking for the closing bracket, because the first may be
+                // `]` itself.
                 let mut end = usize::from(rest.starts_with(b"^"));
                 while let Some(&byte) = rest.get(end) {
                     end += if byte == b'%' { 2 } else { 1 };
@@ -260,5 +264,6 @@ fn is_in_named_class(byte: u8, name: u8) -> bool {
         b'z' => byte == 0,
         _ => return byte == name,
     };
+    // A capital letter, as in `%D`, negates the class.
     is_member == name.is_ascii_lowercase()
 }

@@ -1,5 +1,7 @@
 //! The `redis` library, through which scripts run commands.
 //! <https://redis.io/docs/latest/develop/programmability/lua-api/#redis_object>
+//!
+//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use super::{Functions, with_functions};
 use crate::error::{Error, Result};
@@ -116,7 +118,8 @@ fn error_reply(lua: &State) -> Result {
     while let [rest @ .., b'\r' | b'\n'] = message {
         message = rest;
     }
-    // The first of several words is the code.
+    // An error begins with a code. Of several words, the first counts as that, and a single word
+    // gets `ERR`.
     let code: &[u8] = if message.contains(&b' ') {
         b""
     } else {
@@ -132,6 +135,7 @@ fn status_reply(lua: &State) -> Result {
     }
 }
 
+/// Implements `redis.log`, which only checks that the level is one of the four `LOG_` constants.
 fn log(lua: &State) -> Result {
     if lua.argument_count < 2 {
         return fail(lua, "redis.log() requires two arguments or more.");

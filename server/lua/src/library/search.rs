@@ -83,6 +83,7 @@ pub fn first_match(lua: &State) -> Result {
 }
 
 pub fn gmatch(lua: &State) -> Result {
+    // The iterator's state: the subject, the pattern, and the offset of the next search.
     let progress = lua.table(3, 0)?;
     lua.set(progress, 1, lua.text_at(1)?)?;
     lua.set(progress, 2, lua.text_at(2)?)?;
@@ -103,6 +104,7 @@ fn next_match(lua: &State) -> Result {
     let Some(whole) = matcher.search(until_zero(lua, &pattern)?, starts)? else {
         return Ok(());
     };
+    // Move on by one byte after an empty match, or it would be found for ever.
     lua.set(progress, 3, whole.end + usize::from(whole.is_empty()))?;
     lua.give_all(captures(lua, &matcher, &whole)?)
 }

@@ -24,6 +24,7 @@ const FUNCTIONS: Functions = &[
 
 pub fn open(lua: &State) -> Result<Table> {
     let library = with_functions(lua, FUNCTIONS, 0)?;
+    // All strings share one metatable, so setting it on any string enables `text:upper()`.
     lua.set_metatable(
         lua.string("")?.into(),
         Some(lua.table_with("__index", library)?),

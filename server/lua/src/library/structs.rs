@@ -91,6 +91,7 @@ impl<'a> Format<'a> {
                 Kind::Characters => 1,
                 _ => size.clamp(1, self.max_alignment),
             };
+            // The distance to the next multiple of `alignment`, by the formula of Redis's library.
             let gap = (alignment - (offset & (alignment - 1))) & (alignment - 1);
             return Ok(Some(Field { kind, size, gap }));
         }
@@ -205,9 +206,11 @@ fn unpack(lua: &State) -> Result {
         let bytes = rest.get(..size).ok_or_else(too_short)?;
         offset += gap + size;
         lua.meter.charge_bytes(size)?;
+        // A Lua value takes 16 bytes.
         lua.meter.require_room(16 * values.len())?;
         values.push(match kind {
             Kind::Signed => {
+                // Shifting up and down again extends the sign.
                 let unused = 64 - 8 * size.clamp(1, 8);
                 ((format.read(bytes) as i64) << unused >> unused).into()
             }

@@ -108,6 +108,7 @@ fn sort(lua: &State) -> Result {
     let table = lua.writable_table_at(1)?;
     let order = lua.optional(2, State::function_at)?;
     let length = lua.length(table)?;
+    // A value takes 16 bytes, in the copy and again in the buffer for merging.
     lua.meter.require_room(32 * length)?;
     let values = (1..=length).map(|index| table.get(index, lua.meter));
     let mut values = values.collect::<Result<Vec<_>>>()?;
