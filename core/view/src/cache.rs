@@ -96,11 +96,14 @@ fn entry(cache: &Cache, (id, entry): (EntryId, &Entry), victims: &[EntryId]) -> 
     }
 }
 
+/// Tells whether eviction relies on the model service. With parameters, the learned policy decides
+/// without it.
 fn asks_model(replica: &Replica) -> bool {
     replica.cache().policy() == PolicyKind::Learned && replica.cache().parameters().is_none()
 }
 
-/// Describes the leader's shadow caches, in which the learned policy tries out parameters.
+/// Describes the leader's shadow caches: simulated caches with which the learned policy measures
+/// how many reads would miss under each set of parameters.
 pub(super) fn shadows(world: &World) -> Option<Vec<ShadowView>> {
     let leader = world.node(world.leader()?).replica()?;
     let all = leader

@@ -18,6 +18,7 @@ use flotilla_types::{Duration, Index, Instant, NodeId};
 /// How many entries a server must lack for a catch-up without a snapshot to be worth showing.
 const FAR_BEHIND: u64 = 100;
 
+/// The state of each server, in the order of their ids.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CatchUps(Vec<Server>);
 
@@ -34,7 +35,7 @@ pub(crate) struct CatchUp {
     pub ended: Option<Instant>,
     /// Whether it ended because the server dropped out again.
     pub was_interrupted: bool,
-    /// The committed entries that its log lacked at the beginning.
+    /// How many committed entries the server's log lacked at the beginning.
     pub lacked: u64,
     pub began_empty: bool,
     /// How many snapshots the server has begun to receive. `snapshot_bytes` is the size of the last
@@ -43,6 +44,7 @@ pub(crate) struct CatchUp {
     pub snapshot_bytes: u64,
     /// When the current round began. Each snapshot begins a new round.
     pub round_began: Instant,
+    /// The index that the server must apply to end the current round.
     round_ends: Index,
 }
 
@@ -72,6 +74,8 @@ fn new_snapshot(step: &Step, node: NodeId) -> Option<u64> {
 impl CatchUps {
     /// Updates each server's catch-up. `world` is the state after the step.
     pub fn observe(&mut self, world: &World, step: &Step) {
+        // A server that is added after the first step starts as out, so that its joining begins a
+        // catch-up.
         let added = Server {
             is_out: !self.0.is_empty(),
             latest: None,

@@ -78,6 +78,7 @@ pub(super) fn recovery(node: &Node) -> Vec<RecoveryStepView> {
             reason: explanation.reason,
             rule: explanation.rule,
             outcome: finding.case().outcome().to_string(),
+            // The outcomes are declared from the mildest to the gravest.
             gravity: finding.case().outcome() as u32,
         }
     });
@@ -159,8 +160,8 @@ fn files(node: &Node) -> Vec<FileView> {
             stretches: stretches.into_iter().map(stretch).collect(),
             entries: entries.map(|(first, last)| [first.0, last.0]),
             in_use: in_use(node, &info.name),
-            // After a start, the server knows where a torn segment ends, and goes on without the
-            // rest.
+            // A torn segment no longer counts as damaged once a restarted server has accepted its
+            // shorter length.
             damaged: flipped || torn && segment.is_none_or(|segment| segment.len > info.len),
             content,
             name: info.name,

@@ -113,12 +113,13 @@ pub fn text_with_step(text: &str, time: u64, caption: &str) -> Result<MarkedText
     let message = |text: &str, error: ScenarioError| editing::locate(text, &error).1;
     let scenario = Scenario::parse(text).map_err(|error| message(text, error))?;
     let mut wanted = moments(text).map_err(|error| message(text, error))?;
-    // The first moment of a story comes after the start.
+    // A story step can't be at time 0, so use the first microsecond.
     let time = time.max(1);
     let before = wanted.partition_point(|it| it.is_some_and(|moment| moment < time));
     let step = StoryStep::at_moment(Duration::micros(time), "A new step", caption);
     let (text, title) = editing::with_step(text, &scenario, before, &step);
     wanted.insert(before, Some(time));
+    // A step's moment can depend on the step before it, so check that none has moved.
     if moments(&text).map_err(|error| message(&text, error))? != wanted {
         let number = before + 1;
         return Err(format!(

@@ -74,6 +74,7 @@ pub(super) fn json_lines(
         let observer = replay.observer();
         let links = causes::links(timeline, observer, &step);
         for (place, event) in views(&step).enumerate() {
+            // The causes of the step's earlier events count as causes of this event too.
             let led_to = links.iter();
             let led_to = led_to.filter(|link| link.event.is_none_or(|about| about <= place));
             let line = Line {

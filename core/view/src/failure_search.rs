@@ -69,11 +69,12 @@ pub struct Shard {
     pub count: u32,
 }
 
-/// Runs one seed after the other, each with all kinds of faults.
+/// A search that runs one seed after the other, each in every chosen mode.
 #[derive(Debug)]
 pub struct FailureSearch {
     modes: Vec<RunMode>,
     mutants: Mutants,
+    /// The first seed.
     first: u64,
     shard: Shard,
     /// The number of the current run among the runs of all workers.

@@ -119,6 +119,7 @@ impl Journal {
         for all in self.progress.values_mut() {
             all.retain(|it| it.time <= time);
         }
+        // The reader continues after the newest remaining entry of the current cluster.
         let all = self.records.iter().rev();
         let mut of_cluster = all.take_while(|it| Some(&it.time) > self.recreated.last());
         let newest = of_cluster.find_map(Record::index);
@@ -135,7 +136,8 @@ impl Journal {
             .collect()
     }
 
-    /// Returns when a server first had an entry in its cache.
+    /// Returns when a server first had an entry in its cache. Returns `None` if it hasn't yet, or
+    /// if a known bug made it apply another request at that index than the first server did.
     pub fn reached(&self, node: NodeId, entry: AppliedEntry) -> Option<Progress> {
         let own = self.reached_index(node, entry)?;
         let all = self
@@ -146,6 +148,8 @@ impl Journal {
         (own.by_snapshot || own.request == first.request).then_some(own)
     }
 
+    /// Finds when a server applied this index, or installed a snapshot that covers it, before the
+    /// next new cluster began.
     fn reached_index(&self, node: NodeId, (index, applied): AppliedEntry) -> Option<Progress> {
         let all = self.progress.get(&node)?;
         let end = self.recreated.iter().find(|at| **at > applied);

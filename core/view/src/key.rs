@@ -13,6 +13,8 @@ pub(crate) struct Key {
 }
 
 impl KeyName {
+    /// Names a key for the page. The name is quoted and escaped if the key is not UTF-8 or begins
+    /// with a quote, so that `Key::named` can restore the bytes.
     #[must_use]
     pub fn new(database: u8, key: &[u8]) -> KeyName {
         let name = match core::str::from_utf8(key) {

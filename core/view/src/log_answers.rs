@@ -203,7 +203,7 @@ impl Words<'_> {
         };
         let (are, them) = verb_and_pronoun(entries);
         let mut subject = words::entries(Index(1), last.position.index);
-        // Where logs differ, an index alone names no entry.
+        // If another log has different entries at these indexes, say whose entries are meant.
         let differs = |terms: &[Term]| {
             terms
                 .iter()
@@ -239,6 +239,7 @@ impl Words<'_> {
         match entries {
             [] => None,
             [entry] if self.table.is_majority(&entry.holders) => Some(LogClaim {
+                // The reason continues the claim's sentence.
                 claim: claim.replace('.', ","),
                 reason: format!(
                     "although {} of {} servers have it: {reason}",

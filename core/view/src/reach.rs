@@ -83,7 +83,8 @@ impl NoWinner {
             }
         }
 
-        // The servers of a new cluster wait for each other.
+        // Report nothing while all logs are empty: it is normal that the servers of a new cluster
+        // wait for each other.
         let is_founded = running.iter().any(|it| it.raft().log().last().index.0 > 0);
         (is_founded && !found.candidates.is_empty()).then_some(found)
     }

@@ -249,6 +249,7 @@ impl<'a> Parts<'a> {
     fn finish(self) -> Outcome {
         match (self.of, self.parts.as_slice()) {
             ("Position", [term, index]) => self.to.put(format_args!("{index}@t{term}")),
+            // The second part is the server's incarnation, which is left out while it is the first.
             ("Address", [node, first]) if first == "1" => self.to.put(node),
             ("Address", [node, later]) => self.to.put(format_args!("{node}#{later}")),
             (TUPLE, parts) => self.to.put(parts.join(":")),

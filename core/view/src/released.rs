@@ -55,7 +55,8 @@ impl Session {
             })
         };
         let records = &self.journal().records;
-        // The journal keeps only the newest records, and may have a part of its oldest step.
+        // The journal keeps only the newest records, so its oldest step may be incomplete. That
+        // step and earlier ones are replayed below, if more commands are needed.
         let oldest = records.first().map_or(0, Record::step);
         let newer = records
             .iter()

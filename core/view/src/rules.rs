@@ -51,6 +51,7 @@ impl RuleSearch {
     /// # Errors
     /// There is no rule of this name, or the text is no expression.
     pub fn new(name: &str, text: &str, max_runs: u64) -> Result<RuleSearch, ConfigError> {
+        // Seed 0, and three servers.
         let mut scenario = Scenario::new(name, 0, 3);
         scenario.mutants = with_rule(scenario.mutants, name, text)?;
         Ok(RuleSearch(RuleTest::new(&scenario, max_runs)))

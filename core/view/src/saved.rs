@@ -24,6 +24,7 @@ pub(super) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, 
     let (world, checker) = run(&scenario)?;
     let broken = failed_checks(&checker);
     scenario.expect = observed_expectations(&world);
+    // With a known bug, the failed checks are the expected result.
     let has_bugs = scenario.mutants.any();
     if has_bugs {
         scenario.expect.broken.clone_from(&broken);

@@ -104,7 +104,7 @@ fn down(node: &Node, failure: Option<String>) -> NodeView {
 
 fn running(world: &World, node: &Node, replica: &Replica) -> NodeView {
     let raft = replica.raft();
-    // Servers know only their own clocks.
+    // A server's timers are readings of its own clock. Convert them to simulated time.
     let shown_at = |reading: Instant| node.clock().when(reading).0;
     let is_timer_running = !world.are_timers_held() || node.is_timeout_ordered();
     let last = raft.log().last();
@@ -191,7 +191,7 @@ fn votes(raft: &Raft) -> Option<VotesView> {
         Role::Follower(_) | Role::Leader(_) => return None,
     };
     let own = (raft.id(), true);
-    // It counts its own vote only once that is stored.
+    // Show the server's own vote at once, although Raft counts it only after it is stored.
     let own = (!votes.iter().any(|(node, _)| *node == own.0)).then_some(&own);
     let voters = |answer: bool| {
         let votes = votes.iter().chain(own);

@@ -29,6 +29,7 @@ const MIN_SPAN: Duration = Duration::millis(10);
 pub(super) struct Series {
     /// The length of a span; zero before the first step.
     span: Duration,
+    /// The finished spans, oldest first. Each row has one `Span` for each server.
     rows: List<Arc<[Span]>>,
     /// Each server's counts in the current span.
     counts: Vec<Counts>,
@@ -78,7 +79,7 @@ impl Series {
             self.span = Duration::micros(wanted).max(MIN_SPAN);
         }
         self.counts.resize(world.nodes().len(), Counts::default());
-        // An event at the very end of a span still belongs to it.
+        // Close every span that has ended by now, before this step is counted.
         while self.ends() <= step.time {
             let row = world.nodes().iter().zip(&mut self.counts);
             let row = row.map(|(node, counts)| Span::of(node, std::mem::take(counts)));
@@ -127,7 +128,8 @@ impl Series {
                         counts.disk_time += step.time.since(began).0;
                     }
                 }
-                // Each run of a server numbers its writes anew.
+                // Forget the unfinished writes of a restarted server, because it will reuse their
+                // ids.
                 (Place::Node(node), SimEventKind::Started { .. }) => {
                     self.writing.retain(|one| one.0 != node)
                 }

@@ -85,6 +85,7 @@ pub struct Session {
     logs: Logs,
     diagram: Diagram,
     search: Option<Search>,
+    /// The walkthrough of what follows the reader's actions.
     sequel: Option<Sequel>,
     known_steps: Option<KnownSteps>,
     step_search: Option<StepSearch>,
@@ -98,6 +99,7 @@ pub struct Session {
     /// The warnings of that file, in a line.
     notice: String,
     keys: WantedKeys,
+    /// The counter that `Session::changes` returns.
     changes: u64,
 }
 
@@ -253,6 +255,7 @@ impl Session {
     /// Thins out old checkpoints. Seeking far back then takes longer, but gives the same results.
     /// Returns false if nothing is left to save.
     pub fn save_memory(&mut self) -> bool {
+        // `|` doesn't short-circuit, so both are thinned.
         self.timeline.save_memory() | self.log.checks.save_memory()
     }
 
@@ -333,8 +336,8 @@ impl Session {
         series::compare(&self.timeline.observer().series, world, now)
     }
 
-    /// Returns the first keys of a server's cache, or none while it is down. They would be half of
-    /// an update, so the page asks only while it shows them.
+    /// Returns the first keys of a server's cache, or none while it is down. They are not part of
+    /// an update, whose size they would double: the page asks only while it shows them.
     #[must_use]
     pub fn cache_rows(&self, server: u32) -> Vec<CacheRowView> {
         self.cache_of(server).map_or(Vec::new(), cache::rows)
@@ -427,8 +430,8 @@ impl Session {
         self.written_with(&exercise.unwrap_or_else(|| self.story_toml()))
     }
 
-    /// Returns the run as a scenario file for the editor. Its story tells this run, even if it was
-    /// written for another.
+    /// Returns the run as a scenario file for the editor. Unlike `toml`, it writes the story as
+    /// belonging to this run, even if the reader has changed the run since.
     #[doc(hidden)]
     #[must_use]
     pub fn text(&self) -> String {

@@ -16,7 +16,8 @@ use std::sync::Arc;
 /// How many disk writes, and how many replies, are remembered. Older ones keep their plain
 /// captions.
 const KEPT: usize = 64;
-/// The number of a prompt's connection among those of its client.
+/// The number of a prompt's connection among those of its client. A prompt is where a visitor types
+/// Redis commands.
 pub(crate) const PROMPT: u32 = 1;
 
 #[derive(Clone, Debug, Default)]
@@ -91,12 +92,14 @@ impl Context {
         }
     }
 
-    /// Tells when a prompt sent the command that this event answers, if that had to wait.
+    /// Returns when a prompt sent the command that this event answers, or `None` if the command
+    /// became a request at once.
     pub(super) fn sent_at(&self, event: u64) -> Option<Instant> {
         Some(self.replies.get(&event)?.sent_at)
     }
 
-    /// Names the entries of a disk write, and counts an answer's duration as its prompt does.
+    /// Improves an event's caption: a disk write names its entries, and an answer's duration counts
+    /// from when the prompt sent the command.
     pub fn complete(&self, mut event: EventView) -> EventView {
         if let Some((first, last)) = self.writes.get(&event.id) {
             event.caption = format!("{} has stored {}.", event.place, entries(*first, *last));

@@ -19,7 +19,8 @@ pub(crate) struct SentMessage {
     pub delayed: Option<u64>,
     /// The step in which it was made to arrive at once.
     pub delivered_now: Option<u64>,
-    /// For a question to the model service: the run of the server that asked, and its number there.
+    /// If the message is a question to the model service: the run of the server that asked, and the
+    /// question's number in that run.
     pub question: Option<(u64, u64)>,
 }
 
@@ -27,8 +28,8 @@ pub(crate) struct SentMessage {
 pub(crate) struct Link {
     /// The earlier step.
     pub step: u64,
-    /// The event that it explains, by its place in the later step; none if it explains the whole
-    /// step.
+    /// The index, among the later step's events, of the event that the link explains; `None` if it
+    /// explains the whole step.
     pub event: Option<usize>,
     pub reason: Reason,
 }
@@ -89,7 +90,7 @@ pub(crate) enum Reason {
     Down {
         node: NodeId,
     },
-    /// The input came, and had to wait.
+    /// The input that the server now handles arrived, and was queued.
     Queued {
         node: NodeId,
     },

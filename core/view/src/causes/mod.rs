@@ -167,7 +167,7 @@ pub(super) fn why(
     let event = known.context.complete(views(&known.step).nth(place)?);
     let write = known.step.events.get(place).and_then(Write::answered_by);
 
-    // Earlier events of the same step may have led to it, later ones cannot.
+    // Leave out the links of the step's later events, which can't have led to this event.
     let own = known.links.iter();
     let own = own.filter(|link| link.event.is_none_or(|event| event <= place));
     let mut own: Vec<Link> = own.cloned().collect();
@@ -176,6 +176,7 @@ pub(super) fn why(
     let origin = origin(known);
     let commit = known.commit.clone().filter(|_| event.kind == "committed");
     let mut reasons = Vec::new();
+    // The steps still to visit, each with the ways in which it led to later steps.
     let mut wanted = SmallMap::<u64, Vec<(Reason, ReasonView)>>::new();
     for link in &own {
         let view = reason(timeline, link, &known.step);
@@ -274,7 +275,7 @@ fn commit(world: &World, step: &Step) -> Option<CommitView> {
 /// Describes a step in a few words: by its main event, or else by how it led to a later step.
 fn short(known: &Known, reasons: &[Reason]) -> String {
     let step = &known.step;
-    // An alert is noticed in some step, and leads to nothing.
+    // Skip alerts: they are raised in whichever step notices them, and cause nothing.
     let mut markers = step.events.iter().filter_map(|event| marker(step, event));
     let marker = markers.find(|marker| marker.kind != MarkerKind::Alert);
     let label = |message: &SentMessage| known.sent.get(&message.id).map_or("", |label| &**label);

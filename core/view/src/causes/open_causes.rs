@@ -47,7 +47,8 @@ pub(crate) struct OpenCauses {
     lost: SmallMap<(Address, Address), u64>,
     /// The step in which each link was cut, while it is.
     cuts: SmallMap<(NodeId, NodeId), u64>,
-    /// The step in which the model service got each question that it has not answered.
+    /// The step in which the model service got each question that it has not answered. The key is
+    /// the asking server's run and the question's number.
     asked: SmallMap<(u64, u64), u64>,
     /// What led to the latest step.
     links: Vec<Link>,
@@ -80,7 +81,8 @@ fn update<T: PartialEq>(slot: &mut Option<Since<T>>, value: Option<T>, step: u64
     }
 }
 
-/// Steps in which things started at a server. Those of the leader are empty on followers.
+/// The state of one server. Each bare `u64` but `changes` is the number of the step in which
+/// something began. The fields about leading are empty on followers.
 #[derive(Clone, Debug, Default)]
 struct ServerCauses {
     /// [`Node::changes`] at the last comparison.
@@ -196,6 +198,8 @@ impl OpenCauses {
         &mut self.servers[id.0 as usize - 1]
     }
 
+    /// Adds the earlier `step` to the causes of the latest step. Here and below, `explains` is the
+    /// index of the event that it explains, or `None` for the whole step.
     fn link(&mut self, step: u64, explains: Option<usize>, reason: Reason) {
         self.links.push(Link {
             step,
@@ -339,7 +343,8 @@ impl OpenCauses {
             }
             (SimEventKind::Client(ClientEvent::Answered(answered)), Place::Client(client)) => {
                 let (client, at) = (Address::Client(client), answered.invoked_at);
-                // The step is found by its time.
+                // The step 0 is a placeholder. `causes::links` finds the real step from the time
+                // `at`.
                 self.link(0, explains, Reason::Invoked { client, at });
             }
             _ => {}
@@ -582,7 +587,7 @@ impl OpenCauses {
         };
         if let Some(question) = message.question.filter(|_| lost.is_none()) {
             self.asked.insert(question, step);
-            // A service that is silent answers none of them.
+            // Forget the excess, because a silent service never removes a question by answering.
             while self.asked.len() > MAX_ASKED {
                 self.asked.pop_first();
             }

@@ -11,6 +11,7 @@ pub(super) const FAULT: &str = "fault";
 /// When the fault begins, after the first request.
 const BEGINS: Duration = Duration::millis(500);
 const LASTS: Duration = Duration::millis(2_500);
+/// A placeholder, like `FOLLOWER`: each run maps it to the server that has this role then.
 const LEADER: NodeId = NodeId(1);
 const FOLLOWER: NodeId = NodeId(2);
 const SLOWNESS: u32 = 20;
@@ -24,6 +25,8 @@ const ISOLATE: Ends = |node| [Action::Isolate { node }, Action::Heal {}];
 const PAUSE: Ends = |node| [Action::Pause { node }, Action::Resume { node }];
 const SLOW_DISK: Ends = |node| [SLOWNESS, 1].map(|factor| Action::SlowDisk { node, factor });
 
+/// Each fault's name, label, affected servers and actions. `NONE` affects no server, so its actions
+/// are unused.
 #[rustfmt::skip]
 const FAULTS: [(&str, &str, &[NodeId], Ends); 10] = [
     (NONE, "no fault", &[], CRASH),

@@ -10,8 +10,11 @@ use flotilla_sim::internal::Scenario;
 use flotilla_types::internal::units;
 use flotilla_types::{KnownBug, SettingKind};
 
-/// One field for two settings, which can't be changed far without each other.
+/// The path of one field that sets both the minimum and the maximum election timeout. A large
+/// change to only one of them would make the range invalid.
 pub(crate) const ELECTION_TIMEOUT: &str = "raft.election_timeout";
+/// The path of the field for the number of servers. A path is the name by which a change refers to
+/// a field.
 pub(super) const NODES: &str = "nodes";
 pub(super) const BUGS: &str = "mutants";
 /// A word with two uses. As a path, its value is the text of a scenario file. As a value, it means

@@ -98,7 +98,8 @@ impl Quality {
             Quality::Loss => ("%", "0% to 100%"),
         };
         let (field, value) = (self.name(), units::with_unit(typed, unit));
-        // The action knows how these values are written, and their limits.
+        // Parse the value as part of a `set_link` action between two dummy servers, to reuse that
+        // action's syntax and limits.
         let row = serde_json::json!({ "do": "set_link", "from": 1, "to": 2, field: value });
         let action = serde_json::from_value::<Action>(row).ok();
         let valid = action.filter(|action| action.validate(2, 0).is_ok());
@@ -233,7 +234,8 @@ pub(super) fn set(
         Quality::Loss => known.loss_ppm = limits.loss_ppm,
     }
 
-    // Only a bandwidth of its own frees a link from that of its sites.
+    // A link without a bandwidth falls back on that of its sites, so "unlimited" must be stored as
+    // the highest bandwidth.
     if quality == Quality::Bandwidth && plan.network.shares_bandwidth(&route) {
         limits.bandwidth.get_or_insert(Bandwidth::MAX);
     }

@@ -31,6 +31,7 @@ pub(super) fn workload(plan: &Plan) -> Option<&Workload> {
 /// Returns an endless workload for all clients: the plan's first one, or else that of a cache in
 /// front of a database.
 fn steady(plan: &Plan) -> Workload {
+    // 40 requests a second, for 100 keys.
     let usual = || Workload {
         reads_percent: 80,
         read_through: true,
@@ -267,6 +268,8 @@ pub(super) fn set_in_workloads(
         let Ok(Value::Object(mut row)) = serde_json::to_value(&*action) else {
             continue;
         };
+        // A field that gets no new text (a TTL of "none") stays unset. Text that isn't JSON, such
+        // as `2s`, becomes a string.
         row.remove(name);
         for (name, text) in &texts {
             row.insert(
@@ -282,6 +285,7 @@ pub(super) fn set_in_workloads(
                 message.rsplit("must be ").next().unwrap_or_default(),
             )
         })?;
+        // Only the workload's own limits matter here, so allow any client's number.
         let valid = action.validate(1, u32::MAX);
         valid.map_err(|error| ConfigError {
             field: path.clone(),

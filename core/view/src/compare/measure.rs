@@ -58,6 +58,7 @@ fn number(value: f64) -> String {
 }
 
 impl Measure {
+    /// Formats a value, given in the measure's `Unit`, for display.
     pub fn text(self, value: f64) -> String {
         match (self.unit(), value) {
             (Unit::Ppm, _) => format!("{}%", (value / 1e3).round() / 10.0),

@@ -127,14 +127,16 @@ pub(crate) fn of_commands<'a>(
 pub(super) struct Meter {
     commands: Commands,
     tally: Tally,
-    /// The safety checks. An incident has none, because its first steps are not observed.
+    /// The safety checks. They need every step of a run, so the simulation of a recorded incident,
+    /// whose first steps are not observed, has none.
     checker: Option<Checker>,
     /// The time of the first observed step, and the number of elections until then.
     began: Option<(Instant, u64)>,
     elections: Option<Measured>,
     catch_ups: CatchUps,
     catch_up: Option<Measured>,
-    /// After the end: how many commands count, and which of them are open.
+    /// Set when the measured period ends: the number of commands until then, and the indexes of
+    /// those that still await an answer.
     closed: Option<(usize, Vec<usize>)>,
     remarks: SmallSet<String>,
 }
@@ -151,6 +153,7 @@ impl Meter {
 
         let (_, before) = *self.began.get_or_insert((step.time, world.elections()));
         let elections = world.elections() - before;
+        // The measure's moment is that of the first new election. Later ones only raise the count.
         match &mut self.elections {
             Some(known) if known.value > 0 || elections == 0 => known.value = elections,
             _ => self.elections = Some(Measured::at(step.time, elections)),
@@ -169,6 +172,8 @@ impl Meter {
             };
             match what {
                 ClientEvent::Invoked(request) => {
+                    // `on_step` below counts a Redis connection's commands, so don't count the
+                    // request that carries them too.
                     let is_of_connection = world.has_connected(client)
                         && matches!(**request, Operation::Redis { .. } | Operation::Batch { .. });
                     if !is_of_connection {
@@ -177,6 +182,7 @@ impl Meter {
                 }
                 ClientEvent::Answered(answer) => {
                     let id = self.commands.answer(client, answer);
+                    // Without a reply, a refused request counts as failed.
                     if let (Some(id), OperationResult::Refused(_)) = (id, &answer.result) {
                         self.commands.all[id].reply = None;
                     }

@@ -49,7 +49,8 @@ pub(super) struct Plan {
     pub is_steady: bool,
     /// Sentences about the actions that are left out.
     notes: Vec<String>,
-    /// Sentences about its requests and its length, which a steady workload replaces.
+    /// Sentences about the scenario's requests and length. They are not shown if a steady workload
+    /// has replaced both.
     load_notes: Vec<String>,
 }
 
@@ -60,6 +61,7 @@ pub(super) struct Planned {
     pub action: Action,
     /// The leader at that time in the scenario's own run.
     pub leader: Option<NodeId>,
+    /// Whether the action was impossible in the scenario's own run too.
     pub was_refused: bool,
     /// Whether the action concerns a site. Its servers are then not remapped by role.
     pub is_of_site: bool,
@@ -167,7 +169,8 @@ impl OwnRun {
 impl Plan {
     pub fn of(scenario: &Scenario) -> Plan {
         let own = OwnRun::of(scenario);
-        // A site can fail before `add_server` gives it another server.
+        // Leave out the servers that `add_server` puts into a site later. Otherwise an earlier
+        // fault of all the site's servers wouldn't be recognized as a fault of the site.
         let mut sites = own.network.sites.clone();
         let is_placed = |node: &NodeId| {
             let mut all = scenario.actions.iter();
@@ -274,6 +277,7 @@ impl Plan {
         self.length = self.length.max(last + AFTER_LAST_ACTION[0]);
     }
 
+    /// Lets c1 read and write 100 keys from the first election on.
     fn add_load(&mut self) {
         let mut workload = Workload::new(ADDED_RATE, 100);
         (workload.client, workload.reads_percent) = (Some(ClientId(1)), 50);
@@ -308,6 +312,7 @@ impl Plan {
     fn add_link(&mut self, route: &Route, action: Action) {
         let has_sites = !self.network.sites.is_empty();
         let is_site = |action: &Action| matches!(action, Action::SetSite { .. });
+        // Find the action that creates the route's last end, as an index into either list.
         let (early, later) = match route {
             Route::Link(_, last) => {
                 let all = self.later.iter().enumerate();
@@ -333,7 +338,8 @@ impl Plan {
             let (place, at) = early.map_or((0, Instant::ZERO), |it| (it + 1, self.early[it].at));
             self.early.insert(place, TimedAction { at, action });
         } else {
-            // Only the roles of its ends tell this link from another.
+            // Without sites, links differ only by the roles of their ends. So set the limits after
+            // the first election, when the roles are known.
             self.add_first(action);
         }
     }
@@ -360,7 +366,8 @@ impl Plan {
         }
         run.is_measured = true;
 
-        // A wait for a leader postpones all later actions by the same time.
+        // `zero` is the time from which `after` counts. A wait for a leader moves it, and so
+        // postpones all later actions.
         for planned in &self.later {
             let due = zero + planned.after;
             run.until(due, |_| false);

@@ -4,7 +4,7 @@
 use super::variant::{BOTH, Pair, Variant, change};
 use crate::model::{CompareField, CompareQuestion, SettingChange};
 
-/// The question, what A has, and what B has instead.
+/// Each question, the changes that both sides get, and the further changes of side B.
 #[rustfmt::skip]
 const QUESTIONS: [(&str, &str, &str); 8] = [
     ("What does a crash of the leader cost?", "fault=none", "fault=crash-leader"),

@@ -130,6 +130,7 @@ impl Comparison<'_> {
         (!measure.is_like(real.value, &runs)).then_some(values)
     }
 
+    /// Tells whether A, which has the recorded settings, fails to reproduce the real incident.
     fn misses_incident(&self) -> bool {
         OF_INCIDENTS.iter().any(|it| self.unlike(*it).is_some())
     }
@@ -141,7 +142,7 @@ impl Comparison<'_> {
     }
 
     /// Tells whether the side with the higher hit rate has also had many more requests to fill its
-    /// cache.
+    /// cache. The hit rates then say little about the change itself.
     fn is_one_warmer(&self) -> bool {
         let both = self
             .verdict(Measure::HitRate)
@@ -209,7 +210,8 @@ impl Comparison<'_> {
         let mut noticed = Vec::from_iter(BY_WEIGHT.into_iter().filter_map(differing));
         noticed.retain(|(measure, _)| *measure != Measure::HitRate || !self.is_one_warmer());
 
-        // In a short run, most commands may fall into one election. Their wait is not a usual one.
+        // In a short run, most commands may wait for one election. So ignore a median wait that is
+        // at least half the time without a leader: it only repeats that outage.
         if let Some(outage) = self.verdict(Measure::Leaderless).filter(Verdict::is_large) {
             let longer = |it: &Verdict| it.typical[0].max(it.typical[1]);
             noticed.retain(|(measure, it)| {
@@ -218,8 +220,8 @@ impl Comparison<'_> {
             });
         }
 
-        // A wait that doubles says more than one that grows by a tenth, and less than one that
-        // grows tenfold.
+        // Move the less telling measures to the end: the answer rate, and times that change by a
+        // factor below 1.5, or below a fifth of the factor of the longest wait.
         let ratio = |Verdict {
                          typical: [a, b], ..
                      }: &Verdict| a.max(*b) / a.min(*b);
@@ -237,7 +239,8 @@ impl Comparison<'_> {
             found.copied()
         });
         match (better, worse) {
-            // Clients that write the keys that they miss get more answers from a worse cache.
+            // If the hit rate and the answer rate disagree, name only the hit rate: clients write
+            // the keys that they miss, so a worse cache yields more answers.
             (Some(one @ (Measure::HitRate, _)), Some((Measure::Answers, _)))
             | (Some((Measure::Answers, _)), Some(one @ (Measure::HitRate, _)))
             | (Some(one), None)
@@ -248,6 +251,7 @@ impl Comparison<'_> {
                     .into_iter()
                     .chain(LESSER.into_iter().filter_map(differing));
                 let visible = all.filter(|(measure, it)| measure.is_visible(*it));
+                // Prefer a large difference in catching up (`false` sorts first).
                 let found = visible
                     .min_by_key(|(measure, it)| *measure != Measure::CatchUp || !it.is_large())?;
                 Some(match found.0 {
@@ -312,7 +316,8 @@ impl Comparison<'_> {
         };
         let caveat = match measure {
             Measure::HitRate if self.is_one_warmer() => ". More answers fill a cache sooner".into(),
-            // A rare failure is no clear difference, and still matters.
+            // Count the runs with failures, which matter even if they are too rare to make a clear
+            // difference.
             Measure::Failed | Measure::FailedChecks | Measure::OutdatedReads if most > 0 => {
                 format!(
                     ". Runs with any: {} of A, {} of B",

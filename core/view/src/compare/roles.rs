@@ -35,6 +35,7 @@ struct Fault {
     kind: Kind,
     /// The affected servers, as the scenario names them.
     servers: Vec<NodeId>,
+    /// The mapping that was used when the fault began.
     places: Places,
     is_over: bool,
 }
@@ -132,6 +133,8 @@ impl Roles {
     pub fn carry(&mut self, action: &Action) -> Action {
         let (named, mut places) = (servers(action), self.places);
         if let Some((kind, ends)) = lasting(action) {
+            // Mending one link belongs to any open cut that shares a server with it. Other actions
+            // belong to a fault that affects all of their servers.
             let is_same = |fault: &&Fault| {
                 let mut shared = named.iter().map(|node| fault.servers.contains(node));
                 fault.kind == kind

@@ -16,8 +16,10 @@ pub(super) struct Tally {
     hits: u64,
     misses: u64,
     messages: u64,
-    /// By key: when each write was acknowledged, and the highest index of those until then.
+    /// For each key, its acknowledged writes in order: the time of the acknowledgement, and the
+    /// highest log index acknowledged for the key so far.
     written: BTreeMap<String, Vec<(Instant, u64)>>,
+    /// The number of reads that missed an acknowledged write, and when the latest was sent.
     outdated: Option<Measured>,
     leaderless_since: Option<Instant>,
     leaderless: Option<Measured>,

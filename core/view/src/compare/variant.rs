@@ -67,8 +67,9 @@ impl Variant {
         fields::all(&self.scenario, self.plan.as_ref())
     }
 
-    /// Makes a variant from the text of another scenario. If the text has the faults of this
-    /// scenario, they keep the meaning that they have here.
+    /// Makes a variant from the text of another scenario. If the text has the same faults as this
+    /// scenario, its plan is made with this scenario's seed and settings, so that the faults hit
+    /// the same roles on both sides.
     fn of_text(&self, text: &str) -> Result<Variant, ConfigError> {
         let scenario = Scenario::parse(text).map_err(|error| {
             ConfigError::new(
@@ -181,7 +182,8 @@ impl Variant {
 
     /// Returns the fields whose values differ in `other`.
     fn unlike(&self, other: &Variant) -> Vec<CompareField> {
-        // A link without limits of its own would repeat each change of `[network]`.
+        // Describe the other side's links with this side's `[network]`. Links inherit from that
+        // section, so one change there would otherwise be listed again for every link.
         let same_network = Scenario {
             network: self.scenario.network.clone(),
             ..other.scenario.clone()
@@ -274,6 +276,7 @@ impl Pair {
             base.check_path(path)?;
             list.push(change(path, value));
         }
+        // A change to requests that the scenario lacks needs a steady workload on both sides.
         if given(&of_a, LOAD).is_none() && of_a.iter().chain(&own).any(|it| base.lacks_load_for(it))
         {
             of_a.retain(|it| it.path != LOAD);

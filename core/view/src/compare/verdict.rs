@@ -80,8 +80,8 @@ impl Measure {
         else {
             return true;
         };
-        // Smaller differences come from what is not simulated, such as the time that a command
-        // takes.
+        // Tolerate a difference of `slack` (microseconds, or commands for `Failed`), which can come
+        // from what is not simulated, such as the time that a command takes.
         let slack = match self {
             Measure::Elections => return (typical - real as f64).abs() < 0.5,
             Measure::LongestWait => 50_000.0,
@@ -97,6 +97,7 @@ impl Measure {
 
 /// Returns the probability that fair coins fall at least this unevenly.
 fn sign_test(heads: u32, tails: u32) -> f64 {
+    // Sum the binomial coefficients of one tail, double for both tails, and divide by 2^throws.
     let throws = heads + tails;
     let (mut ways, mut sum) = (1.0, 1.0);
     for fewer in 1..=heads.min(tails) {

@@ -47,7 +47,7 @@ pub struct WindowQuery {
     pub to: u64,
     /// The maximum number of arrows, and of marks.
     pub limit: u32,
-    /// Hidden kinds of messages, as places in `kinds` of the answer.
+    /// The kinds of messages to hide, as indexes into `WindowView::kinds`.
     pub without: Vec<u32>,
     /// Whether to mark disk writes, applied entries and the like, too.
     pub traces: bool,
@@ -79,7 +79,7 @@ impl Reader {
         Reader { replay, writer }
     }
 
-    /// Reads the next step, up to `upto`.
+    /// Reads the next step. Returns false if step `upto` or the end of the run was already reached.
     fn next(&mut self, timeline: &Timeline<RunObserver>, upto: u64) -> bool {
         let Some(step) = self.replay.next(timeline, upto) else {
             return false;
@@ -149,6 +149,7 @@ impl Source<'_> {
             servers: self.servers,
             kinds: MessageKind::of_all_levels().collect(),
             counts,
+            // 0 means that nothing was merged, so report at least 1 for thinned slices.
             merged_within: merged_within.max(u64::from(self.is_thinned)),
             arrows: arrow_columns(&arrows),
             marks: mark_columns(&marks),
@@ -201,7 +202,7 @@ impl Diagram {
         let Some(known) = known.filter(|known| !Arc::ptr_eq(known, now)) else {
             return;
         };
-        // Another number of servers moves the lanes of the clients.
+        // If the number of servers differs, keep nothing, because the clients' lanes have moved.
         let upto = match branch_point(&known, now).filter(|_| known.servers() == now.servers()) {
             Some(time) => timeline.step_at(Instant(time.0.saturating_sub(1))),
             None => 0,

@@ -114,7 +114,7 @@ pub(crate) struct Mark {
     pub kind: &'static str,
     pub weight: Weight,
     pub count: u64,
-    /// The last entry that the server commits by it; 0 for other events.
+    /// The new commit index if the event is a commit, or else 0.
     pub commits: Index,
 }
 
@@ -237,6 +237,7 @@ impl Writer {
     /// Returns the arrow of a message that has not arrived.
     pub fn in_flight(&self, message: &SentMessage) -> Arrow {
         let label = self.labels.get(&message.id).cloned().unwrap_or_default();
+        // No step has ended the message yet, which the step number 0 stands for.
         let expected = (0, message.arrives_at);
         Arrow::new(self.lanes, message, label, Fate::InFlight, expected)
     }
@@ -262,7 +263,7 @@ impl Writer {
     }
 
     fn mark(&mut self, step: &Step, (place, event): (usize, &SimEvent)) {
-        // Arrows show these events.
+        // These events get no mark, because arrows show them.
         if matches!(
             event.kind,
             SimEventKind::Sent { .. } | SimEventKind::Delivered { .. }
@@ -392,7 +393,8 @@ pub(super) fn thin<T>(
             within * 2
         };
         few = merge(&few, within);
-        // There are more kinds than `max`.
+        // Give up before the gap overflows. Items of different kinds or lanes never merge, so more
+        // than `max` may remain.
         if few.len() == before && within > u64::MAX / 4 {
             break;
         }

@@ -117,6 +117,7 @@ pub(crate) fn label(action: &Action) -> String {
     }
 }
 
+/// Describes an action in a whole sentence: `n3 restarts.`
 pub(crate) fn sentence(action: &Action) -> String {
     match action {
         Action::Crash { node, .. } => format!("{node} crashes and loses its memory."),
@@ -431,7 +432,7 @@ pub(crate) fn explain(action: &Action) -> Explanation {
     }
 }
 
-/// Returns the caption of an event that is known before it happens.
+/// Returns the caption of the event that an action will cause, so that both use the same words.
 fn caption(node: NodeId, event: &SimEventKind) -> String {
     world::explain(Place::Node(node), event).caption
 }

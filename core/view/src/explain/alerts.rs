@@ -41,6 +41,7 @@ fn setting(kind: AlertKind) -> Option<&'static str> {
     })
 }
 
+/// Adds the rule behind an alert: its threshold setting, or else a reference to the manual.
 fn by_setting(explanation: Explanation, kind: AlertKind) -> Explanation {
     match setting(kind) {
         Some(setting) => explanation.by(&format!("Threshold {setting}"), "Configuration"),
@@ -233,7 +234,8 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
                 span(advised.times(2))
             ),
         ),
-        // Simulated servers have no addresses and no certificates.
+        // These alerts get only their general description. They never occur in a simulation, whose
+        // servers have no addresses or certificates.
         Alert::DuplicateServer { .. } | Alert::CertificateEndsSoon { .. } | Alert::CertificateEnded { .. } | Alert::RenewalFailed { .. } => {
             (format!("{node}: {}.", alert.kind().title()), alert.kind().cause())
         }

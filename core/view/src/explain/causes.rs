@@ -149,7 +149,9 @@ fn sent(message: &SentMessage) -> String {
     format!("{from} sent {to} {}", a_message(message.kind))
 }
 
-/// Describes a step in a few words by the message that it sent: `n3 stored entry 13`.
+/// Describes a step in a few words by the message that it sent: `n3 stored entry 13`. `label` is
+/// the message's label on the stage, such as `append 13` or `stored 13`. That of a refused vote
+/// begins with `no`.
 pub(crate) fn short_message(message: &SentMessage, label: &str) -> String {
     let (from, to) = (message.from, message.to);
     let granted = !label.starts_with("no ");

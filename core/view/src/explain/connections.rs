@@ -9,6 +9,7 @@ use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
 
 pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
     let (client, connection) = (event.client, connection_name(event.connection));
+    // The caption quotes six words at most. If that cuts the text, the reason has all of it.
     let told = |start: &str, what: String| {
         let (short, whole) = quote(what, 6);
         (

@@ -137,7 +137,8 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
                 Some(format!("Its log now ends at {}.", entry(*last))),
             )
         }
-        // Only a known bug removes entries that match the leader's.
+        // Equal terms mean that the entries matched the leader's. Only a known bug removes such
+        // entries, so no rule is cited.
         Event::LogTruncated { first, last, term } if first.term == *term => {
             let removed = entries(first.index, last.index);
             story("truncated", format!("{node} removes {removed}."), None)
@@ -425,7 +426,8 @@ fn pre_candidate(node: NodeId, term: Term, why: &CampaignReason) -> Explanation 
         campaign_reason(why)
     );
     match why {
-        // Repeated attempts are only a detail.
+        // A repeated attempt gets the lower weight `detail`, so that retries don't flood the list
+        // of events.
         CampaignReason::NoMajority { .. } => detail(
             "pre-candidate",
             format!("{node} asks again: {because}."),

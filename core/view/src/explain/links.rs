@@ -48,6 +48,8 @@ pub(super) fn changed(route: &Route, limits: &LinkLimits, is_one_way: bool) -> E
     story("link-changed", format!("The {name} changes."), Some(reason))
 }
 
+/// Explains that a site, such as a data center, now consists of `nodes`. Its name is cut to two
+/// words to fit the caption.
 pub(super) fn site_changed(name: &str, nodes: &[NodeId]) -> Explanation {
     let name = quote(name.into(), 2).0;
     let caption = match nodes {

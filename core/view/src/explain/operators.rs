@@ -14,6 +14,8 @@ const DIGESTS: &str = "Servers compare what they have applied";
 
 const NEXT_START: &str = "It reads its settings when it starts.";
 
+/// Explains that a server's calendar clock is now `offset` microseconds ahead, or behind if
+/// negative.
 pub(super) fn calendar_set(place: Place, offset: i64) -> Explanation {
     let by = Duration(offset.unsigned_abs());
     let how = match offset {

@@ -16,8 +16,8 @@ pub(crate) fn explain(node: NodeId, finding: &Finding) -> Explanation {
         Finding::Ready { last, .. } if last.0 > 0 => story("recovered", caption, reason),
         Finding::SetAside { .. } => detail("set-aside", caption, reason),
         _ if as_it_should_be => detail("recovery", caption, reason),
-        // A repair that keeps the vote is a detail: it follows from the crash or from a graver
-        // finding.
+        // A finding that doesn't put the vote on hold is only a detail, because its cause (the
+        // crash, or a graver finding) has an event of its own.
         _ if row.outcome < Outcome::VoteOnHold => detail(row.id, caption, reason),
         _ => story(row.id, caption, reason),
     };

@@ -46,6 +46,7 @@ pub(super) fn refused(node: NodeId, from: Address, known: Incarnation) -> Explan
     .by(RULE, SOURCE)
 }
 
+/// Explains that a follower's log ends at `last`, although it had acknowledged entry `matched`.
 pub(super) fn denied(
     node: NodeId,
     follower: NodeId,

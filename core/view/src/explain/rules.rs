@@ -55,6 +55,7 @@ pub(crate) fn decision(node: NodeId, decision: &RuleDecision) -> Explanation {
 pub(crate) fn values(decision: &RuleDecision) -> impl Iterator<Item = (&'static str, String)> {
     let names = decision.question.kind().values().iter();
     names.zip(&decision.values).map(|((name, _), value)| {
+        // Rules see only numbers, so 0 stands for no vote or no entry.
         let text = match (*name, value) {
             ("voted_for" | "my_prev_term", 0) => "none".into(),
             ("voted_for" | "candidate", _) => format!("n{value}"),

@@ -290,8 +290,8 @@ fn applied(node: NodeId, index: Index, command: &LogCommand, taken: Execution) -
             reason(Some(what)),
         )
         .by("Client sessions", &dissertation("6.3")),
-        // A session that is open refuses what its client has acknowledged, or what is too far
-        // ahead.
+        // The caption doesn't say "expired", because an open session also refuses requests: those
+        // whose answer the client has acknowledged, and those numbered too far ahead.
         Execution::Refused => detail(
             "refused",
             format!("{node} skips entry {index}: the client's session no longer accepts it."),

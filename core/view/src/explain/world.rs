@@ -527,6 +527,8 @@ fn sides(cuts: &[(NodeId, NodeId)]) -> Option<(Vec<NodeId>, Vec<NodeId>)> {
     (all && cuts.len() == 2 * one.len() * other.len()).then_some((one, other))
 }
 
+/// Explains an order to time out. `waits` is how long the server must wait first, or `None` until
+/// its vote is stored.
 fn timeout_ordered(node: Place, waits: Option<Duration>, leader: Option<NodeId>) -> Explanation {
     let (caption, reason) = match (waits, leader) {
         (Some(Duration::ZERO), _) => (

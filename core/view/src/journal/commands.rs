@@ -82,10 +82,11 @@ pub(crate) struct Command {
     pub database: u8,
     /// The name and the arguments. Empty if it was sent before the recording.
     pub words: Vec<Bytes>,
-    /// The bytes of all its words, or of its transaction. Without an entry, only of what a
-    /// recording has of them.
+    /// The size in bytes of its words, or of its whole transaction. Until it has an entry this may
+    /// be too low, because a recording truncates long commands.
     pub size: u64,
-    /// The length of each word as it was sent, if one is long.
+    /// The original length of each word. Empty unless a word is long enough for a recording to
+    /// truncate it.
     pub lengths: Vec<usize>,
     pub sent: Instant,
     /// When its reply came or its connection closed.
@@ -155,6 +156,8 @@ impl Command {
 
     /// Returns its reply if that is an error, or the first error in the reply to a transaction.
     pub fn error(&self) -> Option<&[u8]> {
+        // Walk through the lines of RESP. Skip the contents of strings, which could look like
+        // errors. Each `2` is a CRLF.
         let mut rest = &self.reply.as_ref()?[..];
         loop {
             let (kind, line) = rest.split_first()?;
@@ -247,6 +250,8 @@ impl Commands {
                 run,
                 took,
             } => {
+                // A script's keys and arguments follow three words: EVAL, the script, and the
+                // number of keys.
                 let is_it = |(by, id): &(NodeId, usize)| {
                     *by == node
                         && words_digest(&mut self.all[*id].words.iter().skip(3)) == arguments
@@ -261,8 +266,8 @@ impl Commands {
         }
     }
 
-    /// Takes a record of a run whose connections are followed too. `world` is the state after its
-    /// step.
+    /// Updates the commands from a journal record. Connection traffic comes separately, through
+    /// `on_step` or `on_note`. `world` is the state after the record's step.
     pub fn on_record(&mut self, world: &World, record: Record) {
         let (time, step) = (record.time, record.step());
         match record.what {
@@ -352,6 +357,8 @@ impl Commands {
         {
             own.database = database;
         }
+        // Time 0 stands for a command from before the recording. Only count it, to keep the replies
+        // in step.
         if sent == Instant::ZERO {
             own.unknown += 1;
             return;
@@ -399,7 +406,8 @@ impl Commands {
     fn add(&mut self, command: Command) {
         let own = &mut self.connections[command.connection];
         own.unanswered.push_back(self.all.len());
-        // A client can also read through the log.
+        // A direct request may get an entry even if it only reads, because reads can go through the
+        // log.
         if command.writes || own.is_client {
             self.unapplied.insert((command.digest, self.all.len()));
         }
@@ -430,7 +438,8 @@ impl Commands {
         let command = &mut self.all[id];
         (command.ended, command.reply) = (Some(time), reply);
         let is_open = command.writes && command.is_uncertain() && !command.is_settled;
-        // A later answer may name the entry of a request that was given up.
+        // A direct write that was given up stays in `unconfirmed`, because a later answer may show
+        // that its entry belongs to an equal request.
         if !(is_open && self.connections[command.connection].is_client) {
             self.unconfirmed.remove(&(command.digest, id));
         }

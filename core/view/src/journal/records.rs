@@ -28,8 +28,8 @@ pub(crate) struct Record {
 pub(crate) enum What {
     Asked(ClientId, Arc<Request>),
     Answered(ClientId, Arc<Answered>),
-    /// The first server applied this operation. `Removed` is also recorded only for the first
-    /// server.
+    /// An operation was applied. Like `Removed`, it is recorded once, for the server that applies
+    /// the entry first.
     Applied(Index, Box<Applied>),
     Removed(Index, Box<Removed>),
     /// The connections of a recorded server have ended.
@@ -168,7 +168,8 @@ impl Reader {
                 one => core::slice::from_ref(one),
             });
 
-        // Operations behind the last answer did not run.
+        // A series can stop early. Its operations without an answer did not run, so they get no
+        // record.
         let count = answers.map_or(usize::MAX, <[Answer]>::len);
         for (place, operation) in requests(entry).iter().enumerate().take(count) {
             let answer = answers.map(|all| &all[place]);

@@ -50,6 +50,8 @@ pub(crate) fn within(list: &[EntriesView], first: u64, last: u64) -> Vec<Entries
 /// `lacking`.
 pub(crate) fn mark(list: &mut Vec<EntriesView>, (first, last): (u64, u64), lacking: EntriesLook) {
     let mut marked = within(list, first, last);
+    // Find the gaps by pairing the index after each item with the start of the next. Their term is
+    // 0, for unknown.
     let ends = marked.iter().map(|one| one.last + 1);
     let begins = marked.iter().map(|one| one.first);
     let gaps = [first]

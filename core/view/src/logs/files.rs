@@ -118,7 +118,8 @@ impl Files {
         };
         own.note = own_note(&own);
 
-        // A server keeps the snapshot before the newest, which says nothing new.
+        // Leave out the server's intact snapshots up to the one in use: keeping an older one is
+        // normal, and not worth a row.
         let matters = |one: &&SnapshotFound| !is_own(one) || one.covers.index.0 > covered;
         let others = self.snapshots.iter().filter(matters);
         let others = others.filter(|one| !self.is_foreign(one)).take(2);
@@ -131,6 +132,7 @@ impl Files {
             ..LogRow::default()
         }));
 
+        // If the server's own row is empty, the next row takes its place.
         if rows.len() > 1 && rows[0].bars.is_empty() && rows[0].entries.is_empty() {
             rows.remove(0);
             let owner = self.owners().find_map(|owner| self.stranger(owner));

@@ -58,7 +58,8 @@ impl Logs {
             Some(replica) => running::rows(world, node, replica),
             None => self.on_disk(world, node).clone(),
         };
-        // A real disk may have stored a write that its server did not live to see.
+        // Turn `44 on its disk` into `at least 44 on its disk` for a recorded server that is down:
+        // its disk may have finished a write that the recording lacks.
         if let Some(own) = rows
             .first_mut()
             .filter(|_| world.is_replay() && node.replica().is_none())

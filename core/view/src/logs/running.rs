@@ -93,7 +93,8 @@ fn failed_read(world: &World, node: &Node) -> Option<String> {
 }
 
 /// Splits the log into ranges that are drawn alike. It goes back from the newest entry, each time
-/// to the nearest index at which something changes.
+/// to the nearest index at which something changes. The entries up to `skipped` are drawn as never
+/// applied.
 fn entries(raft: &Raft, reference: &Log, skipped: Index) -> Vec<EntriesView> {
     let (log, stored) = (raft.log(), stored_last(raft));
     let mut newest_first = Vec::new();
@@ -148,7 +149,8 @@ fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
         }
         _ => "from other terms".into(),
     };
-    // A follower may know that an entry is committed before it has stored it.
+    // Unstored entries are sought in the whole row, not only in `open`, because a follower may
+    // learn of a commit before it has stored the entry.
     let agreeing = |list: &[EntriesView], look| {
         let those = list.iter().filter(|one| !one.differs && one.look == look);
         those.copied().collect()

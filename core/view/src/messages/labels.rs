@@ -104,7 +104,7 @@ fn rejection_label(conflict: &Conflict, term: Term) -> String {
     match conflict.conflicting {
         Some(held) => format!("no, my {asked} is from term {}", held.term),
         None if conflict.last < asked => format!("no, my log {}", ends_at(conflict.last)),
-        // It has the entry, so the sender's term is over.
+        // The logs don't conflict, so the append was rejected for its outdated term.
         None => format!("no, I am in term {term}"),
     }
 }

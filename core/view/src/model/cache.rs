@@ -41,7 +41,8 @@ border! {
         pub version: u64,
         /// Bytes of key and value.
         pub size: u64,
-        /// What the eviction policy counts: up to three for S3-FIFO, none for LRU.
+        /// How many uses the eviction policy has counted: up to three for S3-FIFO, always 0 for
+        /// LRU.
         pub uses: u8,
         /// Its position in the policy's queue. With LRU, a higher one means a more recent use.
         pub place: u64,
@@ -100,7 +101,7 @@ border! {
         /// The number of requests to the service since the server started.
         pub requests: u64,
         pub waiting: bool,
-        /// Useless answers in a row.
+        /// How many requests in a row got no usable answer.
         pub failures: u32,
         /// Until when the leader does not ask.
         pub paused_until: Option<u64>,
@@ -129,7 +130,8 @@ border! {
         pub pending: u64,
     }
 
-    /// How many keys the clients' reads found over time.
+    /// How many keys the clients' reads found over time. `hits` and `misses` have one count for
+    /// each span of time.
     pub struct HitsView {
         /// The length of each span, in microseconds.
         pub span: u64,

@@ -46,15 +46,16 @@ border! {
 
     /// A link from an earlier step to a later one.
     pub struct ReasonView {
-        /// The earlier step, at `since` and `from`.
+        /// The number of the earlier step. `since` is its time, and `from` its place, such as `n1`.
         pub cause: u64,
         pub since: u64,
         pub from: String,
-        /// The later step, at `until` and `to`.
+        /// The number of the later step. `until` is its time, and `to` its place.
         pub effect: u64,
         pub until: u64,
         pub to: String,
         pub kind: ReasonKind,
+        /// The id of the message that links the steps, if one does.
         pub message: Option<u64>,
         /// The link in words, with the numbers.
         pub sentence: String,

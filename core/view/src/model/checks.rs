@@ -59,7 +59,7 @@ border! {
     pub struct RequestLabel {
         /// The full label: `SET color red`, `GET color: red`.
         pub full: String,
-        /// The short label: `set color`.
+        /// The short label: `SET color`.
         pub short: String,
         /// What it has written or read.
         pub value: Option<String>,
@@ -71,7 +71,7 @@ border! {
     }
 
     pub struct OperationView {
-        /// Its place among all starts and ends of requests.
+        /// The position of the request's start in the sequence of all starts and ends of requests.
         pub id: u64,
         pub client: u32,
         pub text: String,
@@ -114,8 +114,8 @@ border! {
         /// The check gave up.
         Undecided,
         Contradicted,
-        /// The check looks for no order of such requests. The log orders Redis commands, and
-        /// another check has their replies.
+        /// It was answered, but is not checked for linearizability. That applies to Redis commands,
+        /// which the log orders, and whose replies another check verifies.
         Answered,
     }
 
@@ -146,7 +146,7 @@ pub struct HistoryQuery {
     pub key: Option<String>,
     /// Only requests that began until this time.
     pub until: Option<u64>,
-    /// Only requests of the contradiction at this place.
+    /// Only the requests of the contradiction with this index in `HistoryView::contradictions`.
     pub contradiction: Option<u32>,
     /// The maximum number of requests. The newest ones are returned.
     pub limit: u32,

@@ -49,10 +49,11 @@ border! {
         pub seeds: u32,
         /// The title of a recording's incident.
         pub incident: Option<String>,
-        /// How that incident really went, as in `RunOutcome`.
+        /// The measures of the real incident, in the order of `RunOutcome::measured`. Empty without
+        /// an incident.
         pub real: Vec<Option<Measured>>,
         pub notes: Vec<String>,
-        /// What A and B both have, unlike the scenario, in words.
+        /// The changes to the scenario that A and B share, in words.
         #[serde(default)]
         pub shared: String,
         /// Sentences about changes that are given twice or have no effect.
@@ -117,7 +118,8 @@ border! {
         pub label: String,
         /// 0 for A, 1 for B, and none for the real incident.
         pub side: Option<usize>,
-        /// The mean of counts, and else the median.
+        /// The typical value of the runs, formatted: the mean if the measure is a count, or else
+        /// the median.
         pub typical: String,
         /// One dot for each run, sorted by value.
         pub dots: Vec<RunDot>,

@@ -49,7 +49,8 @@ border! {
         pub fate: Vec<u32>,
         /// How many messages it stands for.
         pub count: Vec<u64>,
-        /// What it says, if there are few enough arrows to read that; else the column is empty.
+        /// The message's label. The column is empty if there are too many arrows to leave room for
+        /// labels.
         pub label: Vec<String>,
     }
 
@@ -65,7 +66,7 @@ border! {
         pub weight: Vec<u32>,
         /// How many events it stands for.
         pub count: Vec<u64>,
-        /// The last entry that the server commits by it; 0 for other events.
+        /// The new commit index if the event is a commit, or else 0.
         pub commits: Vec<u64>,
     }
 
@@ -88,6 +89,7 @@ border! {
         PreCandidate,
         Candidate,
         Leader,
+        /// The recording doesn't cover the server at this time.
         Unrecorded,
     }
 

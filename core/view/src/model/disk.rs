@@ -28,7 +28,7 @@ border! {
         pub last_crash: Option<CrashView>,
     }
 
-    /// The newest state records of the log.
+    /// The term, vote, commit index and snapshot that the log's files last recorded.
     pub struct ManifestView {
         pub term: u64,
         pub vote: Option<u32>,

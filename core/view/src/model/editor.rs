@@ -14,7 +14,8 @@ border! {
         pub actions: Vec<(u64, usize)>,
     }
 
-    /// A text, and a part of the scenario that goes with it.
+    /// A text with a range of the scenario's source, such as a message and the part that it is
+    /// about.
     #[non_exhaustive]
     pub struct MarkedText {
         pub text: String,

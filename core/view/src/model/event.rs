@@ -5,7 +5,7 @@ use serde::Serialize;
 
 border! {
     pub struct EventView {
-        /// The step times 1000, plus its place in the step.
+        /// The step's number times 1000, plus the event's index in the step.
         pub id: u64,
         pub step: u64,
         pub time: u64,
@@ -81,7 +81,7 @@ border! {
     }
 }
 
-/// What lessons ask of an event besides its kind.
+/// The details of an event by which the page's lessons check that a task is done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(tag = "is", rename_all = "camelCase")]

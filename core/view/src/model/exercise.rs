@@ -19,7 +19,7 @@ border! {
     /// Something that is true at the end of a run, and that an exercise can ask for.
     #[non_exhaustive]
     pub struct GoalChoice {
-        /// Its field of `[expect]`.
+        /// The goal's key in the scenario's `[expect]` table.
         pub name: String,
         pub what: String,
         /// Whether the goal is met even without the actions of the solution.
@@ -30,7 +30,7 @@ border! {
     #[non_exhaustive]
     pub struct ExerciseChoices {
         pub goals: Vec<GoalChoice>,
-        /// The `do` of each action of the solution.
+        /// The kinds of action that the solution uses, as a scenario names them after `do =`.
         pub verbs: Vec<String>,
     }
 

@@ -69,11 +69,14 @@ border! {
         pub end: u64,
     }
 
+    /// The progress of shrinking a failed scenario: the attempts so far, and the smallest size that
+    /// still fails.
     pub struct ShrinkView {
         pub runs: u64,
         pub size: SizeView,
     }
 
+    /// The result of shrinking: `found` is the smallest scenario that still fails.
     pub struct ShrunkView {
         pub runs: u64,
         /// Whether all remaining actions are needed.

@@ -25,7 +25,7 @@ border! {
         pub safe_through: u64,
         /// Which entries are safe, then which can be lost, then which are undecided.
         pub entries: Vec<LogClaim>,
-        /// The loss that a run from these logs can show.
+        /// An entry that a run from these logs can be made to lose, if there is one.
         pub loss: Option<LogLoss>,
     }
 
@@ -45,7 +45,7 @@ border! {
         pub name: String,
         pub terms: Vec<u64>,
         pub is_down: bool,
-        /// Whether it runs, and wins if it is the first to time out.
+        /// Whether the server is up, and would win an election if it timed out first.
         pub can_win: bool,
         /// `can win, with n3 and n4`
         pub election: String,

@@ -9,8 +9,8 @@ border! {
         /// The short name of the cluster: `7c02`.
         pub cluster: String,
         pub servers: Vec<ServerLog>,
-        /// The recoveries that are key events, in all that was played. Each has a mark on the
-        /// timeline.
+        /// The recoveries so far that set data aside, put a vote on hold or refused to start. Each
+        /// has a mark on the timeline.
         pub key_recoveries: Vec<KeyRecovery>,
     }
 
@@ -60,6 +60,7 @@ border! {
         Cache,
     }
 
+    /// How the page colors a text: as normal, as a warning or as an error.
     #[derive(Copy, Default)]
     #[non_exhaustive]
     pub enum Tone {
@@ -118,7 +119,8 @@ border! {
         Stored,
         /// In memory only.
         Unstored,
-        /// Committed, but the cache never applies them.
+        /// Committed, but never applied, because a known bug has filled the cache from another
+        /// cluster's snapshot.
         Skipped,
         /// They should be on the disk, but are damaged or gone.
         Missing,

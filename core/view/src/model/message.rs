@@ -11,7 +11,7 @@ border! {
         pub from: String,
         pub to: String,
         pub kind: MessageKind,
-        /// What the drawing shows beside it: `+3`, `yes`, `40%`.
+        /// What the drawing shows beside the message: `append 13`, `stored 13`.
         pub label: String,
         /// The sender's term; none for clients.
         pub term: Option<u64>,
@@ -21,7 +21,7 @@ border! {
 
     pub struct MessageDetail {
         pub view: MessageView,
-        /// What it says.
+        /// The message's meaning, as a sentence.
         pub sentence: String,
         pub fields: Vec<Field>,
     }

@@ -13,8 +13,8 @@ border! {
         pub links: Vec<StageLink>,
         /// The defaults from the scenario's `[network]`.
         pub usual: LinkValues,
-        /// The sides of a partition, sorted by their first servers. Empty unless exactly the links
-        /// between them fail.
+        /// The sides of a partition, sorted by their first servers. Empty unless all links between
+        /// the sides fail, and none within a side.
         pub sides: Vec<StageSide>,
     }
 

@@ -24,7 +24,8 @@ border! {
         pub event: u64,
         /// The time from the first attempt to the reply.
         pub took: u64,
-        /// After WATCH, what the batch of its transaction begins with.
+        /// For WATCH, the checks that the watched keys are unchanged. The next transaction must
+        /// begin with them.
         pub conditions: Vec<Operation>,
     }
 
@@ -37,7 +38,8 @@ border! {
         /// Where it runs.
         #[cfg_attr(feature = "typescript", tsify(type = "'cache' | 'script' | 'connection'"))]
         pub runs: &'static str,
-        /// Whether it may wait on a connection. The action `redis` gets the reply of one attempt.
+        /// Whether it is a blocking command. It blocks only on a connection: a scenario's action
+        /// `redis` tries it once and returns that reply.
         pub blocks: bool,
     }
 }

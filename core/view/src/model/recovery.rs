@@ -14,7 +14,7 @@ border! {
         pub is_key_event: bool,
         /// Read, compare, decide and, unless the start was refused, catch up.
         pub phases: Vec<RecoveryPhase>,
-        /// Whether nothing is left of the last phase at the moment shown.
+        /// Whether the last phase has ended by the moment shown.
         pub is_over: bool,
         /// Whether the server trusted a snapshot without a check, which is a known bug. None if
         /// there is no snapshot to trust.
@@ -32,7 +32,8 @@ border! {
         pub table: Vec<ComparedView>,
         /// The explanation, in paragraphs.
         pub text: Vec<String>,
-        /// The server's rows. Empty while it catches up: then they are those of the moment shown.
+        /// The server's rows in the drawing of logs. Empty in the catch-up phase, for which the
+        /// page draws the current rows.
         pub rows: Vec<LogRow>,
     }
 

@@ -12,7 +12,7 @@ border! {
         pub raft: String,
         /// The name and the meaning of each value that it sees.
         pub values: Vec<(String, String)>,
-        /// The most names, numbers and signs that it can have.
+        /// The maximum number of tokens (names, numbers and operators) in a reader's expression.
         pub words: u32,
     }
 

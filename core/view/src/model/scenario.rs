@@ -20,7 +20,7 @@ border! {
     pub struct ScenarioView {
         pub name: String,
         pub about: String,
-        /// Below 2^53, so that JavaScript can hold it.
+        /// The seed. It is below 2^53, so that a JavaScript number can hold it.
         pub seed: u64,
         pub nodes: u32,
         /// The actions of the scenario and those done by hand, sorted by time.

@@ -98,6 +98,7 @@ border! {
     pub struct ClockView {
         /// How much faster than simulated time it runs, in parts per million.
         pub drift_ppm: i64,
+        /// When the clock was last set, or its drift changed.
         pub changed_at: u64,
         /// Microseconds ahead of simulated time at `changed_at`; negative when behind.
         pub ahead: i64,
@@ -122,8 +123,8 @@ border! {
         pub length: u64,
     }
 
-    /// A server that has heard from a leader votes for no other until then (Raft dissertation,
-    /// section 4.2.3).
+    /// The time until which a server that has heard from a leader votes for no other (Raft
+    /// dissertation, section 4.2.3).
     pub struct StickinessView {
         pub until: u64,
     }
@@ -151,6 +152,7 @@ border! {
         pub snapshot: Option<SnapshotProgressView>,
     }
 
+    /// The progress of sending a snapshot, in bytes.
     pub struct SnapshotProgressView {
         pub acknowledged: u64,
         pub sent: u64,

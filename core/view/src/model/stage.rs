@@ -41,7 +41,8 @@ border! {
     #[non_exhaustive]
     pub struct StageTable {
         pub text: String,
-        /// No action has happened yet, so the answers about the table still hold.
+        /// Whether no action has happened yet, so that the page's analysis of these logs still
+        /// holds.
         pub is_at_rest: bool,
         /// The terms of the entries that the table proves safe. An exercise hides them.
         pub safe: Option<Vec<u64>>,
@@ -118,7 +119,7 @@ border! {
         pub text: String,
         /// The first key that it names.
         pub key: Option<KeyName>,
-        /// Whether it names the key that is followed.
+        /// Whether it names the key that the reader has chosen to follow.
         pub is_followed: bool,
         /// Whether it is about sessions, settings or time, and has no command of a client.
         pub is_housekeeping: bool,
@@ -138,9 +139,9 @@ border! {
         pub told: String,
         pub waits: bool,
         pub tone: Tone,
-        /// While it waits, the reply that came just before it asked.
+        /// While the client waits: the reply to its previous command, if that came just before.
         pub previous: Option<String>,
-        /// What it believes of the story's lock: `holds the lock`.
+        /// In a story about a lock, what the client believes: `holds the lock`.
         pub lock: Option<String>,
         /// Whether the reply came from a cluster that another has replaced since.
         pub is_of_old_cluster: bool,

@@ -12,7 +12,8 @@ border! {
         pub steps: Vec<StoryStepView>,
         /// The key of the first request, for the caches to show.
         pub key: Option<String>,
-        /// Whether too few servers are left, so that only a rescue helps if they stay away.
+        /// Whether too few servers are left for a majority. If the others never return, an operator
+        /// must rescue the cluster from a survivor's data.
         pub needs_rescue: bool,
         /// Whether a request of these actions is still followed at the last step.
         pub has_open_request: bool,

@@ -45,7 +45,8 @@ border! {
     #[non_exhaustive]
     pub struct IncidentView {
         pub title: String,
-        /// How often it happened. `time`, the first line and the steps are of the worst time.
+        /// How often the incident happened. `time`, the first line and the steps describe the worst
+        /// occurrence.
         pub times: usize,
         pub time: u64,
         pub lines: Vec<Vec<Phrase>>,
@@ -56,7 +57,7 @@ border! {
     #[non_exhaustive]
     pub struct Phrase {
         pub text: String,
-        /// The commands of the incident that it is about.
+        /// The group of the incident's commands that the phrase links to, if any.
         pub commands: Option<Affected>,
         /// Whether it is a client's own text: a command, a reply or a name.
         pub is_code: bool,
@@ -135,7 +136,8 @@ border! {
         pub applied_at: u64,
     }
 
-    /// What is played of a recording, and how that part really went.
+    /// The part of a recording that an estimate simulates again with other settings, and the waits
+    /// that were recorded in it.
     #[non_exhaustive]
     pub struct EstimatePlan {
         pub from: u64,

@@ -21,7 +21,7 @@ border! {
         pub branched_at: Option<u64>,
         /// The name that its parent branch had then.
         pub from: Option<String>,
-        /// The moment shown when it was left.
+        /// The moment that was shown when the reader last switched away from this branch.
         pub left: u64,
         pub left_step: u64,
         /// The latest moment simulated on it.
@@ -47,7 +47,8 @@ border! {
     /// What one branch has and the other does not.
     pub struct SideView {
         pub name: String,
-        /// Why the branches differ, at whatever moment they are compared.
+        /// The actions that only this branch has, including those after the moment of the
+        /// comparison.
         pub actions: Vec<OwnAction>,
         /// The first events that happened only here.
         pub events: Vec<EventView>,

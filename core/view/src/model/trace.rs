@@ -19,7 +19,7 @@ border! {
         pub fields: Vec<&'static str>,
         pub checks: Vec<TraceCheck>,
         pub failure: Option<TraceFailure>,
-        /// Whether the meaning of a line is in doubt. The checks end there.
+        /// Whether a line of the trace is ambiguous. Nothing after that line is checked.
         pub in_doubt: bool,
         /// Warnings, each of which names a line of the trace.
         pub warnings: Vec<String>,
@@ -30,7 +30,7 @@ border! {
     pub struct TraceCheck {
         pub name: &'static str,
         pub says: &'static str,
-        /// Why it is off.
+        /// Why the check can't run on this trace; none if it runs.
         pub off: Option<String>,
     }
 
@@ -46,12 +46,12 @@ border! {
         pub repeat: Option<String>,
     }
 
-    /// The notes of a step.
+    /// The text that the user's program printed in a step.
     pub struct PrintedView {
         pub step: u64,
         pub time: u64,
         pub server: u32,
-        /// The notes, cut to a limited length.
+        /// The text, cut to a limited length.
         pub text: String,
     }
 

@@ -16,8 +16,8 @@ border! {
         pub forwarded: Vec<ForwardedMessage>,
     }
 
-    /// A request or an answer in flight. It has a client's name, but travels between that client's
-    /// server and another.
+    /// A request or an answer that a client's server exchanges with another server. The simulator
+    /// addresses it as the client's, so `from` and `to` name the servers between which to draw it.
     #[non_exhaustive]
     pub struct ForwardedMessage {
         pub id: u64,

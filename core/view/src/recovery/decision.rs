@@ -66,7 +66,8 @@ pub(super) fn started(
         && let [bar] = &mut row.bars[..]
         && bar.last > covered(recovered).0
     {
-        // The server soon takes the same snapshot again, and the two must not look like one.
+        // Label the snapshot as interrupted, to tell it from the equal one that the server soon
+        // takes.
         *bar = BarView::new(
             Index(bar.last),
             format!("interrupted snapshot to {}", bar.last),
@@ -94,7 +95,8 @@ pub(super) fn started(
         on_hold.then(|| "It may have lost data, so its vote is on hold.".into()),
     ];
     let decided = decided.into_iter().flatten().collect::<Vec<_>>().join(" ");
-    // For data of another cluster, the table of cases only says the same again.
+    // Add the explanation of the gravest case, except for another cluster's data, where it would
+    // only repeat the text above.
     let why = (gravest != Case::OtherCluster).then(|| gravest.row().explanation.into());
     let text = [decided].into_iter().chain(why).collect();
     let rows = [vec![own], aside_rows.clone()].concat();
@@ -198,7 +200,8 @@ fn own_row(recovered: &Recovered) -> LogRow {
 /// Returns the rows for `files`, which are those that recovery sets aside.
 fn aside_rows(files: &Files, aside: &[(&str, &AsideReason)], recovered: &Recovered) -> Vec<LogRow> {
     let log = files.log();
-    // An intact snapshot that is older than the one in use says nothing new beside the log.
+    // Show at most one of the server's own snapshots. If log entries are shown too, skip intact
+    // snapshots that cover no more than the one in use.
     let mut snapshots = files.snapshots.iter().filter(|one| !files.is_foreign(one));
     let snapshot = snapshots.find(|one| {
         log.is_empty() || one.content.is_err() || one.covers.index > covered(recovered)

@@ -128,6 +128,8 @@ impl Comparison<'_> {
         }
     }
 
+    /// Returns the incarnation that wrote `segment`, or with `None` that of the newest readable
+    /// segment.
     fn incarnation_of(&self, segment: Option<&str>) -> String {
         let segments = self.files.segments.iter().rev();
         let mut those = segments.filter(|one| segment.is_none_or(|file| one.file == file));
@@ -432,6 +434,7 @@ fn of_indexes(finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
 impl Difference {
     /// Marks the difference in the rows of its disk, and adds a row if they don't show it yet.
     pub(super) fn mark(&self, rows: &mut Vec<LogRow>, files: &Files, tone: Tone) {
+        // Find the index of the marked row. Row 0 is the server's own.
         let place = match &self.place {
             Place::Entries(range, lacking) => {
                 entries::mark(&mut rows[0].entries, *range, *lacking);
@@ -461,7 +464,7 @@ impl Difference {
             }
         };
 
-        // The gravest difference is marked first.
+        // Keep the note of a row that is already marked: differences are marked gravest first.
         if rows[place].tone == Tone::Plain {
             (rows[place].note, rows[place].tone) = (self.phrase.clone(), tone);
         }

@@ -206,8 +206,8 @@ impl Session {
         Ok(view(&wanted, true))
     }
 
-    /// Tells whether the session begins again for this branch, as after [`Session::configure`]: its
-    /// next update has everything.
+    /// Tells whether switching to this branch restarts the session, as [`Session::configure`] does.
+    /// The page's next update then has the whole state, not only changes.
     #[must_use]
     pub fn begins_again_for(&self, id: u32) -> bool {
         let kept = self.branches.get(id);

@@ -15,7 +15,8 @@ pub(super) struct CheckedRun {
     /// The latest step that was checked.
     checked: u64,
     checkpoints: Checkpoints<Checker>,
-    /// The checker of a past step that was needed last: the next one is often near.
+    /// The past step that was last asked for, and its checker. The next request is often for a
+    /// slightly later step, and can replay from here.
     last_used: (u64, Checker),
     /// For each check, the times at which it compared something.
     comparisons: Vec<StepTimes>,

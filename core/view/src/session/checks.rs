@@ -225,7 +225,8 @@ fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
 /// Returns the contradictions of typed requests and of Redis commands, each with the step in which
 /// its check failed, in order of time.
 fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
-    // Each was found together with a violation, and both lists have the same order.
+    // The checker records each contradiction together with a violation, so zipping the two lists
+    // gives each contradiction its step.
     let violations = checker.failed().iter();
     let noticed = violations.filter(|one| one.check == Check::Linearizable);
     let typed = noticed
@@ -266,7 +267,7 @@ fn keys(checker: &Checker) -> Vec<KeyView> {
 
     let mut busiest: Vec<(&str, u64)> = many.into_iter().collect();
     busiest.sort_by_key(|(key, operations)| (core::cmp::Reverse(*operations), *key));
-    // A key without which a contradiction cannot be seen is always offered.
+    // Also offer the keys of contradictions, even if they are not among the busiest.
     let needed: SmallSet<&str> = checker
         .contradictions()
         .iter()

@@ -198,6 +198,8 @@ impl Session {
     ) -> Comparison {
         let timeline = &self.timeline;
         let [ours, theirs] = &branches;
+        // `None` here means that the branches differ from the start, and `u64::MAX` that they never
+        // do.
         let branch_point = branch_point(ours.scenario(), theirs.scenario());
         let branch_point = branch_point.filter(|_| apart.is_none());
         let branch_point =
@@ -208,7 +210,8 @@ impl Session {
         };
         let common = other_replay.world().steps();
         let at = match branch_point {
-            // All steps have different times, so the action may be 1 µs late.
+            // The moment shown is not after the branch point, so compare at the latest one. Allow
+            // 1 µs, by which an action is delayed if another step has its time.
             Some(time) if timeline.cursor().0 <= time.0 + 1 => simulated.max(time),
             _ => timeline.cursor(),
         };

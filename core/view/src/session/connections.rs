@@ -33,7 +33,8 @@ impl Session {
     }
 }
 
-/// Returns the true ends of a client's message that its server exchanges with another server.
+/// Returns the two servers between which a message travels, if a client's server has forwarded it
+/// or receives it. The simulator addresses such a message as the client's own.
 fn forwarded(world: &World, message: &InFlight) -> Option<ForwardedMessage> {
     let server = |client, id| world.server_of_request(client, id).map(Address::Node);
     let (from, to) = match &message.payload {

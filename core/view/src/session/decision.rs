@@ -45,8 +45,8 @@ impl Session {
         self.exercise.as_ref().is_some_and(|it| it.hides_rules())
     }
 
-    /// Continues on a branch that has this known bug too. It differs from the start; otherwise this
-    /// is like [`Session::remove_action`].
+    /// Continues on a branch that has this known bug too. The branch differs from time 0 on;
+    /// otherwise this is like [`Session::remove_action`].
     ///
     /// # Errors
     /// The name is unknown, or an exercise is open.
@@ -89,8 +89,9 @@ impl Session {
         found
     }
 
-    /// Finds the event, up to the moment shown, in which a known bug applied a command before its
-    /// commit. The bug changes the order of writes, so `index` only chooses among equal commands.
+    /// Finds the event, up to the moment shown, in which a known bug applied `command` before its
+    /// commit. The bug can move the command to another index, so this returns the match that is
+    /// nearest to `index`.
     #[doc(hidden)]
     #[must_use]
     pub fn applied_early(&self, index: u64, command: &str) -> Option<EventView> {

@@ -69,6 +69,7 @@ fn untold(step: &Step) -> Option<Recorded> {
         return None;
     };
     let client = action.connected_client()?;
+    // A `Send` needs no stand-in if its step has events other than traffic, such as a request.
     let is_told =
         matches!(**action, Action::Send { .. }) && step.events.len() > step.traffic().count();
     (!is_told).then(|| Recorded {
@@ -305,7 +306,7 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
             (MarkerKind::Alert, format!("{place}: {title}"))
         }
         SimEventKind::Crashed { .. } => (MarkerKind::Crash, format!("{place} crashed")),
-        // A throttled server's pauses would fill the timeline.
+        // A throttled server's regular pauses get no marks, which would fill the timeline.
         _ if step.is_of_throttle(event) => return None,
         SimEventKind::DiskHangs | SimEventKind::DiskPartHangs { .. } => {
             (MarkerKind::Disk, format!("{place}'s disk hung"))

@@ -23,7 +23,8 @@ pub(super) struct OpenExercise {
 
 impl OpenExercise {
     pub(super) fn new(mut file: Exercise, scenario: &Scenario) -> OpenExercise {
-        // Links and saved files come from here, so they can't carry the right answers by accident.
+        // Make this the students' copy at once, so that links and saved files, which are made from
+        // it, can't leak the right answers.
         file.hand_out();
         let mut given = Vec::new();
         for (timed, number) in scenario.actions.iter().zip(1..) {
@@ -216,7 +217,7 @@ impl Session {
     ) -> Result<ExerciseFiles, ConfigError> {
         let mut scenario = self.without(solution)?;
         scenario.name = name.into();
-        // The description would give away how the run ends.
+        // Drop the description, which would give away how the run ends.
         scenario.about.clear();
         scenario.expect = Expect::default();
         if !goals.is_empty() {
@@ -240,6 +241,7 @@ impl Session {
         let (hits, misses) = (sum(Client::hits), sum(Client::misses));
         all.hit_percent_at_least = (hits * 100).checked_div(hits + misses).filter(|it| *it > 0);
         let leader = world.leader().and_then(|id| world.node(id).replica());
+        // Try each of these expectations, and keep those that the run meets.
         let further: [&dyn Fn(&mut Expect); 6] = [
             &|it| it.keys = Some(0),
             &|it| it.reads_found = Some(0),

@@ -29,7 +29,8 @@ pub(crate) enum Busy {
 pub(super) fn reasons(world: &World) -> Vec<Busy> {
     let running = || world.nodes().iter().filter_map(|node| node.replica());
     let mut all = behind(running().collect());
-    // Once all logs agree, heartbeats, status requests and their answers change nothing.
+    // Don't count heartbeats, status requests and their answers: they never stop, and change
+    // nothing once all logs agree.
     let messages = world.network().in_flight().filter(|message| {
         let idle = [
             MessageKind::Heartbeat,

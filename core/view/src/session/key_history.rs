@@ -81,6 +81,7 @@ impl Session {
                 .take(RECORDS),
         );
         records.reverse();
+        // If older records were cut off, `join` must skip the entries of their requests.
         let since = if records.len() == RECORDS {
             records[0].time
         } else {

@@ -49,7 +49,8 @@ pub(super) struct PageState {
     /// How many marks have been sent; none if they must be replaced.
     sent_markers: Option<usize>,
     logs: Option<LogsView>,
-    /// The changes, the step shown and the last known step, when the logs were read.
+    /// `Session::changes`, the step shown and the latest simulated step, as of the last reading of
+    /// the logs. While all three stay the same, the logs are not read again.
     pub logs_read_at: Option<[u64; 3]>,
 }
 
@@ -94,7 +95,8 @@ impl PageState {
         self.events = NewEvents::Replacing(0);
     }
 
-    /// Like `replace_events`, but for a jump that is still in progress.
+    /// Like `replace_events`, but for a jump that is still in progress. It counts as a flood of
+    /// events, so that during playback the following frame replaces the list too.
     pub(super) fn overrun(&mut self) {
         self.events = NewEvents::Replacing(MAX_NEW_EVENTS);
     }
@@ -107,7 +109,8 @@ impl PageState {
 impl Session {
     /// Returns everything that changed since the last update, and the details that `look` asks for.
     pub fn update(&mut self, look: &Look) -> PageUpdate {
-        // The page forgets the servers that are not added yet.
+        // After going back in time, the page drops the servers that don't exist yet. Forget them
+        // here too, so that they are sent again when they reappear.
         let servers = self.timeline.world().nodes().len() as u32;
         for sent in [&mut self.page.nodes, &mut self.page.details] {
             sent.0.retain(|id, _| *id <= servers);
@@ -208,6 +211,7 @@ impl Session {
             }
             NewEvents::Replacing(new) if glance => {
                 self.page.partial_events = true;
+                // Events come too fast to list, so don't collect them for the next frame either.
                 if new >= MAX_NEW_EVENTS {
                     self.page.events = NewEvents::Replacing(0);
                 }

@@ -24,7 +24,7 @@ struct Exchange {
     step: u64,
     client: ClientId,
     operation: Operation,
-    /// The answer, after the step and the index of its event.
+    /// Once it is answered: the step, the index of the answer's event in that step, and the answer.
     answered: Option<(u64, usize, Arc<Answered>)>,
 }
 
@@ -42,7 +42,8 @@ impl Exchanges {
             });
         }
 
-        // A recording has many commands, and no action for them.
+        // Without exchanges, skip the search for replies. That saves time in a recording, which has
+        // many replies but no actions.
         if self.0.is_empty() {
             return;
         }
@@ -143,7 +144,8 @@ impl Session {
         if !self.timeline.world().has_connected(client) {
             return is_answered();
         }
-        // The requests of a connection are answered too, and not each of them ends a command.
+        // With a connection, an answer may only end one of the server's own requests, such as an
+        // attempt of BLPOP. So it counts only if the transcript or an exchange changes.
         self.log.transcripts.changes_in(client, step.number)
             || is_answered() && self.log.exchanges.changed_at(client, step.number) == step.number
     }
@@ -231,6 +233,8 @@ fn write_result(answered: &Answered, out: &mut Vec<u8>) {
 }
 
 fn write_answer(operation: &Operation, answer: &Answer, out: &mut Vec<u8>) {
+    // The conditions from WATCH are part of the batch, but not of the client's transaction. They
+    // get no reply, and are not counted.
     let watched = match operation {
         Operation::Batch { operations } => operations
             .iter()
@@ -259,6 +263,7 @@ fn write_answer(operation: &Operation, answer: &Answer, out: &mut Vec<u8>) {
                 "-EXECABORT command {number} failed, so Flotilla has undone the whole transaction: "
             );
             out.extend_from_slice(undone.as_bytes());
+            // Append the command's own error without its leading `-`.
             out.extend_from_slice(why.get(1..).unwrap_or_default());
         }
         Answer::AsExpected => {}

@@ -62,6 +62,7 @@ impl Session {
         false
     }
 
+    /// Tells whether a server's recovery is over, or it has none.
     fn is_over(&mut self, server: u32) -> bool {
         let mut nodes = self.timeline.world().nodes().iter();
         let node = nodes.find(|node| node.id().0 == server);

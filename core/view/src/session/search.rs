@@ -120,7 +120,8 @@ pub(super) struct Search {
     began: Instant,
     /// The search ends here.
     until: Instant,
-    /// The step shown after the last part. If the page has moved since, another search starts.
+    /// The step that was shown when the last call returned. If the reader has moved since, a new
+    /// search starts.
     step: u64,
     /// Where a search backward continues.
     scan: Option<Scan>,
@@ -267,6 +268,8 @@ impl Session {
         reached && self.run_until(until, 1)
     }
 
+    /// Remembers where the search continues. Returns false, for "not ended", as `end_search`
+    /// returns true.
     fn pause_search(&mut self) -> bool {
         let step = self.timeline.world().steps();
         if let Some(search) = &mut self.search {

@@ -35,7 +35,8 @@ pub(super) struct KnownSteps {
     from: u64,
     /// The chooser has read everything up to this time.
     until: Instant,
-    /// Whether ordinary writes have steps. A search that skips them would collect them without end.
+    /// Whether ordinary writes get steps. It follows the query, because a search that passes over
+    /// writes would otherwise pile up their steps.
     with_writes: bool,
 }
 
@@ -191,7 +192,8 @@ impl Session {
             false => times.filter(|it| (start..search.beyond).contains(it)).max(),
         };
 
-        // What comes soon after a step can still move it, or take its place.
+        // Later events can still move or replace the nearest step. So it is certain only after
+        // reading on for one reaction time, or for `MAX_CONTEXT` simulator steps.
         let decides = nearest.filter(|_| forward).unwrap_or(horizon);
         let read = known.chooser.world().steps();
         search
@@ -207,6 +209,7 @@ impl Session {
         } else if forward || known.from == 0 {
             return false;
         } else {
+            // This part has no earlier step, so read the part before it.
             search.beyond = start.min(search.beyond);
             known = self.steps_after(known.from.saturating_sub(2 * MAX_CONTEXT), with_writes);
         }

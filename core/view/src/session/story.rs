@@ -25,7 +25,8 @@ pub(super) struct OpenStory {
 
 impl OpenStory {
     pub fn new(file: Story, shown: &Scenario) -> OpenStory {
-        // Switching branches can change only these fields.
+        // A branch can differ from the story's scenario (`told`) only in these fields. Any other
+        // difference means that returning to the story needs a restart.
         let mut branch = file.told.clone();
         branch.actions.clone_from(&shown.actions);
         branch.mutants = shown.mutants;
@@ -134,6 +135,8 @@ impl Session {
         open.map(|it| it.file.to_toml(shown)).unwrap_or_default()
     }
 
+    /// Writes the story as if it had been written for the current run. On the branch of the "What
+    /// if", that becomes its only step.
     pub(super) fn own_story_toml(&self) -> String {
         let Some(open) = &self.story else {
             return String::new();
@@ -172,8 +175,9 @@ fn moment(
     None
 }
 
-/// Replays `world` up to an event, and returns what its server compared. A copy before each step
-/// of a search would cost more than this second run.
+/// Replays `world` up to an event, and returns what its server compared. That needs the world from
+/// before the event's step, and a second run is cheaper than copying the world at every step while
+/// searching for the event.
 pub(crate) fn evidence_at(mut world: World, event: &EventView) -> Option<Evidence> {
     let (number, at) = event_log::event_place(event.id)?;
     while world.steps() + 1 < number {

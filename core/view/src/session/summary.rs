@@ -32,6 +32,8 @@ impl Session {
     pub fn sent(&mut self, query: &SentQuery) -> SentList {
         self.summarize(u64::MAX);
         let (summary, head) = (&mut self.log.summary, self.timeline.head_step());
+        // A text search also says where a value is at the end of the run, so it needs the final
+        // cache. That is kept together with its step.
         if !query.text.is_empty() && query.limit > 0 && summary.last_cache.0 != head {
             let cache = |world: &World| newest(world).map(|it| it.cache().clone());
             summary.last_cache = match self.timeline.world() {

@@ -142,8 +142,8 @@ impl Transcripts {
         &lines[..lines.partition_point(|line| line.step <= step)]
     }
 
-    /// Tells whether a reply at another prompt may still lead to something for a client that
-    /// listens at `server`.
+    /// Tells whether another prompt got a reply so recently that its command (a push or a PUBLISH,
+    /// say) may still wake this client, which waits at `server`.
     fn may_reach(&self, (client, server): (ClientId, &Node), step: u64, now: Instant) -> bool {
         let applied = server.replica().map(|replica| replica.applied().index);
         let others = self.0.keys().filter(|other| **other != client);
@@ -359,6 +359,7 @@ impl Command {
         latest.map_or(0, |(_, open)| *open)
     }
 
+    /// Tells whether a blocking command has found nothing, and has no request to the cluster open.
     fn sleeps(&self, step: u64) -> bool {
         self.slept.is_some_and(|at| at <= step) && self.open_requests(step) == 0
     }

@@ -71,6 +71,7 @@ impl Caches<'_> {
         let (held, applied) = (key.get(replica.cache()), replica.applied().index);
         let change = self.recent.keys.iter().find(|it| it.key == *key);
         let done = change.filter(|it| it.index <= applied);
+        // The index of the entry that last wrote or removed the key on this server.
         let changed_by = held.map(|it| it.version).or(done.map(|it| it.index.0));
         let advance = self.recent.applied.get(&replica.raft().id());
         let is_new = advance
@@ -92,6 +93,7 @@ impl Caches<'_> {
         let absent = done
             .and_then(|it| it.removed)
             .map_or("no key", removal_text);
+        // When the expiry was set, or 0 if that is no longer known.
         let since = change.and_then(|it| it.expiry).map_or(0, |it| it.0.0);
         let percent_left = held.and_then(|it| it.expires).map(|end| {
             let (left, whole) = (

@@ -14,7 +14,7 @@ use flotilla_types::Position;
 pub(crate) fn is_new_enough(world: &World, node: &Node) -> Option<bool> {
     let raft = node.replica()?.raft();
     let may_elect = world.are_timers_held() || world.leader().is_none();
-    // A recording may lack the logs of the others.
+    // Claim nothing for a recording, which may lack the other servers' logs.
     raft.election_timer()
         .filter(|_| may_elect && !world.is_replay())?;
 

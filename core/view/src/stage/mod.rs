@@ -87,8 +87,8 @@ fn sent_label(request: &Request) -> String {
 }
 
 impl Recent {
-    /// Chooses the keys to show: the wanted keys, and then those that changed last; each with its
-    /// rank, in the order of their rows.
+    /// Chooses the keys to show: first the wanted ones, then those that changed last. Returns them
+    /// in the order of their rows, each with its rank in that choice.
     pub fn shown_keys(&self, wanted: impl Iterator<Item = Key>) -> Vec<(Key, usize)> {
         let changed = self.keys.iter().map(|it| (it.key.clone(), Some(it.row)));
         let mut keys: Vec<(Key, usize, Option<usize>)> = Vec::new();

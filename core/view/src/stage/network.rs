@@ -33,6 +33,7 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
         others.map(|other| Route::Connection(one.name.clone(), other.name.clone()))
     });
     let limited = network.limited_routes();
+    // List a link that is limited in both directions only once.
     let is_first = |route: &&Route| matches!(route, Route::Link(from, to) if from < to || !limited.contains_key(&route.reversed()));
     let routes = connections.chain(limited.keys().filter(is_first).cloned());
 
@@ -52,6 +53,7 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
 fn link(world: &World, route: Route, now: Instant) -> StageLink {
     let (network, mut ways) = (world.network(), [route.reversed(), route]);
     let limited = network.limited_routes();
+    // `ways[1]` is the direction that is described. If only one has limits, make it that one.
     if !limited.contains_key(&ways[1]) && limited.contains_key(&ways[0]) {
         ways.reverse();
     }

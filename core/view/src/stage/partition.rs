@@ -29,6 +29,7 @@ pub(super) fn of_world(world: &World, now: Instant) -> Vec<StageSide> {
         is_stalled: reach::working(node).is_none(),
         may_campaign: node.replica().is_some_and(|it| it.raft().may_campaign()),
     };
+    // A link that is not cut may still lose every message (a million ppm), or block large ones.
     let is_broken = |from, to| {
         let (network, from, to) = (world.network(), NodeId(from), NodeId(to));
         let usual = world.current_scenario().network.loss_ppm;
@@ -60,6 +61,7 @@ pub(crate) fn sides(
     let servers = Vec::from_iter(servers);
     let is_cut = |from, to| cuts.contains(&CutView { from, to });
     let ids = || servers.iter().map(|it| it.view.id);
+    // The first server that a server reaches identifies its side.
     let first_reached = |from| ids().find(|to| !is_cut(from, *to));
     let is_clean = |from, to| match first_reached(from) == first_reached(to) {
         true => from == to || !(is_cut(from, to) || is_broken(from, to)),
@@ -82,7 +84,8 @@ pub(crate) fn sides(
     let winner = sides.iter().find_map(|it| it.winner(now)).map(|it| it.0);
     let view = |side: &Side<'_>| {
         let own = side.winner(now);
-        // A side that has missed a change is counted by the members that have gone on without it.
+        // A side that can't win is counted by the winning side's membership, because it may have
+        // missed a change of members. Without a winner, the newest log decides.
         let counter = (own.map(|it| it.0).or(winner))
             .or_else(|| best_informed(side.0.iter().copied()))
             .or_else(|| best_informed(servers.iter()));
@@ -210,6 +213,8 @@ impl<'s> Side<'s> {
             return format!("{} old and {} new", of(old), of(new));
         }
         let left_out = self.among(new).filter(|it| !it.counts_for(counter));
+        // Say why voters on this side don't count: all of them are down, or one runs but can't
+        // vote.
         match left_out.map(Server::runs).max() {
             None => of(new),
             Some(false) => format!("{} running", of(new)),

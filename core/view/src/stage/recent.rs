@@ -105,7 +105,8 @@ impl Recent {
                         self.on_event(event, replica, known, step.time);
                     }
                 }
-                // A leader has no event for an entry that it appends.
+                // A leader reports no event when it appends an entry, so also look at a server's
+                // log after these events.
                 (
                     Place::Node(id),
                     SimEventKind::WriteIssued { .. } | SimEventKind::Delivered { .. },
@@ -150,7 +151,8 @@ impl Recent {
             }
             Event::KeysRemoved { index, removed } if *index > known => {
                 for (place, gone) in removed.iter().enumerate() {
-                    // The event names no database.
+                    // The event names no database, so look for a remembered key of that name that
+                    // is now gone. Of the other keys only the first is shown, as one of database 0.
                     let mut keys = self.keys.iter().map(|it| &it.key);
                     let kept = keys.find(|key| key.bytes == gone.key && key.get(cache).is_none());
                     let first = (place == 0).then(|| Key {

@@ -55,7 +55,8 @@ pub(super) fn note(moment: &Moment, action: &Action) -> Note {
         SimEventKind::AlertRaised { .. } | SimEventKind::AlertCleared { .. } => false,
         _ => weight(event) == Weight::Story,
     };
-    // An event of the whole cluster says more than what each server does then.
+    // Choose the event that describes the action. One of the whole cluster is preferred (`false`
+    // sorts first) to the reactions of single servers.
     let events = moment.step.events.iter().enumerate();
     let own = events
         .filter(|(_, it)| tells_it(it))
@@ -83,7 +84,8 @@ pub(super) fn of_event(moment: &Moment, event: &SimEvent) -> Note {
     let note = Note::of(&words);
     match (&event.kind, event.place) {
         (SimEventKind::ActionRefused { .. }, _) => Note::new("Nothing changes", words.caption),
-        // A server that has stopped itself loses its power only when it is restarted.
+        // Restarting a server that has stopped itself crashes it first, in the same step. So if the
+        // server runs now, describe its start instead.
         (SimEventKind::Crashed { .. }, Place::Node(node)) => {
             start(moment, node).unwrap_or_else(|| crash(moment, node))
         }

@@ -14,6 +14,8 @@ use flotilla_types::{Index, NodeId};
 #[derive(Clone, Debug)]
 pub(super) struct Ending {
     pub note: Note,
+    /// Whether the running voters are no majority, so that only an operator's rescue helps if the
+    /// others never return.
     pub needs_rescue: bool,
 }
 
@@ -224,7 +226,8 @@ fn caches(members: &[&Node], keeping_up: &[NodeId]) -> String {
         );
     }
 
-    // While clients write, a follower that keeps up is still an append behind its leader.
+    // Don't call the followers in `keeping_up` behind: while clients write, they always lag by one
+    // append.
     let keeps_up = |id: &NodeId| keeping_up.contains(id);
     let (close, behind): (Vec<_>, Vec<_>) = others.map(|it| it.0).partition(keeps_up);
     match behind[..] {

@@ -37,7 +37,8 @@ pub(super) fn notes(moment: &Moment) -> Vec<Note> {
 
 fn note(moment: &Moment, node: NodeId, event: &SimEvent) -> Option<Note> {
     match &event.kind {
-        // Alerts repeat what the steps have told, and a calm cache also tunes its eviction.
+        // These get no step: alerts repeat what other steps have said, and eviction parameters
+        // change in a healthy cluster too.
         SimEventKind::AlertRaised { .. }
         | SimEventKind::AlertCleared { .. }
         | SimEventKind::Replica(ReplicaEvent::ParametersChanged { .. }) => None,
@@ -103,7 +104,7 @@ fn members(index: Index, members: &Membership) -> Option<Note> {
         Note::new("Old and new voters decide together", committed)
             .and("A decision now needs a majority of each group, so they can't elect two leaders.")
     } else if !on_hold(members).is_empty() {
-        // The hold got its step when it began.
+        // No step is needed, because `vote_on_hold` made one when the leader began the hold.
         return None;
     } else if members.wanted.is_some() {
         Note::new(

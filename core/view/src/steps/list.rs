@@ -1,5 +1,6 @@
 //! Turns notes, which each describe one event, into the steps of a walkthrough. A moment has at
-//! most one step, consecutive similar notes share one, and a repetition is only counted.
+//! most one step, consecutive similar notes share one, and a repetition is only counted. A moment
+//! is one step of the simulator.
 
 use super::note::{Note, Rank};
 use super::{Moment, reaction_time};
@@ -102,7 +103,8 @@ impl StepList {
         };
         told.last = now;
 
-        // Several messages in flight can each cause the same event. That is still one attempt.
+        // Don't count a repetition within one heartbeat interval: several messages in flight can
+        // each cause the same event, and are still one attempt.
         let raft = &moment.world.current_scenario().server.raft;
         if now.since(told.first) < raft.heartbeat_interval {
             return true;
@@ -114,8 +116,9 @@ impl StepList {
         true
     }
 
-    /// Gives repetitions their steps after all, if news of the same server follows at once. So an
-    /// election that succeeds at the second attempt shows that attempt.
+    /// Turns a counted repetition into a step after all, if `news`, a new note that marks the same
+    /// server or entry, follows it at once. So an election that succeeds at the second attempt
+    /// shows that attempt.
     fn restore_repetitions(&mut self, moment: &Moment, news: &Note) {
         let Some(last) = self.steps.last().map(|it| it.time) else {
             return;
@@ -141,8 +144,8 @@ impl StepList {
     }
 }
 
-/// Finds the step that has told a subject, unless that was dropped. A shared step has the time of
-/// its last note.
+/// Finds the step that first showed a subject, unless that was dropped. It may be later than
+/// `told.first`, because a shared step has the time of its last note.
 fn step_of<'a>(steps: &'a mut [Chosen], told: &Told) -> Option<&'a mut Chosen> {
     let step = steps.get_mut(steps.partition_point(|it| it.time < told.first))?;
     (step.note.rank <= Rank::Usual).then_some(step)

@@ -169,7 +169,8 @@ impl Chooser {
             if let Some(request) = request.filter(|_| is_followed) {
                 self.requests.push(request);
             } else if is_followed || !actions::is_traffic(action) {
-                // After a fault or a repair, the same event can end differently.
+                // After a fault or a repair, a repeated event may have another outcome, so it gets
+                // a step again.
                 self.steps.forget_repetitions();
                 notes.push(actions::note(&moment, action));
             }
@@ -201,7 +202,8 @@ impl Chooser {
         let steps = self.steps.all();
         let reaction = reaction_time(self.world());
 
-        // Between two steps that are close together, the cluster is busy with something else.
+        // Leave out a write's stage between two steps that are close together, because it would
+        // interrupt what those explain.
         let is_calm = move |write: &&Chosen| {
             let (earlier, later) = steps.split_at(steps.partition_point(|it| it.time < write.time));
             let around = earlier.last().zip(later.first());

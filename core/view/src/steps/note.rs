@@ -13,7 +13,9 @@ pub(super) enum Rank {
     Usual,
     /// A catch-up or a write is complete.
     Completion,
+    /// A stage of a request that the walkthrough follows.
     Request,
+    /// A turning point, such as a won election or a truncated log.
     Major,
     Action,
     FailedCheck,

@@ -30,6 +30,7 @@ const QUOTED: usize = 32;
 #[derive(Debug)]
 pub(super) struct Request {
     client: ClientId,
+    /// Whether the reader sent it, and is addressed as "you".
     is_own: bool,
     command: String,
     sent: Instant,
@@ -42,6 +43,7 @@ pub(super) struct Request {
     entries: Vec<Position>,
     committed: Option<Index>,
     is_answered: bool,
+    /// Whether all servers that the leader reaches have applied it.
     is_everywhere: bool,
     /// Whether it is a blocking command that has found nothing.
     is_blocked: bool,
@@ -278,7 +280,8 @@ impl Request {
             _ if self.operation.is_some() => {}
             Source::Client { ahead: ahead @ 1.. } => *ahead -= 1,
             Source::Connection(_) if !is_command => {}
-            // A blocking command asks anew whenever it wakes up.
+            // The request begins. Reset its progress, because a blocking command makes a new
+            // request whenever it wakes up.
             _ => {
                 self.operation = Some(Arc::clone(operation));
                 self.number = None;

@@ -45,6 +45,7 @@ struct End {
 enum Stop {
     /// No further step comes until this time.
     Calm(Instant),
+    /// `MAX_MOMENTS` or `MAX_STEPS` was reached.
     Bound,
 }
 
@@ -89,6 +90,7 @@ impl Sequel {
     fn read(&mut self) -> Option<Stop> {
         let chooser = &mut self.chooser;
         let done = chooser.world().actions_done();
+        // The moments before the first followed action are read only as context.
         if chooser.followed.actions.iter().all(|it| *it > done) {
             chooser.steps.clear();
         }
@@ -124,8 +126,8 @@ impl Sequel {
         (is_long || steps >= self.steps_before + MAX_STEPS).then_some(Stop::Bound)
     }
 
-    /// Keeps the first moment after the last step at which the cluster is settled. Until that
-    /// comes, it keeps the moment by which the cluster has had time to react.
+    /// Sets `end` to the first moment after the last step at which the cluster is settled. Until
+    /// there is one, `end` is the moment at which one `reaction_time` had passed.
     fn update_end(&mut self) {
         let Chooser {
             steps,
@@ -205,7 +207,8 @@ impl Sequel {
             ),
         });
 
-        // A moment has one step, so the last one may also have to say how it ended.
+        // A moment can have only one step. If the last step is at the time of the ending, append
+        // the ending to its text.
         match steps.last_mut().filter(|it| it.time == time) {
             Some(last) => last.note = last.note.clone().and(sentence(note.title)).and(note.text),
             None => steps.push(Chosen::without_event(note, time)),

@@ -247,6 +247,7 @@ impl Summary {
             .raft
             .snapshot_bytes_per_second;
         let least = Duration(fault.count.saturating_mul(1_000_000) / limit.max(1));
+        // Blame the rate limit if it accounts for at least a second, and half the time.
         let is_limited =
             fault.kind == Kind::Snapshot && least >= Duration::secs(1) && 2 * least.0 >= length.0;
         let (how, why) = match fault.transfer {
@@ -338,6 +339,7 @@ impl Summary {
         )
     }
 
+    /// Quotes a command's error. `reply_text` parses RESP, so the error gets its `-` back.
     pub(super) fn error(&self, id: usize) -> String {
         let error = self.commands.all[id].error().unwrap_or_default();
         code(&reply_text(&[b"-", error].concat(), ERROR_LETTERS))
@@ -391,6 +393,7 @@ impl Summary {
     fn filler(&self, filling: &Filling) -> String {
         let held = rounded_size(filling.held);
         match filling.writer {
+            // Name a single writer only if it wrote at least a quarter.
             Some(it) if 4 * it.bytes >= filling.held => {
                 let like = match it.commands {
                     1 => String::new(),

@@ -21,6 +21,7 @@ impl Summary {
         let place = |time: Instant| (time.0 * BARS / (end.0 + 1)).min(BARS - 1) as usize;
         for command in self.commands.all.iter().filter(|it| !it.blocks) {
             let bar = &mut bars[place(command.sent)];
+            // At least 1, because 0 means that no command was sent.
             bar.slowest = bar.slowest.max(command.took(self.now).0.max(1));
         }
         for (at, incident) in self.incidents.iter().enumerate() {

@@ -35,6 +35,7 @@ impl Condition {
         })
     }
 
+    /// Tells whether this condition ends an earlier one on the same server.
     pub fn replaces(self, earlier: Condition) -> bool {
         match (self, earlier) {
             (Condition::MessageLimit(to @ Some(_), _), Condition::MessageLimit(other, _)) => {
@@ -44,6 +45,7 @@ impl Condition {
         }
     }
 
+    /// Tells whether this is a fault. A value of zero, or no limit, means that the fault has ended.
     pub fn is_fault(self) -> bool {
         match self {
             Condition::Calendar(by) | Condition::Drift(by) | Condition::Jump(by) => by != 0,

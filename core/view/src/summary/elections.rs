@@ -33,6 +33,7 @@ pub(super) enum TermEnd {
 /// Watches one leader's term to learn why it ends.
 #[derive(Debug, Default)]
 pub(super) struct Leadership {
+    /// The server to which the leader tried to hand over, until it aborted the transfer.
     gave_up_on: Option<NodeId>,
     pub end: Option<TermEnd>,
 }

@@ -211,6 +211,8 @@ impl Summary {
                 &self.commands.connections[command.connection],
                 Instant(command.sent.since(part.from).0),
             );
+            // Each real connection has `LANES` simulated ones. Direct requests use them in turn,
+            // and blocking commands use the second, so that they don't hold up others.
             let lane = if own.is_client {
                 number % LANES
             } else {
@@ -239,7 +241,8 @@ impl Summary {
 
     fn add_faults(&self, world: &World, part: &Part<'_>, rerun: &mut Rerun) {
         let mut faults = self.faults.found(world, self.now);
-        // A leader that the recording lacks, and that fell silent, has probably stopped.
+        // If the recording lacks a leader that was replaced, assume that it stopped. Its `Election`
+        // fault is played as a kill below.
         let silent = self.incidents.iter().map(|it| &it.fault);
         faults.extend(
             silent
@@ -289,14 +292,16 @@ impl Summary {
                         [Action::HangDisk { node }, Action::ResumeDisk { node }],
                         fault.until,
                     ),
-                    // Slow syncs that are far apart are played one after the other.
+                    // Play the slow syncs back to back, each with their mean time. The disk
+                    // recovers halfway through the last, so that no further sync is slow.
                     Kind::SlowDisk => (
                         slow(node, fault.total.0 / fault.count),
                         Some(
                             fault.from + Duration(fault.total.0 - fault.total.0 / fault.count / 2),
                         ),
                     ),
-                    // Heartbeats go on during a long command, as they do during one slow sync.
+                    // Play a long command as one slow sync, which also delays replies without
+                    // stopping heartbeats. The disk recovers halfway through it.
                     Kind::LongStep => {
                         let took = fault
                             .until

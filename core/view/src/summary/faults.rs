@@ -50,6 +50,7 @@ pub(super) struct Faults {
 
 #[derive(Clone, Debug, Default)]
 struct Server {
+    /// `Node::changes` as last seen. If that differs, the server has taken a step.
     changes: u64,
     active_at: Instant,
     /// When its next timer is due.
@@ -62,7 +63,9 @@ struct Server {
     /// When the first message was sent to it since it last got one, and how many there were.
     unheard_since: Option<Instant>,
     unheard: u32,
+    /// Whether it has timed out or lost its quorum since it last got a message.
     misses_others: bool,
+    /// Its current campaign, as in `Election::campaign`.
     campaign: Option<(Instant, Option<Duration>)>,
     /// The place of its latest catch-up among the faults.
     catch_up: Option<usize>,
@@ -112,7 +115,8 @@ impl Faults {
 
     /// Captures the members, outages and cuts for the fault at index `at`.
     fn cluster(&self, world: &World, at: usize) -> Cluster {
-        // A simulation knows each cut, and a recording only that a server heard nothing.
+        // A server that is cut off counts as out only in a recording, which doesn't show single
+        // links. For a simulation, `cuts` has the exact links.
         let is_out = |node: &NodeId| {
             self.all.open().any(|(place, it)| {
                 place != at
@@ -187,6 +191,7 @@ impl Faults {
         if let Some(leader) = leader
             && (term > self.term || self.leader.is_none())
         {
+            // A leader that is known in the first step was elected before the recording.
             if step.number > 1 {
                 self.elections.push(Election {
                     time: now,
@@ -204,7 +209,7 @@ impl Faults {
         if leader.is_some() && applied > self.applied.0 {
             self.applied = (applied, now);
         }
-        // A recording may lack the leader.
+        // Take the members from the leader, or from a follower if the recording lacks the leader.
         if term >= self.term && leader.is_some_and(|it| it == id || !self.was_recorded(it)) {
             self.members = Arc::clone(replica.raft().membership());
         }
@@ -265,7 +270,7 @@ impl Faults {
                     now,
                 );
                 self.server(node).continues_at(now);
-                // A recording may begin during a sync.
+                // A recording may begin during a sync, which is then timed from now.
                 let write = world.node(node).replica().and_then(Replica::log_write);
                 self.server(node).syncs_since = write.map(|_| now);
             }
@@ -395,7 +400,8 @@ impl Faults {
             server.continues_at(time + took);
         }
         let fault = self.extend(Kind::LongStep, None, time, time + took);
-        // A server that repeats the command takes about as long as the first one.
+        // `count` is the time of the step that the fault names. Other servers take about as long
+        // for the same command, so replace that step only by one that is 1.5 times as long.
         if fault.count == 0 || (2 * took.0 > 3 * fault.count && !suspects.is_empty()) {
             (fault.server, fault.suspects, fault.count) = (Some(node), suspects, took.0);
         }

@@ -44,7 +44,8 @@ pub(crate) struct Change {
     pub command: Option<usize>,
 }
 
-/// The writes of all connections with one name.
+/// The writes of all connections with one name. `first`, `newest` and `largest` are indexes into
+/// `Commands::all`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Writer {
     pub bytes: u64,
@@ -211,13 +212,14 @@ fn may_free(command: &Command) -> bool {
     command.writes && !adds(command)
 }
 
+/// Tells whether a command may add data. Redis flags those commands `DENYOOM`.
 fn adds(command: &Command) -> bool {
     let row = command.row();
     row.is_some_and(|row| row.flags.contains(&Flag::DenyOom))
 }
 
-/// Shares the size of each key among its writers, by the bytes that they sent. None gets more than
-/// it sent.
+/// Divides each key's size among its writers, in proportion to the bytes that they sent. No writer
+/// is credited with more than it sent.
 fn writers(cache: &Cache, commands: &Commands, since: usize) -> Vec<Writer> {
     let all = &commands.all;
     let applied = commands.in_log_order[since..].iter();

@@ -69,7 +69,8 @@ impl Incident {
 
     pub fn has_lost_majority(&self) -> bool {
         let Fault { kind, cluster, .. } = &self.fault;
-        // The only voter goes on when it is cut off.
+        // If `cluster.cuts` describes the fault, don't also count its servers as out: a sole voter
+        // keeps its majority even when it is cut off.
         let is_in_cuts = *kind == Kind::CutOff && !cluster.cuts.is_empty();
         kind.is_outage()
             && cluster.lacks_majority(&Vec::from_iter(self.servers().filter(|_| !is_in_cuts)))
@@ -112,7 +113,8 @@ impl Incident {
         let without_leader = self.election.map_or(0, |it| it.time.since(from).0);
         let length = until.unwrap_or(now).since(from).0;
         let outage = match kind {
-            // Its own clients have waited all that time, in their sockets.
+            // Count the whole pause as a wait, because the server's clients waited unmeasured in
+            // their sockets.
             Kind::Paused | Kind::StoodStill if until.is_some() => length,
             Kind::NoWinner => length,
             Kind::HungDisk | Kind::FullLink | Kind::CatchUp | Kind::Snapshot => {
@@ -158,7 +160,7 @@ impl Summary {
         let median = by_time
             .get(by_time.len().saturating_sub(1) / 2)
             .map(|id| self.commands.all[*id].took(self.now));
-        // If most commands are slow, the median says nothing of what is usual.
+        // Cap the threshold, or a run in which most commands are slow would report no waits.
         self.patience = Duration(
             (TIMES_MEDIAN * median.map_or(0, |it| it.0))
                 .clamp(LEAST_PATIENCE.0, 3 * LEAST_PATIENCE.0),
@@ -275,7 +277,8 @@ impl Summary {
                 .filter(|it| it.0 > 0);
             let at = match best {
                 Some((_, at)) => at,
-                // Its client has left.
+                // No reply, no long wait and no fault: the client has just disconnected, which is
+                // no incident.
                 None if waited.is_none() && command.reply.is_none() => continue,
                 None => unexplained(all, command.sent, command.sent + took),
             };
@@ -329,6 +332,8 @@ impl Summary {
             incident.election.map(|it| it.time),
         );
 
+        // The weights rank how directly a fault delays a command: outages highest, another server's
+        // catch-up lowest.
         let (weight, until) = match fault.kind {
             Kind::Stopped | Kind::RecordingEnds if is_own && ended == fault.from => {
                 return u64::MAX;
@@ -344,7 +349,8 @@ impl Summary {
                 (8, until.max(elected.unwrap_or(until)))
             }
             _ if fault.led => (8, elected.unwrap_or(until)),
-            // A simulated client asks any server, also one that is out.
+            // A simulated client without a connection may have asked the server that is out, so
+            // that gets a little blame.
             _ if self.commands.connections[command.connection]
                 .server
                 .is_none() =>
@@ -354,15 +360,16 @@ impl Summary {
             _ => return 0,
         };
 
-        // Clients pause between their attempts.
+        // Extend the fault past the election, because clients pause before they try again.
         let until = if elected.is_some() {
             until + LEAST_PATIENCE
         } else {
             until
         };
-        // A refusal may take no time.
+        // Add a microsecond, so that a command that was refused at once still overlaps the fault.
         let ended = ended + Duration(1);
         let shared = ended.min(until).since(command.sent.max(fault.from)).0;
+        // Without an election, the fault must cover a quarter of the wait.
         if elected.is_some() || 4 * shared >= command.took(self.now).0 {
             weight * shared
         } else {

@@ -47,12 +47,14 @@ struct Period {
     busy: Duration,
     bytes: u64,
     slow_messages: u64,
+    /// Whether the times are estimated from a recording.
     is_inferred: bool,
 }
 
 impl Transfer {
     /// Returns the transfer's rate, rounded to two significant digits.
     pub fn rate(self) -> Bandwidth {
+        // Convert bytes per microsecond to bits per second.
         let exact = (self.bytes * 8_000_000 / self.took.0.max(1)).max(100);
         let unit = 10_u64.pow(exact.ilog10() - 1);
         Bandwidth((exact + unit / 2) / unit * unit)
@@ -60,6 +62,7 @@ impl Transfer {
 }
 
 impl Period {
+    /// Tells whether the link was busy for at least two thirds of a long enough period.
     fn is_full(&self) -> bool {
         let length = self.until.since(self.from);
         length >= LEAST_TIME
@@ -107,6 +110,7 @@ impl Links {
                 && let Some(sent) = world.network().get(message)
                 && !sent.will_be_lost
             {
+                // If a message had to wait for its link, the next event says for how long.
                 let wait = match step.events.get(at + 1).map(|it| &it.kind) {
                     Some(SimEventKind::MessageQueued { wait, .. }) => *wait,
                     _ => Duration::ZERO,

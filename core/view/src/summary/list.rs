@@ -9,6 +9,7 @@ use crate::model::{LatestWrite, SentList, SentQuery, SentRow, SeriesView, Tone};
 use flotilla_cache::{Operation, RedisCommand};
 use flotilla_types::Instant;
 
+/// About how many characters of a command or a reply a row shows.
 const LETTERS: usize = 300;
 const MAX_CALLS: usize = 40;
 
@@ -30,6 +31,7 @@ pub(super) fn find_in(text: &[u8], wanted: &[u8]) -> Match {
         .zip(0usize..)
         .filter(|(it, _)| it.eq_ignore_ascii_case(wanted));
     let how = places.map(|(_, at)| {
+        // At the start, the index wraps out of range, which counts as a border.
         if is_border(at.wrapping_sub(1)) && is_border(at + wanted.len()) {
             Match::Whole
         } else {
@@ -105,6 +107,8 @@ impl Summary {
             whereabouts = self.whereabouts(query.text.trim(), &ids);
         }
         if query.slowest_first {
+            // Lower ranks come first. Halving the base puts all other commands before the blocking
+            // ones, whose waits are intended.
             let rank = |it: &Command| (u64::MAX >> u8::from(!it.blocks)) - it.took(self.now).0;
             (ids, around) = (
                 ranked(ids.iter().map(|id| (rank(&all[*id]), *id)).collect()),

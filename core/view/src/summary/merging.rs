@@ -77,7 +77,8 @@ impl Summary {
     fn cause_of(&self, incident: &Incident) -> impl PartialEq + use<'_> {
         let fault = &incident.fault;
         let server = match fault.kind {
-            // The servers may share a machine, and each applies the same commands.
+            // These count as one cause on whichever server they happen, because servers may share a
+            // machine, and all apply the same commands.
             Kind::SlowDisk | Kind::StoodStill | Kind::LongStep | Kind::Election => None,
             _ => fault.server,
         };
@@ -144,6 +145,8 @@ fn simultaneous(faults: Vec<Fault>, now: Instant) -> Vec<Incident> {
     let mut all: Vec<Incident> = Vec::new();
     for fault in faults {
         let until = fault.until.unwrap_or(now);
+        // Alike faults overlap for more than half of their joint span, and their total delays are
+        // within a factor of three.
         let is_alike = |it: &&mut Incident| {
             let known = &it.fault;
             let end = until.max(known.until.unwrap_or(now));

@@ -117,8 +117,9 @@ impl Summary {
         }
     }
 
-    /// Returns a time before which no request of a recorded cluster can still get an entry, because
-    /// the cluster has moved on.
+    /// Returns a time such that a recorded request that ended earlier can no longer get an entry.
+    /// It is the later of two: the last election after which an entry was applied, and `IN_FLIGHT`
+    /// before the last entry was applied.
     pub fn overtaken(&self) -> Instant {
         let applied = self.faults.applied.1;
         let elected = self

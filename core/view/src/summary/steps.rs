@@ -204,7 +204,7 @@ fn add_election(steps: &mut Steps, incident: &Incident) {
     };
     let leader = election.leader;
     if let Some((time, Some(waited))) = election.campaign.filter(|it| it.0 >= incident.fault.from) {
-        // The caption of that moment has the same number.
+        // Use `span`, not `rounded_span`, so that the number matches the event's caption.
         let text = format!(
             "It had heard from no leader for {}, its election timeout.",
             span(waited)

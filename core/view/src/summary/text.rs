@@ -37,6 +37,7 @@ fn readable(word: &[u8], is_cut: bool) -> Option<&str> {
 /// Formats a word in about `letters` characters. `length` is that of the whole word. `quote` frames
 /// what is shown of it.
 fn word_text(word: &[u8], length: usize, letters: usize, quote: fn(String) -> String) -> String {
+    // A character has at most four bytes in UTF-8.
     let word = &word[..word.len().min(letters.saturating_mul(4))];
     let is_cut = word.len() < length;
     let text = readable(word, is_cut);
@@ -70,6 +71,7 @@ pub(super) fn line(words: &[Bytes], lengths: &[usize], letters: usize) -> String
             break;
         }
         let length = lengths.get(at).map_or(word.len(), |it| word.len().max(*it));
+        // With the length 0 and no limit, `word_text` only makes the bytes printable.
         let cut = |most| as_argument(shortened(word_text(word, 0, usize::MAX, |it| it), most));
         let text = match &words[0].to_ascii_lowercase()[..] {
             b"eval" | b"eval_ro" if at == 1 => cut(40.min(letters / 2)),
@@ -108,6 +110,7 @@ pub(super) fn values(mut reply: &[u8], letters: usize) -> Vec<String> {
 }
 
 pub(super) fn reply_text(reply: &[u8], letters: usize) -> String {
+    // Allow two more characters for the quotes around a string.
     shortened(values(reply, letters).join(", "), letters + 2)
 }
 

@@ -36,6 +36,7 @@ fn take_settings(scenario: &mut Scenario, cache: &Cache) {
     let changed = added.filter(|it| it.given != it.default);
     let mut overrides = Vec::from_iter(changed.map(|it| (it.name.into(), it.given)));
     let policy = settings.policy();
+    // `settings.config` can't express the policies that later levels added.
     if policy.is_later() {
         overrides.push(("policy".into(), policy.name().into()));
     }

@@ -20,7 +20,8 @@ pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
     format!("{digits} {}", if count == 1 { one } else { many })
 }
 
-/// Formats a duration, rounded as in the list of commands.
+/// Formats a duration, rounded as in the list of commands. `ms` and `span` truncate, so half of
+/// their last digit is added first.
 pub(super) fn rounded_span(time: Duration) -> String {
     match time.0 {
         us @ ..9_950 => ms(us.max(50) + 50),
@@ -77,7 +78,8 @@ impl Summary {
             return format!("A disk still hangs at the end of {time}");
         }
 
-        // The headline is about the first card.
+        // The headline speaks of waits only if the worst incident, which is the first card, caused
+        // any.
         let is_about_waits = (self.incidents.first()).is_some_and(|it| it.longest_wait().0 > 0);
         let occurrences = all.flat_map(Incident::occurrences);
         match occurrences

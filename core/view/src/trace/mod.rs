@@ -159,6 +159,8 @@ impl TraceSession {
     pub fn update(&mut self, look: &Look) -> TraceUpdate {
         let (run, step) = (&self.run, self.step());
         let sent_step = self.sent_step.replace(step);
+        // After a short move forward, only the new events are sent. Otherwise the page's list is
+        // replaced.
         let follows = sent_step.filter(|sent| (*sent..=sent + EVENTS_AFTER_JUMP).contains(&step));
         let flying = self.network.in_flight(self.time);
         let sent = std::mem::replace(&mut self.sent_messages, flying.clone());

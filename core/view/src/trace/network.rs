@@ -24,6 +24,7 @@ pub(super) struct Flight {
     pub sent_at: u64,
     /// When it arrives or is lost. This is an estimate unless it is received.
     pub ends_at: u64,
+    /// The line of the trace that receives it.
     pub received: Option<usize>,
     pub fate: Fate,
 }
@@ -141,6 +142,8 @@ fn flights(run: &Run) -> Vec<Flight> {
         if message.received.is_empty() && run.trace.content(message).id.is_some() {
             let fault = message.fault.and_then(|it| run.trace.lines()[it].fault());
             let is_delayed = fault.is_some_and(|fault| fault.kind == FaultKind::Delay);
+            // A message that no step receives counts as lost, unless it was delayed, or sent so
+            // late that it may still arrive.
             flights.push(if is_delayed || sent_at + 2 * usual > run.end() {
                 flight(run.end() + usual, None, Fate::InFlight)
             } else {

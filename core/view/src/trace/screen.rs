@@ -107,7 +107,8 @@ fn servers(run: &Run, step: usize) -> impl Iterator<Item = &Server> {
 }
 
 pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
-    // In a faulty Raft, one index and term can have two commands. Then its cells name neither.
+    // In a faulty Raft, logs can have different commands at one index and term. Such an entry
+    // becomes `None`, and is drawn without a command.
     let mut known: BTreeMap<(u64, u64), Option<String>> = BTreeMap::new();
     for (index, entry) in servers(run, step).flat_map(|it| newest(&it.log, ENTRIES_WITH_COMMANDS)) {
         let (key, text) = ((index, entry.term.0), command(entry));
@@ -157,6 +158,8 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
             sites: Vec::new(),
             links: Vec::new(),
             usual: LinkValues::default(),
+            // Only cuts break a trace's links. The time matters only for leader stickiness, which a
+            // trace doesn't report.
             sides: partition::sides(voters, cuts, |_, _| false, Instant::ZERO),
         },
     }
@@ -189,7 +192,7 @@ fn row(run: &Run, (node, step): (usize, usize), leader: Option<&Server>) -> LogR
         note: note(run, server),
         ..LogRow::default()
     };
-    // The step that shortens a log shows what is gone.
+    // If the latest step shortened the log, draw the removed entries as missing.
     let former = run.trace.before(node, step.saturating_sub(1)).log.last();
     if former.index.0 > last {
         let removed = (last + 1, former.index.0);

@@ -10,6 +10,8 @@ use std::collections::BTreeMap;
 /// Follows the causes of a line backward, newest first, up to `max_causes` of them.
 pub(super) fn why(run: &Run, line: usize, max_causes: usize) -> WhyView {
     let own = reasons(run, line);
+    // The steps still to visit, each with its links to later steps. A step's number is its line
+    // plus 1.
     let mut open: BTreeMap<u64, Vec<ReasonView>> = BTreeMap::new();
     let mut causes = Vec::new();
     let mut newest = own.clone();

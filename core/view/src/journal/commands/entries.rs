@@ -111,6 +111,8 @@ impl Commands {
     fn command_of(&self, applied: &Applied) -> Option<usize> {
         let connection = |id: &usize| &self.connections[self.all[*id].connection];
         let sender = applied.origin.map(|it| self.sender(it.client.0, it.step));
+        // A connection ends with its server's process. Direct requests outlive it, so for them only
+        // the client must match.
         let mut own = with_digest(&self.unapplied, digest(&applied.operation)).filter(|id| {
             let own = connection(id);
             sender.is_none_or(|it| it == own.sender || own.is_client && it.0 == own.sender.0)

@@ -17,6 +17,8 @@ impl Session {
         let step = self.timeline.world().steps();
         let lines = self.log.transcripts.until(client.id(), step);
         let command = waiting(lines, step).or_else(|| commands(lines).next())?;
+        // `told` is the text below the command: the latest message or reply, or what the client
+        // waits for.
         let (told, tone) = match (&command.ended, &lines.last()?.what) {
             (_, What::Message(message)) => told_reply(&message.encoded),
             (Some((ended, reply)), _) if *ended <= step => {

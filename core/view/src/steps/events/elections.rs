@@ -20,7 +20,8 @@ pub(super) fn election(
     raft: &Event,
     event: &SimEvent,
 ) -> Option<Note> {
-    // An answer that comes after the election decides nothing.
+    // A vote or refusal gets no step if its candidate has already changed its role, because it then
+    // decides nothing.
     let is = |server: &NodeId, role| moment.role(*server).is_none_or(|it| it == role);
     Some(match raft {
         Event::BecamePreCandidate { why, .. } => {
@@ -148,7 +149,8 @@ fn refusal(node: NodeId, event: &SimEvent, why: &VoteRefusal, verb: &str) -> Not
 }
 
 fn first_commit(moment: &Moment, node: NodeId, from: Index, to: Index) -> Option<Note> {
-    // A leader that was replaced can still commit by old answers, which changes nothing.
+    // Only the current leader gets this step. A replaced one may still commit on late responses,
+    // which tells the reader nothing.
     let newest = moment.world.leader().filter(|it| *it == node)?;
     let Role::Leader(leader) = moment.replica(newest)?.raft().role() else {
         return None;

@@ -35,6 +35,8 @@ pub(super) fn missed_entries(moment: &Moment, leader: NodeId, message: MessageId
     Some(note.mark(follower).mark_entries(first, last))
 }
 
+/// Describes the events of log repair. `Note::plural` gives the wording for several servers that
+/// share a step, and `Note::about` names the topic by which repeats are recognized.
 pub(super) fn repair(moment: &Moment, node: NodeId, raft: &Event) -> Option<Note> {
     Some(match raft {
         Event::AppendRejected { leader, why } => rejection(node, *leader, why),

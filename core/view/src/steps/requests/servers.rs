@@ -22,7 +22,8 @@ impl Request {
     pub(super) fn added(&mut self, moment: &Moment) -> Option<Note> {
         let is_own = |command: LogCommand| match (&command, self.number) {
             (LogCommand::Apply(it), Some(number)) => (it.session, it.sequence) == number,
-            // A recording may lack the message.
+            // A recording may lack the message that had the request's number. Then match the entry
+            // by its keys.
             _ => moment.world.is_replay() && self.entries.is_empty() && self.has_keys_of(&command),
         };
         let running = moment.world.nodes().iter().filter_map(Node::replica);
@@ -206,7 +207,8 @@ impl Request {
                     (MessageKind::ReadIndex, Address::Node(server)) => is_asked(server),
                     _ => false,
                 };
-                // A leader that answers or refuses at once has an event for that.
+                // A leader that answers or refuses at once reports an event. So if this step has no
+                // replica event at all, the read waits for a majority.
                 let waits = is_own && find(|_| true).is_none();
                 let text = "A newer leader could have newer values. So it asks a majority before \
                             the read is answered. A read needs no entry.";

@@ -26,8 +26,8 @@ impl Faults {
     pub fn found(&self, world: &World, now: Instant) -> Vec<Fault> {
         let mut all = self.all.to_vec();
         for (server, id) in self.servers.iter().zip(1..) {
-            // Saving a recording waits for a server in a long step, so the recordings of the others
-            // end earlier.
+            // Saving a recording waits for a server that is in a long step. The other servers'
+            // recordings then end earlier, which is no fault of theirs.
             let delays_saving = |it: &Fault| {
                 it.kind == Kind::LongStep
                     && it.from <= server.active_at

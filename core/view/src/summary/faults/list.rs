@@ -19,12 +19,14 @@ pub(in crate::summary) enum Kind {
     /// The server took no step, for an unknown reason.
     StoodStill,
     CutOff,
+    /// A real server was busy with one step for a long time.
     LongStep,
     LargeCommand,
     SlowDisk,
     HungDisk,
     SlowServer,
     Condition(Condition),
+    /// Some servers reached a majority, but none of them could win an election.
     NoWinner,
     FullLink,
     CatchUp,
@@ -40,6 +42,7 @@ pub(in crate::summary) enum Kind {
 pub(in crate::summary) struct Fault {
     pub kind: Kind,
     pub server: Option<NodeId>,
+    /// Whether `server` was the leader when the fault began.
     pub led: bool,
     pub from: Instant,
     pub until: Option<Instant>,
@@ -57,7 +60,7 @@ pub(in crate::summary) struct Fault {
     /// The commands involved: those that may have made a step long, the large command, or the first
     /// one with the error.
     pub suspects: Vec<usize>,
-    /// How its server ended: at the beginning of a stop, or at the end of another fault.
+    /// How the server's process ended, if that began this fault (a stop) or ended it (a hung disk).
     pub end: Option<End>,
     pub transfer: Option<Transfer>,
     pub filling: Option<Box<Filling>>,
