@@ -5,7 +5,7 @@ use core::fmt::Write;
 use flotilla_sim::internal::Action;
 use flotilla_types::{Instant, NodeId};
 
-const STORIES: [&str; 15] = [
+const STORIES: [&str; 23] = [
     "story-write",
     "story-crash",
     "story-catch-up",
@@ -21,6 +21,14 @@ const STORIES: [&str; 15] = [
     "never-catches-up",
     "story-figure-7",
     "story-figure-8",
+    "longest-log-wins",
+    "minority-leader",
+    "growing-and-shrinking",
+    "log-lost-believed",
+    "majority-forgot",
+    "lease-expiry",
+    "four-ways-to-read",
+    "exactly-once",
 ];
 
 fn file(id: &str) -> String {
@@ -138,6 +146,10 @@ fn each_step_shows_what_its_text_says() {
             "{id} is saved whole"
         );
         tell(session, &mut text);
+        if session.story().expect("a story").what_if.is_none() {
+            continue;
+        }
+
         session.open_what_if();
         tell(session, &mut text);
         let mut saved = open(&session.toml());
