@@ -45,6 +45,15 @@ test('typed logs get their answers, and the loss of an entry is played', async (
   await expect(page.locator('[data-log="3"]')).not.toContainText('can win');
 });
 
+test('an address brings its logs, also impossible ones', async ({ page }) => {
+  await open(page, '?logs=1+2+3/1+1+3/1+2');
+  await expect(panel(page)).toContainText('That breaks Log Matching.');
+
+  await open(page, '?logs=term+4/1+2/1+2/1+3');
+  await expect(panel(page).getByRole('textbox')).toHaveValue('term 4\n1 2\n1 2\n1 3');
+  await expect(cells(page, 3)).toHaveText(['term 1', 'term 3']);
+});
+
 test('a timeout waits for the promise to the leader, but not as in the paper', async ({ page }) => {
   await open(page);
   const actions = '[{ at = "1ms", do = "time_out", node = 1 }]';

@@ -12,9 +12,10 @@ import { isExercise } from '../exercises/catalogue';
 import type { LessonPlace } from '../lessons/place';
 import { RUN_CLOSED } from '../session/session.svelte';
 import type { Page } from './page.svelte';
+import { RUN_PARAMETERS } from './parameters';
 
 /** The parameters of an address that say what is open. */
-const NAMES = ['home', 'lesson', 'exercise', 'scenario'] as const;
+const NAMES = ['home', ...RUN_PARAMETERS] as const;
 const HOME = 'home';
 /** The most runs that are kept for Back and Forward. Browsers keep no more entries for a tab. */
 const MAX_LEFT_RUNS = 50;
@@ -182,13 +183,15 @@ export class Address {
     panel.open('home');
   }
 
-  /** Opens the scenario or exercise that `query` names, and returns whether it names one. */
+  /** Opens the scenario, exercise or table of logs that `query` names, and returns whether it names one. */
   async #openNamed(query: URLSearchParams): Promise<boolean> {
     const [exercise, scenario] = [query.get('exercise'), query.get('scenario')];
+    const logs = query.get('logs');
     if (exercise !== null) await this.#page.scenarios.openExercise(exercise);
     else if (scenario !== null)
       await this.#page.story.showNamed(query, this.#page.openScenario(scenario));
-    return (exercise ?? scenario) !== null;
+    else if (logs !== null) await this.#page.givenLogs.openWith(logs.replaceAll('/', '\n'));
+    return (exercise ?? scenario ?? logs) !== null;
   }
 
   /** Opens the current history entry: after Back or Forward, and after a link that differs only in its fragment. */

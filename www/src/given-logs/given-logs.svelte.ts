@@ -76,6 +76,12 @@ export class GivenLogs {
     views.show('cluster');
   }
 
+  /** Opens the panel with this text. If it can't be played, the run is that of another table. */
+  async openWith(text: string): Promise<void> {
+    await this.open();
+    await this.type(text);
+  }
+
   /** Answers a text, and starts a run from it if Raft can produce its logs. */
   type(text: string): Promise<void> {
     this.text = text;

@@ -1,6 +1,7 @@
 /** The lesson that is open on the page: connects its state with the run. */
 import { untrack } from 'svelte';
 import { on } from 'svelte/events';
+import { RUN_PARAMETERS } from '../app/parameters';
 import type { StepList } from '../app/steps';
 import type { Action, EventView } from '../core/core';
 import { errorText } from '../core/error-text';
@@ -134,8 +135,7 @@ export class Lessons implements StepList {
   get isFirstVisit(): boolean {
     const address = new URLSearchParams(location.search);
     const asks =
-      location.hash !== '' ||
-      ['lesson', 'embed', 'exercise', 'scenario'].some((name) => address.has(name));
+      location.hash !== '' || ['embed', ...RUN_PARAMETERS].some((name) => address.has(name));
     return !asks && !this.memory.greeted && this.memory.done.length === 0;
   }
 

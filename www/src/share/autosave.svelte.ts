@@ -1,5 +1,6 @@
 /** Saves the open run while it changes, and chooses the saved run that a visit continues. */
 import { untrack } from 'svelte';
+import { RUN_PARAMETERS } from '../app/parameters';
 import { STARTED_AT } from '../session/playback.svelte';
 import type { Session } from '../session/session.svelte';
 import { RunDatabase, readRunOfTab, type SavedRun, workOn, writeRunOfTab } from './saved-run';
@@ -67,7 +68,7 @@ export class Autosave {
     if (isReload && own) return own;
 
     const query = new URLSearchParams(location.search);
-    if (['scenario', 'exercise', 'lesson'].some((name) => query.has(name))) return undefined;
+    if (RUN_PARAMETERS.some((name) => query.has(name))) return undefined;
     return [own, ...runs].find((run) => run?.changed) ?? own ?? runs[0];
   }
 
