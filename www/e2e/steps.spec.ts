@@ -39,6 +39,12 @@ async function toLastStep(page: Page): Promise<void> {
   await settled(page);
 }
 
+async function clickMark(page: Page, name: string): Promise<void> {
+  const mark = await page.locator(`[data-mark="${name}"]`).boundingBox();
+  if (mark === null) throw new Error(`the timeline has no mark "${name}"`);
+  await page.mouse.click(mark.x + mark.width / 2, mark.y + mark.height / 2);
+}
+
 async function openLink(page: Page): Promise<void> {
   await press(page, 'Share');
   await press(page, /^Copy link/);
@@ -53,7 +59,7 @@ test.describe('a first visit', () => {
   // Without motion, the first screen waits at the same moment in every test.
   test.use({ ...FIRST_VISIT, reducedMotion: 'reduce' });
 
-  test('Send a write shows its steps, while the built-in client rests @main', async ({ page }) => {
+  test("README's tour: a write, a crash, its undoing, and a story @main", async ({ page }) => {
     await open(page);
     await press(page, 'Send a write');
     await expect(heading(page)).toHaveText('You sent SET pet cat');
@@ -63,16 +69,40 @@ test.describe('a first visit', () => {
     await expect(figure(page)).toContainText('So it is committed');
     await expect(cached(page, 1, 'pet')).toHaveText('cat');
     await expect(cached(page, 2, 'pet')).toHaveText('no key');
-    await expect(current(page).getByRole('button', { name: 'Show the rule' })).toBeVisible();
     await accessibleInBothThemes(page);
+    await press(page, 'Show the rule');
+    await expect(panel(page)).toContainText('fn leader_commit');
+    await page.keyboard.press('Escape');
 
     await toLastStep(page);
     await expect(current(page)).toContainText('The caches agree.');
     await expect(cached(page, 2, 'pet')).toHaveText('cat');
     await expect(panel(page).getByRole('button', { name: 'Send a write' })).toBeVisible();
+
+    await press(page, 'Break something');
+    await choose(page, 'Crash');
+    await server(page, 1).click();
+    await expect(heading(page)).toHaveText(/^You crashed/);
+    await toLastStep(page);
+    await expect(server(page, 3)).toHaveAttribute('data-state', 'leader');
+    await expect(cached(page, 3, 'pet')).toHaveText('cat');
+
+    await clickMark(page, 'n1 crashed');
+    await choose(page, 'Take it back');
+    await expect(server(page, 1)).toHaveAttribute('data-state', 'leader');
+
+    // The built-in client has rested all this time.
     await expect(cached(page, 1, 'visits')).toHaveText('4');
     await press(page, 'Let c1 write again');
     await expect(cached(page, 1, 'visits')).not.toHaveText('4');
+
+    await page.keyboard.press('Control+k');
+    await page.getByRole('combobox', { name: 'Find anything' }).fill('reconciliation');
+    await expect(page.getByRole('option').first()).toContainText('A snapshot is reconciled');
+    await page.keyboard.press('Enter');
+    await expect(heading(page)).toHaveText('A snapshot is reconciled');
+    await toLastStep(page);
+    await expect(current(page)).toContainText('What if');
   });
 
   test('a second action continues the steps, and undo, reload and a link keep the step', async ({
@@ -190,8 +220,7 @@ test("an action's mark on the timeline offers its steps", async ({ page }) => {
   await open(page);
   await drop(page, 'restart.toml', RESTART);
   await goTo(page, 3_500_000);
-  const mark = await page.locator('[data-mark="n3 restarted"]').boundingBox();
-  await page.mouse.click(mark?.x ?? 0, (mark?.y ?? 0) + 4);
+  await clickMark(page, 'n3 restarted');
   await choose(page, 'Show the steps');
   await expect(heading(page)).toHaveText('n3 restarted');
   await expect(current(page)).toContainText('n3 restarts, and reads its disk');

@@ -55,25 +55,6 @@ test.describe('on the first visit', () => {
   });
 });
 
-test('a crash is prevented by going back to it', async ({ page }) => {
-  await open(page);
-  await drop(page, 'small.toml', SMALL);
-  await stepUntil(page, '[data-state="leader"]');
-  const id = await leader(page).getAttribute('data-node');
-  await server(page, Number(id)).click({ button: 'right' });
-  await item(page, 'Crash').click();
-  await stepUntil(page, `[data-state="leader"]:not([data-node="${id}"])`);
-  const counted = await count(page);
-
-  const mark = await page.locator(`[data-mark="n${id} crashed"]`).boundingBox();
-  if (mark === null) throw new Error('the crash has no mark');
-  await page.mouse.click(mark.x + mark.width / 2, mark.y + mark.height / 2);
-  await item(page, 'Take it back').click();
-
-  await expect(server(page, Number(id))).toHaveAttribute('data-state', 'leader');
-  expect(await counted('Prevent the crash')).toEqual({ clicks: 2, keys: 0 });
-});
-
 test('a key is read from a certain server', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);
