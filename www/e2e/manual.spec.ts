@@ -1,9 +1,9 @@
 /** The manual beside the page. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from '../manual/address';
-import { ENTRIES } from '../manual/contents';
+import { ENTRIES, PARTS } from '../manual/contents';
 import { CODE_MAP, MANUAL } from '../src/app/outside';
 import { TOPICS } from '../src/learn/topics';
 import { RAFT_RULES, RECOVERY } from '../src/source/catalogue';
@@ -19,6 +19,11 @@ const OPENED: Record<string, string> = {
   exercise: 'www/src/exercises/files/*.toml',
 };
 
+/** Whether the page has this scenario, with steps that lead the reader to what a link promises. */
+const isStory = (id: string): boolean =>
+  BUILT_IN.includes(`"${id}"`) &&
+  readFileSync(join(ROOT, `tests/scenarios/${id}.toml`), 'utf8').includes('[[steps]]');
+
 function exists(link: URL): boolean {
   if (link.protocol !== 'file:') return true;
   if (!existsSync(link)) return false;
@@ -28,7 +33,7 @@ function exists(link: URL): boolean {
   }
   return [...link.searchParams].every(([name, id]) =>
     name === 'scenario'
-      ? BUILT_IN.includes(`"${id}"`)
+      ? isStory(id)
       : existsSync(join(ROOT, OPENED[name]?.replace('*', id) ?? '')),
   );
 }
@@ -55,6 +60,16 @@ loud('the contents list every page, and every rule and topic has a chapter', () 
   const chapters = TOPICS.map(({ chapter }) => `docs/how/${chapter}.html`);
   const links = [MANUAL, CODE_MAP, ...rules.map(chapterOf), ...chapters];
   expect(links.filter((link) => !exists(new URL(link, SITE)))).toEqual([]);
+});
+
+loud('the first page of a part links to its other pages, because GitHub has no menu', () => {
+  const unlinked = PARTS.flatMap(({ entries: [first, ...others] }) => {
+    if (!first?.file.endsWith('README.md')) return [];
+    const text = readFileSync(join(ROOT, first.file), 'utf8');
+    const folder = posix.dirname(first.file);
+    return others.filter(({ file }) => !text.includes(`](${posix.relative(folder, file)}`));
+  });
+  expect(unlinked).toEqual([]);
 });
 
 loud('indented commands are code, as on GitHub', () => {
@@ -112,10 +127,10 @@ alone(
     const first = manual.locator('li a:has(mark)').first();
     await expect(first).toHaveAttribute('href', /how\/snapshots/);
     for (const [words, chapter] of Object.entries({
-      AppendEntries: /how\/(write|logs)/,
-      nextIndex: /how\/catch-up/,
-      RequestVote: /how\/election/,
-      InstallSnapshot: /how\/catch-up/,
+      AppendEntries: /how\/yourself/,
+      nextIndex: /how\/yourself/,
+      RequestVote: /how\/yourself/,
+      InstallSnapshot: /how\/yourself/,
       'split vote': /how\/election/,
       'log compaction': /how\/catch-up/,
     })) {

@@ -11,6 +11,7 @@ import { CHAPTER_HEIGHT } from '../src/share/frame';
 import {
   card,
   command,
+  FIRST_VISIT,
   goTo,
   leader,
   open,
@@ -83,11 +84,6 @@ const STATES: Record<string, (page: Page) => Promise<unknown>> = {
 
 /** What `docs/start/page.md` shows. */
 const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
-  why: async (page) => {
-    await stepUntil(page, '[data-node="1"][data-state="down"]');
-    await stepUntil(page, '[data-state="leader"]');
-    await page.keyboard.press('w');
-  },
   story: async (page) => {
     await open(page, '?scenario=lost-lock');
     await page.getByText('SET with NX').waitFor();
@@ -137,6 +133,23 @@ for (const [name, arrive] of Object.entries(GUIDE)) {
     await page.close();
   });
 }
+
+test('docs, why', async ({ browser }) => {
+  const page = await browser.newPage({ ...FIRST_VISIT, reducedMotion: 'reduce' });
+  await open(page);
+  await page.getByRole('button', { name: 'Send a write' }).click();
+  await page.getByRole('button', { name: 'All three caches' }).click();
+  await settled(page);
+
+  await command(page, 'Crash the leader');
+  await page.getByRole('button', { name: 'wins, and leads' }).click();
+  await settled(page);
+  await page.keyboard.press('w');
+  await page.getByText('What led here').waitFor();
+  await page.mouse.move(0, 0);
+  await page.screenshot({ path: '../docs/guide-why.png' });
+  await page.close();
+});
 
 /** On GitHub, a picture stands in for each story of a chapter. It shows this step. */
 const STORIES = {
