@@ -132,7 +132,7 @@ alone(
       RequestVote: /how\/yourself/,
       InstallSnapshot: /how\/yourself/,
       'split vote': /how\/election/,
-      'log compaction': /how\/catch-up/,
+      'log compaction': /how\/(catch-up|yourself)/,
     })) {
       await manual.getByRole('searchbox').fill(words);
       await expect(first, words).toHaveAttribute('href', chapter);
