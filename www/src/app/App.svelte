@@ -69,9 +69,10 @@ const inLesson = $derived(lessons.lesson !== undefined);
 const offersLesson = $derived(
   !inLesson && (awaitsOffer || lessons.offered) && !open && !presenting.isOn,
 );
-/** On the first visit, two marks explain themselves, one after the other. */
+/** The parts of the drawing that get a hint on the first visit, one after the other, each for `MARK_TIME` ms. */
 const MARKS = ['timer', 'entry'] as const;
 const MARK_TIME = 7000;
+/** The index in `MARKS` of the mark that is explained now, or -1 before the first. */
 let mark = $state(-1);
 const explained = $derived(session.shown.trace ? undefined : MARKS[mark]);
 $effect(() => {
@@ -94,8 +95,9 @@ const brief = $derived(inLesson && open);
 const CAPTION_HEIGHT = 60;
 const NOTICE_HEIGHT = 12;
 const captionHeight = $derived(CAPTION_HEIGHT + (feedback.notice === '' ? 0 : NOTICE_HEIGHT));
+/** Whether the caption needs the visitor's attention: a fault waits for its target, or a problem is shown. */
 const asks = $derived(tool.fault !== undefined || feedback.problem !== undefined);
-/** In a narrow window, a simulation has its summary in Find anything. */
+/** Whether the view switch has Summary. A narrow window offers that of a simulation only in Find anything. */
 const offersSummary = $derived(
   !medium.current || session.shown.recording !== undefined || views.shown === 'summary',
 );
@@ -103,6 +105,7 @@ const isOfWholeRun = $derived(views.shown === 'summary' || views.shown === 'comp
 /** Whether Compare is shown. It is about many runs, and needs the room of the logs. */
 const isComparing = $derived(views.shown === 'compare');
 const hasSmallSwitch = $derived(open || inLesson || flat.current);
+/** The width of the view switch in pixels, which depends on the views that it lists. */
 const switchWidth = $derived(
   session.shown.trace ? 184 : (offersSummary ? 444 : 352) + (views.offersCompare ? 88 : 0),
 );
@@ -225,6 +228,7 @@ if (hasOwnDraft())
 let clicked = '';
 /** Takes the focus from a clicked button, so that keys work as shortcuts again. */
 function release(event: MouseEvent): void {
+  // `detail` counts the clicks of a pointer, so it is 0 if a key pressed the button.
   panel.byKey = event.detail === 0;
   const pressed =
     event.target instanceof Element ? event.target.closest('button, [role="button"]') : null;

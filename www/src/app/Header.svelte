@@ -30,7 +30,7 @@ const status = $derived.by(() => {
     return { says: 'Known bug is on', look: 'bad' };
   }
   if (page.rules.anyInRun) return { says: 'Your rule is on', look: 'warn' };
-  // The steps of a recovery or a story say the same in their order.
+  // Alerts are left out during a recovery or a story, whose steps explain the same trouble in order.
   if (alerts > 0 && page.recovery.view === undefined && !page.story.isTold)
     return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)

@@ -5,7 +5,7 @@ import { getPage } from './page.svelte';
 
 const { session, scenarios } = getPage();
 const { opened } = $derived(session.shown);
-/** The run for which the visitor has closed the warning. */
+/** The run for which the visitor has closed the warning. `opened` counts the runs, and so identifies one. */
 let closed: number | undefined = $state();
 </script>
 

@@ -14,10 +14,12 @@ const shown = $derived(panel.shown);
 const loading = import('../panels/panels');
 const still = matchMedia('(prefers-reduced-motion: reduce)').matches;
 let frame: HTMLElement | undefined = $state();
+/** Whether the visitor has enlarged the sheet. */
 let tall = $state(false);
 
 /** The element that gets the focus back when a panel closes that was opened by a key. */
 let before: Element | null = null;
+// Whenever a key opens another panel, move the focus into it. `void shown` makes the effect depend on the panel.
 $effect(() => {
   void shown;
   const focused = document.activeElement;
@@ -35,7 +37,10 @@ $effect(() => {
   <PanelBody label="Error"><p role="alert">{text}</p></PanelBody>
 {/snippet}
 
-<!-- The panel closes at once: while it faded out, its buttons would act on the state of the run before. -->
+<!--
+  The panel has no closing transition. If it closed because another run opened, its buttons would stay clickable
+  during the transition, and act on the previous run's state.
+-->
 <aside
   class="panel"
   class:floats={shown !== 'home'}
@@ -56,6 +61,7 @@ $effect(() => {
   {#if shown}
     {#await loading then { PANELS }}
       {@const Shown = PANELS[shown]}
+      <!-- Settings and Branches are also created anew for each run, so that they keep no input from the last one. -->
       {#key shown === 'settings' || shown === 'branches'
         ? `${shown} ${session.shown.opened}`
         : shown}

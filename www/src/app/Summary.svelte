@@ -16,11 +16,12 @@ const { shown, playback } = session;
 /** While time runs, screen readers read a key event this often, in milliseconds. */
 const SPEAK_EVERY = 2_500;
 
+/** How many key events are listed, and among how many recent events they are sought. */
 const LATEST = 3;
 const RECENT = 300;
 let spoken = $state('');
 let spokenAt = 0;
-/** The last event that was spoken. Those before the next one are only counted. */
+/** The id of the last event that was spoken. Of the events skipped since, only the number is spoken. */
 let lastSpoken = 0;
 
 const events = $derived(

@@ -49,7 +49,7 @@ export interface ViewNotice {
   run: () => void;
 }
 
-/** The other scenarios about recovery are in the group of this one. */
+/** A scenario about recovery. Its group in the list of scenarios identifies all the others. */
 const RECOVERY_SCENARIO = 'another-life';
 const RECOVERY_LESSON = 'story-reconcile';
 
@@ -154,20 +154,20 @@ export class Page {
       });
     });
     $effect(() => {
-      // A new step has a text to read, in the panel's place.
+      // Close the panel at each step of a lesson and at its end, because the lesson's text needs that place.
       void lessons.isOver;
       if (lessons.step === undefined) return;
       untrack(panel.close);
       panel.clientTab = undefined;
     });
-    // A lesson's text is about the cluster. A link into the middle of one has a view of its own.
+    // Show the cluster when a lesson begins, since its text is about that. A resumed lesson keeps its link's view.
     $effect(() => {
       if (lessons.lesson && !lessons.isResumed) untrack(() => views.show('cluster'));
     });
     $effect(() => {
       if (this.scenarios.offeredStory) untrack(() => panel.open('about'));
     });
-    // The first visitor's card is about the cluster.
+    // Dismiss the first visit's card when another view opens, because it is about the cluster.
     $effect(() => {
       if (views.shown !== 'cluster' && lessons.offered) untrack(() => lessons.decline());
     });

@@ -20,7 +20,7 @@ export class Presenting {
       document.documentElement.style.setProperty('--scale', String(scale.by));
       document.documentElement.toggleAttribute('data-presenting', this.isOn);
     });
-    // Pictures are taken of the page at its usual size.
+    // Stop presenting when Share opens, because its pictures need the page at its usual size.
     $effect(() => {
       if (panel.shown === 'share') untrack(() => this.isOn && this.toggle());
     });

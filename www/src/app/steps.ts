@@ -69,7 +69,7 @@ export class Steps {
     return this.#inTurn(() => this.#go(forward, true));
   }
 
-  /** Does what N does: it goes to the same steps, but skips ordinary writes. */
+  /** Handles the key N, which goes to the same steps as `move`, but skips ordinary writes. */
   skip(forward: boolean): Promise<void> {
     return this.#inTurn(() => this.#go(forward, false));
   }
@@ -134,7 +134,7 @@ export class Steps {
     const [kind, ...rest] = place.split('.');
     const numbers = rest.map(Number);
 
-    // The scenario's own story opens first, and would take the panel.
+    // Wait until the scenario's own story has opened, or it would take the panel from these steps.
     await story.isMissing();
     if (kind !== 'recovery') return sequel.open({ ids: numbers, areOwn: kind === 'own' });
     recovery.openAt(numbers[0] ?? 0, numbers[1] ?? 0);

@@ -21,6 +21,7 @@ const TABS = [
   ['workload', 'Workload'],
 ] as const;
 
+/** The request that the lesson wants this client to send, if any. */
 const wanted = $derived(lessons.requestTo(client.id));
 /** The tab that opens first: the prompt, unless it can't do what a lesson asks for or an exercise allows. */
 const firstTab = untrack((): (typeof TABS)[number][0] => {
@@ -34,6 +35,7 @@ const firstTab = untrack((): (typeof TABS)[number][0] => {
   return needsRequest ? 'request' : 'command';
 });
 const shown = $derived(panel.clientTab ?? firstTab);
+/** The key that was written last on any server. Each cache reports its own as `[log index, key]`. */
 const lastWritten = $derived(
   session.shown.details
     .flatMap(({ cache }) => (cache?.lastWritten ? [cache.lastWritten] : []))
@@ -120,7 +122,10 @@ $effect(() => {
             ['Last answer', client.lastAnswer ?? 'none'],
           ]}
         />
-        <!-- The only button here: the rows above it come and go while time runs. -->
+        <!--
+          The rows above come and go while time runs, which would move a button under the pointer. So the only button
+          here is one that appears during a pause.
+        -->
         {#if waits}
           <p>
             <button

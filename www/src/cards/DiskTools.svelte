@@ -7,6 +7,7 @@ import Words from '../ui/Words.svelte';
 interface Props {
   node: NodeView;
   detail: NodeDetail;
+  /** The file that is selected in the list above. */
   file: FileView | undefined;
 }
 let { node, detail, file }: Props = $props();
@@ -16,7 +17,9 @@ const id = $derived(node.id);
 const runs = $derived(node.status === 'up');
 let byte = $state(0);
 let cut = $state(10);
+/** What a crash keeps of the unsynced data. With `drawn`, the simulator decides at random. */
 let keep = $state<'nothing' | 'everything' | 'drawn'>('nothing');
+/** The name of the disk copy to restore. It is empty until one is chosen, and the first is then used. */
 let image = $state('');
 const images = $derived(detail.savedDisks);
 const restored = $derived(image === '' ? images[0]?.name : image);

@@ -40,6 +40,7 @@ const connection = $derived.by(() => {
   const [from = '', to = ''] = [ends.from, ends.to].map((id) => siteOf(network, id));
   return find({ from, to });
 });
+/** Returns the value in effect: the link's own, or else its connection's, or else the network's default. */
 const used = <K extends keyof LinkValues>(name: K): LinkValues[K] =>
   link?.own[name] ?? connection?.own[name] ?? network.usual[name];
 const [bandwidth, loss] = $derived([used('bandwidth') ?? UNLIMITED, used('lossPpm') ?? 0]);
@@ -86,7 +87,7 @@ async function set(change: Fields): Promise<string | undefined> {
 
 async function setLoss(text: string): Promise<string | undefined> {
   const refusal = await set({ loss_ppm: withUnit(text, '%') });
-  // The core gives the limits in millionths.
+  // The core's refusal states the limits in millionths, but this field takes percent, so it is reworded.
   return refusal?.includes('loss_ppm') ? 'Type a percentage from 0 to 100, such as 5%.' : refusal;
 }
 </script>

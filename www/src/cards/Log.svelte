@@ -44,6 +44,7 @@ $effect(() => {
 });
 /** The keys that the chosen entry names. */
 let keys: readonly KeyName[] = $state.raw([]);
+/** Identifies the chosen entry by a string, so that its keys are fetched only when the choice really changes. */
 const chosenPlace = $derived(chosen && `${node.id} ${chosen.index} ${chosen.term}`);
 async function findKeys(place: string | undefined): Promise<void> {
   keys = [];

@@ -19,6 +19,7 @@ const { session } = page;
 
 const leader = $derived(leaderOf(session.shown.nodes));
 const membership = $derived(node.membership);
+/** The membership from which a change starts: the leader's, because this server's may be outdated. */
 const latest = $derived(leader?.membership ?? membership);
 const standing = $derived(
   latest.voters.includes(node.id) || latest.outgoing.includes(node.id)

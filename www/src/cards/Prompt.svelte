@@ -38,7 +38,9 @@ let draft = '';
 
 const terminal = $derived(prompt.of(client.id));
 const lines = $derived(terminal?.lines ?? []);
+/** The lines that were entered and are not sent yet. */
 const ahead = $derived(terminal?.ahead ?? []);
+/** The typed command's entry in the table of Redis commands, for the help text. */
 const row = $derived(commandOf(prompt.commands, text));
 const names = $derived(completions(prompt.commands, text).slice(0, MAX_COMPLETIONS));
 

@@ -7,8 +7,10 @@ import { RAISE_LEVEL, type Terminal } from '../prompt/terminal.svelte';
 let { terminal }: { terminal: Terminal } = $props();
 const { session, prompt } = getPage();
 
+/** The command that was sent and has no reply yet. */
 const open = $derived(terminal.state?.open);
 const server = $derived(session.shown.nodes.find(({ id }) => id === terminal.state?.server));
+/** Why the client's server can't answer now, or an empty string. */
 const obstacle = $derived.by((): string => {
   if (server === undefined) return '';
   if (server.paused) return `n${server.id} is paused.`;

@@ -11,6 +11,7 @@ import Words from '../ui/Words.svelte';
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const { recovery } = getPage();
 const steps = $derived(recovery.of(node.id));
+/** The gravest finding. A `gravity` of 0 means intact, up to 2 no sign of lost data, and above that possible loss. */
 const worst = $derived(
   detail.recovery.reduce<NodeDetail['recovery'][number] | undefined>(
     (most, step) => (most && most.gravity >= step.gravity ? most : step),

@@ -77,6 +77,7 @@ const values = $derived.by((): Partial<Record<Section, string>> => {
   const [other] = behind;
   const voters = (up ? node : shown.leader)?.membership.voters.length;
   const disk = detail?.disk;
+  // A gravity of 0 means that the disk was intact, and one above 2 that data may have been lost.
   const worst = detail?.recovery.reduce((gravity, step) => Math.max(gravity, step.gravity), 0) ?? 0;
   return {
     others: !up
@@ -154,7 +155,7 @@ const rows = $derived(
               data-fault={fault.id}
               data-tip={up ? fault.tip : undefined}
               onclick={({ detail: clicks }) => {
-                // A double click would undo what it has just done.
+                // Ignore the second click of a double click, which would undo the fault.
                 if (clicks < 2) void tool.useOnServer(fault, node, '');
               }}
             >

@@ -48,7 +48,7 @@ let ttl = $state(0);
 let readThrough = $state(true);
 
 function start(): void {
-  // A file with fields that have no effect opens with a warning.
+  // Leave out the fields that have no effect, or the saved scenario would open with a warning.
   const writes = reads < 100 || readThrough;
   const action: Action = {
     do: 'workload',
@@ -69,6 +69,7 @@ function use(preset: (typeof PRESETS)[number]): void {
 const leader = $derived(shown.details.find((detail) => detail.id === shown.leader?.id));
 const cache = $derived(leader?.cache ?? undefined);
 const policy = askPolicy(session, () => leader);
+/** Sets the policy. The action `configure_cache` lacks `volatile-lru`, so a client sets that one as a setting. */
 function evictBy(chosen: EvictionPolicy): void {
   void actions.act(
     chosen === 'volatile-lru'

@@ -11,10 +11,12 @@ const page = getPage();
 
 /** Whether a key opened the menu. Only then does the focus return to the button. */
 const openedByKey = page.panel.byKey;
+/** The longer list of entries that has replaced the menu's own, as after "All faults". */
 let expanded: Item['expandsTo'] = $state.raw();
 let list: HTMLElement | undefined = $state();
 const shown = $derived(expanded ?? menu.entries);
 const columns = $derived(shown.includes('column'));
+/** Whether the menu aligns with its button's right edge, as it does in the right half of the window. */
 const atEnd = $derived(
   menu.at instanceof HTMLElement && menu.at.getBoundingClientRect().right > innerWidth / 2,
 );

@@ -15,6 +15,7 @@ const [early = '', ...entered] = page.typed.split('\n');
 page.typed = '';
 let text = $state(early);
 let at = $state(0);
+/** The results among the run's keys and values, which arrive later, with the text that was searched for. */
 let keys: { key: string; found: SearchResult[] } | undefined = $state.raw();
 const inPage = $derived([...search(page, text), ...(keys?.key === text.trim() ? keys.found : [])]);
 const found = $derived(text.trim() === '' ? inPage : [...inPage, manualResult(text)]);
@@ -33,7 +34,7 @@ function choose(one: SearchResult | undefined): void {
   if (one === undefined) return;
   page.finding = false;
   page.panel.byKey = true;
-  // What happens next is seen on the stage.
+  // Close Home, because it covers the stage, where the result takes effect.
   if (page.panel.shown === 'home') page.panel.close();
   void one.run();
 }

@@ -94,6 +94,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     icon: Plus,
     tip: 'It starts with an empty disk, and votes once it has caught up',
     keywords: 'new member learner join grow scale node',
+    // The server joins the site that has the fewest, if there are sites.
     run: ({ session }) =>
       addServer(
         session,

@@ -15,7 +15,10 @@ export function isAsInPaper({ shown }: Session): boolean {
   return added.every(({ given }) => given === 'false');
 }
 
-/** Switches the paper's rules on or off. The scenario runs again, because a lease would outlast a later change. */
+/**
+ * Switches the paper's rules on or off, and runs the scenario again from its start. After a change in the middle, an
+ * earlier lease would still be in use.
+ */
 export async function toggleAsInPaper(session: Session): Promise<void> {
   const isOn = !isAsInPaper(session);
   const refusal = await session.configure([{ path: 'raft.as_in_paper', value: `${isOn}` }]);

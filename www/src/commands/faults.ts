@@ -193,6 +193,7 @@ export const FAULTS: readonly Fault[] = [...SERVER_FAULTS, ...NETWORK_FAULTS, ..
 export interface FaultContext {
   node: NodeView;
   detail?: NodeDetail | undefined;
+  /** The faults of the server's machine, such as throttling or a hanging disk. */
   machine?: StageServer | undefined;
   servers: number;
   cuts: readonly CutView[];

@@ -16,7 +16,7 @@ export function keyOf(event: KeyboardEvent): string {
   const latin = latinKey(event);
   const key = NAMES[latin] ?? (latin.length === 1 ? latin.toUpperCase() : latin);
   const control = event.ctrlKey || event.metaKey ? 'Ctrl ' : '';
-  // Signs such as ? need Shift on some keyboards only.
+  // Shift is ignored for signs such as ?, because only some keyboards need it for them.
   const shifts = event.shiftKey && (key.length > 1 || /[A-Z←→]/.test(key));
   return `${control}${shifts ? 'Shift ' : ''}${key}`;
 }
@@ -27,7 +27,7 @@ export function onKey(event: KeyboardEvent, page: Page): void {
 
   if (event.key === 'Escape') {
     page.escape();
-    // The panel still fades out, but the next key must be a shortcut again.
+    // Take the focus out of the closed panel at once, so that the next key is a shortcut again.
     const left = page.panel.shown === undefined && target?.closest('[data-panel]');
     if (left && target instanceof HTMLElement) target.blur();
     return;
@@ -49,7 +49,7 @@ export function onKey(event: KeyboardEvent, page: Page): void {
       return;
     }
     if (target?.closest('input:not([data-timeline]), select, textarea, [data-editor]')) return;
-    // The run, which the other keys change, is not shown.
+    // Home hides the run, so only the key for help works there: the others would change the run unseen.
     if (page.panel.shown === 'home' && keyOf(event) !== '?') return;
     // A focused control keeps the keys that work it; all others are the page's.
     const pressable = target?.closest('button, a, summary, [role="button"], [role="tab"]');

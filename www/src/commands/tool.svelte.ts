@@ -6,6 +6,7 @@ import { type Fault, messageAction, type ServerFault, serverActions } from './fa
 
 export class FaultTool {
   fault: Fault | undefined = $state.raw();
+  /** The id of the fault's chosen variant, or an empty string if it has no variants. */
   choice = $state('');
   /** The servers that were chosen for one side of a partition. */
   side: readonly number[] = $state.raw([]);
@@ -80,12 +81,12 @@ export class FaultTool {
       session.feedback.notice = actions;
       return;
     }
-    // A recovery has steps of its own.
+    // `act` offers the steps that follow an action. A recovery shows its own, so it uses `carryOut`, which doesn't.
     const recovers = fault.id === 'foreign';
     if (!(await session.actions[recovers ? 'carryOut' : 'act'](...actions))) return;
     const recovery = recovers ? this.#recovery.of(node.id) : undefined;
     if (recovery) await this.#recovery.show(node.id, recovery.time);
-    // Each link is healed by an action of its own, and the caption tells only the last one.
+    // Sum up the healing: each link has an action of its own, and the caption would tell only of the last.
     if (actions.length > 1 && fault.id === 'isolate')
       session.feedback.notice = `n${node.id} is connected again.`;
   }

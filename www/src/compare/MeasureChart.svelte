@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The chart of one measure in the view Compare, with a line for each variant and a dot for each run. */
+/**
+ * The chart of one measure in the view Compare, with a line for each variant and a dot for each run. A line's `side`
+ * is 0 for A, 1 for B, and absent for what real servers did in a recording.
+ */
 import type { MeasureRow, RunDot } from '../core/core';
 
 let { row, onwatch }: { row: MeasureRow; onwatch: (side: number, dot: RunDot) => void } = $props();

@@ -53,9 +53,10 @@ export class Compare {
   #changes: SettingChange[] = [];
   /** The scenario files of the subject, and of its run that was opened last. With any other, the subject is outdated. */
   #files: string[] = [];
-  /** Counts the subjects that were asked for. */
+  /** Counts the requests for a subject, so that the answer to an outdated one is ignored. */
   #asked = 0;
   readonly #workers = new Workers((report) => this.#onReport(report));
+  /** The worker that repeats the run of a clicked dot, so that it can be opened. */
   #opener: Workers | undefined;
 
   /** The number of runs to make. B has no runs until it differs. */
@@ -74,7 +75,7 @@ export class Compare {
       untrack(() => {
         this.#forget();
         this.incident = 0;
-        // The changes may name servers and faults that another scenario lacks.
+        // Clear the changes, because they may name servers and faults that the new scenario lacks.
         this.#fillForm([], []);
         this.#changes = [];
         if (session.shown.opened > 1 && views.shown === 'compare') views.show('cluster');
@@ -89,7 +90,7 @@ export class Compare {
     });
     $effect(() => {
       const isShown = views.shown === 'compare' && session.shown.scenario !== undefined;
-      // A live recording has another end with each update.
+      // A recording always counts as current, or each update of a live one would restart the comparison.
       const isCurrent = this.#files.includes(session.toml()) || session.shown.recording;
       if (isShown && (this.#files.length === 0 || !isCurrent)) untrack(() => void this.#read());
     });
@@ -174,7 +175,7 @@ export class Compare {
     const asked = this.#asked;
     this.#files = [session.toml()];
     try {
-      // The run is not shown meanwhile, and the places of a recording's incidents must stay.
+      // Pause, because Compare hides the run, and the indexes of a recording's incidents must not change.
       if (session.playback.playing) session.playback.togglePlay();
       if (session.shown.recording) await incidents.readSummary();
       await session.branches.refresh();
@@ -274,7 +275,7 @@ export class Compare {
     const { setup } = this;
     if (setup === undefined) return;
     const asked = this.page.session.queue.library('compareReport', setup, this.#outcomes);
-    // If the core has stopped, the page says so.
+    // A failure is ignored here, because the page already reports a core that has stopped.
     const report = await asked.catch(() => undefined);
     if (setup === this.setup) this.report = report;
   }

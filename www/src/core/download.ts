@@ -4,7 +4,7 @@
  */
 import address from '../wasm/flotilla_web_bg.wasm?url';
 
-/** The size of the file in bytes, from the build. A host that compresses tells another one, or none. */
+/** The file's size in bytes, from the build. `Content-Length` is smaller or missing if the host compresses. */
 declare const CORE_SIZE: number;
 
 let received = 0;

@@ -97,6 +97,7 @@ function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Pla
   const smallest = [Math.max(20, readable * 0.8), 20];
   const brief = names && plain.clients.length <= 2;
 
+  // Each round pairs ways to draw the clients with radii for the servers. A round without such ways is skipped.
   const rounds: [Clients[], number[]][] = [
     [brief ? ['names'] : cards, radii],
     [brief ? ['names'] : [], smallest],
@@ -210,7 +211,7 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
       ? around(at, 24, 14, 14)
       : around(at, clientRoom.side, clientRoom.above, clientRoom.below);
     if (clientSize === 'card' && !isFree(box, area.narrow ? 20 : 48)) return undefined;
-    // A cache that touches a card reads as that client's.
+    // Keep a margin around a card, because a cache that touches it would seem to be that client's.
     taken.push(clientSize === 'card' ? grow(box, area.narrow ? 4 : CARD_MARGIN) : box);
   }
 

@@ -57,8 +57,8 @@ const FAULTS: ReadonlySet<string> = new Set<EventKind>([
 export const isFault = ({ kind }: EventView): boolean => FAULTS.has(kind);
 
 /**
- * Returns the causes back to a leader's regular heartbeat. A fault before that led to its election, and the cluster
- * has worked since.
+ * Returns the causes back to a leader's regular heartbeat. Older ones are left out: a fault among them only led to
+ * that leader's election, and the cluster has worked since.
  */
 export function recentCauses({ causes }: WhyView): readonly CauseView[] {
   const heartbeat = causes.findIndex(

@@ -39,11 +39,13 @@ export function layoutChart(
     (until[place] ?? 0) >= from && (until[place - 1] ?? 0) <= to;
   const visible = values.flatMap((row) => row.filter((_, place) => isVisible(place)));
   const most = Math.max(0, ...visible.map((value) => value ?? 0));
+  // Leave 6% of room above the highest value. If all values are 0, divide by 1.
   const heightOf = (value: number): number => height - (height * value) / (most * 1.06 || 1);
   const x = (place: number): number => (((until[place] ?? 0) - from) / (to - from)) * width;
 
   const lines = values.map((row, at): ChartLine => {
     let path = '';
+    // The index of the last value drawn, or -1 before the first. A missing value breaks the line.
     let end = -1;
     row.forEach((value, place) => {
       if (value === undefined || value === null || !isVisible(place)) return;

@@ -8,6 +8,7 @@ export type Standing = CheckState['standing'];
 export interface CheckResult {
   info: CheckInfo;
   standing: Standing;
+  /** How often there was something to check. */
   compared: number;
   /** Where it failed, the first time and the last time until the moment shown. */
   first: ViolationView | undefined;

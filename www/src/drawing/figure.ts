@@ -76,7 +76,7 @@ export function arrangeWith(
 ): Arranged {
   const within = (rest: StageArea, place?: FigurePlace): Arranged => {
     const layout = arrangeStage(rest, servers, clients, groups);
-    // In a low ring, the messages and the sides of a partition lie on the servers.
+    // In a low ring, messages and partition labels would cover the servers, so the clients give up their cards.
     const isLow = ringHeight(layout) < 3;
     if (!tellsOfClients || !rest.narrow || (layout.clientSize === 'card' && !isLow))
       return { layout, place, clientLines: 0 };

@@ -96,6 +96,7 @@ export function layoutStage(area: StageArea, servers: number, clients: number): 
           ? 54
           : 64;
   const height = openHeight(area);
+  // The factors for the usual radius: `grown` on a wide stage, and `small` on a narrow one.
   const grown =
     height < FLAT
       ? height / 400
@@ -105,7 +106,7 @@ export function layoutStage(area: StageArea, servers: number, clients: number): 
   const room = (area.height - area.top - area.bottom) / (area.bottom > 0 ? 300 : 400);
   const small = clamp(Math.min(room, free / 400), 0.6, 1.3);
 
-  // Panels can leave less than no room.
+  // Keep the radius positive even if panels cover more than the whole stage.
   let radius = Math.max(1, usual * (area.narrow ? small : grown));
   let layout = layoutWithRadius(area, radius, servers, clients);
   while (radius > MIN_RADIUS && overlaps(layout)) {
@@ -152,6 +153,7 @@ export function layoutWithRadius(
   } = area;
   const free = width - left - right;
   const isFlat = openHeight(area) < FLAT;
+  // How far lessons and panels narrow the stage: 0 without any, and 1 from 350 pixels on.
   const taken = Math.min(1, (left + right) / 350);
 
   // Above a sheet there is no height for a row of clients.
@@ -184,6 +186,7 @@ export function layoutWithRadius(
   });
 
   const first = Math.min(...nodes.map((node) => node.x)) - radius - spare.side;
+  // The most clients that are drawn in full, and the most that are drawn with names.
   const [full, named] = aboveSheet ? [2, 6] : narrow ? [3, 12] : [5, 12];
   const clientSize = clients <= full ? 'full' : clients <= named ? 'name' : 'dot';
   const x = aboveSheet ? SMALL_CLIENT_WIDTH / 2 : Math.max(left + 64, first - 132 + 44 * taken);
@@ -225,7 +228,10 @@ function farthestFrom(nodes: readonly Point[], one: Point, otherHeight: number):
   return room(other) > room(one) ? other : one;
 }
 
-/** Returns points on an ellipse between two heights; `wide` returns its half width. */
+/**
+ * Returns points on an ellipse between the heights `top` and `low`. `wide` returns how far the outermost point is
+ * from `middle`, given the sine of its angle and the ellipse's half height.
+ */
 function ellipse(
   count: number,
   middle: number,

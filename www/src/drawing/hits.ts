@@ -27,7 +27,7 @@ export function hitRateCurve(found: HitsView, width: number, height: number): Hi
   const recent = hitRate(found.hits.slice(-RECENT_SPANS), found.misses.slice(-RECENT_SPANS));
   const overall = hitRate(found.hits, found.misses);
   return {
-    // A line without length shows a dot: its round ends.
+    // A single point becomes a line of length 0, whose round ends show as a dot.
     path: points.length === 1 ? `${points[0]}h0` : points.join(''),
     latest: recent.reads === 0 ? undefined : recent.percent,
     overall: overall.percent,

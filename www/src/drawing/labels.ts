@@ -42,6 +42,7 @@ export const hasLabel = ({ kind, label }: MessageView): boolean =>
 /** Returns the forms of a label, widest first: `no, my log ends at 3` in one line, in two, and `no`. */
 export function labelTexts(label: string, letters: number): readonly [string, ...string[]] {
   const whole = withoutPadding(label);
+  // The first clause: up to a comma, or up to and including a question mark.
   const start = /^[a-z][^,?]*(\?(?= )|(?=, ))/.exec(whole)?.[0];
   if (start === undefined) return [shorten(whole, letters)];
   return whole.length > letters
@@ -84,7 +85,7 @@ function labelPlaces(
   const outer =
     at.x >= middle ? at.x + BESIDE + width + EDGE <= end : at.x - BESIDE - width - EDGE < left;
   const others = [outer, !outer].flatMap((right) => [5, -5, 15, -15].map((y) => beside(right, y)));
-  // A long label has no room beside a short link.
+  // Also try places above and below, because a long label has no room beside a short link.
   const farther = [-19, below, -37].flatMap((y) =>
     [x, first - at.x, last - at.x]
       .filter((shift) => Math.abs(shift) <= width / 2 + BESIDE)

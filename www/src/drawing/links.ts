@@ -82,7 +82,7 @@ export function placePipes(
       .map(({ room, delay }) => room * (0.6 + (0.4 * (span.delay + 1)) / (delay + 1)));
     const spare = (1 - Math.min(...lengths) / (span.room || 1)) / 2;
     const [a, b] = span.ends;
-    // Diagonals cross in the middle, where one pipe would hide the other.
+    // Move a diagonal pipe off the middle, where it would hide the one that crosses it.
     const shift = isBetweenSites(link.ends) && a.x !== b.x && a.y !== b.y ? spare * 0.7 : 0;
     const [from, to] = [interpolate(a, b, spare - shift), interpolate(a, b, 1 - spare - shift)];
 
@@ -137,6 +137,7 @@ function linksBetween(from: number, to: number, network: StageNetwork | undefine
 }
 
 function delayOf({ ends, own }: StageLink, network: StageNetwork | undefined): number {
+  // The first result is this link itself, and the second the connection that it runs through.
   const shared = isBetweenSites(ends) ? undefined : linksBetween(ends.from, ends.to, network)[1];
   return own.delay ?? shared?.own.delay ?? network?.usual.delay ?? 0;
 }
@@ -147,6 +148,7 @@ export function onePerPipe(
   network: StageNetwork | undefined,
 ): MessageView[] {
   const taken = new Set<StageLink>();
+  // Clients and the model become 0, which is no server's id and so matches no link.
   const server = (address: string): number =>
     address.startsWith('n') ? Number(address.slice(1)) : 0;
   return messages.filter(({ from, to }) => {

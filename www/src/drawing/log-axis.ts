@@ -36,7 +36,7 @@ export interface Extent {
   far: number;
   /** An index that must have a cell. */
   focus: number | undefined;
-  /** Where the shortest bar ends. It needs room for its label. */
+  /** The index at which the shortest bar ends, which needs room for its label. A bar shows a snapshot or a file. */
   shortestBar: number | undefined;
 }
 
@@ -65,7 +65,7 @@ export function logAxis(left: number, width: number, extent: Extent): LogAxis {
 
   const olderWidth = older > 0 || hasBars ? olderColumns * pitch : 0;
   const cellsEnd = left + olderWidth + cells * pitch;
-  // What ends within a folded part leaves room for the labels before and after it.
+  // An index within a folded part is kept away from its edges, to leave room for the labels beside it.
   const end = (index: number): number => {
     if (index < older)
       return left + (index <= 0 ? 0 : olderWidth * (0.42 + (0.28 * index) / older));
@@ -150,14 +150,14 @@ function cellsUpTo(
   const newest = last + Math.floor((room - span(older, last, least)) / least);
   const cells = Math.max(1, newest - older - narrowIn(older, newest));
   const pitch = Math.min(COMMAND_PITCH.most, Math.floor((room - span(older, newest, 0)) / cells));
-  // Narrow cells may take less room than one cell for them all.
+  // Don't fold the older entries if their own cells take no more room than the folded one.
   if (shortestBar === undefined && span(0, older, pitch) <= reserved) older = 0;
 
   const folded = older > 0 ? reserved : 0;
   const end = (index: number): number => {
     if (index > newest) return left + width - (index < head ? FAR_WIDTH : 0);
     if (index <= 0) return left;
-    // What ends within the folded part leaves room for the labels before and after it.
+    // An index within the folded part is kept near its middle, to leave room for the labels on both sides.
     if (index < older) return left + folded * (0.42 + (0.16 * index) / older);
     return left + folded + span(older, index, pitch);
   };
@@ -221,7 +221,7 @@ export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
     );
   });
   const after = Math.max(covered, axis.newest) + 1;
-  // The line of the commit index would cross the text of a single cell.
+  // Split the folded entries at the commit index, whose line would otherwise cross their text.
   const split = axis.hasCommands
     ? Math.max(covered, Math.min(row.commit ?? 0, axis.older))
     : covered;
@@ -249,6 +249,7 @@ export function placeBars(
   row: LogRow,
   cells: readonly Cell[],
   axis: LogAxis,
+  /** Returns descriptions of a bar's content for its label, the preferred one first. */
   holds?: (bar: BarView) => readonly string[],
 ): Bar[] {
   return row.bars.map((bar) => {

@@ -1,6 +1,6 @@
 /**
- * Draws many messages, each only as its shape and the way it came. Each look is painted once and then copied:
- * to paint every message anew would take longer than a frame lasts.
+ * Draws many messages on a canvas, each only as a shape with a tail. Each look (a kind, color and direction) is
+ * painted once and then copied, because painting every message anew would take longer than a frame lasts.
  */
 import type { MessageKind } from '../core/core';
 import { type Point, TERM_COLORS } from './geometry';

@@ -15,8 +15,8 @@ import {
 const BESIDE = { gap: 8, width: 80, height: 34 };
 
 /**
- * Returns the room for each server's note: below it, or else at its right. Empty unless all have room, because a
- * server without a note would say something, too.
+ * Returns the room for each server's note: below it, or else at its right. The result is empty unless all have room,
+ * because readers would take a missing note to mean something.
  */
 export function noteBoxes(stage: StageLayout, taken: readonly Box[] = []): Box[] {
   const { nodes, radius, noteRoom, right } = stage;
@@ -58,7 +58,7 @@ export function placeMajorities(
   return majorities.map((majority) => {
     const places = majority.servers.flatMap((id) => nodes[id - 1] ?? []);
     const middle = middleOf(places);
-    // The same servers can be both majorities.
+    // If the same servers form both majorities, stack the two names.
     const same = majorities.filter(({ servers }) => servers.join() === majority.servers.join());
     const row = same.indexOf(majority) - (same.length - 1) / 2;
     const boxAt = (x: number, y: number): Box =>

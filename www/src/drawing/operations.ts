@@ -77,7 +77,7 @@ export function buildRequest(verb: Verb, values: FormValues, inBatch = false): O
     const text = values[field.name] ?? '';
     return text === '' && field.optional ? [] : [[field.name, fieldValue(field, text)]];
   });
-  // The core reads it by the same declaration that the fields come from, and refuses anything else.
+  // The cast is safe: the fields come from the core's own declaration, and the core refuses any other request.
   return { do: verb.name, ...Object.fromEntries(entries) } as Operation;
 }
 

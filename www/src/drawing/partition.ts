@@ -33,8 +33,8 @@ type Line = readonly [Point, Point];
 
 /**
  * Tries a grid of places for each group's label, and takes the cheapest. Each label adjoins the area of its group,
- * beside the routes of messages. It is undefined if it would cover a server or a client: the color of the area says
- * the same.
+ * beside the routes of messages. A label is undefined if it would cover a server or a client everywhere. Little is
+ * lost then, because the area's color also shows what the group can do.
  */
 export function placeGroupLabels(
   groups: readonly StageSide[],
@@ -80,6 +80,7 @@ export function placeGroupLabels(
     if (isDown) return undefined;
     const places = areas[group] ?? [];
     const others = areaTests.filter((_, other) => other !== group);
+    // The forms of the label as lists of lines, from the widest to the narrowest. Later forms cost more.
     const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a |elect yet)/)];
     const middle = {
       x: places.reduce((sum, at) => sum + at.x, 0) / Math.max(1, places.length),
@@ -94,7 +95,7 @@ export function placeGroupLabels(
       const tall = lines.length * LINE_HEIGHT;
       const [first, last] = [room.left + half, room.right - half];
       const highest = room.top + tall;
-      // The last one is just above the crown of a single server.
+      // Besides the grid's rows, try the one just above the crown, which suits a group of one server.
       const rows = [...steps(highest, room.bottom), Math.max(highest, middle.y - crown - 1)];
       for (const x of [...steps(first, last), last, middle.x]) {
         if (x < first || x > last) continue;
@@ -103,7 +104,7 @@ export function placeGroupLabels(
           const away =
             Math.hypot(center.x - middle.x, center.y - middle.y) +
             shortened ** 2 * 60 +
-            // Clients stand at the left.
+            // Prefer the right side, because the clients stand at the left.
             (x < middle.x ? PITCH : 0);
           // Even without penalties, this place would not be better.
           if (away >= lowest) continue;
@@ -154,7 +155,7 @@ const steps = (from: number, to: number): number[] =>
 const sideOf = ([from, to]: Line, { x, y }: Point): boolean =>
   (to.x - from.x) * (y - from.y) > (to.y - from.y) * (x - from.x);
 
-/** Whether a part of the line lies in the box. */
+/** Tells whether a part of the line lies in the box, by clipping it on each axis (Liang–Barsky). */
 export function crosses([from, to]: Line, { left, right, top, bottom }: Box): boolean {
   let [first, last] = [0, 1];
   for (const [start, end, low, high] of [

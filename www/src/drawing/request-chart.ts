@@ -7,7 +7,7 @@ export interface LabeledRequest extends OperationView {
   label: RequestLabel;
 }
 
-/** How much longer than needed a part may be before it is fitted again, and the steps of its length. */
+/** The factor by which the visible span may be too long before it is fitted again. Its length is a power of `STEP`. */
 const SLACK = 1.25;
 const STEP = 1.12;
 /** The shortest span that is shown, in microseconds. */
@@ -48,6 +48,7 @@ export interface Bar {
   begin: number;
   /** Where the bar ends, which is beyond the axis if there is no answer yet. */
   end: number;
+  /** The position of the bar's middle, perpendicular to the time axis. */
   across: number;
 }
 
@@ -73,6 +74,7 @@ export interface RequestChart {
   /** The thickness of a bar across the time axis, in pixels. */
   thickness: number;
   gap: number;
+  /** The position of the last lane across the time axis. Lanes are `gap` apart. */
   breadth: number;
   /** The order that explains the answers, through the moments at which the requests may have taken effect. */
   order: { operation: LabeledRequest; along: number; across: number }[];
@@ -126,7 +128,7 @@ export function layoutRequests(
     lane += count;
   });
 
-  /** The drawing may be moved by a part of its length before it is drawn again. */
+  /** How far bars are laid out beyond the axis, because the drawing may be panned before its next layout. */
   const margin = (axis.end - axis.begin) / 2;
   const farEnd = axis.end + margin;
   const bars = operations.map((operation): Bar => {
@@ -198,7 +200,7 @@ function labelsAlong(row: readonly Bar[], axis: TimeAxis, gap: number, now: numb
   let next = axis.end + 36;
   for (const { operation, begin, end, across } of row.toReversed()) {
     const from = Math.max(begin, axis.begin) + (inside ? 6 : 0);
-    // The line of the moment shown would cross a label.
+    // End the label before the line of the moment shown, which would otherwise cross it.
     const line = begin < now ? now : Number.POSITIVE_INFINITY;
     const until = Math.min(next - 8, line - 7, inside ? end - 6 : next);
     const full = operation.label.full;

@@ -38,7 +38,7 @@ function place(address: string, { stage, narrow, showsNotes }: Drawn): Place | u
 function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
   const { stage, cutLinks, divider, betweenSites } = drawn;
   const [a, b] = [place(from, drawn), place(to, drawn)];
-  // In a trace, a server can send to itself.
+  // A message to its own sender, which a trace can have, gets no route.
   if (a === undefined || b === undefined || from === to) return undefined;
   if (from.startsWith('n') && to.startsWith('n')) {
     const pipe = betweenSites.bends(Number(from.slice(1)), Number(to.slice(1)));
@@ -49,7 +49,7 @@ function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
   const cards =
     stage.clientSize === 'card' ? stage.clients.filter((at) => at !== a.at && at !== b.at) : [];
   const boxes = cards.map((at) => around(at, CARD.width / 2, CARD.height / 2, CARD.height / 2));
-  // A client's way must not seem to lead through a pipe.
+  // Avoid the lines between sites, so that a client's message doesn't seem to use their connection.
   const pipeEnds = betweenSites.lines.flat().map((at) => around(at, 12, 12, 12));
   return routeAround(a, b, others, stage, [...stage.caches, ...boxes, ...pipeEnds]);
 }

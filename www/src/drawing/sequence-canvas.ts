@@ -31,7 +31,7 @@ export interface Palette {
   edges: readonly string[];
 }
 
-/** Reads the colors of the current theme. */
+/** Reads the theme's colors. A canvas can't use CSS variables, so each is resolved as the color of `probe`. */
 export function readPalette(probe: HTMLElement): Palette {
   const token = (name: string): string => {
     probe.style.color = `var(--${name})`;
@@ -197,7 +197,7 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
     const across = layout.lanes[band.lane];
     if (across === undefined) continue;
     const from = Math.max(layout.begin, pixelAt(layout, band.from));
-    // While time runs, the core is asked from time to time: until then, the last roles go on.
+    // Extend the newest bands to the moment shown, because during playback they are fetched only at intervals.
     const until = band.to === newest ? Math.max(newest, scene.now) : band.to;
     const to = Math.min(layout.end, pixelAt(layout, until));
     if (to <= from) continue;
@@ -290,6 +290,7 @@ function sortArrows(
     colors.set(color, group);
     const client = from >= layout.servers ? 'from' : to >= layout.servers ? 'to' : undefined;
     const label = labelTexts(arrows.label[at] ?? '', 20)[0];
+    // A fate of 1 means that the message was lost.
     (arrows.fate[at] === 1 ? group.lost : group.arrived).push({ ...ends, label, client });
   }
   return colors;
@@ -423,6 +424,7 @@ function drawMarks(
     const [lane, time] = [marks.lane[place] ?? -1, marks.time[place] ?? 0];
     const across = layout.lanes[lane];
     if (across === undefined) return;
+    // The index is 0 unless the event is a commit. A weight of 0 marks a minor event.
     const index = marks.commits[place] ?? 0;
     if (index > 0 && marks.weight[place] !== 0) commits.push({ lane, time, index });
     else if (marks.weight[place] === 0) add(time, across + (vertical ? 0 : thick / 2 - 3), 3);

@@ -93,7 +93,7 @@ export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point)
     if (across === undefined) continue;
     const where = pointAt(layout, marks.time[at] ?? 0, across);
     const distance = Math.hypot(where.x - pointer.x, where.y - pointer.y);
-    // Important marks are drawn on top.
+    // Favor important marks, whose weight is higher, because they are drawn on top.
     const weighted = distance - (marks.weight[at] ?? 0);
     if (weighted < nearest) {
       nearest = weighted;
@@ -123,6 +123,7 @@ export function arrowEnds(
   const [from, to] = [layout.lanes[sender], layout.lanes[receiver]];
   if (from === undefined || to === undefined) return undefined;
   const way = Math.sign(to - from);
+  // The core encodes a message's fate as a number, in which 1 means lost.
   const lost = arrows.fate[at] === 1;
   const [sentAt, endedAt] = [arrows.sentAt[at] ?? 0, arrows.endedAt[at] ?? 0];
   // A message that is lost as soon as it is sent ends on its way.

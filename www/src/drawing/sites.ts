@@ -26,6 +26,7 @@ export interface Group {
   servers: readonly number[];
 }
 
+/** Returns -1 for a name with "west", 1 for one with "east" and otherwise 0, to order sites as on a map. */
 const eastward = (name: string): number => Number(/east/i.test(name)) - Number(/west/i.test(name));
 
 /** Returns the groups from left to right, in an order that moving servers doesn't change. Empty without sites. */
@@ -34,7 +35,7 @@ export function groupsOf(network: StageNetwork | undefined, servers: number): Gr
     .map((site) => ({ name: site.name, servers: site.servers }))
     .sort((a, b) => eastward(a.name) - eastward(b.name) || a.name.localeCompare(b.name, 'en'));
   if (network && sites.length === 3) {
-    // The two that are farthest apart stand outside.
+    // Put the two sites with the longest delay between them outside. A tie keeps the present middle one.
     const delays = sites.map(({ name }) => {
       const opposite = network.links.find(({ ends }) => ends.from !== name && ends.to !== name);
       return opposite?.own.delay ?? network.usual.delay ?? 0;
@@ -170,13 +171,13 @@ function clientRow(room: Box, count: number, hasModel: boolean): Clients & { top
 }
 
 function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
-  // Panels can leave less than no room.
+  // Keep a least size, even if panels cover more than the whole stage.
   const wide = Math.max(room.right - room.left, 2 * gap);
   const tall = Math.max(room.bottom - room.top, 4 * MIN_RADIUS);
   const count = groups.length;
   if (count === 2 || count === 3) {
     const between = count === 2 ? gap : Math.max(44, gap / 2, Math.min(84, wide / 8));
-    // Two servers stand one above the other.
+    // A site's width grows with its servers. Two need no more than one, because they stand one above the other.
     const weights = groups.map(({ servers }) => Math.sqrt(Math.max(2, servers.length) - 1));
     const unit = (wide - between * (count - 1)) / weights.reduce((sum, one) => sum + one);
     let right = room.left - between;
@@ -250,7 +251,7 @@ function placeInArea(
   const end = radius + BADGE + PADDING;
   const cache = cacheWidth > 0 ? CACHE_HEIGHT + 2 : 0;
   const outward = gates.some(({ x }) => x === area.left) ? 1 : -1;
-  // Without height for caches above the servers, there may be width for them.
+  // Try rings that leave height for caches above the servers, and then rings that don't, each in three rotations.
   const rings = [cache, 0].flatMap((above) => {
     const inner = {
       left: area.left + radius + MARGIN,

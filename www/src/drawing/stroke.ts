@@ -21,6 +21,7 @@ function crossedLinks(path: readonly Point[], servers: readonly Point[], bends?:
   const pairs: Link[] = [];
   servers.forEach((from, a) => {
     servers.slice(a + 1).forEach((to, b) => {
+      // `b` counts from the server after `a`, so the two servers' numbers are `a + 1` and `a + b + 2`.
       const pieces = piecesOf([from, ...(bends?.(a + 1, a + b + 2) ?? []), to]);
       const meets = piecesOf(path).some((one) =>
         pieces.some((other) => intersect(...one, ...other)),

@@ -31,17 +31,18 @@ export interface Tick {
 /** Returns ticks at round times, at least `room` pixels apart. */
 export function ticks(axis: TimeAxis, room = axis.vertical ? 48 : 90): Tick[] {
   const { span, vertical } = axis;
-  // A time of day is longer.
+  // A recording's labels are times of day, which need more room. Only there does `timeOfDay` return a text.
   const more = !vertical && timeOfDay(0, 0) ? 30 : 0;
   const least = Math.max(1, timeAt(axis, room + more) - timeAt(axis, 0));
   const power = 10 ** Math.floor(Math.log10(least));
   const every = ([1, 2, 5].find((by) => by * power >= least) ?? 10) * power;
   const digits = Math.max(0, 6 - Math.floor(Math.log10(every)));
+  // Shift the ticks so that a recording's fall on round times of day.
   const shift = pastMinute();
   const first = Math.ceil((span.from + shift) / every);
   return Array.from({ length: Math.floor((span.to + shift) / every) - first + 1 }, (_, place) => {
     const time = (first + place) * every - shift;
-    // Phones have no room for the whole time of day.
+    // Phones have no room for `hh:mm:ss`, so drop the hours, and with decimals the minutes too.
     const ofDay = timeOfDay(time, digits)?.slice(vertical ? (digits === 0 ? 3 : 6) : 0);
     if (ofDay !== undefined) return { at: pixelAt(axis, time), text: ofDay };
     const seconds = (time / 1_000_000).toFixed(digits);

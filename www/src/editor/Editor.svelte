@@ -21,6 +21,7 @@ let checked: (CheckedText & { text: string }) | undefined = $state.raw();
 const current = $derived(checked?.text === editor.text ? checked : undefined);
 const error = $derived(checked?.error ?? undefined);
 const warning = $derived(checked?.warnings[0]);
+/** Where the last action up to the moment shown stands in the text. Each action is `[time, position]`. */
 const lastAction = $derived(current?.actions.findLast(([time]) => time <= shown.time)?.[1]);
 
 $effect(() => {

@@ -131,7 +131,7 @@ export class Field {
           ...defaultKeymap,
           ...historyKeymap.map((key) => ({ ...key, stopPropagation: true })),
         ]),
-        // One action is one line. A phone would show too little of it.
+        // Wrap lines only on phones, which would show too little of one. Elsewhere each action stays on one line.
         phone.current ? EditorView.lineWrapping : [],
         EditorView.contentAttributes.of({ 'aria-label': 'Scenario', tabindex: '0' }),
         EditorView.updateListener.of(({ docChanged, state }) => {

@@ -62,7 +62,7 @@ export class ScenarioText {
       return;
     }
     await this.read(text);
-    // The reader may have typed on.
+    // Keep the draft if the reader has changed it meanwhile.
     if (this.#draft === text) this.discard();
     this.#draftOf = this.#ofRun?.written;
     if (time > STARTED_AT) await session.playback.goTo(time);

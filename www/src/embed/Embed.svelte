@@ -16,7 +16,10 @@ const { playback } = session;
 const query = new URLSearchParams(location.search);
 theme.showOnce(query.get('theme'));
 
-/** The frames of releases up to 0.3.0 have 400 by 480 pixels, and so keep their timeline. */
+/**
+ * Whether a story's steps fit. Frames from releases up to 0.3.0 (400 by 480 pixels) fail this, and keep their
+ * timeline.
+ */
 const hasRoomForStory = new MediaQuery('(min-height: 520px), (min-width: 800px)');
 
 let startError = $state('');
@@ -56,6 +59,7 @@ async function begin(): Promise<void> {
 /** Gives the focus back to the article after a click, so that its keys work. Selected text keeps it, to be copied. */
 function release({ detail, target }: MouseEvent): void {
   const button = target instanceof Element ? target.closest('button') : null;
+  // `detail` is 0 if a key pressed the button, and the focus then stays.
   if (detail === 0 || !(button || (showsStory && getSelection()?.isCollapsed))) return;
   button?.blur();
   parent.focus();

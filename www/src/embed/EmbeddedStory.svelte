@@ -7,6 +7,7 @@ import StoryPicture from './StoryPicture.svelte';
 
 const page = getPage();
 const { session, story } = page;
+/** Whether the run is the story's "What if" variant, which is offered after its last step. */
 const isWhatIf = $derived(story.view?.run === 'whatIf');
 const whatIf = $derived(story.isOver && !isWhatIf ? story.view?.whatIf : undefined);
 const isAtEnd = $derived(story.isOver && whatIf === undefined);
@@ -21,6 +22,7 @@ async function startAgain(): Promise<void> {
 /** Moves the focus to Next when a key chooses an answer, because that answer's button goes away. */
 function keepFocus({ detail, target }: MouseEvent): void {
   const isAnswer = target instanceof Element && target.closest('[aria-current] button');
+  // `detail` is 0 if a key pressed the button.
   if (detail === 0 && isAnswer) next?.focus({ preventScroll: true });
 }
 </script>

@@ -6,7 +6,7 @@ import LogStrip from '../time/LogStrip.svelte';
 
 const page = getPage();
 const { queue } = page.session;
-/** With something at the bottom, the stage leaves no room for a caption. */
+/** Any `bottom` above 0 selects the stage's layout without room for a caption, which an embedded story lacks. */
 const inset = { left: 0, right: 0, top: 0, bottom: 1 };
 </script>
 

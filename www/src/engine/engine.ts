@@ -97,6 +97,7 @@ export class Engine {
   }
 
   open(scenario: RunSource, options: UpdateOptions): Promise<Update> {
+    // A recording or a trace may take long to open, so the count of silent seconds starts below zero.
     if (typeof scenario !== 'string') this.#silence = -MAX_OPENING;
     return this.#sendForUpdate({ do: 'open', scenario, options });
   }

@@ -2,6 +2,7 @@
 const start = (): Worker => new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' });
 
 let first: Worker | undefined = start();
+// Drop a worker that fails before the engine listens. The engine then starts another, and sees its error.
 first.onerror = () => {
   first = undefined;
 };

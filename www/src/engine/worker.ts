@@ -110,7 +110,7 @@ declare const scheduler:
 
 /** Calls `callback` once the messages that the page has sent are handled. */
 function afterMessages(callback: () => void): void {
-  // Chromium lets a worker's messages to itself pass those of the page, for 50 ms and more.
+  // A message from the worker to itself won't do: Chromium lets those overtake the page's for 50 ms and more.
   if (typeof scheduler === 'object') void scheduler.postTask(callback, { priority: 'background' });
   else setTimeout(callback);
 }

@@ -31,6 +31,7 @@ const start = $derived(Math.min(session.shown.time, solution[0]?.time ?? session
 
 const NO_CHOICES: ExerciseChoices = { goals: [], verbs: [] };
 let choices = $state.raw(NO_CHOICES);
+/** The error to show if no goals could be computed, or an empty string. */
 let noGoals = $state('');
 $effect(() => {
   noGoals = '';
@@ -52,6 +53,7 @@ const goals = $derived(choices.goals.filter(isGoal));
 const isAllowed = ({ name, verbs }: (typeof VERB_GROUPS)[number]): boolean =>
   draft.groups[name] ?? verbs.some((verb) => choices.verbs.includes(verb));
 const ofGroups = $derived(VERB_GROUPS.filter(isAllowed).flatMap(({ verbs }) => verbs));
+/** The kinds of actions (verbs) that the solution uses and no allowed group has. They are allowed too. */
 const alsoNeeded = $derived(choices.verbs.filter((verb) => !ofGroups.includes(verb)));
 
 /** The known bugs that students choose from: if exactly one is on, all that share its subject. */

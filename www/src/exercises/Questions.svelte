@@ -18,6 +18,7 @@ function submit(event: SubmitEvent): void {
 }
 </script>
 
+<!-- The run is held until the questions are answered. -->
 {#if session.playback.heldAt !== undefined}
   <form id="questions" aria-label="Questions" onsubmit={submit}>
     {#each file.questions as { ask, choices }, at (at)}

@@ -21,6 +21,7 @@ const { session, scenarios, exercises } = getPage();
 const { shown, playback } = session;
 const exercise = $derived(shown.exercise);
 const answer = $derived(exercise?.file.answer ?? {});
+/** The student's own actions. `own_actions` lists their positions in the scenario, counted from 1. */
 const own = $derived(
   shown.scenario?.actions.filter((_, at) => answer.own_actions?.includes(at + 1)) ?? [],
 );
@@ -59,6 +60,7 @@ let saved = $state('');
 let form: HTMLElement | undefined = $state();
 async function handIn(event: SubmitEvent): Promise<void> {
   event.preventDefault();
+  // Strip the accents from the student's name, for the file's name.
   const name = stem(`${scenarios.stem} ${student.normalize('NFD').replace(/\p{M}/gu, '')}`);
   await exercises.answer({ student: student.trim() });
   if (!(await exercises.useRule())) return;

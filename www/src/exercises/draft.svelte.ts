@@ -6,6 +6,7 @@ export interface DraftQuestion {
   ask: string;
   /** The choices, one in each line. */
   choices: string;
+  /** The text of the right choice, or an empty string if the question is not graded. */
   right: string;
   /** Why each wrong choice is wrong, by its text. */
   reasons: SvelteMap<string, string>;
@@ -21,9 +22,11 @@ export class Draft {
   /** Which actions belong to the solution, by their ids. The ids are valid for one run. */
   solution: Switched = $state({});
   goals: Switched = $state({});
+  /** Which groups of actions students may use, by their names in `verbs.ts`. */
   groups: Switched = $state({});
   maxActions: number | null = $state(null);
   hidesBug = $state(false);
+  /** The name of the rule that students must write, or an empty string for none. */
   rule = $state('');
   showsAnswers = $state(false);
   #run: number | undefined;

@@ -20,7 +20,8 @@ export class Exercises {
   /** Shows the task when an exercise opens, and when its questions hold the run. Call it once. */
   follow(): void {
     const { session, panel } = this.#page;
-    // `opened` counts a run before it is shown, while the exercise is still that of the run before.
+    // The number of the run that has the exercise. `opened` is untracked, because it changes before the new run is
+    // shown, and would begin the previous run's exercise again.
     const openedWith = $derived(session.shown.exercise && untrack(() => session.shown.opened));
     $effect(() => {
       if (openedWith !== undefined) untrack(() => this.#begin());
@@ -59,7 +60,7 @@ export class Exercises {
     rules.shown = this.rule ?? rules.shown;
     const [name, text] = [rules.shown, rules.drafts[rules.shown]];
     await rules.use();
-    // The exercise has opened with the rule that it had before the test, which filled the field.
+    // Restore the student's text: reopening the exercise has filled the field with its rule from before the test.
     rules.drafts[name] = text;
   }
 

@@ -14,6 +14,7 @@ import type {
 } from '../core/core';
 
 export interface SearchOptions {
+  /** The names of the kinds of faults to search with. */
   modes: string[];
   /** Names of the known bugs that are on. */
   mutants: string[];
@@ -21,6 +22,7 @@ export interface SearchOptions {
 }
 
 interface Compared {
+  /** The scenario or incident that is compared, as the core has encoded it. */
   subject: string;
   changes: SettingChange[];
 }
@@ -36,6 +38,7 @@ export type Task =
   | { do: 'rule'; name: string; text: string; maxRuns: number }
   /** Makes its part of the runs that are not `done`. */
   | ({ do: 'compare'; done: RunOutcome[]; index: number; count: number } & Compared)
+  /** Makes one run of a comparison for the page to open. `side` is 0 for variant A and 1 for B. */
   | ({ do: 'comparedRun'; side: number; seed: number } & Compared);
 
 /** The only message to a worker. */

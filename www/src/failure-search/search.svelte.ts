@@ -24,6 +24,7 @@ interface Tally {
   /** The simulated time, in microseconds. */
   simulated: number;
   undecided: number;
+  /** How often each situation occurred, in the order of `Catalogue.coverage`. */
   coverage: readonly number[];
   /** The kind of faults of the run that started last. `seed` is that run's, too. */
   mode: string;

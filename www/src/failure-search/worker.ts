@@ -70,6 +70,7 @@ function testRule({ name, text, maxRuns }: Task & { do: 'rule' }): void {
   send({ ruleTested: ruleSearch.report(), difference: ruleSearch.difference() ?? undefined });
 }
 
+/** Makes every `count`th of the missing runs, starting at `index`. Side 0 is variant A, and side 1 is B. */
 function compare({ subject, changes, done, index, count }: Task & { do: 'compare' }): void {
   const experiment = new Experiment(subject, changes);
   const setup = experiment.setup();

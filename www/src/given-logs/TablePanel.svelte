@@ -66,7 +66,7 @@ const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row
     {#each answers.entries as { claim, reason } (claim)}
       <p><b>{claim}</b> {reason}</p>
     {/each}
-    <!-- In a wide window, these stand beside the logs. -->
+    <!-- This list is left out while the logs show the same answers: in a wide window, at the start of the run. -->
     {#if narrow.current || !givenLogs.atRest}
       <ul aria-label="Who can win">
         {#each answers.rows.filter(({ election }) => election) as row (row.id)}

@@ -10,6 +10,7 @@ let { text, key }: { text: string; key: KeyName | undefined } = $props();
 const { keys, tool } = getPage();
 
 const name = $derived(key?.name ?? '');
+/** Where the key begins in the text as a word of its own, or 0 if it isn't there. */
 const at = $derived(name === '' ? 0 : `${text} `.indexOf(` ${name} `) + 1);
 
 function onclick(event: MouseEvent): void {

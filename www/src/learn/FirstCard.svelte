@@ -13,6 +13,7 @@ interface Props {
 }
 let { height = $bindable(), isLoading, loaded }: Props = $props();
 const page = getPage();
+// Reset the bound height when the card goes, so that the stage takes its room back.
 $effect(() => () => {
   height = 0;
 });
@@ -24,6 +25,7 @@ function crashLeader(): void {
 
 /** Names the button or the link that was clicked last. */
 let chosen = $state('');
+/** Runs a click's action once the page has loaded, unless something else was clicked meanwhile. */
 async function choose(name: string, run: () => unknown): Promise<void> {
   chosen = name;
   await loaded;

@@ -34,7 +34,7 @@ function measure(): Box[] {
       revealed.add(element);
       element.scrollIntoView({ block: 'nearest' });
     }
-    // The glow of a leader is much larger than the leader.
+    // Measure a shape's focus ring if it has one, because a leader's glow makes its whole element much larger.
     const drawn = element?.querySelector('.focus');
     const box = boxOf(drawn ?? element);
     const margin = drawn ? 0 : element?.matches('[data-log]') ? ROW_MARGIN : MARGIN;

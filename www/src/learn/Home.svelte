@@ -18,6 +18,7 @@ const { scenarios, panel, session } = page;
 const fromLogs = command('start-from-logs');
 let showsExercises = $state(false);
 
+// These three keep their values from when Home opened. Another run or a new problem closes it.
 const { opened } = session.shown;
 const { playing } = session.playback;
 const { problem } = session.feedback;

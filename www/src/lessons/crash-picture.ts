@@ -18,6 +18,7 @@ export function majorities(run: RunState): readonly Majority[] {
   return [
     {
       servers,
+      // `recentTerms` ends with the term of the last entry, so the position counts back from its end.
       term: elected.recentTerms.at(index - elected.last - 1) ?? 0,
       entry: index,
       lines: ['first to store', `entry ${index}`],

@@ -124,7 +124,7 @@ export const lesson: Lesson = {
             when: happened('quorum-lost'),
             says: 'Nearly: the old leader has noticed that it is alone, just before another server was elected. Try again: isolate it, then choose Break something, All faults, Spread timers.',
           },
-          // With random timers, the election can take longer than the old leader needs to notice.
+          // Spread the timers, because with random ones the old leader may step down before a new one is elected.
           show: [
             playUntil(exists(leader)),
             onServer(leader, 'isolate'),

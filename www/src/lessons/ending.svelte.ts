@@ -31,7 +31,7 @@ export class StepEnding {
   get event(): EventView | undefined {
     const [ended, { run, step, history }] = [this.#ended, this.shown];
     if (ended?.run !== run || ended.step !== step) return undefined;
-    // Another branch has other events at the same step.
+    // Look the event up again, because the run may now be on another branch, with other events at this step.
     return history.past.findLast(
       ({ id, kind }) => id === ended.event?.id && kind === ended.event.kind,
     );

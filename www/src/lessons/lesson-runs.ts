@@ -74,7 +74,7 @@ export class LessonRuns {
       }
       if (shown !== undefined) this.left.set(shown, session.toml());
       const opening = lesson.steps[opener]?.open ?? lesson.opening;
-      // The text is not awaited here, so that what is opened meanwhile is opened after this.
+      // Pass the text as a promise, so that this run is queued now, before any that the learner opens while it loads.
       const text = toml ?? this.left.get(opener) ?? scenarioText(opening.scenario);
       this.left.delete(opener);
       if (!(await session.open(text, undefined, undefined, "This lesson can't continue")))

@@ -120,7 +120,7 @@ export class LessonState {
     const previous = this.#latest ?? run;
     const context = this.contextOf(run);
     const { goal } = this;
-    // Servers that have not started yet look like crashed ones.
+    // No goal is met before `STARTED_AT`, because servers that have not started yet look like crashed ones.
     if (goal === undefined || isQuestion(goal) || run.time < STARTED_AT) return false;
     if (!goal.when(context)) return false;
     this.#completeGoal(previous);

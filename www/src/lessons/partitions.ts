@@ -133,7 +133,7 @@ export const lesson: Lesson = {
           show: [
             act((run) => {
               const side = groups(run).find((one) => one.length === 2);
-              // The old leader has stepped down if the learner has let time run.
+              // If time has run, the old leader has stepped down, so ask the first server of the smaller side.
               const node = oldLeader(run)?.id ?? side?.toSorted()[0];
               return node === undefined ? undefined : { do: 'get', client: 1, key: 'color', node };
             }),

@@ -12,7 +12,7 @@ export class Offline {
 
   /** Registers the worker. Call it once the page is shown, because storing files must not delay that. */
   async begin(): Promise<void> {
-    // A file of this version is no longer on the host.
+    // If a part of the page fails to load, assume that a newer version has replaced its file on the host.
     addEventListener('vite:preloadError', () => {
       this.newer = true;
     });

@@ -20,6 +20,7 @@ const MAX_CAUSES = 40;
 /** How long the list stays still after a touch, in milliseconds. */
 const TAP_TIME = 400;
 
+/** The least important events to list: `story` is only key events, `detail` adds more, and `trace` is all. */
 let weight = $state<Weight>('story');
 let more = $state(0);
 let list: HTMLElement | undefined = $state();
@@ -76,7 +77,7 @@ $effect(() => {
   }
   past = before.reverse();
   future = moving ? [] : known.future.filter(isShown).slice(0, ROWS_AFTER);
-  // The new rows have positions only in the next frame. While time runs, the list ends with the newest.
+  // Scroll in the next frame, when the new rows are laid out. While time runs, the list shows its end anyway.
   if (!moving) requestAnimationFrame(scrollToCurrent);
 });
 
@@ -107,6 +108,7 @@ $effect(() => {
   };
 });
 const hidden = $derived(session.shown.history.past.length > past.length);
+/** Returns the name of the event's server or client if the caption begins with it, or else an empty string. */
 function named({ caption, place }: EventView): string {
   const name = session.shown.nameOf(place);
   return caption.startsWith(name) ? name : '';

@@ -47,6 +47,7 @@ const covered = $derived(
     .sort((a, b) => b.count - a.count),
 );
 const unseen = $derived(covered.filter((one) => one.count === 0).length);
+/** Whether the run was prepared for a known bug instead of found by a search. It then has no kind of faults. */
 const isPrepared: boolean = $derived(search.found?.mode === '');
 const statusText = $derived.by(() => {
   const { phase, tally, found } = search;

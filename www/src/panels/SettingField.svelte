@@ -97,6 +97,7 @@ function discard(event: KeyboardEvent): void {
   </div>
   <p class="refusal" id="{base}-refusal">{refusal ?? ''}</p>
   <p class="about" id="{base}-about">
+    <!-- Every second part stood between backticks, and so is code. -->
     {#each setting.about.split('`') as part, place (place)}
       {#if place % 2 === 1}
         <span class="mono">{part}</span>

@@ -63,7 +63,7 @@ const others = $derived(
       );
       return found && found.id !== event?.id ? [{ id: found.id, label }] : [];
     })
-    // One event can have several marks.
+    // List each event once, even if it has several markers.
     .filter(({ id }, place, all) => all.findIndex((one) => one.id === id) === place),
 );
 

@@ -29,7 +29,7 @@ export class Prompt {
     private readonly session: Session,
     private readonly hasSteps: () => boolean,
   ) {
-    // The page itself tells if the core doesn't load.
+    // Ignore a failure, because the page already reports a core that doesn't load.
     this.#loaded = this.#load().catch(() => undefined);
     $effect(() => {
       void session.shown.run;

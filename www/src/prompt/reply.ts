@@ -19,6 +19,7 @@ const utf8 = (bytes: string): string =>
 /** Formats one or more RESP2 values. `reply` has a character for each byte. */
 export function replyText(reply: string): string {
   let at = 0;
+  /** Parses the value at `at`, moves past it, and returns its lines. An array calls this for each element. */
   function lines(): string[] {
     const end = reply.indexOf('\r\n', at);
     const [kind, text] = [reply[at], reply.slice(at + 1, end)];

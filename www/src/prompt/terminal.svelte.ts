@@ -109,7 +109,7 @@ export class Terminal {
     }
   }
 
-  /** Sends a line. Of several, only the last one gets steps, because those stop time. */
+  /** Sends a line. Only the last of several uses `act`, whose step-by-step explanation would pause the run. */
   #send(line: string): Promise<boolean> {
     const { actions } = this.session;
     const action: Action = { do: 'send', client: this.client, lines: [line] };

@@ -77,7 +77,7 @@ export class OwnRules {
       const text = texts[place] ?? '';
       inRun[name] = text;
       if (text === '' || text === this.inRun[name] || isSameRule(text, this.drafts[name])) return;
-      // A failure opens with the rule that was tested, which the reader may have edited since.
+      // Keep the field if a failure has opened with the tested rule, because the reader may have edited it since.
       if (this.test?.name === name && isSameRule(text, this.test.text)) return;
       this.drafts[name] = text;
       this.shown = name;
@@ -117,7 +117,7 @@ export class OwnRules {
   async #leaveFailure({ name, text }: Test): Promise<void> {
     const [draft, wasShown] = [this.drafts[name], this.#panel.shown === 'rule'];
     await this.use(name, text);
-    // An exercise opens with its task, and fills the field with its earlier rule.
+    // Restore the field and the panel, because reopening an exercise shows its task and its earlier rule.
     this.drafts[name] = draft;
     if (wasShown) this.#panel.open('rule');
   }

@@ -147,7 +147,7 @@ export class Actions {
     await shown;
     if (opened !== this.shown.opened) return;
     this.feedback.left = left;
-    // The visitor may have done something else meanwhile.
+    // Keep a notice that a later action of the visitor has set meanwhile.
     if (this.feedback.notice === '') this.feedback.notice = says || branchNotice(left);
     if (left !== undefined) void this.branches.refresh();
     if (playing && !this.playback.playing) this.playback.togglePlay();

@@ -63,7 +63,8 @@ export class Branches {
     if (branch === undefined) return;
     this.comparison = undefined;
     await this.refresh();
-    // The reader may choose another moment at any point of this.
+    // Run to the branch's newest moment, and then back to where it was left. `seeks` counts the calls of `goTo`, so
+    // any extra call means that the reader has chosen another moment, which then stays.
     if (playback.seeks !== seeks) return;
     await playback.goTo(branch.head);
     if (playback.seeks !== seeks + 1 || this.shown.time !== branch.head) return;

@@ -25,7 +25,7 @@ export function updateHistory(before: History, frame: Frame): History {
   }
   const all = [...known.past, ...known.future];
   const oldest = all[0];
-  // The list must have no gap.
+  // If the known events don't adjoin the frame's, start anew, so that the list has no gap.
   if (first === undefined || oldest === undefined || oldest.step > frame.step + 1) {
     const future = frame.step === 0 ? all : [];
     return { past: frame.events, future };
@@ -50,6 +50,7 @@ export function updateMarkers(known: readonly Marker[], frame: Frame): readonly 
   return frame.markers.length === 0 ? known : [...known, ...frame.markers];
 }
 
+/** The importance of each weight of events. Those of the weight `story` are the key events. */
 const RANK = { story: 2, detail: 1, trace: 0 } as const;
 
 /** The kinds of events that the caption shows while time runs, besides key events. */

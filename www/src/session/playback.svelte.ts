@@ -242,7 +242,7 @@ export class Playback {
     this.halt();
     this.shown.atStep = true;
     if ((await this.go(method)) === false) this.feedback.notice = atEnd;
-    // Only now is the time of that event known.
+    // Go back if the step has passed `heldAt`. The time of its event was not known beforehand.
     if (this.heldAt !== undefined && this.shown.time > this.heldAt) await this.goTo(this.heldAt);
   }
 
@@ -279,7 +279,7 @@ export class Playback {
 
   async #showGoal({ time, step }: Goal): Promise<void> {
     if (!(await this.#runTo(time))) return;
-    // Several steps can share one instant.
+    // Several steps can share one instant, so go back if running to that time has passed the wanted one.
     if (step !== undefined && this.shown.step > step)
       this.show(await this.queue.engine.go(this.updateOptions(), 'goToStep', step));
   }
@@ -334,7 +334,7 @@ export class Playback {
       if (!this.playing || (unlimited && this.speed !== speed)) this.queue.engine.halt();
     };
 
-    // Skipping idle time ends at the next message, however slow the machine is.
+    // Idle time passes faster. That tick stops at the next message, so that even a slow machine skips none.
     const isRecorded =
       this.shown.trace !== undefined ||
       (this.shown.recording !== undefined && this.shown.recording.simulatedFrom == null);

@@ -111,7 +111,7 @@ export class RecoverySteps implements StepList {
         const isNew = step > before && here?.recovery?.isKeyEvent && view?.isOver !== false;
         if (isNew && !this.#arriving && pauses()) this.#open(here.id, session.shown.time);
         else if (isOver && !wasOver && session.playback.playing) session.playback.togglePlay();
-        // The caption must tell what happens next.
+        // Close the finished steps when the run moves on, so that the caption tells of the new events.
         else if (isOver && wasOver && step > before && step > (view?.step ?? 0)) this.#panel.back();
         [before, wasOver] = [step, isOver];
       });
@@ -126,7 +126,7 @@ export class RecoverySteps implements StepList {
   #open(server: number, time: number): void {
     if (this.#session.playback.playing) this.#session.playback.togglePlay();
     this.#start = { server, time };
-    // A check that fails in this step would tell the end first.
+    // Clear the notice of a check that fails in this step, which would give away how the recovery ends.
     this.#session.feedback.notice = '';
     this.#go(READ);
     this.#panel.clear();

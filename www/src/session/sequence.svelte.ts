@@ -53,6 +53,7 @@ export class SequenceDiagram extends VisiblePart {
     return hidden;
   });
 
+  /** What `view` was fetched for. `key` stands for the filters, and `version` for the state of the run. */
   #fetched: { key: string; version: string; span: Span } | undefined;
   /** The run that the pending query is about. If the run was replaced, no answer comes. */
   #askedRun: number | undefined;
@@ -111,6 +112,7 @@ export class SequenceDiagram extends VisiblePart {
     if (known === undefined || known.key !== key || known.version !== version || this.reading)
       return false;
     const { from, to } = this.span;
+    // The core merges arrows in a crowded span, so fetch again after zooming in on less than an eighth of it.
     const coarse = (known.span.to - known.span.from) / Math.max(1, to - from) > 8;
     const exact = this.view?.mergedWithin === 0;
     return known.span.from <= from && known.span.to >= to && (exact || !coarse);
@@ -138,6 +140,7 @@ export class SequenceDiagram extends VisiblePart {
       this.reading = view.readTo < Math.min(span.to, this.session.shown.headTime);
       this.#fetched = { key, version, span };
       const all = view.counts.reduce((sum, count) => sum + count, 0);
+      // With its margins, the fetched span is twice as long as the visible one.
       this.#crowded = all / 2 > MAX_WITH_HEARTBEATS;
     } finally {
       if (this.#askedRun === run) this.#askedRun = undefined;

@@ -184,6 +184,7 @@ export class Session {
     loading.catch(() => undefined);
     const opened = await this.queue.runInTurn(title, async () => {
       const content = await loading;
+      // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have started.
       const first = await this.queue.engine.open(content, { servers: 0 });
       this.origin = origin ?? (typeof content === 'string' ? content : undefined);
       this.recordingOrTrace = typeof content === 'string' ? undefined : content;

@@ -42,7 +42,7 @@ export class Settings {
   /** Returns the field to the applied value. */
   discard(setting: SettingView): void {
     this.drafts.delete(setting.path);
-    // Other drafts may suit the applied value.
+    // Try the other drafts again, because they may have been refused only on account of this one.
     this.apply(setting.path);
   }
 
@@ -89,7 +89,7 @@ export class Settings {
       return path;
     }
     for (const { path, value } of changes) {
-      // The reader may have written something else meanwhile.
+      // Keep a draft that the reader has changed meanwhile.
       if (this.drafts.get(path) === value) this.drafts.delete(path);
     }
     const [first] = changes;

@@ -46,7 +46,7 @@ const DETAIL_EVERY = 40;
 export class ShownRun {
   /** Counts the scenarios opened. */
   opened = $state(0);
-  /** Counts the runs: answers about an earlier one are ignored. */
+  /** Counts the runs, including reruns with other settings or seeds. Answers about an earlier one are ignored. */
   run = $state(0);
   /** The scenario file of the moment shown. */
   toml = '';
@@ -77,6 +77,7 @@ export class ShownRun {
   readonly stage: StageView | undefined = $derived(
     this.#stageText === '' ? undefined : JSON.parse(this.#stageText),
   );
+  /** The state of the model, the service that advises on evictions. */
   service: ServiceView | undefined = $state.raw();
   /** Hits and misses of reads, over time. */
   found: HitsView | undefined = $state.raw();
@@ -184,6 +185,7 @@ export class ShownRun {
     this.service = frame.service;
     this.found = frame.hits;
     this.messages = updateMessages(this.messages, frame);
+    // Here and below, an empty list is not replaced by another empty one, which would cause a redraw.
     if (frame.cuts.length > 0 || this.cuts.length > 0) this.cuts = frame.cuts;
     this.history = updateHistory(this.history, frame);
     this.markers = updateMarkers(this.markers, frame);

@@ -27,7 +27,7 @@ export class Zoom {
   dropTime: number | undefined = $state();
   /** The span that the reader has zoomed to, or undefined if all that was played is visible. */
   #part: Span | undefined = $state.raw();
-  /** The timeline keeps this length while the pointer is on it, so that marks don't move away. */
+  /** The length that the timeline keeps while the pointer is on it, so that marks don't move away. Otherwise 0. */
   #heldLength = $state(0);
 
   /** The fixed length of a recorded file or a trace, after whose end nothing happens. */
@@ -57,6 +57,7 @@ export class Zoom {
 
   show(span: Span): void {
     const middle = (span.from + span.to) / 2;
+    // Zooming by 1 only enforces the least length and the limits.
     this.#part = zoomSpan(span, middle, 1, this.whole);
   }
 

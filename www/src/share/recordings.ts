@@ -34,6 +34,7 @@ async function isRecording(file: File): Promise<boolean> {
       .arrayBuffer()
       .catch(() => new ArrayBuffer(0)),
   );
+  // A name such as `x.flotilla.toml` is a scenario's. `FLOTREC` begins the recording of a single server.
   return (
     /\.flotilla(\.\w+)?$/i.test(file.name.replace(/\.toml$/i, ' ')) ||
     startsWith(start, MAGIC) ||

@@ -65,7 +65,10 @@ export class RunDatabase {
     'sessions',
   );
 
-  /** Reads all runs, the newest first. There are none if the storage is forbidden. */
+  /**
+   * Reads all runs, the newest first. There are none if the storage is forbidden. It also deletes surplus runs and
+   * duplicates, and moves those of older releases to their present keys.
+   */
   async read(): Promise<SavedRun[]> {
     try {
       const stored = await entries<string, StoredRun>(this.#store);
@@ -120,7 +123,7 @@ export function readRunOfTab(): SavedRun | undefined {
 
 export function writeRunOfTab(run: SavedRun): void {
   try {
-    // If the new one doesn't fit, a reload must not open the old one.
+    // Remove the old run first, so that a reload doesn't open it if the new one doesn't fit.
     sessionStorage.removeItem(TAB_KEY);
     sessionStorage.setItem(TAB_KEY, JSON.stringify(run));
   } catch {

@@ -117,7 +117,7 @@ export class Scenarios {
     if (!(await this.#session.open(run.toml, run, run.origin))) return false;
     if (run.pending?.length) await this.#session.actions.carryOut(...run.pending);
     if (run.steps) await this.steps?.resume(run.steps);
-    // An action that was still waiting has taken a moment.
+    // Use the moment shown instead of the saved one, because a pending action may have advanced the time.
     this.#continuedAt = this.#session.shown.time;
     return true;
   }
@@ -131,7 +131,7 @@ export class Scenarios {
   /** Opens the scenario of the run again, without what was done by hand. */
   async startOver(): Promise<void> {
     this.dismiss();
-    // The link of an exercise would continue it.
+    // An exercise's link is not opened again, because that would continue the student's saved work.
     if (!this.#session.shown.exercise && (await this.openLink())) return;
     if (this.#session.recordingOrTrace) return this.#session.playback.goTo(0);
     const { origin = '' } = this.#session;
@@ -284,7 +284,7 @@ count = 2
 
   /** Returns a link to this moment in the current view and lesson; with `embed`, to the small form of the page. */
   link(embed = false): string {
-    // A frame has its trace from the address.
+    // Reuse a trace's fragment from the address, which is where an embedded frame got the trace.
     if (this.#session.shown.trace && isOfTrace(location.hash))
       return this.#addressOf(location.hash, embed);
     this.#session.checkIsScenario();

@@ -1,7 +1,7 @@
 <script lang="ts">
 import type { DecisionView, QuotedLine } from '../core/core';
 
-/** Lines of Rust. Those that decided are marked, and have their numbers beside them. */
+/** The Rust source of a rule. The lines that decided an event are marked, with the values that they compared. */
 let { lines, decision }: { lines: QuotedLine[]; decision: DecisionView | undefined } = $props();
 
 const COMMENT = /^\s*\/{2,3}/;

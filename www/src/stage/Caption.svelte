@@ -22,6 +22,7 @@ const { shown, feedback } = session;
 
 /** How long a notice stays, in milliseconds. Its buttons need time to be read and reached. */
 const HIDE_NOTICE_AFTER = 12_000;
+/** How long an event stays while time runs, and how long a reader needs to react to one, in milliseconds. */
 const MIN_EVENT_TIME = 1_500;
 const REACTION_TIME = 600;
 /** From this speed on, events pass faster than they can be read. */
@@ -39,6 +40,7 @@ const instruction = $derived(
           ? 'Click a server.'
           : 'Click a server or press its number.',
 );
+/** The branch that the visitor has just left by changing the past. The notice offers to return to it. */
 const left = $derived(session.branches.left);
 /** Whether the notice's button replaces "Why?", because a phone has room for only one. */
 const replacesWhy = $derived(
@@ -92,7 +94,7 @@ const summary = $derived.by(() => {
     recovery.view
   )
     return undefined;
-  // A live write is played slowly, whatever the speed is.
+  // "Play slowly" replays a write of a real cluster at its own low speed, so its events can be read.
   if (session.actions.actOnCluster && session.playback.playsTo !== undefined) return undefined;
   const catchUp = shown.stage?.servers.find((server) => server.catchUp)?.catchUp;
   if (catchUp) return catchUp.sentence;
@@ -100,7 +102,10 @@ const summary = $derived.by(() => {
   const committed = commit > 0 ? ` Entry ${commit} is committed.` : '';
   return `${leadersText(shown.nodes, shown.nameOf)}${committed}`;
 });
-/** A recovery whose steps are offered: at its event, and while it keeps a vote on hold. */
+/**
+ * The server whose recovery from its disk gets a button that explains it step by step. That is the one that recovered
+ * in the current event, or else one that may have lost data and so can't vote yet.
+ */
 const offered = $derived.by(() => {
   if (recovery.view) return undefined;
   const all = shown.nodes.flatMap((node) => {
@@ -114,17 +119,20 @@ const offered = $derived.by(() => {
 const sentence = $derived.by(() => {
   const isUsual = hasKind(event, 'recovered', 'restarted');
   const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
+  // A recovery's phases are read, compare, decide and catch up. The second says what was wrong with the disk.
   const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
   const ofPrompt = event && promptCaption(shown.connections?.prompts ?? [], event);
   return (
     page.incidents.caption ?? phase?.caption ?? story.ending ?? ofPrompt ?? event?.caption ?? ''
   );
 });
+/** The client's command that the event is about, which is shown after the sentence. */
 const subject = $derived(
   sentence === event?.caption && !phone.current
     ? shown.stage?.subjects.find(({ time, kind }) => time === event?.time && kind === event.kind)
     : undefined,
 );
+/** The server or client that begins the sentence and is shown in bold, or an empty string. */
 const actor = $derived.by(() => {
   const name = shown.trace ? shown.nameOf(event?.place ?? '') : /^[nc]\d+/.exec(sentence)?.[0];
   return name && sentence.startsWith(name) ? name : '';

@@ -11,6 +11,7 @@ interface Props {
   prompt: PromptState | undefined;
   at: Point;
   size: StageLayout['clientSize'];
+  /** The client's last command and its reply (`told`), as texts. */
   says: StageClient | undefined;
   /** Whether a client without a card shows its reply in place of its request. */
   showsReply: boolean;
@@ -50,6 +51,7 @@ const letters = $derived(from.length > 0 || (command && requestAt !== 'above') ?
 const reply = $derived(showsReply && says?.command ? says.told : '');
 const request = $derived([shorten(command ?? (says?.short || reply), letters), ...from]);
 const repeats = $derived(client.current != null && client.attempts > 1);
+/** The client's state in a word or a few, which stands with its name. */
 const word = $derived.by((): string => {
   if (prompt?.open && prompt.open.waitsFor !== 'reply') return 'waits';
   if (prompt?.isSubscribed) return 'listens';

@@ -1,5 +1,5 @@
 <script lang="ts">
-/** The text inside a client's card on the stage: its last command, and the reply. */
+/** The text inside a client's card on the stage: its state (`word`), its last command, and the reply (`told`). */
 import type { StageClient } from '../core/core';
 import { cutTo } from '../drawing/fit';
 import { CARD } from '../drawing/geometry';

@@ -24,7 +24,7 @@ let width = $state(0);
 let height = $state(0);
 const servers = $derived(shown.nodes.length);
 const clients = $derived(shown.clients.length);
-/** Only a client's card says that it holds a lock. */
+/** Whether a client holds a lock. The layout then needs the clients' cards, because only those show it. */
 const hasLock = $derived(shown.stage?.clients.some(({ lock }) => lock));
 /** The sites as JSON, so that only a real change causes a new layout. */
 const groups = $derived(JSON.stringify(groupsOf(shown.stage?.network, servers)));

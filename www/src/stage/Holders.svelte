@@ -6,6 +6,7 @@ let { one, other, color }: { one: Point; other: Point; color: string } = $props(
 const gap = $derived(other.y - one.y - CARD.height);
 </script>
 
+<!-- Draw the line only if its text fits between the cards, and no third card does. -->
 {#if gap > 30 && gap < CARD.height}
   <g transform="translate({one.x} {(one.y + other.y) / 2})" style:color data-holders>
     <path d="M0 {-gap / 2}V-10M0 10V{gap / 2}" />

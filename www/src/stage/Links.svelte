@@ -43,11 +43,12 @@ const links = $derived(
         { from: one, to: other, cut: cuts.has(`${one}>${other}`), a, b },
         { from: other, to: one, cut: cuts.has(`${other}>${one}`), a: b, b: a },
       ];
+      // The leader's links are emphasized, or all links while there is no leader.
       const busy =
         !anyLeads || leads(session.shown.nodes[at]) || leads(session.shown.nodes[at + next + 1]);
       const pipe = bends(one, other);
       const line = [a, ...(pipe ?? []), b].map(({ x, y }) => `${x},${y}`).join(' ');
-      // A single cut can't be shown in a pipe.
+      // A pipe stands for all links between two sites, so a link that is cut alone gets a line of its own.
       const isInPipe =
         pipe !== undefined && (directions.every(({ cut }) => !cut) || isPipeCut(one, other));
       return { key: `${one}-${other}`, one, other, a, b, directions, busy, line, isInPipe };

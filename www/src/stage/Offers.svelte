@@ -78,7 +78,7 @@ async function write(id: number): Promise<void> {
   display: flex;
   align-items: center;
 }
-/* A client may stand in the middle. */
+/* On phones, the buttons keep to the left, because a client may stand in the middle. */
 @media (max-width: 699px) {
   .offers {
     left: calc(var(--left) + 6px);

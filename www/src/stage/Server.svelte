@@ -15,6 +15,7 @@ interface Props {
   /** The fields that a trace reports of its servers, which have no timers. It is undefined in other runs. */
   reported: readonly string[] | undefined;
   disk: DiskView | undefined;
+  /** The faults of the server's machine, and its progress in catching up. */
   machine: StageServer | undefined;
   /** What a lesson says about this server. */
   note: string | undefined;
@@ -64,7 +65,7 @@ const badge = $derived(badgeOf(radius));
 /** The badges of a tiny server stand off its edge, so that they don't cover its name. */
 const rim = $derived(Math.max(radius, 26));
 const thick = $derived(votes ? 9 : 6);
-/** A long word for its state has two lines in a small circle. */
+/** The word for the server's state. It is empty if a trace doesn't report roles. */
 const role = $derived(
   recovering
     ? 'recovering'
@@ -72,6 +73,7 @@ const role = $derived(
       ? ''
       : roleText(node, time, stage),
 );
+/** The role as lines: a long one takes two in a small circle. */
 const roleLines = $derived(
   role.length > 9 && radius < 50 && !votes ? role.replace(/ |(?<=-)/, '\n').split('\n') : [role],
 );
@@ -79,7 +81,10 @@ const raised = $derived(roleLines.length > 1 ? radius * 0.17 : 0);
 const share = (part: number, whole: number): number =>
   Math.max(0, Math.min(1, part / Math.max(1, whole)));
 const timer = $derived(up && voter && !leads ? node.timer : undefined);
-/** The share of the election timer that is left. It is rounded to about a pixel, to avoid a redraw in each frame. */
+/**
+ * The share of the election timer that is left. It is rounded to about a pixel, to avoid a redraw in each frame.
+ * Without a timer, the ring is full in a trace or while timers are held, and otherwise empty.
+ */
 const left = $derived(
   timer
     ? Math.round(share(timer.firesAt - time, timer.firesAt - timer.setAt) * 300) / 300

@@ -38,6 +38,7 @@ const rows = $derived(
     return [{ ...value, key, name, short, shown, ttl, ttlAt }];
   }),
 );
+/** Whether the server has applied a value that is not committed. */
 const isEarly = $derived(rows.some(({ state }) => state === 'uncommitted'));
 const height = $derived(cacheHeight(Math.max(1, rows.length), hasTitle));
 const { top } = $derived(cacheBox(room, height, server));

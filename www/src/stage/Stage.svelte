@@ -83,7 +83,7 @@ let height = $state(0);
 let drawing = $state<SVGSVGElement>();
 
 const showsRecovery = $derived(recovery.view !== undefined);
-/** A run from given logs is about entries without commands, until a client writes. */
+/** Whether the run began from logs that were typed in, and no client has written yet. Its caches are then hidden. */
 const isAboutLogs = $derived(Boolean(shown.stage?.table) && shown.stage?.keys.length === 0);
 let hadRequest = false;
 /** The clients to draw. Steps that are not about clients leave them out, until one has a request. */
@@ -131,7 +131,10 @@ const fitted = $derived(
 );
 const arranged = $derived(fitted.layout);
 const partition = $derived(network?.sides ?? []);
-/** The sides as JSON. They are new objects in each frame, and placing their labels takes longer than a frame. */
+/**
+ * The sides as JSON. They are new objects in each frame, and placing their labels is slow, so the layout below
+ * depends on this text instead.
+ */
 const partitionText = $derived(JSON.stringify(partition));
 const { layout, groupLabels } = $derived.by(() => {
   if (hasSites) return { layout: arranged, groupLabels: [] };
@@ -145,7 +148,7 @@ const { layout, groupLabels } = $derived.by(() => {
   };
   const caches = fitted.place ? [...arranged.caches, fitted.place.box] : arranged.caches;
   const labels = placeGroupLabels(sides, { ...arranged, caches }, room, narrow);
-  // A story or a lesson says in its text what each side can do. Elsewhere, the caches give way to the labels.
+  // If a label has no room, drop the caches for it, except in a story or a lesson, whose text says the same.
   const isFixed = story.isShown || lessons.lesson || fitted.place;
   if (isFixed || sides.every(({ isDown }, at) => isDown || labels[at]))
     return { layout: arranged, groupLabels: labels };
@@ -206,6 +209,7 @@ const routeBetween = $derived(
   routesIn({ stage, narrow, showsNotes, cutLinks, divider, betweenSites }),
 );
 
+/** The real ends of the messages that a server exchanges on a client's behalf, by message id. */
 const forwarded = $derived(new Map(shown.connections?.forwarded.map((one) => [one.id, one])));
 const routeOf = (message: MessageView): Route | undefined =>
   routeBetween(forwarded.get(message.id) ?? message);

@@ -71,7 +71,7 @@ export function pointerHandlers(
     // A pipe wins over its messages, which would leave no place to click a full one.
     if (pipe) return { link: drawn.pipes()[Number(pipe)]?.link.ends };
     if (message) return { message: shown.messages.find(({ id }) => id === Number(message)) };
-    // Many messages are drawn as one element.
+    // Messages on the canvas have no elements of their own, so they are found by position.
     const near = nearestMessage(drawn.manyMessages(), pointOf(event), HIT_RADIUS);
     if (near) return { message: near };
     if (node) return { node: Number(node) };

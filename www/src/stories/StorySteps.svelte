@@ -12,6 +12,7 @@ import StepText from './StepText.svelte';
 
 const page = getPage();
 const { story, sequel, session, scenarios, lessons, panel, views } = page;
+/** Which run is shown: the story as written (`told`), its "What if", or one that the visitor has `changed`. */
 const run = $derived(story.view?.run);
 const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : undefined);
 /** The id of the story, if it comes with the page. It is found by its name, so that a link counts, too. */
@@ -21,6 +22,7 @@ const own = $derived.by(() => {
   return STORY_ORDER.find((id) => id === found?.id);
 });
 const next = $derived(scenarios.builtIn.find(({ id }) => id === storyAfter(own)));
+/** The short lesson "Your turn" that is offered at the story's end. */
 const turn = $derived(story.isOver && !whatIf ? TURNS.find(({ id }) => id === own) : undefined);
 /** Small screens have one row for all buttons. */
 const isCrowded = $derived((phone.current || flat.current) && (run === 'changed' || turn));
@@ -91,7 +93,7 @@ function done(): void {
   {#snippet forward()}
     {#if sequel.isOpen}
       <span class="row">
-        <!-- One click too many on Next must not change the run. -->
+        <!-- "Send a write" doesn't take the place of Next, so that one click too many doesn't change the run. -->
         {#if hasEnded && sequel.isIdle && !session.shown.exercise}
           <button class={sequel.needsRescue ? 'quiet' : 'solid'} onclick={() => sequel.sendWrite()}>
             Send a write

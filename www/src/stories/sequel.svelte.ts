@@ -45,7 +45,7 @@ export class Sequel implements ActionListener {
   readonly needsRescue: boolean = $derived(this.#shown?.view.needsRescue === true);
   /** The last action by hand, if its steps have not been opened. */
   readonly offered: ActionView | undefined = $derived.by(() => this.#actions(this.#offered).at(-1));
-  /** The number of the client that rests, if one does. */
+  /** The number of the client that rests, if any: its scripted writes are suspended while the visitor sends some. */
   readonly resting: number | undefined = $derived.by(
     () => this.page.session.shown.stage?.clients.find(({ isResting }) => isResting)?.id,
   );
@@ -151,7 +151,8 @@ export class Sequel implements ActionListener {
     const { session, panel } = this.page;
     this.#offered = [];
     if (!(await this.#list(followed))) return false;
-    // A fault would hit what is selected, unseen. Only a client's card stays, for its next command.
+    // Close the card, or the next fault would hit its server while the steps hide it. Only the sender's card stays,
+    // for its next command.
     const { selected, actionFacts } = session.shown;
     const actor = actionFacts.get(followed.ids.at(-1) ?? 0)?.place;
     const isSender = selected && 'client' in selected && actor === `c${selected.client}`;

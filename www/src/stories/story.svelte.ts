@@ -133,12 +133,12 @@ export class Story implements StepList {
     this.#opened = session.shown.opened;
     this.answers.clear();
     const hasMoved = session.shown.time > STARTED_AT || session.playback.target !== undefined;
-    // The reader has not waited for the story, and looks at something else.
+    // Don't open the story if the reader has already moved in time and opened another panel.
     if (view === undefined || (hasMoved && this.panel.shown !== undefined)) return;
     this.panel.close();
     if (this.#awaitsNamed) return;
     this.panel.open('story');
-    // A link has a moment of its own. In a trace, the way there has no `target`.
+    // Stay at a link's moment. For a trace, `hasMoved` misses that, because going there sets no `target`.
     if (session.shown.trace && session.hasOwnMoment) return;
     if (!hasMoved) await this.#begin();
   }
@@ -196,7 +196,7 @@ export class Story implements StepList {
     this.panel.open('story');
   }
 
-  /** Whether the scenario is still open, and has no story. One would open by itself. */
+  /** Tells whether the scenario has no story. It returns false if another run has opened meanwhile. */
   async isMissing(): Promise<boolean> {
     return (await this.session.queue.ask('story')) === undefined;
   }
@@ -218,7 +218,7 @@ export class Story implements StepList {
   /** Plays to the next step, or stops before its question. If already on the way, it skips the rest of that way. */
   async forward(): Promise<void> {
     const { session } = this;
-    // The panel already shows the first step, so the reader means the second.
+    // Wait until the first step is reached. The panel already shows it, so the reader means the second.
     if (this.reached < 0) await this.#begun;
     if (session.playback.playsTo !== undefined) return this.show(this.#place);
     const at = this.reached + 1;

@@ -53,7 +53,7 @@ $effect(() => {
     void read();
   });
 });
-// The rows stay where they are when one of them is clicked.
+// Fetch the rows around a new moment, unless it is that of a listed row, so that a click moves no rows.
 $effect(() => {
   const { time } = session.shown;
   const { moving } = session.playback;

@@ -15,6 +15,7 @@ const TO_REPLY = 6_000_000;
 const TO_LAST_SERVER = 2_000_000;
 
 let write: LatestWrite | undefined = $state.raw();
+/** The second part of the replay, from the reply until the last server has applied the write. */
 let rest: { from: number; until: number } | undefined = $state.raw();
 const isLive = $derived(playback.playing && playback.playsTo === undefined && playback.speed >= 1);
 

@@ -35,6 +35,7 @@ const pitch = $derived(Math.max(1, width - LEFT) / summary.bars.length);
 const slowest = $derived(Math.max(...summary.bars.map((bar) => bar.slowest)));
 /** The top of the scale. It is at least 50 ms, so that a quiet run has low bars. */
 const most = $derived(Math.max(50_000, slowest));
+/** The values of the horizontal grid lines: 0 and two or three multiples of a round duration. */
 const lines = $derived.by(() => {
   const power = 10 ** Math.floor(Math.log10(most / 2));
   const every = ([5, 4, 3, 2].find((by) => 2 * by * power <= most) ?? 1) * power;

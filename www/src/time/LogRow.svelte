@@ -29,6 +29,7 @@ interface Props {
   /** The index under the pointer, highlighted in all rows. */
   hovered: number | undefined;
   entryText: (index: number) => string;
+  /** Returns the command and the key that an entry carries, if they are known. */
   carried: ((index: number, term: number) => StageEntry | undefined) | undefined;
   /** Returns descriptions of a snapshot's content, the longest first. */
   holds: (bar: BarView) => readonly string[];
@@ -101,6 +102,7 @@ const radius = $derived(height < 16 ? 4 : 5);
       {/if}
     </g>
   {/each}
+  <!-- A folded cell stands for many entries. Its key is negative, to differ from that of a single entry's cell. -->
   {#each cells as cell (cell.folded ? -cell.first : cell.first)}
     {@const { x, width, last, folded } = cell}
     {@const entry = folded ? undefined : carried?.(last, cell.term)}

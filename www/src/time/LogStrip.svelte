@@ -89,7 +89,10 @@ function withTerm(row: Row): Row {
   return differs ? { ...row, note: `${row.note}, ${end.last} is from term ${end.term}` } : row;
 }
 
-/** Fits a row to a run from given logs. Without a leader, no log is the right one. */
+/**
+ * Fits a row to a run from given logs. Without a leader, no log is the right one, so no entry is marked as differing,
+ * and the note says whether the server can win an election.
+ */
 function ofTable(row: Row, node: NodeView): Row {
   if (session.shown.leader) return row;
   const entries = row.entries.map((one) => ({ ...one, differs: false }));
@@ -142,6 +145,7 @@ const current = $derived.by(() => {
   const own = (running.length > 0 ? running : servers).flatMap(({ rows }) => rows[0]?.row ?? []);
   return own.filter((row) => !isForeign(row));
 });
+/** The indexes at which the bars of snapshots and files end. `last || []` skips those without an index. */
 const barEnds = $derived(allRows.flatMap(({ bars }) => bars.flatMap(({ last }) => last || [])));
 const extent: Extent = $derived({
   head: Math.max(0, ...current.map(lastOf)),
@@ -149,7 +153,7 @@ const extent: Extent = $derived({
   focus: recovery.focus,
   shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
 });
-/** The indexes at which no log has anything that a story speaks of. */
+/** The indexes that get narrow cells in a story, because all logs have only unmarked internal entries there. */
 const housekeeping = $derived.by(() => {
   const entries = story.isTold ? (session.shown.stage?.entries ?? []) : [];
   return [...new Set(entries.map(({ index }) => index))].filter(
@@ -232,7 +236,10 @@ const leaders = $derived(
     ),
   ),
 );
-/** The terms of the leader's log, or else of the longest, and the cluster where another one matters. */
+/**
+ * The labels above the rows: the terms of the leader's log, or else of the longest. The cluster is named too if a
+ * disk has data of another one, or the run is about recovery.
+ */
 const ruler = $derived.by(() => {
   const leader = servers.find(({ node }) => node.id === session.shown.leader?.id)?.rows[0]?.row;
   const log = leader ?? current.toSorted((a, b) => lastOf(b) - lastOf(a))[0];

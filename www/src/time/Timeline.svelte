@@ -40,6 +40,7 @@ interface Mark {
   failed: boolean;
   weight: number;
   actions: readonly ActionView[];
+  /** How many further marks were merged into this one. */
   more: number;
 }
 
@@ -58,6 +59,7 @@ const recoveries = $derived.by(() => {
 const isRecovery = ({ kind, node, time }: Marker): boolean =>
   kind === 'disk' && recoveries.some((one) => one.server === node && one.time === time);
 
+/** Tells whether an action caused a marker: it has the same kind and place, and came at most a moment earlier. */
 function leadsTo(
   action: ActionView,
   { kind, node, time }: Pick<Marker, 'kind' | 'node' | 'time'>,
@@ -97,7 +99,7 @@ const marks = $derived.by((): Mark[] => {
     }));
 
   const failures = incidents.failures.map(({ from, label }) => {
-    // A stop is named with the replies that it has cost.
+    // If a crash began these failures, the mark names both.
     const stop = session.shown.markers.find(({ kind, time }) => kind === 'crash' && time === from);
     const name = stop ? `${stop.label}: ${label}` : label;
     return { time: from, name, failed: true, weight: WEIGHT.failure, actions: [] };

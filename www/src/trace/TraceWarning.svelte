@@ -2,6 +2,7 @@
 /** A warning about a trace, in the caption or in Checks. Field names become code, and quotations stay as they are. */
 
 let { text }: { text: string } = $props();
+// Split at quoted strings too, so that backticks inside one are not taken for code.
 const parts = $derived(text.split(/("(?:\\.|[^"\\])*"|`\w+`)/));
 </script>
 

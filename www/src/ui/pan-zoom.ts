@@ -23,6 +23,7 @@ export const panAndZoom =
     isOnAxis: (event: PointerEvent) => boolean = () => false,
   ) =>
   (drawing: HTMLElement) => {
+    /** The position of each pressed pointer along the axis, by its id. Two of them make a pinch. */
     const pressed = new Map<number, number>();
     let moved = false;
     /** Where the selection of a part began. */

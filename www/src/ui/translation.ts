@@ -69,7 +69,7 @@ function showAgain(element: Element): void {
       group[0]?.before(copyOf(text));
       continue;
     }
-    // In a flex container, an element with white space would take a gap.
+    // Pure white space gets no copy, because in a flex container that element would add a gap.
     for (const node of group) {
       node.data = textOf(node);
       texts.delete(node);
@@ -79,6 +79,7 @@ function showAgain(element: Element): void {
 
 /** Puts back the text nodes that the browser has taken, and undoes its changes of the order. */
 function takeBack(element: Element, changes: MutationRecord[]): void {
+  // Undo the changes on a list, newest first, to find the children as Svelte had left them.
   let before: Node[] = [...element.childNodes];
   for (const { addedNodes, removedNodes, previousSibling } of changes.toReversed()) {
     const added = new Set(addedNodes);
@@ -120,7 +121,8 @@ function follow(element: HTMLElement, changes: MutationRecord[]): void {
     showAgain(element);
     return;
   }
-  // The first translation may have changed a name or a command. A later one may be that of an earlier text.
+  // Discard a doubtful translation, so that the browser translates fresh copies. The first one may have changed a
+  // name or a command, and a later one may be that of an outdated text.
   const parts = textGroups(element).flatMap((group) => splitLiterals(joined(group)));
   const isDoubtful = discarded !== undefined || parts.some((part) => part.isLiteral);
   const discards = isDoubtful && (discarded ?? 0) < MAX_DISCARDED;

@@ -9,7 +9,9 @@ import { pointIn } from '../ui/scale.svelte';
 
 interface Props {
   chart: ChartView;
+  /** The end of each period that has a value in the chart, in microseconds. */
   until: readonly number[];
+  /** The servers' ids, in the order of the rows of values in `chart.servers`. */
   servers: readonly number[];
   /** The server whose line is black; the others are gray. */
   chosen: number;
@@ -49,7 +51,8 @@ const axis = $derived({ span, begin: 0, end: width, vertical: false });
 const now = $derived(pixelAt(axis, time));
 /** The ticks of the axis. Times with many digits need more room. */
 const times = $derived(
-  // A whole time of day would leave room for one label.
+  // `timeOfDay` returns a text only in a recording, whose labels are times of day. Only one of those would fit in
+  // full, so take the shortened labels of a vertical axis. Otherwise allow 8 pixels for each character.
   timeOfDay(0, 0)
     ? ticks({ ...axis, vertical: true }, SHORT_TICK_ROOM)
     : ticks(axis, Math.max(TICK_ROOM, 8 * (ticks(axis, TICK_ROOM).at(-1)?.text.length ?? 0))),

@@ -94,6 +94,7 @@ const view = $derived(requests.view);
 const contradiction = $derived(view?.contradictions.at(requests.contradiction ?? -1));
 const members = $derived(new Set(contradiction?.operations));
 const reason = $derived(contradiction && contradictionReason(contradiction, requests.operations));
+/** The bars of the contradicted request, and of the earlier one whose effect its answer ignores. */
 const wrong = $derived(chart.bars.find(({ operation }) => operation.id === reason?.wrong.id));
 const before = $derived(chart.bars.find(({ operation }) => operation.id === reason?.before?.id));
 

@@ -24,11 +24,13 @@ const { session, focus, diagram } = page;
 const { shown } = session;
 
 let canvas: HTMLCanvasElement | undefined = $state();
+/** A hidden element through which the theme's colors are read for the canvas. */
 let probe: HTMLElement | undefined = $state();
 let width = $state(0);
 let height = $state(0);
 let hovered: Hit | undefined = $state.raw();
 let pointer: Point = $state.raw({ x: 0, y: 0 });
+/** How long the last drawing took, in milliseconds. It is published as `data-drawn`. */
 let drawnIn = $state(0);
 const dark = new MediaQuery('prefers-color-scheme: dark');
 
@@ -121,6 +123,7 @@ function pick(of: WindowView, found: Hit, point: Point): void {
     focus.select(of.marks.id[place] ?? 0, of.marks.time[place] ?? 0);
   } else {
     const { arrows } = of;
+    // The step is 0 while the message is in flight.
     const step = arrows.endedStep[place] ?? 0;
     if (step > 0) focus.select(firstEventOf(step), arrows.endedAt[place] ?? 0);
     if (step === 0 || shown.trace) session.select({ message: arrows.id[place] ?? 0 });

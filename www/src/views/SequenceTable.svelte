@@ -8,6 +8,7 @@ import { type Focus, firstEventOf } from '../session/focus.svelte';
 interface Props {
   view: WindowView;
   span: Span;
+  /** The indexes of the lanes (servers and clients) that are left out. */
   hidden: ReadonlySet<number>;
   focus: Focus;
   /** Whether the run is a trace, whose message labels already have their numbers. */
@@ -28,6 +29,7 @@ interface Row {
   end: string;
 }
 
+/** The words for a message's `fate`, which the core encodes as 0, 1 or 2. */
 const ENDS = ['arrives', 'is lost', 'is expected'];
 
 const rows = $derived.by(() => {
