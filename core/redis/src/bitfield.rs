@@ -1,6 +1,4 @@
 //! BITFIELD and BITFIELD_RO: integers of up to 64 bits, at any bit offset of a string.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Options, Outcome, integer, number};
 use crate::bits::{bit, offset, set_bit};

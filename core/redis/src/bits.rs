@@ -1,7 +1,5 @@
 //! The bitmap commands, which treat a string as an array of bits. Bit 0 is the highest of the first
 //! byte.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Outcome, integer, number, places};
 use crate::strings::{bytes, padded_len};

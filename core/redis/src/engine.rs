@@ -1,6 +1,4 @@
 //! What the core knows of scripts: a host supplies the engine that runs them.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::value::{Value, Version};
 use bytes::Bytes;

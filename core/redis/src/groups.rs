@@ -1,8 +1,6 @@
 //! Consumer groups: a group hands each entry of a stream to one of its consumers, and keeps
 //! it *pending* until that is acknowledged. This file manages groups, `delivery.rs` hands entries
 //! out, and `info.rs` describes both.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 pub(crate) mod claims;
 pub(crate) mod delivery;

@@ -3,8 +3,6 @@
 //!
 //! The hash, the estimate and the [bytes](sketch) are those of Redis, so a value can move between
 //! the two.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 mod sketch;
 

@@ -1,6 +1,4 @@
 //! Runs commands: in the log, outside of it, and for scripts.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Outcome};
 use crate::command::{Command, Keys, Run, find, find_at};

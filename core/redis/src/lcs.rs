@@ -1,6 +1,4 @@
 //! The longest common subsequence of two values, by dynamic programming.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Options, Outcome, integer};
 use crate::strings::bytes;

@@ -1,6 +1,4 @@
 //! What the commands of all collections share: replies with many items, scans, and random members.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Options, Outcome, WHOLE_CURSORS, cursor, integer};
 use crate::interpreter::check_found;

@@ -1,6 +1,4 @@
 //! PUBLISH and PUBSUB. Subscribing is a matter of connections, so a server has those commands.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Outcome};
 use crate::interpreter::check_found;

@@ -1,7 +1,5 @@
 //! The patterns of KEYS, SCAN and CONFIG GET: `*`, `?`, `[a-z]`, `[^a]`, and `\` before any of
 //! these.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use flotilla_cache::MAX_WORK;
 

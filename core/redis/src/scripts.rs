@@ -1,6 +1,4 @@
 //! EVAL and SCRIPT. The host's [`ScriptEngine`] runs the Lua; its calls come back to the table.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Outcome, database, integer, quoted};
 use crate::command::{Command, Keys, Run, ServerCommand, find_at};

@@ -1,7 +1,5 @@
 //! SORT and SORT_RO: the members of a list, a set or a sorted set, in the order of their own values
 //! or of other keys'.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Options, Outcome, float, integer};
 use crate::interpreter::check_found;

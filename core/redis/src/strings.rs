@@ -1,6 +1,4 @@
 //! The string commands, such as GET, SET and APPEND.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arguments::{Error, Options, Outcome, integer, places};
 use crate::expiry::{self, Scale};

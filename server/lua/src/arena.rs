@@ -2,8 +2,6 @@
 //!
 //! Lua hashes the low 32 bits of the address of a table, function or coroutine that is a key. The
 //! arena begins at a multiple of 2^32, so those bits depend only on the allocations before.
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 #![allow(unsafe_code)]
 
 use crate::reservation::Reservation;

@@ -1,6 +1,4 @@
 //! The conversions and checks that library functions share. Positions begin at 1, as in Lua.
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::error::{Error, Result};
 use crate::number;

@@ -1,6 +1,4 @@
 //! How a library function fails. Only `state` turns this into an error of Lua.
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::value::Value;
 

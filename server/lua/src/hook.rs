@@ -1,8 +1,6 @@
 //! The hook that Lua calls before every instruction. It charges those that can take long by the
 //! size of their operands, keeps the library read-only, and replaces results that depend on the
 //! platform.
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 #![allow(unsafe_code)]
 
 use crate::error::{Error, Result};

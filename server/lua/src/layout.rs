@@ -2,8 +2,6 @@
 //!
 //! Lua's interface does not tell which instruction comes next or how long a lookup takes, and the
 //! charges depend on both.
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arena::Arena;
 use std::ffi::{c_int, c_void};

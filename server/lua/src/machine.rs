@@ -1,7 +1,5 @@
 //! One Lua state for each thread, and the images from which every run starts. An image is a copy of
 //! the arena, which holds all of Lua's memory.
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 #![allow(unsafe_code)]
 
 use crate::arena::Arena;

@@ -1,6 +1,4 @@
 //! Counts the work and the memory of one run, and remembers why it was stopped.
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::arena::{Arena, LARGEST_LIMIT_BYTES};
 use crate::error::{Error, Result};

@@ -1,7 +1,5 @@
 //! Replies as values of Lua, and back.
 //! <https://redis.io/docs/latest/develop/programmability/lua-api/#data-type-conversion>
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::error::Result;
 use crate::library;

@@ -6,8 +6,6 @@
 //!
 //! Lua grants 20 free slots to a function or hook. Each method uses at most [`SCRATCH_SLOTS`] of
 //! them and frees them again, and whatever pushes more asks for room first.
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 #![allow(unsafe_code)]
 
 use crate::arena::Arena;

@@ -2,8 +2,6 @@
 //!
 //! The collector is off, so a value stays valid until the arena is restored. Nothing may keep a
 //! value beyond its run.
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 #![allow(unsafe_code)]
 
 use crate::error::{Error, Result};

@@ -1,6 +1,4 @@
 //! XPENDING and XINFO.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use super::lag::History;
 use super::{find_group, group_in, now_ms};

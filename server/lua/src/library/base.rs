@@ -1,6 +1,4 @@
 //! The basic functions. <https://www.lua.org/manual/5.1/manual.html#5.1>
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use super::{Functions, catch, with_functions};
 use crate::error::{Error, Result};

@@ -1,7 +1,5 @@
 //! Lua's own coroutines. They inherit the hook that meters instructions. `resume` and `wrap` are
 //! replaced, so that they can't catch the error that stops a script at a limit.
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use super::base::with_position;
 use crate::error::{Error, Result};

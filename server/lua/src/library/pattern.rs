@@ -1,7 +1,5 @@
 //! Matches Lua's patterns by backtracking, and charges for every step.
 //! <https://www.lua.org/manual/5.1/manual.html#5.4.1>
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use crate::error::{Error, Result};
 use crate::meter::Meter;

@@ -1,7 +1,5 @@
 //! The `redis` library, through which scripts run commands.
 //! <https://redis.io/docs/latest/develop/programmability/lua-api/#redis_object>
-//!
-//! Scripts are charged *work*: a count of their cost that limits them alike on all servers.
 
 use super::{Functions, with_functions};
 use crate::error::{Error, Result};

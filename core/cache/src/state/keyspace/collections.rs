@@ -1,7 +1,5 @@
 //! Typed access to keys for Redis commands. A command names the type that it expects, and gets
 //! `WrongType` for any other.
-//!
-//! Commands are charged *work*: a count of their cost that limits them alike on all servers.
 
 use super::{Keyspace, WRITE_WORK};
 use crate::collection::EMPTY;
