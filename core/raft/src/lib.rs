@@ -68,6 +68,7 @@ mod config;
 mod deviations;
 mod dissertation;
 mod event;
+mod inputs;
 mod message;
 mod output;
 mod paper;
@@ -115,8 +116,8 @@ pub use released::{BugEffect, Event, Output};
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::additions::flow_control::StoredEntries;
-    pub use crate::deviations::mutants::BugEffect;
+    pub use crate::additions::read_ahead::StoredEntries;
+    pub use crate::deviations::bug_effect::BugEffect;
     pub use crate::event::Event;
     pub use crate::output::Output;
     pub use crate::release::{ReleaseFive, ReleaseFour};

@@ -1,34 +1,20 @@
-//! The state of one server, and the path of each input through it.
+//! The state of one server: how it starts, its invariants, and what a host may read of it.
 //!
-//! Raft divides time into numbered **terms**, each with at most one leader. Terms tell a server
-//! that it, or another one, is out of date (Raft paper, section 5.1). Three inputs drive a server:
-//!
-//! - `handle_message` first asks [`rules::message_term`]. A higher term makes any server a
-//!   follower, and a message with a lower one is rejected. Then `dispatch` calls the one function
-//!   for that message.
-//! - `handle_deadline` starts an election, or lets the leader send heartbeats.
-//! - `handle_durable` sends the messages that waited for the disk, and counts what is now stored.
-//!
-//! Each ends with `after_input`, in which a leader sends what its followers lack. Only the
-//! `become_*` functions change the role.
+//! The other modules add their methods to [`Raft`]. `inputs.rs` shows how they are reached.
 
 use crate::additions::flow_control::FlowControl;
 use crate::additions::slow_disk::VoteTimes;
-use crate::internal::{Event, Output};
-use crate::paper::durability::{After, Durability};
-use crate::paper::membership_change::Memberships;
+use crate::paper::durability::Durability;
+use crate::paper::membership_log::Memberships;
 use crate::paper::reads::ForwardedReads;
-use crate::rules::{self, MessageTerm};
 use crate::{
-    AppendOutcome, AppendResponse, Config, Conflict, Entry, FollowReason, Follower,
-    IncomingSnapshot, LeaderStickiness, Log, Membership, Message, Persist, Role, Snapshot,
-    SnapshotOutcome, SnapshotResponse, Standing, StickinessReason, Timer,
+    Config, Entry, Follower, IncomingSnapshot, LeaderStickiness, Log, Membership, Message, Role,
+    Snapshot, Standing, StickinessReason, Timer,
 };
 use bytes::Bytes;
-use flotilla_types::internal::{FormerBehavior, Release, StableHash};
+use flotilla_types::internal::{Release, StableHash};
 use flotilla_types::{
     Address, Duration, Incarnation, Index, Instant, Level, Mutants, NodeId, Position, Rng, Term,
-    earlier,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -182,231 +168,6 @@ impl Raft {
         raft
     }
 
-    /// The sender need not be a member. A new server knows no members yet, and a server that lags
-    /// may not know the latest ones (dissertation, section 4.2.1).
-    #[doc(hidden)]
-    pub fn handle_message(
-        &mut self,
-        now: Instant,
-        from: impl Into<Address>,
-        message: Message,
-        out: &mut Output,
-    ) {
-        let address = from.into();
-        let from = address.node;
-        if from == self.id || message.is_status() {
-            return;
-        }
-        self.check_clock(now, out);
-        if !self.record_incarnation(now, address, &message, out) {
-            return;
-        }
-        if let Message::VoteRequest(request) = &message
-            && let Some(why) = self.ignored_vote_request(now, from, request)
-        {
-            let candidate = from;
-            out.events.push(Event::VoteRefused { candidate, why });
-            return;
-        }
-        match rules::message_term(message.term(), self.term) {
-            // A pre-vote changes no server's term.
-            MessageTerm::Newer if matches!(message, Message::PreVoteRequest(_)) => {}
-            MessageTerm::Newer => {
-                let previous = self.term;
-                let why = FollowReason::HigherTerm { from, previous };
-                self.become_follower(now, message.term(), why, out);
-            }
-            MessageTerm::Stale => {
-                if !self.accepts_older_leader(from, &message)
-                    && self.reject_stale(from, &message, out)
-                {
-                    return;
-                }
-            }
-            MessageTerm::Current => {}
-        }
-        self.dispatch(now, from, message, out);
-        self.after_input(now, out);
-    }
-
-    /// Sends what the inputs since [`Output::more_inputs`] was set have left to send: one message
-    /// for each follower instead of one for each input.
-    #[doc(hidden)]
-    pub fn finish_inputs(&mut self, now: Instant, out: &mut Output) {
-        out.more_inputs = false;
-        self.begin_read_round(now, out);
-        self.after_input(now, out);
-    }
-
-    /// Lets a leader continue its work after an input, and checks the invariants.
-    pub(crate) fn after_input(&mut self, now: Instant, out: &mut Output) {
-        if let Role::Leader(_) = &self.role {
-            self.renew_lease(out);
-            self.advance_hand_over(out);
-            self.advance_membership_change(now, out);
-            self.replicate(now, out);
-        }
-        self.assert_invariants();
-    }
-
-    fn dispatch(&mut self, now: Instant, from: NodeId, message: Message, out: &mut Output) {
-        match message {
-            Message::PreVoteRequest(request) => {
-                self.on_pre_vote_request(now, from, &request, out);
-            }
-            Message::PreVoteResponse(response) => {
-                self.on_pre_vote_response(now, from, &response, out);
-            }
-            Message::TimeoutNow(_) => self.on_timeout_now(now, from, out),
-            Message::VoteRequest(request) => self.on_vote_request(now, from, &request, out),
-            Message::VoteResponse(response) => self.on_vote_response(now, from, &response, out),
-            Message::AppendRequest(request) => self.on_append(now, from, request, out),
-            Message::AppendResponse(response) => {
-                self.on_append_response(now, from, &response, out);
-            }
-            Message::SnapshotRequest(request) => self.on_snapshot(now, from, request, out),
-            Message::SnapshotResponse(response) => {
-                self.on_snapshot_response(now, from, &response, out);
-            }
-            Message::ReadIndexRequest(request) => {
-                self.on_read_index_request(now, from, &request, out);
-            }
-            Message::ReadIndexResponse(response) => {
-                self.on_read_index_response(from, &response, out)
-            }
-            Message::StatusRequest(_) | Message::StatusResponse(_) => {}
-        }
-    }
-
-    /// Rejects a message of an older term. The answer names the present term, so that the sender
-    /// steps down. It names round 0, which confirms nothing. Returns false if the message must be
-    /// handled all the same.
-    fn reject_stale(&mut self, from: NodeId, message: &Message, out: &mut Output) -> bool {
-        let refused = Event::StaleTermRefused {
-            from,
-            term: message.term(),
-        };
-        match message {
-            // The vote rule reports these.
-            Message::VoteRequest(_) | Message::PreVoteRequest(_) => return false,
-            // A voter may be in an older term than the server that asks for its pre-vote.
-            Message::PreVoteResponse(_) => return false,
-            // A read is valid in any term.
-            Message::ReadIndexRequest(_) => return false,
-            Message::AppendRequest(request) => {
-                let conflict = Conflict {
-                    previous: request.previous,
-                    last: self.log.last().index,
-                    conflicting: None,
-                };
-                let outcome = AppendOutcome::Rejected(conflict);
-                let response = AppendResponse {
-                    term: self.term,
-                    round: 0,
-                    clock: self.latest,
-                    outcome,
-                };
-                self.send_after(
-                    After::HardState,
-                    from,
-                    Message::AppendResponse(response),
-                    out,
-                );
-            }
-            Message::SnapshotRequest(request) => {
-                let response = SnapshotResponse {
-                    term: self.term,
-                    round: 0,
-                    covers: request.covers,
-                    outcome: SnapshotOutcome::Received { bytes: 0 },
-                };
-                self.send_after(
-                    After::HardState,
-                    from,
-                    Message::SnapshotResponse(response),
-                    out,
-                );
-            }
-            Message::VoteResponse(_)
-            | Message::AppendResponse(_)
-            | Message::SnapshotResponse(_)
-            | Message::ReadIndexResponse(_)
-            | Message::StatusRequest(_)
-            | Message::StatusResponse(_)
-            | Message::TimeoutNow(_) => {}
-        }
-        out.events.push(refused);
-        true
-    }
-
-    /// When to call [`Raft::on_deadline`].
-    #[must_use]
-    pub fn deadline(&self) -> Option<Instant> {
-        earlier(self.deadline_of_role(), self.short_timer())
-    }
-
-    fn deadline_of_role(&self) -> Option<Instant> {
-        match &self.role {
-            Role::Follower(follower) => {
-                let timer = self.may_campaign().then_some(follower.timer.fires_at);
-                let reads = follower.reads.next_timeout(self.read_index_timeout());
-                earlier(timer, reads)
-            }
-            Role::PreCandidate(pre_candidate) => Some(pre_candidate.timer.fires_at),
-            Role::Candidate(_) if self.needs_no_other_vote() => None,
-            Role::Candidate(candidate) => Some(candidate.timer.fires_at),
-            Role::Leader(leader) => {
-                let hand_over = leader.hand_over.as_ref().map(|hand_over| hand_over.until);
-                let pieces = self.snapshot_piece_due(leader);
-                earlier(earlier(hand_over, pieces), Some(leader.heartbeat_at))
-            }
-        }
-    }
-
-    /// Does nothing before the deadline.
-    #[doc(hidden)]
-    pub fn handle_deadline(&mut self, now: Instant, out: &mut Output) {
-        self.check_clock(now, out);
-        if self.deadline().is_none_or(|deadline| now < deadline) {
-            return self.assert_invariants();
-        }
-        match &self.role {
-            Role::Follower(follower) => {
-                let silent = now >= follower.timer.fires_at;
-                self.expire_forwarded_reads(now, out);
-                if silent && self.may_campaign() {
-                    self.campaign(now, out);
-                }
-            }
-            Role::PreCandidate(_) | Role::Candidate(_) => self.campaign(now, out),
-            Role::Leader(leader) => {
-                let due = now >= leader.heartbeat_at;
-                self.expire_hand_over(now, out);
-                if due && !self.step_down_without_quorum(now, out) {
-                    self.heartbeat(now, out);
-                }
-            }
-        }
-        self.after_input(now, out);
-    }
-
-    /// All records up to `record` are durable. [`Output::records`] says how to count them.
-    #[doc(hidden)]
-    pub fn handle_durable(&mut self, now: Instant, record: u64, out: &mut Output) {
-        self.check_clock(now, out);
-        let ready: Vec<_> = self.durability.mark_durable(record).collect();
-        for sent in ready {
-            let sent = self.with_mutants_applied(sent, out);
-            out.messages.push(sent);
-        }
-        self.note_stored_vote(now);
-        self.count_own_vote(now, out);
-        self.advance_commit(now, out);
-        // A change of members may have left a quorum that has confirmed the reads already.
-        self.confirm_reads(now, out);
-        self.after_input(now, out);
-    }
-
     /// The host has applied everything up to `applied`, so it needs these entries only for
     /// followers.
     pub fn unload_log(&mut self, applied: Index) {
@@ -421,29 +182,6 @@ impl Raft {
     /// payloads.
     pub fn unload_applied(&mut self, applied: Index) {
         self.log.unload_all(applied);
-    }
-
-    pub(crate) fn persist_hard_state(&mut self, out: &mut Output) -> u64 {
-        let term = self.term;
-        let vote = self.bug_forgetting_vote(self.vote, out);
-        out.records.push(Persist::HardState { term, vote });
-        self.durability.hard_state_issued()
-    }
-
-    pub(crate) fn send_after(
-        &mut self,
-        after: After,
-        to: NodeId,
-        message: Message,
-        out: &mut Output,
-    ) {
-        if after == After::Log && self.bug_answering_early(to, &message, out) {
-            out.messages.push((to, message));
-        } else if (!self.durability.is_full() || self.release.has(FormerBehavior::AnswersPileUp))
-            && let Some(message) = self.durability.hold_until_durable(after, to, message)
-        {
-            out.messages.push((to, message));
-        }
     }
 
     pub(crate) fn assert_invariants(&self) {

@@ -10,13 +10,9 @@
 
 use crate::additions::window::{TimedHeartbeat, Window};
 use crate::internal::{Event, Output};
-use crate::{AppendRequest, Message, Progress, ProgressState, Raft, Role, Snapshot};
+use crate::{AppendRequest, Progress, ProgressState, Raft, Role, Snapshot};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
-
-/// The entries that a host reads at once are fewer than a real server's message could carry, by
-/// this factor.
-const READS_PER_APPEND: u64 = 8;
 
 /// What a leader knows beyond [`Progress`].
 // Checkpoints store its fields by position.
@@ -41,8 +37,8 @@ pub(crate) struct Link {
     large: Index,
     /// The last entry that the host was told to read, and when such a read last began or was
     /// acknowledged.
-    read: (Index, Instant),
-    read_until: Index,
+    pub(crate) read: (Index, Instant),
+    pub(crate) read_until: Index,
 }
 
 /// What may be in flight to one follower.
@@ -61,14 +57,6 @@ impl Limits {
             ..self
         }
     }
-}
-
-/// Entries that a host reads from its disk in one piece.
-#[derive(Clone, Copy, Debug)]
-pub struct StoredEntries {
-    pub first: Index,
-    pub last: Index,
-    pub bytes: u64,
 }
 
 impl Links {
@@ -188,83 +176,6 @@ impl Raft {
     pub(crate) fn is_late(&self, node: NodeId) -> bool {
         let link = self.flow.links.get(node);
         link.is_some_and(|link| link.window.is_late(self.latest))
-    }
-
-    /// Whether the host may still be reading entries for the follower. Messages that need no read
-    /// would overtake them.
-    pub(crate) fn is_reading(&self, follower: &Progress, link: &Link) -> bool {
-        let (last, moved_at) = link.read;
-        matches!(follower.state, ProgressState::Replicate { .. })
-            && (follower.matched < last && last < follower.next)
-            && follower.matched >= self.log.base().index
-            && self.latest.since(moved_at) < self.config.election_timeout_min
-    }
-
-    /// The host will call [`Raft::read_ahead`] after each input. Otherwise entries from the disk
-    /// leave one message at a time.
-    #[doc(hidden)]
-    pub fn expect_read_ahead(&mut self) {
-        self.flow.reads_ahead = self.flow_policy().helps_to_catch_up();
-    }
-
-    /// Sends entries that are only on the disk, as far as each window allows. `locate` says where
-    /// an entry is.
-    #[doc(hidden)]
-    pub fn read_ahead(&mut self, locate: &dyn Fn(Index) -> StoredEntries, out: &mut Output) {
-        let first = self.log.first();
-        let disk_only = self.log.disk_only();
-        if !self.flow.reads_ahead || disk_only < first {
-            return;
-        }
-        let stored = self.durable_last().min(self.commit);
-        self.for_each_follower(|raft, follower, link| {
-            // Entries from memory follow only once the reads are acknowledged, and meanwhile
-            // further ones leave memory. So the reads go on through what is stored now.
-            let is_on_disk = (first..=disk_only).contains(&follower.next);
-            if is_on_disk {
-                link.read_until = stored;
-            }
-            if is_on_disk || raft.is_reading(follower, link) {
-                raft.read_for(follower, link, locate, out);
-            }
-        });
-    }
-
-    fn read_for(
-        &self,
-        follower: &mut Progress,
-        link: &mut Link,
-        locate: &dyn Fn(Index) -> StoredEntries,
-        out: &mut Output,
-    ) {
-        let ProgressState::Replicate { inflight } = &mut follower.state else {
-            return;
-        };
-        let limits = self.append_limits(link);
-        let upto = link.read_until;
-        while follower.next <= upto {
-            if inflight.len() as u64 >= limits.messages * READS_PER_APPEND
-                || inflight.bytes() >= limits.bytes
-            {
-                return link.window.note_unsent(inflight.bytes());
-            }
-            let StoredEntries { first, last, bytes } = locate(follower.next);
-            let entry_bytes = bytes.div_ceil(last.since(first) + 1).max(1);
-            let fitting = (limits.message_bytes / entry_bytes).clamp(1, self.config.append_entries);
-            let to_read = fitting.min(last.min(upto).since(follower.next) + 1);
-            let append = AppendRequest {
-                to_read,
-                ..self.append_from(follower.next, 0, 0)
-            };
-            let sent = append.previous.index.plus(to_read);
-            let bytes = to_read * entry_bytes;
-            follower.next = sent.next();
-            inflight.sent(sent, bytes);
-            link.note_append(sent, bytes);
-            link.read = (sent, self.latest);
-            out.messages
-                .push((follower.node, Message::AppendRequest(append)));
-        }
     }
 
     /// Whether a heartbeat would wait too long behind entries. A host should then also send

@@ -5,7 +5,7 @@
 //! reports what it did wrong as a `BugEffect`. In a build without the feature `mutants`, no bug is
 //! ever on.
 
-use crate::internal::{Event, Output};
+use crate::internal::{BugEffect, Event, Output};
 use crate::paper::reads::Reader;
 use crate::quorum::majority;
 use crate::rules::{self, Ask, Commit, Leading, Merge, Voter};
@@ -13,113 +13,7 @@ use crate::{
     AppendOutcome, AppendRefusal, AppendResponse, ClockJump, Entry, Membership, Message, Raft,
     Role, StickinessReason, VoteRefusal, paper::voting,
 };
-use flotilla_types::open;
 use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
-use serde::Serialize;
-
-open! {
-    /// What a server did wrong because of a known bug, with the numbers.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum BugEffect {
-        PreVoted {
-            candidate: NodeId,
-            despite: VoteRefusal,
-        },
-        Voted {
-            candidate: NodeId,
-            despite: VoteRefusal,
-        },
-        VoteNotStored {
-            candidate: NodeId,
-            term: Term,
-        },
-        /// A majority voted for the candidate only together with removed servers.
-        RemovedVotersCounted {
-            votes: Vec<NodeId>,
-        },
-        OlderLeaderFollowed {
-            leader: NodeId,
-            term: Term,
-        },
-        Appended {
-            leader: NodeId,
-            despite: AppendRefusal,
-        },
-        /// The entries are the leader's, too.
-        MatchingEntriesRemoved {
-            first: Index,
-            last: Index,
-        },
-        AcknowledgedUnstored {
-            leader: NodeId,
-            index: Index,
-        },
-        AcknowledgedUncompared {
-            index: Index,
-            /// The last entry that is the leader's for certain.
-            matched: Index,
-        },
-        /// The answer was for the leader of an older term.
-        OldAnswerSent {
-            leader: NodeId,
-            term: Term,
-        },
-        CommittedUnstored {
-            index: Index,
-        },
-        CommittedOlderTerm {
-            entry: Position,
-        },
-        CommittedUncompared {
-            index: Index,
-            /// The last entry that is the leader's for certain.
-            matched: Index,
-        },
-        ReadsUnconfirmed {
-            reads: u64,
-        },
-        ReadBeforeOwnTerm {
-            term: Term,
-        },
-        FollowerReadAlone,
-        ReadJoinedEarlierRound,
-        LeaseTooLong,
-        LeaseKept {
-            successor: NodeId,
-        },
-        MembersChangedAtOnce,
-        /// These entries may contradict the leader's.
-        SuffixKept {
-            first: Index,
-            last: Index,
-        },
-        OldEntriesKept {
-            covers: Position,
-        },
-        VoteRestoredEarly {
-            node: NodeId,
-        },
-        /// The disk's report about the removed entries from here on will count for the new ones.
-        OverwrittenStillExpected {
-            first: Index,
-        },
-        EarlierAnswerTaken,
-        [later]
-        /// These bytes of a snapshot were sent and not acknowledged. They may still arrive.
-        PiecesRepeated {
-            follower: NodeId,
-            bytes: u64,
-        },
-        /// After a late timer, all waits began again instead of continuing.
-        TimersRestarted,
-    }
-}
-
-impl Output {
-    pub(crate) fn report_bug(&mut self, mutant: KnownBug, effect: BugEffect) {
-        self.events.push(Event::KnownBug { mutant, effect });
-    }
-}
 
 impl Raft {
     #[must_use]

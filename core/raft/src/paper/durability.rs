@@ -8,7 +8,9 @@
 //! A leader's appends don't wait for its own disk, so disk and network work at the same time. It
 //! only must not count its own copy before that is stored (dissertation, section 10.2.1).
 
-use crate::Message;
+use crate::internal::Output;
+use crate::{Message, Persist, Raft};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Index, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -169,6 +171,31 @@ impl Durability {
     #[must_use]
     pub fn durable_last(&self) -> Index {
         self.durable_last
+    }
+}
+
+impl Raft {
+    pub(crate) fn persist_hard_state(&mut self, out: &mut Output) -> u64 {
+        let term = self.term;
+        let vote = self.bug_forgetting_vote(self.vote, out);
+        out.records.push(Persist::HardState { term, vote });
+        self.durability.hard_state_issued()
+    }
+
+    pub(crate) fn send_after(
+        &mut self,
+        after: After,
+        to: NodeId,
+        message: Message,
+        out: &mut Output,
+    ) {
+        if after == After::Log && self.bug_answering_early(to, &message, out) {
+            out.messages.push((to, message));
+        } else if (!self.durability.is_full() || self.release.has(FormerBehavior::AnswersPileUp))
+            && let Some(message) = self.durability.hold_until_durable(after, to, message)
+        {
+            out.messages.push((to, message));
+        }
     }
 }
 

@@ -16,10 +16,9 @@ use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::rules::{self, Election};
 use crate::{
-    CampaignReason, CampaignType, Candidate, Message, PreCandidate, PreVoteRequest,
-    PreVoteResponse, Raft, Role, Timer, VoteRequest, VoteResponse,
+    CampaignReason, CampaignType, Candidate, Message, Raft, Role, Timer, VoteRequest, VoteResponse,
 };
-use flotilla_types::{Duration, Instant, NodeId};
+use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
 impl Raft {
@@ -43,67 +42,9 @@ impl Raft {
         self.become_candidate(now, why, CampaignType::Transfer, out);
     }
 
-    /// No server's term changes, so a server that can't win disturbs no leader, however often it
-    /// asks.
-    fn become_pre_candidate(&mut self, now: Instant, why: CampaignReason, out: &mut Output) {
-        self.abandon_reads(out);
-        let timer = self.new_timer(now);
-        let votes = Vec::new();
-        self.role = Role::PreCandidate(PreCandidate { votes, timer });
-        let term = self.term.next();
-        out.events.push(Event::BecamePreCandidate { term, why });
-        let request = PreVoteRequest {
-            term: self.term,
-            last: self.log.last(),
-        };
-        for voter in self.other_voters() {
-            out.messages
-                .push((voter, Message::PreVoteRequest(request.clone())));
-        }
-        self.count_pre_vote(now, self.id, true, out);
-    }
-
-    pub(crate) fn on_pre_vote_response(
-        &mut self,
-        now: Instant,
-        from: NodeId,
-        response: &PreVoteResponse,
-        out: &mut Output,
-    ) {
-        match &self.role {
-            Role::PreCandidate(pre_candidate) if response.asked == self.term => {
-                if !pre_candidate.votes.iter().any(|(voter, _)| *voter == from) {
-                    let counts = !self.votes_on_hold().contains(&from);
-                    self.count_pre_vote(now, from, response.granted && counts, out);
-                }
-            }
-            // The answer is to an earlier request.
-            Role::PreCandidate(_) | Role::Follower(_) | Role::Candidate(_) | Role::Leader(_) => {}
-        }
-    }
-
-    fn count_pre_vote(&mut self, now: Instant, from: NodeId, granted: bool, out: &mut Output) {
-        let membership = Arc::clone(self.membership());
-        let Role::PreCandidate(pre_candidate) = &mut self.role else {
-            return;
-        };
-        pre_candidate.votes.push((from, granted));
-        let votes = granted_by(&pre_candidate.votes);
-        out.events.push(Event::PreVoteCounted {
-            from,
-            granted,
-            votes: votes.len() as u64,
-            needed: membership.quorum().min_size() as u64,
-        });
-        if rules::election(&membership, &votes) == Election::Won || self.bug_winning(&votes, out) {
-            let why = CampaignReason::PreVoteWon { votes };
-            self.become_candidate(now, why, CampaignType::Election, out);
-        }
-    }
-
     /// The vote requests leave once the candidate's own vote is durable. Otherwise it could crash,
     /// forget that vote, and vote again in the same term.
-    fn become_candidate(
+    pub(crate) fn become_candidate(
         &mut self,
         now: Instant,
         why: CampaignReason,
@@ -203,77 +144,9 @@ impl Raft {
             self.become_leader(now, votes, out);
         }
     }
-
-    pub(crate) fn new_timer(&mut self, now: Instant) -> Timer {
-        let (low, high) = (
-            self.config.election_timeout_min,
-            self.config.election_timeout_max,
-        );
-        let wait = self.rng.between(low.as_micros(), high.as_micros());
-        Timer {
-            set_at: now,
-            fires_at: now + Duration::micros(wait),
-        }
-    }
-
-    pub(crate) fn reset_election_timer(&mut self, now: Instant) {
-        let fresh = self.new_timer(now);
-        if let Some(timer) = self.timer_mut() {
-            *timer = fresh;
-        }
-    }
-
-    pub(crate) fn timer_mut(&mut self) -> Option<&mut Timer> {
-        match &mut self.role {
-            Role::Follower(follower) => Some(&mut follower.timer),
-            Role::PreCandidate(pre_candidate) => Some(&mut pre_candidate.timer),
-            Role::Candidate(candidate) => Some(&mut candidate.timer),
-            Role::Leader(_) => None,
-        }
-    }
-
-    /// `None` if this server never starts an election in its present role.
-    #[must_use]
-    pub fn election_timer(&self) -> Option<Timer> {
-        let timer = match &self.role {
-            Role::Follower(follower) => follower.timer,
-            Role::PreCandidate(pre_candidate) => pre_candidate.timer,
-            Role::Candidate(_) if self.needs_no_other_vote() => return None,
-            Role::Candidate(candidate) => candidate.timer,
-            Role::Leader(_) => return None,
-        };
-        self.may_campaign().then_some(timer)
-    }
-
-    /// Such a candidate waits only for its disk. Each further election would wait as long again, so
-    /// a disk that is slower than the timer would keep it from ever leading.
-    pub(crate) fn needs_no_other_vote(&self) -> bool {
-        let quorum = self.membership().quorum();
-        quorum.is_quorum(|node| node == self.id)
-    }
-
-    /// Returns the first moment at which a shortened timer may start an election, or `None` while a
-    /// vote is being stored. A candidate votes for itself, and leases rest on its promise not to
-    /// vote while it sticks to its leader.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn earliest_election(&self) -> Option<Instant> {
-        let promised = self.config.check_quorum.then_some(self.stickiness.until);
-        let earliest = promised.max(self.abstains_until).unwrap_or_default();
-        (!self.is_storing_vote()).then_some(earliest)
-    }
-
-    /// Moves the end of the election timer, once. Only simulations need this, to choose who
-    /// starts an election. Raft's safety depends on no timer (Raft paper, section 5.6), but leases
-    /// need it to last for as long as the server sticks to its leader.
-    pub fn set_election_timer(&mut self, fires_at: Instant) {
-        if let Some(timer) = self.timer_mut() {
-            timer.fires_at = fires_at;
-        }
-    }
 }
 
-fn granted_by(votes: &[(NodeId, bool)]) -> Vec<NodeId> {
+pub(crate) fn granted_by(votes: &[(NodeId, bool)]) -> Vec<NodeId> {
     let granted = votes.iter().filter(|(_, granted)| *granted);
     granted.map(|(voter, _)| *voter).collect()
 }

@@ -16,14 +16,11 @@ use crate::dissertation::lease::Lease;
 use crate::internal::{Event, Output};
 use crate::paper::reads::LeaderReads;
 use crate::rules::Leading;
-use crate::{Entry, FollowReason, Leader, Payload, Persist, Progress, Raft, Role};
+use crate::{Entry, Leader, Payload, Persist, Progress, Raft, Role};
 use bytes::Bytes;
-use flotilla_types::{Duration, Index, Instant, NodeId, Position};
+use flotilla_types::{Index, Instant, NodeId, Position};
 use serde::Serialize;
 use std::sync::Arc;
-
-/// For how many of the longest election timeouts a leader that has stepped down starts no election.
-const ABSTAINS: u64 = 5;
 
 /// Why the leader refuses all of the proposals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
@@ -157,56 +154,5 @@ impl Raft {
         self.drop_unused_snapshot();
         self.remind_successor(out);
         self.stop_sending_to_removed(now);
-    }
-
-    /// Ends this leadership, and lets the others elect a successor. The server still votes. Later
-    /// it campaigns again, because its log may be the only one that can win.
-    ///
-    /// Its lease ends here, and its followers stick to it for as long as ever.
-    #[doc(hidden)]
-    pub fn step_down(&mut self, now: Instant, out: &mut Output) {
-        if let Role::Leader(_) = self.role {
-            let term = self.term;
-            let abstains_for = self.abstention();
-            self.become_follower_of(now, term, None, out);
-            self.abstains_until = Some(now + abstains_for);
-            out.events.push(Event::SteppedDown { term, abstains_for });
-        }
-    }
-
-    pub(crate) fn abstention(&self) -> Duration {
-        self.config.election_timeout_max.times(ABSTAINS)
-    }
-
-    /// Steps down if no quorum answered for too long. The others may have elected another leader,
-    /// and clients would wait here in vain (dissertation, section 6.2).
-    pub(crate) fn step_down_without_quorum(&mut self, now: Instant, out: &mut Output) -> bool {
-        let id = self.id;
-        let waited = self.config.election_timeout_max;
-        let Role::Leader(leader) = &self.role else {
-            return false;
-        };
-        let voters = self.membership().all_voters();
-        let on_hold = self.votes_on_hold();
-        let recent = |progress: &&Progress| now.since(progress.heard_at) <= waited;
-        let followers = leader
-            .progress
-            .iter()
-            .filter(recent)
-            .map(|progress| progress.node);
-        let mut heard: Vec<NodeId> = followers.chain([id]).collect();
-        heard.retain(|node| voters.contains(node) && !on_hold.contains(node));
-        let quorum = self.membership().quorum();
-        if !self.config.check_quorum || quorum.is_quorum(|node| heard.contains(&node)) {
-            return false;
-        }
-        heard.sort();
-        self.become_follower(
-            now,
-            self.term,
-            FollowReason::QuorumLost { heard, waited },
-            out,
-        );
-        true
     }
 }

@@ -14,11 +14,8 @@
 use crate::internal::{BugEffect, Event, Output};
 use crate::paper::durability::After;
 use crate::rules::{self, Ask, Voter};
-use crate::{
-    CampaignType, Message, PreVoteRequest, PreVoteResponse, Raft, Role, VoteRefusal, VoteRequest,
-    VoteResponse,
-};
-use flotilla_types::{Instant, Level, NodeId};
+use crate::{CampaignType, Message, Raft, Role, VoteRefusal, VoteRequest, VoteResponse};
+use flotilla_types::{Instant, NodeId};
 
 /// The paper's rule, and the three steps beyond it. The first refusal counts.
 pub(crate) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
@@ -39,16 +36,6 @@ pub(crate) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     rules::hold_vote(me)?;
     by_paper?;
     rules::break_tie(me, ask)
-}
-
-pub(crate) fn ask_for_pre_vote(candidate: NodeId, request: &PreVoteRequest) -> Ask {
-    Ask {
-        candidate,
-        term: request.term,
-        last: request.last,
-        is_pre_vote: true,
-        respects_leader: true,
-    }
 }
 
 impl Raft {
@@ -76,59 +63,6 @@ impl Raft {
             lost_data: self.is_vote_on_hold().then_some(self.incarnation),
             asks_too: ask.is_pre_vote && self.breaks_tie_with(ask.candidate),
         }
-    }
-
-    /// A server breaks a tie only while it waits for the other's answer. Otherwise one that
-    /// can't win could keep another from winning.
-    fn breaks_tie_with(&self, other: NodeId) -> bool {
-        let Role::PreCandidate(pre_candidate) = &self.role else {
-            return false;
-        };
-        self.config.break_ties
-            && self.level > Level::ONE
-            && self.other_voters().contains(&other)
-            && pre_candidate.votes.iter().all(|(voter, _)| *voter != other)
-    }
-
-    pub(crate) fn on_pre_vote_request(
-        &mut self,
-        now: Instant,
-        candidate: NodeId,
-        request: &PreVoteRequest,
-        out: &mut Output,
-    ) {
-        let ask = ask_for_pre_vote(candidate, request);
-        let granted = match self.vote_decision(now, &ask) {
-            Some(decision) => out.report_decision(decision),
-            None => self.judge_pre_vote(now, ask, out),
-        };
-        let response = PreVoteResponse {
-            term: self.term,
-            asked: request.term,
-            granted,
-        };
-        // The answer names this server's term, so the term must be durable.
-        let response = Message::PreVoteResponse(response);
-        self.send_after(After::HardState, candidate, response, out);
-    }
-
-    /// Returns whether it is granted.
-    fn judge_pre_vote(&self, now: Instant, ask: Ask, out: &mut Output) -> bool {
-        let candidate = ask.candidate;
-        let answer = self.judge_with_bugs(self.voter(now, &ask), ask);
-        let granted = answer.is_ok();
-        out.events.push(match answer {
-            Err(why) => Event::PreVoteRefused { candidate, why },
-            Ok(None) => Event::PreVoteGranted {
-                candidate,
-                term: ask.term.next(),
-            },
-            Ok(Some((mutant, despite))) => Event::KnownBug {
-                mutant,
-                effect: BugEffect::PreVoted { candidate, despite },
-            },
-        });
-        granted
     }
 
     /// Why this server must ignore a vote request, without an answer and without adopting its term.

@@ -1,8 +1,9 @@
 //! Votes and pre-votes: which ones a server gives, and which ones count.
 
 use super::{Cluster, N1, N2, N3, at, default_config, paper_config, start};
+use crate::dissertation::pre_vote::ask_for_pre_vote;
 use crate::internal::Event;
-use crate::paper::voting::{ask_for_pre_vote, judge};
+use crate::paper::voting::judge;
 use crate::{
     CampaignReason, CampaignType, Config, Membership, Message, Persist, PreVoteRequest,
     PreVoteResponse, ReadId, ReadOutcome, ReadVia, Restored, Role, TimeoutNow, VoteRefusal,

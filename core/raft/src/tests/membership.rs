@@ -2,7 +2,7 @@
 
 use super::{Cluster, N1, N2, N3, N4, at, default_config, snapshot, start};
 use crate::internal::{BugEffect, Event, Output};
-use crate::paper::membership_change::Memberships;
+use crate::paper::membership_log::Memberships;
 use crate::{
     ChangeRefusal, FollowReason, Membership, MembershipChange, ReadId, ReadVia, Restored, Role,
     Snapshot, Standing,

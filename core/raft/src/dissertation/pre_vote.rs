@@ -1,0 +1,146 @@
+//! Pre-votes: a trial election before the real one (dissertation, section 9.6).
+//!
+//! In the paper, a server that is cut off raises its term with every timeout. When it returns, that
+//! term deposes a working leader. So a server first asks whether the others *would* vote for it,
+//! and raises its term only if a majority says yes.
+//!
+//! A pre-vote is judged and counted by the same rules as a vote, but it binds nobody.
+
+use crate::internal::{BugEffect, Event, Output};
+use crate::paper::durability::After;
+use crate::paper::election::granted_by;
+use crate::rules::{self, Ask, Election};
+use crate::{
+    CampaignReason, CampaignType, Message, PreCandidate, PreVoteRequest, PreVoteResponse, Raft,
+    Role,
+};
+use flotilla_types::{Instant, Level, NodeId};
+use std::sync::Arc;
+
+pub(crate) fn ask_for_pre_vote(candidate: NodeId, request: &PreVoteRequest) -> Ask {
+    Ask {
+        candidate,
+        term: request.term,
+        last: request.last,
+        is_pre_vote: true,
+        respects_leader: true,
+    }
+}
+
+impl Raft {
+    /// No server's term changes, so a server that can't win disturbs no leader, however often it
+    /// asks.
+    pub(crate) fn become_pre_candidate(
+        &mut self,
+        now: Instant,
+        why: CampaignReason,
+        out: &mut Output,
+    ) {
+        self.abandon_reads(out);
+        let timer = self.new_timer(now);
+        let votes = Vec::new();
+        self.role = Role::PreCandidate(PreCandidate { votes, timer });
+        let term = self.term.next();
+        out.events.push(Event::BecamePreCandidate { term, why });
+        let request = PreVoteRequest {
+            term: self.term,
+            last: self.log.last(),
+        };
+        for voter in self.other_voters() {
+            out.messages
+                .push((voter, Message::PreVoteRequest(request.clone())));
+        }
+        self.count_pre_vote(now, self.id, true, out);
+    }
+
+    pub(crate) fn on_pre_vote_request(
+        &mut self,
+        now: Instant,
+        candidate: NodeId,
+        request: &PreVoteRequest,
+        out: &mut Output,
+    ) {
+        let ask = ask_for_pre_vote(candidate, request);
+        let granted = match self.vote_decision(now, &ask) {
+            Some(decision) => out.report_decision(decision),
+            None => self.judge_pre_vote(now, ask, out),
+        };
+        let response = PreVoteResponse {
+            term: self.term,
+            asked: request.term,
+            granted,
+        };
+        // The answer names this server's term, so the term must be durable.
+        let response = Message::PreVoteResponse(response);
+        self.send_after(After::HardState, candidate, response, out);
+    }
+
+    /// Returns whether it is granted.
+    fn judge_pre_vote(&self, now: Instant, ask: Ask, out: &mut Output) -> bool {
+        let candidate = ask.candidate;
+        let answer = self.judge_with_bugs(self.voter(now, &ask), ask);
+        let granted = answer.is_ok();
+        out.events.push(match answer {
+            Err(why) => Event::PreVoteRefused { candidate, why },
+            Ok(None) => Event::PreVoteGranted {
+                candidate,
+                term: ask.term.next(),
+            },
+            Ok(Some((mutant, despite))) => Event::KnownBug {
+                mutant,
+                effect: BugEffect::PreVoted { candidate, despite },
+            },
+        });
+        granted
+    }
+
+    /// A server breaks a tie only while it waits for the other's answer. Otherwise one that
+    /// can't win could keep another from winning.
+    pub(crate) fn breaks_tie_with(&self, other: NodeId) -> bool {
+        let Role::PreCandidate(pre_candidate) = &self.role else {
+            return false;
+        };
+        self.config.break_ties
+            && self.level > Level::ONE
+            && self.other_voters().contains(&other)
+            && pre_candidate.votes.iter().all(|(voter, _)| *voter != other)
+    }
+
+    pub(crate) fn on_pre_vote_response(
+        &mut self,
+        now: Instant,
+        from: NodeId,
+        response: &PreVoteResponse,
+        out: &mut Output,
+    ) {
+        match &self.role {
+            Role::PreCandidate(pre_candidate) if response.asked == self.term => {
+                if !pre_candidate.votes.iter().any(|(voter, _)| *voter == from) {
+                    let counts = !self.votes_on_hold().contains(&from);
+                    self.count_pre_vote(now, from, response.granted && counts, out);
+                }
+            }
+            // The answer is to an earlier request.
+            Role::PreCandidate(_) | Role::Follower(_) | Role::Candidate(_) | Role::Leader(_) => {}
+        }
+    }
+
+    fn count_pre_vote(&mut self, now: Instant, from: NodeId, granted: bool, out: &mut Output) {
+        let membership = Arc::clone(self.membership());
+        let Role::PreCandidate(pre_candidate) = &mut self.role else {
+            return;
+        };
+        pre_candidate.votes.push((from, granted));
+        let votes = granted_by(&pre_candidate.votes);
+        out.events.push(Event::PreVoteCounted {
+            from,
+            granted,
+            votes: votes.len() as u64,
+            needed: membership.quorum().min_size() as u64,
+        });
+        if rules::election(&membership, &votes) == Election::Won || self.bug_winning(&votes, out) {
+            let why = CampaignReason::PreVoteWon { votes };
+            self.become_candidate(now, why, CampaignType::Election, out);
+        }
+    }
+}

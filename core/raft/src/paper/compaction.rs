@@ -1,0 +1,69 @@
+//! How a server drops the entries that its own snapshot covers (Raft paper, section 7).
+//!
+//! A log can't grow for ever. So each server's host saves the state machine now and then, and calls
+//! `handle_snapshot_taken`. A few covered entries stay in the log for followers that are only a
+//! little behind: the **trailing** entries.
+
+use crate::internal::{Event, Output};
+use crate::{Persist, Raft, Snapshot};
+use flotilla_types::{Index, Instant, Position};
+
+impl Raft {
+    /// This server's own snapshot is stored, so the log may drop the entries that it covers. It
+    /// keeps the last `trailing_entries`, so that a slow follower needs no snapshot.
+    #[doc(hidden)]
+    pub fn handle_snapshot_taken(&mut self, snapshot: Snapshot, out: &mut Output) {
+        let covers = snapshot.covers;
+        let newest = self
+            .snapshot
+            .as_ref()
+            .map_or(Index::ZERO, |held| held.covers.index);
+        if covers.index <= newest {
+            return;
+        }
+        assert!(
+            covers.index <= self.commit,
+            "only committed entries are in a snapshot"
+        );
+        let needed = self.keep_for_followers(out).unwrap_or(covers.index);
+        let cut = self.first_trailing(covers.index).min(needed);
+        self.snapshot = Some(snapshot);
+        out.records.push(Persist::Snapshot(covers));
+        self.durability.log_issued(self.log.last().index);
+        self.compact_log(cut, covers, out);
+    }
+
+    /// The entry before those that stay in the log although a snapshot covers them.
+    pub(crate) fn first_trailing(&self, covered: Index) -> Index {
+        let first = Index(covered.0.saturating_sub(self.config.trailing_entries));
+        // The disk keeps the entries since the snapshot before the newest.
+        let newest = self
+            .snapshot
+            .as_ref()
+            .map_or(Index::ZERO, |it| it.covers.index);
+        first.max(newest)
+    }
+
+    /// Drops the entries that the newest snapshot covers. A follower that lacks one gets the
+    /// snapshot.
+    #[doc(hidden)]
+    pub fn drop_covered_entries(&mut self, now: Instant, out: &mut Output) {
+        if let Some(covers) = self.snapshot.as_ref().map(|held| held.covers) {
+            self.compact_log(covers.index, covers, out);
+            self.replicate(now, out);
+        }
+    }
+
+    fn compact_log(&mut self, cut: Index, covers: Position, out: &mut Output) {
+        let before = self.log.len();
+        if !self.bug_keeping_log(cut, covers, out) {
+            self.log.compact(cut);
+            self.memberships.compact(cut);
+        }
+        out.events.push(Event::LogCompacted {
+            first: self.log.first(),
+            covers,
+            entries: before - self.log.len(),
+        });
+    }
+}

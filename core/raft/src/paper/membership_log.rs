@@ -1,0 +1,139 @@
+//! Which membership counts on a server: the latest one in its log (Raft paper, section 6).
+//!
+//! A membership counts as soon as its entry is appended, committed or not. If a new leader replaces
+//! that entry, the membership before it counts again. So a server keeps all that its log has.
+
+use crate::internal::{Event, Output};
+use crate::{Log, Membership, Payload, Raft, Role};
+use flotilla_types::{Index, KnownBug, NodeId};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// The memberships in the log, each with the index of its entry. The first is that of the log's
+/// base. The last one counts, committed or not.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Memberships(Vec<(Index, Arc<Membership>)>);
+
+impl Memberships {
+    pub(crate) fn from_log(base: Arc<Membership>, log: &Log) -> Memberships {
+        let mut memberships = Memberships(vec![(log.base().index, base)]);
+        for entry in log.range(log.base().index, log.last().index) {
+            if let Payload::Membership(membership) = &entry.payload {
+                memberships
+                    .0
+                    .push((entry.position.index, Arc::clone(membership)));
+            }
+        }
+        memberships
+    }
+
+    fn latest(&self) -> &(Index, Arc<Membership>) {
+        self.0.last().expect("that of the base stays")
+    }
+
+    fn previous(&self) -> Option<&Arc<Membership>> {
+        let place = self.0.len().checked_sub(2)?;
+        self.0.get(place).map(|(_, membership)| membership)
+    }
+
+    fn at(&self, index: Index) -> &Arc<Membership> {
+        let reached = self.0.iter().rev().find(|(at, _)| *at <= index);
+        reached.map_or(&self.0[0].1, |(_, membership)| membership)
+    }
+
+    fn adopt(&mut self, index: Index, membership: Arc<Membership>) {
+        assert!(
+            index > self.latest().0,
+            "memberships come in the order of the log"
+        );
+        self.0.push((index, membership));
+    }
+
+    /// Removes the memberships from `index` on. Returns the index of the latest one if it is gone.
+    fn truncate(&mut self, index: Index) -> Option<Index> {
+        let latest = self.latest().0;
+        self.0
+            .truncate(self.0.partition_point(|(at, _)| *at < index).max(1));
+        (self.latest().0 < latest).then_some(latest)
+    }
+
+    pub(crate) fn compact(&mut self, base: Index) {
+        let reached = self.0.partition_point(|(at, _)| *at <= base);
+        self.0.drain(..reached.saturating_sub(1));
+        self.0[0].0 = self.0[0].0.max(base);
+    }
+}
+
+impl Raft {
+    /// The membership of the latest entry that has one, committed or not.
+    #[must_use]
+    pub fn membership(&self) -> &Arc<Membership> {
+        &self.memberships.latest().1
+    }
+
+    /// The index of the entry that [`Raft::membership`] comes from.
+    #[must_use]
+    pub fn membership_index(&self) -> Index {
+        self.memberships.latest().0
+    }
+
+    /// Whether this server starts elections. It needs a vote that counts. It may also have lost its
+    /// vote by an entry that is not committed yet: then it may be the only server with a log
+    /// complete enough to finish the change (dissertation, section 4.2.2).
+    #[must_use]
+    pub fn may_campaign(&self) -> bool {
+        let committed = self.membership_index() <= self.commit;
+        let former = self.memberships.previous().filter(|_| !committed);
+        let voted = former.is_some_and(|former| self.has_vote_in(former));
+        voted || self.has_vote_in(self.membership())
+    }
+
+    /// The log must reach back to `index`.
+    #[must_use]
+    pub fn membership_at(&self, index: Index) -> &Arc<Membership> {
+        self.memberships.at(index)
+    }
+
+    /// A membership counts as soon as its entry is in the log.
+    pub(crate) fn adopt_membership(&mut self, index: Index, payload: &Payload, out: &mut Output) {
+        if let Payload::Membership(membership) = payload {
+            self.memberships.adopt(index, Arc::clone(membership));
+            let membership = Arc::clone(membership);
+            out.events
+                .push(Event::MembershipAdopted { index, membership });
+        }
+    }
+
+    pub(crate) fn revert_membership(&mut self, cut: Index, out: &mut Output) {
+        if let Some(index) = self.memberships.truncate(cut) {
+            let membership = Arc::clone(self.membership());
+            out.events
+                .push(Event::MembershipReverted { index, membership });
+        }
+    }
+
+    /// Reports the latest membership if it was committed since `from`.
+    pub(crate) fn report_committed_membership(&self, from: Index, out: &mut Output) {
+        let (index, membership) = self.memberships.latest();
+        if from < *index && *index <= self.commit && *index > self.log.base().index {
+            let index = *index;
+            let membership = Arc::clone(membership);
+            let leads = matches!(self.role, Role::Leader(_));
+            out.events.push(Event::MembershipCommitted {
+                index,
+                membership,
+                leads,
+            });
+        }
+    }
+
+    pub(crate) fn other_voters(&self) -> Vec<NodeId> {
+        let mut voters = self.membership().all_voters();
+        if self.has_mutant(KnownBug::RemovedServersVote) {
+            voters.extend(&self.membership().retired);
+        }
+        voters.retain(|voter| *voter != self.id);
+        voters
+    }
+}
