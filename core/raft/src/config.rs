@@ -80,7 +80,8 @@ impl Config {
     /// Checks the range of each field, and the rules that tie fields together.
     pub fn validate(&self) -> Result<(), ConfigError> {
         self.check_ranges()?;
-        let (shortest, longest) = (self.election_timeout_min, self.election_timeout_max);
+        let shortest = self.election_timeout_min;
+        let longest = self.election_timeout_max;
         let heartbeat = self.heartbeat_interval;
         if shortest.as_micros() < heartbeat.as_micros() * 2 {
             return Err(ConfigError::new(
@@ -117,7 +118,8 @@ impl Config {
     /// over sooner than a leader with a slow clock assumes (dissertation, section 6.4.1).
     #[must_use]
     pub fn lease(&self) -> Duration {
-        let (wait, ppm) = (self.election_timeout_min.0, self.clock_drift_ppm);
+        let wait = self.election_timeout_min.0;
+        let ppm = self.clock_drift_ppm;
         let shortest_wait = wait.saturating_mul(1_000_000 - ppm) / (1_000_000 + ppm);
         Duration(shortest_wait.saturating_sub(self.clock_jump_bound.0))
     }

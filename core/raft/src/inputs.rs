@@ -21,7 +21,6 @@ use crate::{
     SnapshotResponse,
 };
 use flotilla_types::{Address, Instant, NodeId, earlier};
-use serde::{Deserialize, Serialize};
 
 impl Raft {
     /// The sender need not be a member. A new server knows no members yet, and a server that lags
@@ -50,7 +49,10 @@ impl Raft {
             out.events.push(Event::VoteRefused { candidate, why });
             return;
         }
-        match rules::message_term(message.term(), self.term) {
+
+        // The term is settled first (figure 2, "All Servers"), so the handlers need not check it.
+        let answer = rules::message_term(message.term(), self.term);
+        match self.deviate_message_term(answer, from, &message) {
             // A pre-vote changes no server's term.
             MessageTerm::Newer if matches!(message, Message::PreVoteRequest(_)) => {}
             MessageTerm::Newer => {
@@ -59,14 +61,13 @@ impl Raft {
                 self.become_follower(now, message.term(), why, out);
             }
             MessageTerm::Stale => {
-                if !self.accepts_older_leader(from, &message)
-                    && self.reject_stale(from, &message, out)
-                {
+                if self.reject_stale(from, &message, out) {
                     return;
                 }
             }
             MessageTerm::Current => {}
         }
+
         self.dispatch(now, from, message, out);
         self.after_input(now, out);
     }
@@ -104,10 +105,6 @@ impl Raft {
     /// steps down. It names round 0, which confirms nothing. Returns false if the message must be
     /// handled all the same.
     fn reject_stale(&mut self, from: NodeId, message: &Message, out: &mut Output) -> bool {
-        let refused = Event::StaleTermRefused {
-            from,
-            term: message.term(),
-        };
         match message {
             // The vote rule reports these.
             Message::VoteRequest(_) | Message::PreVoteRequest(_) => return false,
@@ -128,12 +125,8 @@ impl Raft {
                     clock: self.latest,
                     outcome,
                 };
-                self.send_after(
-                    After::HardState,
-                    from,
-                    Message::AppendResponse(response),
-                    out,
-                );
+                let response = Message::AppendResponse(response);
+                self.send_after(After::HardState, from, response, out);
             }
             Message::SnapshotRequest(request) => {
                 let response = SnapshotResponse {
@@ -142,12 +135,8 @@ impl Raft {
                     covers: request.covers,
                     outcome: SnapshotOutcome::Received { bytes: 0 },
                 };
-                self.send_after(
-                    After::HardState,
-                    from,
-                    Message::SnapshotResponse(response),
-                    out,
-                );
+                let response = Message::SnapshotResponse(response);
+                self.send_after(After::HardState, from, response, out);
             }
             Message::VoteResponse(_)
             | Message::AppendResponse(_)
@@ -157,7 +146,9 @@ impl Raft {
             | Message::StatusResponse(_)
             | Message::TimeoutNow(_) => {}
         }
-        out.events.push(refused);
+
+        let term = message.term();
+        out.events.push(Event::StaleTermRefused { from, term });
         true
     }
 
@@ -217,8 +208,8 @@ impl Raft {
     pub fn handle_durable(&mut self, now: Instant, record: u64, out: &mut Output) {
         self.check_clock(now, out);
         let ready: Vec<_> = self.durability.mark_durable(record).collect();
-        for sent in ready {
-            let sent = self.with_mutants_applied(sent, out);
+        for (to, message) in ready {
+            let sent = self.bug_readdressing(to, message, out);
             out.messages.push(sent);
         }
         self.note_stored_vote(now);

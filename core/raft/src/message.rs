@@ -98,22 +98,18 @@ impl Message {
     /// Whether it is an acknowledgement that includes the earlier one, which then need not be sent.
     #[must_use]
     pub fn includes(&self, earlier: &Message) -> bool {
-        let accepted = |message: &Message| {
-            let Message::AppendResponse(response) = message else {
-                return None;
-            };
-            match response.outcome {
-                AppendOutcome::Accepted { matched } => {
-                    Some((response.term, response.round, matched))
-                }
-                AppendOutcome::Rejected(_) | AppendOutcome::Storing => None,
-            }
-        };
-        let (Some(later), Some((term, round, matched))) = (accepted(self), accepted(earlier))
+        let (Message::AppendResponse(later), Message::AppendResponse(earlier)) = (self, earlier)
         else {
             return false;
         };
-        later.0 == term && later.1 >= round && later.2 >= matched
+        let AppendOutcome::Accepted { matched } = later.outcome else {
+            return false;
+        };
+        let AppendOutcome::Accepted { matched: before } = earlier.outcome else {
+            return false;
+        };
+
+        later.term == earlier.term && later.round >= earlier.round && matched >= before
     }
 }
 

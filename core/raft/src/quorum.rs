@@ -100,7 +100,8 @@ impl Voters<'_> {
 fn majority_result(voters: &[NodeId], vote: &impl Fn(NodeId) -> Option<bool>) -> VoteResult {
     let needed = majority(voters.len());
     let votes = voters.iter().map(|node| vote(*node));
-    let (mut granted, mut open) = (0, 0);
+    let mut granted = 0;
+    let mut open = 0;
     for vote in votes {
         match vote {
             Some(true) => granted += 1,

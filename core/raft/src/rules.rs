@@ -4,7 +4,7 @@
 //! a decision with its reason. The other modules ask a rule, and then do
 //! what it says. "I" is the server that decides, and § is a section of the
 //! paper. Known bugs and readers' own rules never stand here. They change
-//! a rule's input or its answer, in `mutants.rs` and `own_rules.rs`.
+//! a rule's input or its answer, in the folder `deviations`.
 //!
 //! The page quotes these functions, so this file has short lines and is
 //! formatted by hand. In a function, each comment begins a paragraph, and
@@ -18,6 +18,7 @@ use crate::{ChangeRefusal, Entry, LeaderStickiness, LeaseRefusal, Log};
 use crate::{Membership, MembershipChange};
 use flotilla_types::{Duration, Incarnation, Index, Instant};
 use flotilla_types::{NodeId, Position, Term};
+use std::sync::Arc;
 
 // Terms and elections.
 
@@ -365,21 +366,23 @@ pub fn install(log: &Log, commit: Index, covers: Position) -> Install {
 
 /// The newest members in a leader's log.
 pub struct Members<'a> {
-    pub latest: &'a Membership,
+    pub latest: &'a Arc<Membership>,
     /// The entry that names them.
     pub index: Index,
+    /// The learners that are ready to become voters.
+    pub caught_up: &'a [NodeId],
     pub is_handing_over: bool,
 }
 
-/// The first entry of a change.
+/// The stage that a change has reached, with its members.
 pub enum Stage {
-    Joint(Membership),
-    Learners(Membership),
+    Joint(Arc<Membership>),
+    Learners(Arc<Membership>),
 }
 
-/// How I, the leader, begin to add or remove servers (§6). New ones are first
-/// learners, which get the log but have no vote.
-pub fn change(me: &Leading, members: &Members, wanted: MembershipChange)
+/// How I, the leader, add or remove servers (§6). New ones are first learners,
+/// which get the log but have no vote. Without a `wish`, I continue a change.
+pub fn change(me: &Leading, members: &Members, wish: Option<MembershipChange>)
     -> Result<Stage, ChangeRefusal>
 {
     // I append nothing while I let another server take over as the leader.
@@ -391,16 +394,22 @@ pub fn change(me: &Leading, members: &Members, wanted: MembershipChange)
         return Err(ChangeRefusal::NothingCommittedInTerm);
     }
     // One change at a time: the one before must be committed.
-    if members.index > me.commit || members.latest.is_joint() {
+    let interrupts = wish.is_some() && members.latest.is_joint();
+    if members.index > me.commit || interrupts {
         return Err(ChangeRefusal::InProgress);
     }
     // I refuse if nothing would change, no voter is left, or an id is reused.
-    let next = members.latest.begin(wanted)?;
+    let next = match wish {
+        Some(wish) => Arc::new(members.latest.begin(wish)?),
+        None => Arc::clone(members.latest),
+    };
     // A majority of the old voters and one of the new need not overlap. So
     // until this entry is committed, all decisions need both of them.
-    let adds_voters = next.learners_to_promote().next().is_some();
-    if !adds_voters && let Some(old_and_new) = next.joint() {
-        return Ok(Stage::Joint(old_and_new));
+    let is_ready = |learner| members.caught_up.contains(&learner);
+    if next.learners_to_promote().all(is_ready)
+        && let Some(old_and_new) = next.joint()
+    {
+        return Ok(Stage::Joint(Arc::new(old_and_new)));
     }
     // Learners catch up first. The step above then makes them voters.
     Ok(Stage::Learners(next))

@@ -10,7 +10,7 @@
 
 use crate::additions::window::{TimedHeartbeat, Window};
 use crate::internal::{Event, Output};
-use crate::{AppendRequest, Progress, ProgressState, Raft, Role, Snapshot};
+use crate::{AppendRequest, Progress, ProgressState, Raft, Snapshot};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
@@ -35,9 +35,11 @@ pub(crate) struct Link {
     pub(crate) window: Window,
     /// The last entry that was sent although it is larger than a message should be.
     large: Index,
-    /// The last entry that the host was told to read, and when such a read last began or was
-    /// acknowledged.
-    pub(crate) read: (Index, Instant),
+    /// The last entry that the host was told to read from its disk.
+    pub(crate) read_last: Index,
+    /// When such a read last began or was acknowledged.
+    pub(crate) read_at: Instant,
+    /// The entry up to which the reads will go on.
     pub(crate) read_until: Index,
 }
 
@@ -71,7 +73,8 @@ impl Links {
                 node,
                 window: Window::new(raft.allowed_wait()),
                 large: Index::ZERO,
-                read: (Index::ZERO, Instant::ZERO),
+                read_last: Index::ZERO,
+                read_at: Instant::ZERO,
                 read_until: Index::ZERO,
             });
             self.0.len() - 1
@@ -86,7 +89,7 @@ impl Links {
     pub(crate) fn forget_times(&mut self, now: Instant) {
         for link in &mut self.0 {
             link.window.forget_heartbeat();
-            link.read.1 = now;
+            link.read_at = now;
         }
     }
 }
@@ -151,7 +154,8 @@ impl Raft {
     pub(crate) fn measure_link(
         &mut self,
         now: Instant,
-        (node, round): (NodeId, u64),
+        node: NodeId,
+        round: u64,
         before: Index,
         out: &mut Output,
     ) {
@@ -160,7 +164,7 @@ impl Raft {
             return;
         };
         if matched > before {
-            link.read.1 = now;
+            link.read_at = now;
         }
         if link.window.on_answer(now, round, matched) {
             out.report(|| Event::WindowShrunk {
@@ -209,29 +213,7 @@ impl Raft {
     }
 
     fn streaming(&self, node: NodeId) -> Option<&Progress> {
-        let Role::Leader(leader) = &self.role else {
-            return None;
-        };
-        let follower = leader.progress.iter().find(|one| one.node == node);
-        follower.filter(|one| matches!(one.state, ProgressState::Replicate { .. }))
-    }
-
-    /// Does nothing unless this server leads. Meanwhile the server has no followers and no links.
-    pub(crate) fn for_each_follower(
-        &mut self,
-        mut work: impl FnMut(&Raft, &mut Progress, &mut Link),
-    ) {
-        let Role::Leader(leader) = &mut self.role else {
-            return;
-        };
-        let mut progress = std::mem::take(&mut leader.progress);
-        let mut links = std::mem::take(&mut self.flow.links);
-        for follower in &mut progress {
-            work(self, follower, links.of(follower.node, self));
-        }
-        self.flow.links = links;
-        if let Role::Leader(leader) = &mut self.role {
-            leader.progress = progress;
-        }
+        self.progress(node)
+            .filter(|one| matches!(one.state, ProgressState::Replicate { .. }))
     }
 }

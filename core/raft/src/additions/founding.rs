@@ -5,7 +5,7 @@
 //! these names.
 
 use crate::rules::Merge;
-use crate::{AppendRefusal, Entry, Payload, Raft};
+use crate::{AppendRefusal, Conflict, Entry, Fit, Payload, Raft};
 use bytes::Bytes;
 use flotilla_types::{Index, Position};
 
@@ -35,11 +35,26 @@ impl Raft {
             .is_some_and(|from| from <= index && self.commit < from)
     }
 
-    /// Follows [`rules::append`](crate::rules::append), which compares only terms.
-    pub(crate) fn refuse_foreign(&self, previous: Position) -> Option<AppendRefusal> {
-        let held = previous.term;
-        self.is_foreign(previous.index)
-            .then_some(AppendRefusal::TermConflict { previous, held })
+    /// Refuses an append that would follow a foreign entry. `rules::append` can't see that, because
+    /// it compares only terms.
+    pub(crate) fn check_founding(&self, previous: Position) -> Result<(), AppendRefusal> {
+        if self.is_foreign(previous.index) {
+            let held = previous.term;
+            return Err(AppendRefusal::TermConflict { previous, held });
+        }
+        Ok(())
+    }
+
+    /// Describes a rejection that only a foreign entry has caused. Equal terms would mislead the
+    /// leader, so it is told that the log ends before the foreign entries.
+    pub(crate) fn foreign_conflict(&self, previous: Position) -> Option<Conflict> {
+        let first_foreign = self.foreign_from.filter(|from| *from <= previous.index)?;
+        let conflict = Conflict {
+            previous,
+            last: first_foreign.prev()?,
+            conflicting: None,
+        };
+        (self.log.fit(previous) == Fit::Matches).then_some(conflict)
     }
 
     /// Follows [`rules::merge`](crate::rules::merge), which compares only terms.

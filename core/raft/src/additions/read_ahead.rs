@@ -8,7 +8,6 @@ use crate::additions::flow_control::Link;
 use crate::internal::Output;
 use crate::{AppendRequest, Message, Progress, ProgressState, Raft};
 use flotilla_types::Index;
-use serde::{Deserialize, Serialize};
 
 /// The entries that a host reads at once are fewer than a real server's message could carry, by
 /// this factor.
@@ -84,7 +83,8 @@ impl Raft {
             follower.next = sent.next();
             inflight.sent(sent, bytes);
             link.note_append(sent, bytes);
-            link.read = (sent, self.latest);
+            link.read_last = sent;
+            link.read_at = self.latest;
             out.messages
                 .push((follower.node, Message::AppendRequest(append)));
         }
@@ -93,10 +93,10 @@ impl Raft {
     /// Whether the host may still be reading entries for the follower. Messages that need no read
     /// would overtake them.
     pub(crate) fn is_reading(&self, follower: &Progress, link: &Link) -> bool {
-        let (last, moved_at) = link.read;
+        let last = link.read_last;
         matches!(follower.state, ProgressState::Replicate { .. })
             && (follower.matched < last && last < follower.next)
             && follower.matched >= self.log.base().index
-            && self.latest.since(moved_at) < self.config.election_timeout_min
+            && self.latest.since(link.read_at) < self.config.election_timeout_min
     }
 }

@@ -32,8 +32,11 @@ impl Membership {
     /// The incarnation of a member according to the log, whether or not its vote is on hold.
     #[must_use]
     pub fn incarnation(&self, node: NodeId) -> Incarnation {
-        let renewed = self.incarnations.iter().find(|r| r.address.node == node);
-        renewed.map_or(Incarnation::FIRST, |r| r.address.incarnation)
+        let renewed = self
+            .incarnations
+            .iter()
+            .find(|member| member.address.node == node);
+        renewed.map_or(Incarnation::FIRST, |member| member.address.incarnation)
     }
 
     /// Whether votes and acknowledgements of this incarnation count. Safety doesn't need the test
@@ -41,7 +44,7 @@ impl Membership {
     #[must_use]
     pub fn counts(&self, address: Address) -> bool {
         let node = address.node;
-        let on_hold = |r: &MemberIncarnation| r.address.node == node && !r.has_vote;
+        let on_hold = |member: &MemberIncarnation| member.address.node == node && !member.has_vote;
         self.is_voter(node)
             && self.incarnation(node) == address.incarnation
             && !self.incarnations.iter().any(on_hold)
@@ -57,10 +60,11 @@ impl Membership {
 
     fn with_incarnation(&self, address: Address, has_vote: bool) -> Membership {
         let mut next = self.clone();
-        next.incarnations.retain(|r| r.address.node != address.node);
+        next.incarnations
+            .retain(|member| member.address.node != address.node);
         next.incarnations
             .push(MemberIncarnation { address, has_vote });
-        next.incarnations.sort_by_key(|r| r.address);
+        next.incarnations.sort_by_key(|member| member.address);
         next
     }
 }
@@ -132,7 +136,8 @@ impl Raft {
             return Vec::new();
         }
         let on_hold = |node: &NodeId| {
-            let (node, incarnation) = (*node, self.incarnation_of(*node));
+            let node = *node;
+            let incarnation = self.incarnation_of(node);
             let own = node == self.id;
             !membership.counts(if own {
                 self.address()
@@ -224,14 +229,12 @@ impl Raft {
     pub(crate) fn detect_lost_entries(
         &mut self,
         now: Instant,
-        (node, round): (NodeId, u64),
+        node: NodeId,
+        round: u64,
         conflict: &Conflict,
         out: &mut Output,
     ) -> bool {
-        let Role::Leader(leader) = &self.role else {
-            return false;
-        };
-        let Some(known) = leader.progress.iter().find(|p| p.node == node) else {
+        let Some(known) = self.progress(node) else {
             return false;
         };
         let matched = known.matched;
@@ -322,16 +325,20 @@ impl Raft {
         if let Some(address) = lost.min_by_key(|address| address.node) {
             return Some(membership.with_vote_on_hold(address));
         }
-        let Role::Leader(leader) = &self.role else {
-            return None;
+
+        let waits = |member: &&MemberIncarnation| {
+            !member.has_vote && membership.is_voter(member.address.node)
         };
-        let waits = |r: &&MemberIncarnation| !r.has_vote && membership.is_voter(r.address.node);
-        let ready = membership.incarnations.iter().filter(waits).find_map(|r| {
-            let known = leader.progress.iter().find(|p| p.node == r.address.node)?;
-            let is_ready =
-                self.is_caught_up(now, known) || self.bug_restoring_vote(known.node, out);
-            is_ready.then_some((r.address, known.matched))
-        });
+        let ready = membership
+            .incarnations
+            .iter()
+            .filter(waits)
+            .find_map(|member| {
+                let known = self.progress(member.address.node)?;
+                let is_ready =
+                    self.is_caught_up(now, known) || self.bug_restoring_vote(known.node, out);
+                is_ready.then_some((member.address, known.matched))
+            });
         let (address, matched) = ready?;
         out.events.push(Event::VoteRestored {
             address,
@@ -343,10 +350,10 @@ impl Raft {
 
     /// Records the incarnations of servers that become voters. Safety doesn't need this, but their
     /// votes would begin on hold, and the change might never find its quorum.
-    pub(crate) fn with_incarnations_of_new_voters(&self, next: Membership) -> Membership {
-        let new_voters = next.voters.clone();
-        new_voters
-            .into_iter()
+    pub(crate) fn with_incarnations_of_new_voters(&self, next: &Membership) -> Membership {
+        next.voters
+            .iter()
+            .copied()
             .filter(|node| !self.membership().is_voter(*node))
             .map(|node| Address {
                 node,

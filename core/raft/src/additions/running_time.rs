@@ -39,7 +39,8 @@ impl Raft {
         self.move_waits(|began| began + skipped);
         self.vote_times.skip(skipped);
         if let Some(timer) = self.timer_mut() {
-            (timer.set_at, timer.fires_at) = (timer.set_at + skipped, timer.fires_at + skipped);
+            timer.set_at = timer.set_at + skipped;
+            timer.fires_at = timer.fires_at + skipped;
         }
         out.events.push(Event::TimersContinued {
             skipped,

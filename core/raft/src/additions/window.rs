@@ -145,7 +145,8 @@ impl Window {
         if is_shortest {
             self.shortest = Some(self.latest);
         }
-        let (before, waited) = (self.bytes, self.latest.0 - self.shortest().0);
+        let before = self.bytes;
+        let waited = self.latest.0 - self.shortest().0;
         if waited > self.allowed_wait.0 {
             let fitting = u128::from(before) * u128::from(self.longest_allowed().0)
                 / u128::from(self.latest.0);

@@ -8,7 +8,7 @@
 use crate::internal::{BugEffect, Event, Output};
 use crate::paper::reads::Reader;
 use crate::quorum::majority;
-use crate::rules::{self, Ask, Commit, Leading, Merge, Voter};
+use crate::rules::{self, Ask, Commit, Leading, Voter};
 use crate::{
     AppendOutcome, AppendRefusal, AppendResponse, ClockJump, Entry, Membership, Message, Raft,
     Role, StickinessReason, VoteRefusal, paper::voting,
@@ -25,7 +25,8 @@ impl Raft {
     /// For a server that was decoded, or that a simulation takes over. Timers that run keep their
     /// ends.
     pub fn configure(&mut self, config: std::sync::Arc<crate::Config>, mutants: Mutants) {
-        (self.config, self.mutants) = (config, mutants);
+        self.config = config;
+        self.mutants = mutants;
     }
 
     pub(crate) fn has_mutant(&self, mutant: KnownBug) -> bool {
@@ -37,7 +38,12 @@ impl Raft {
     }
 
     /// Whether the bug is on. If so, reports its effect.
-    fn acts(&self, bug: KnownBug, effect: impl FnOnce() -> BugEffect, out: &mut Output) -> bool {
+    pub(super) fn acts(
+        &self,
+        bug: KnownBug,
+        effect: impl FnOnce() -> BugEffect,
+        out: &mut Output,
+    ) -> bool {
         if self.has_mutant(bug) {
             out.report_bug(bug, effect());
         }
@@ -49,16 +55,11 @@ impl Raft {
         !self.mutants.any()
     }
 
-    /// Raft refuses the message, so a reader's rule that differs accepts it.
-    pub(crate) fn accepts_older_leader(&self, from: NodeId, message: &Message) -> bool {
-        matches!(message, Message::AppendRequest(request)
-            if self.has_mutant(KnownBug::AcceptsLowerTerm) || self.append_decision(from, request).is_some())
-    }
-
     /// Changes a message that waited for the disk, as it leaves.
-    pub(crate) fn with_mutants_applied(
+    pub(crate) fn bug_readdressing(
         &self,
-        (to, mut message): (NodeId, Message),
+        to: NodeId,
+        mut message: Message,
         out: &mut Output,
     ) -> (NodeId, Message) {
         let mutant = KnownBug::StaleDiskAcknowledgement;
@@ -81,15 +82,16 @@ impl Raft {
 
 /// Elections.
 impl Raft {
-    /// Asks [`voting::judge`] until it grants the vote, or has a reason that no known bug ignores.
-    /// With the vote comes the first reason that was ignored.
-    pub(crate) fn judge_with_bugs(
+    /// Judges a refused request again without each reason that a known bug ignores. If the vote is
+    /// granted only for that, returns the event that names the first such bug.
+    pub(crate) fn bug_voting(
         &self,
+        mut answer: Result<(), VoteRefusal>,
         mut me: Voter,
         mut ask: Ask,
-    ) -> Result<Option<(KnownBug, VoteRefusal)>, VoteRefusal> {
+    ) -> Result<Option<Box<Event>>, VoteRefusal> {
         let mut ignored = None;
-        while let Err(why) = voting::judge(&me, &ask) {
+        while let Err(why) = answer {
             let Some(bug) = self.bug_ignoring(&why) else {
                 return Err(why);
             };
@@ -107,12 +109,21 @@ impl Raft {
                 | VoteRefusal::WinsTie => return Err(why),
             }
             ignored = ignored.or(Some((bug, why)));
+            answer = voting::judge(&me, &ask);
         }
-        Ok(ignored)
+
+        let candidate = ask.candidate;
+        Ok(ignored.map(|(mutant, despite)| {
+            let effect = match ask.is_pre_vote {
+                true => BugEffect::PreVoted { candidate, despite },
+                false => BugEffect::Voted { candidate, despite },
+            };
+            Box::new(Event::KnownBug { mutant, effect })
+        }))
     }
 
     /// The known bug that makes this server vote despite `why`.
-    fn bug_ignoring(&self, why: &VoteRefusal) -> Option<KnownBug> {
+    pub(super) fn bug_ignoring(&self, why: &VoteRefusal) -> Option<KnownBug> {
         let restarted = StickinessReason::Restarted;
         let bugs: &[KnownBug] = match why {
             VoteRefusal::AlreadyVoted { .. } => &[KnownBug::VotesTwice],
@@ -128,6 +139,14 @@ impl Raft {
             | VoteRefusal::WinsTie => &[],
         };
         bugs.iter().copied().find(|bug| self.has_mutant(*bug))
+    }
+
+    /// Returns the removed servers that a candidate asks for their votes as well.
+    pub(crate) fn bug_asking_removed(&self) -> &[NodeId] {
+        match self.has_mutant(KnownBug::RemovedServersVote) {
+            true => &self.membership().retired,
+            false => &[],
+        }
     }
 
     /// The vote that goes to the disk.
@@ -156,15 +175,6 @@ impl Raft {
             self.acts(KnownBug::LateTimerRestarts, effect, out);
         }
     }
-
-    /// Whether a candidate without a majority wins, because it counts removed servers too.
-    pub(crate) fn bug_winning(&self, votes: &[NodeId], out: &mut Output) -> bool {
-        let effect = || BugEffect::RemovedVotersCounted {
-            votes: votes.to_vec(),
-        };
-        votes.len() >= majority(self.membership().voters.len())
-            && self.acts(KnownBug::RemovedServersVote, effect, out)
-    }
 }
 
 /// The log.
@@ -191,27 +201,6 @@ impl Raft {
         (!is_ignored).then_some(why)
     }
 
-    /// Replaces even the entries that match.
-    pub(crate) fn bug_replacing(&self, merge: Merge, entries: &[Entry], out: &mut Output) -> Merge {
-        let bug = KnownBug::TruncatesOnEveryAppend;
-        if !self.has_mutant(bug) {
-            return merge;
-        }
-        let mut sent = entries.iter().map(|entry| entry.position);
-        let Some(from) = sent.find(|sent| sent.index > self.log.base().index) else {
-            return Merge::KeepAll;
-        };
-        let first = from.index;
-        let last = self.log.last().index;
-        if first > last {
-            return Merge::AppendFrom(from);
-        }
-        if merge.first().is_none_or(|right| first < right.index) {
-            out.report_bug(bug, BugEffect::MatchingEntriesRemoved { first, last });
-        }
-        Merge::ReplaceFrom(from)
-    }
-
     /// Whether the disk's report about these removed entries will count for the new ones.
     pub(crate) fn bug_expecting_removed(
         &self,
@@ -221,20 +210,6 @@ impl Raft {
     ) -> bool {
         let effect = || BugEffect::OverwrittenStillExpected { first };
         self.durable_last() < last && self.acts(KnownBug::OverwrittenCountsAsStored, effect, out)
-    }
-
-    /// How far a follower takes its log for the leader's when it commits.
-    pub(crate) fn bug_committing_uncompared(
-        &self,
-        leaders: Index,
-        matched: Index,
-        out: &mut Output,
-    ) -> Index {
-        let index = leaders.min(self.log.last().index);
-        let effect = || BugEffect::CommittedUncompared { index, matched };
-        let goes_on = index > self.commit.max(matched)
-            && self.acts(KnownBug::CommitsBeyondMatch, effect, out);
-        if goes_on { index } else { matched }
     }
 
     /// How far a follower takes its log for the leader's when it answers.
@@ -326,14 +301,6 @@ impl Raft {
         }
         self.has_mutant(bug)
     }
-
-    /// Goes from the `first` stage of a change straight to the last.
-    pub(crate) fn bug_changing_at_once(&self, first: Membership, out: &mut Output) -> Membership {
-        let last = first.joint().as_ref().unwrap_or(&first).leave_joint();
-        let effect = || BugEffect::MembersChangedAtOnce;
-        last.filter(|_| self.acts(KnownBug::SingleStepChange, effect, out))
-            .unwrap_or(first)
-    }
 }
 
 /// Reads.
@@ -345,20 +312,33 @@ impl Raft {
             && self.acts(KnownBug::FollowerReadsAlone, effect, out)
     }
 
-    /// Hides from a rule that the leader has committed nothing in its term.
-    pub(crate) fn bug_reading_early<'a>(&self, mut me: Leading<'a>) -> Leading<'a> {
-        if self.has_mutant(KnownBug::ReadsBeforeOwnTerm) {
-            me.first_of_term = Index::ZERO;
+    /// Returns what the leader knows, but without the fact that it has yet to commit an entry of
+    /// its term. Returns `None` unless the bug is on.
+    pub(crate) fn bug_reading_early(&self) -> Option<Leading<'_>> {
+        if !self.has_mutant(KnownBug::ReadsBeforeOwnTerm) {
+            return None;
         }
-        me
+        Some(Leading {
+            first_of_term: Index::ZERO,
+            ..self.leading()?
+        })
+    }
+
+    /// Tells whether a follower uses an answer to a read from before its restart.
+    pub(crate) fn bug_taking_earlier_answer(&self, out: &mut Output) -> bool {
+        let effect = || BugEffect::EarlierAnswerTaken;
+        self.acts(KnownBug::AnswerToEarlierRun, effect, out)
+    }
+
+    /// Tells whether a leader keeps its lease although it asks `successor` to take over.
+    pub(crate) fn bug_keeping_lease(&self, successor: NodeId, out: &mut Output) -> bool {
+        let effect = || BugEffect::LeaseKept { successor };
+        self.acts(KnownBug::TransferKeepsLease, effect, out)
     }
 
     /// Reports a read for which [`Raft::bug_reading_early`] matters.
     pub(crate) fn report_early_read(&self, out: &mut Output) {
-        if self
-            .leading()
-            .is_some_and(|me| me.commit < me.first_of_term)
-        {
+        if self.is_too_early_to_read() {
             let effect = || BugEffect::ReadBeforeOwnTerm { term: self.term };
             self.acts(KnownBug::ReadsBeforeOwnTerm, effect, out);
         }

@@ -4,9 +4,9 @@
 //! rule gives the run of Raft itself, event for event.
 
 use crate::internal::{Event, Output};
-use crate::rules::{self, Ask};
-use crate::{AppendRequest, Fit, Raft, Role};
-use flotilla_types::{Index, Instant, NodeId, RuleKind, Term};
+use crate::rules::{self, Ask, Commit, MessageTerm, Voter};
+use crate::{AppendRefusal, AppendRequest, Raft, Role, VoteRefusal};
+use flotilla_types::{Index, NodeId, RuleKind, Term};
 use serde::Serialize;
 
 /// A reader's rule decided otherwise than Raft.
@@ -87,47 +87,44 @@ impl Raft {
     /// The rule replaces the reasons of the Raft paper's figure 2. Sticking to a leader, a vote on
     /// hold and a tie still come first. A pre-vote is judged as the vote that the candidate would
     /// ask for next.
-    pub(crate) fn vote_decision(&self, now: Instant, ask: &Ask) -> Option<RuleDecision> {
+    pub(crate) fn readers_vote(&self, me: &Voter, ask: &Ask) -> Option<RuleDecision> {
         let rule = self.mutants.rules().get(RuleKind::Vote)?;
-        let me = self.voter(now, ask);
-        rules::stick_to_leader(&me, ask).ok()?;
-        rules::hold_vote(&me).ok()?;
-        rules::break_tie(&me, ask).ok()?;
-        if ask.is_pre_vote && ask.term < me.term {
-            return None;
-        }
-        let raft_grants = rules::vote(&me, ask).is_ok();
-        let Ask {
-            candidate,
-            term,
-            last,
-            ..
-        } = *ask;
-        let (question, term, own_term, vote) = match ask.is_pre_vote {
-            false => (RuleQuestion::Vote { candidate }, term, self.term, self.vote),
-            true => (
-                RuleQuestion::PreVote { candidate },
-                term.next(),
-                term.next(),
-                None,
-            ),
+        rules::stick_to_leader(me, ask).ok()?;
+        rules::hold_vote(me).ok()?;
+        rules::break_tie(me, ask).ok()?;
+        let raft_grants = match rules::vote(me, ask) {
+            Err(VoteRefusal::StaleTerm { .. }) if ask.is_pre_vote => return None,
+            answer => answer.is_ok(),
         };
-        let own_last = self.log.last();
+
+        let candidate = ask.candidate;
+        let question = match ask.is_pre_vote {
+            true => RuleQuestion::PreVote { candidate },
+            false => RuleQuestion::Vote { candidate },
+        };
+        let term = if ask.is_pre_vote {
+            ask.term.next()
+        } else {
+            ask.term
+        };
+        let own_term = if ask.is_pre_vote { term } else { me.term };
+        let vote = self.vote.filter(|_| !ask.is_pre_vote);
         let values = [
             candidate.0.into(),
             term.0,
-            last.term.0,
-            last.index.0,
+            ask.last.term.0,
+            ask.last.index.0,
             vote.map_or(0, |node| node.0.into()),
             own_term.0,
-            own_last.term.0,
-            own_last.index.0,
+            me.last.term.0,
+            me.last.index.0,
         ];
+
         let grants = rule.holds(&values);
         (grants != raft_grants).then(|| RuleDecision::new(question, grants, &values))
     }
 
-    pub(crate) fn append_decision(
+    pub(crate) fn readers_append(
         &self,
         leader: NodeId,
         request: &AppendRequest,
@@ -135,12 +132,17 @@ impl Raft {
         let rule = self.mutants.rules().get(RuleKind::Append)?;
         let previous = request.previous;
         let last = self.log.last();
-        let fit = self.log.fit(previous);
-        let (held, matches) = match fit {
-            // What a snapshot covers is committed, so every leader has the same.
-            Fit::Matches | Fit::BelowBase => (previous.term, true),
-            Fit::Conflict(held) => (held, false),
-            Fit::Missing => (Term::ZERO, false),
+        let answer = rules::append(&self.log, previous);
+        let is_stale = matches!(
+            rules::message_term(request.term, self.term),
+            MessageTerm::Stale
+        );
+        let raft_accepts = answer.is_ok() && !is_stale;
+
+        let held = match answer {
+            Ok(()) => previous.term,
+            Err(AppendRefusal::TermConflict { held, .. }) => held,
+            Err(AppendRefusal::Missing { .. }) => Term::ZERO,
         };
         let values = [
             request.term.0,
@@ -152,14 +154,14 @@ impl Raft {
             last.term.0,
         ];
         let accepts = rule.holds(&values);
-        if accepts == (matches && request.term >= self.term) {
+        if accepts == raft_accepts {
             return None;
         }
         let mut decision = RuleDecision::new(RuleQuestion::Append { leader }, accepts, &values);
         if accepts && let Some(conflict) = self.committed_conflict(leader, request) {
             let index = conflict.held.index;
             decision.answer = RuleAnswer::ReplacesCommitted { index };
-        } else if accepts && fit == Fit::Missing {
+        } else if accepts && let Err(AppendRefusal::Missing { .. }) = answer {
             let previous = previous.index;
             decision.answer = RuleAnswer::LeavesGap { previous };
         }
@@ -168,14 +170,17 @@ impl Raft {
 
     /// The decision about the last entry on which the two differ, and the index that the rule
     /// commits. During joint consensus, the rule must hold for the old and for the new voters.
-    pub(crate) fn commit_decision(&self) -> Option<(RuleDecision, Index)> {
+    pub(crate) fn readers_commit(&self) -> Option<(RuleDecision, Index)> {
         let rule = self.mutants.rules().get(RuleKind::Commit)?;
-        let Role::Leader(_) = &self.role else {
-            return None;
-        };
-        let quorum = self.membership().quorum();
+        let me = self.leading()?;
+        let quorum = me.voters;
         let stored = self.counted_copies();
-        let held = quorum.committed(&stored);
+        // Raft commits an entry by itself if it does so when no later entry is stored anywhere.
+        let raft_commits = |index: Index| {
+            let answer = rules::leader_commit(&me, |node| stored(node).min(index));
+            matches!(answer, Commit::UpTo(upto) if upto == index)
+        };
+
         let last = self.log.last().index;
         let mut first_difference = None;
         let mut committed = self.commit;
@@ -200,7 +205,7 @@ impl Raft {
                 seen = values(quorum.outgoing);
             }
             let commits = rule.holds(&seen);
-            if first_difference.is_none() && commits != (index <= held && term == self.term) {
+            if first_difference.is_none() && commits != raft_commits(index) {
                 let question = RuleQuestion::Commit { index };
                 first_difference = Some(RuleDecision::new(question, commits, &seen));
             }
@@ -212,24 +217,27 @@ impl Raft {
         Some((first_difference?, committed))
     }
 
-    /// Commits as the rule says. A refusal is reported once for each entry.
-    pub(crate) fn commit_by_rule(
+    /// Reports a result of `readers_commit`, and returns it as an answer. A refusal is reported
+    /// only once for each entry.
+    pub(crate) fn report_readers_commit(
         &mut self,
-        now: Instant,
-        (decision, committed): (RuleDecision, Index),
+        decision: RuleDecision,
+        committed: Index,
         out: &mut Output,
-    ) {
-        let (Role::Leader(leader), RuleQuestion::Commit { index }) =
-            (&mut self.role, decision.question)
-        else {
-            return;
-        };
-        if committed > self.commit || index > leader.withheld {
+    ) -> Commit {
+        let commits = committed > self.commit;
+        if let Role::Leader(leader) = &mut self.role
+            && let RuleQuestion::Commit { index } = decision.question
+            && (commits || index > leader.withheld)
+        {
             leader.withheld = leader.withheld.max(index);
             out.report_decision(decision);
         }
-        if committed > self.commit {
-            self.commit_as_leader(now, committed, out);
+
+        if commits {
+            Commit::UpTo(committed)
+        } else {
+            Commit::NoMajority
         }
     }
 }

@@ -31,12 +31,8 @@ impl Raft {
             return false;
         }
         heard.sort();
-        self.become_follower(
-            now,
-            self.term,
-            FollowReason::QuorumLost { heard, waited },
-            out,
-        );
+        let why = FollowReason::QuorumLost { heard, waited };
+        self.become_follower(now, self.term, why, out);
         true
     }
 }

@@ -121,9 +121,10 @@ impl Raft {
         let (Some(me), Some(lease)) = (self.leading(), self.lease()) else {
             return false;
         };
-        match rules::lease(&self.bug_reading_early(me), &lease, now) {
+
+        let answer = rules::lease(&me, &lease, now);
+        match self.deviate_lease(answer, &lease, now, out) {
             Ok(left) => {
-                self.report_early_read(out);
                 let index = self.commit;
                 out.events.push(Event::LeaseRead { index, left });
                 true

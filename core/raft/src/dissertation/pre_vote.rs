@@ -6,9 +6,10 @@
 //!
 //! A pre-vote is judged and counted by the same rules as a vote, but it binds nobody.
 
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::paper::election::granted_by;
+use crate::paper::voting::judge;
 use crate::rules::{self, Ask, Election};
 use crate::{
     CampaignReason, CampaignType, Message, PreCandidate, PreVoteRequest, PreVoteResponse, Raft,
@@ -61,10 +62,19 @@ impl Raft {
         out: &mut Output,
     ) {
         let ask = ask_for_pre_vote(candidate, request);
-        let granted = match self.vote_decision(now, &ask) {
-            Some(decision) => out.report_decision(decision),
-            None => self.judge_pre_vote(now, ask, out),
-        };
+        let me = self.voter(now, &ask);
+        let answer = judge(&me, &ask);
+        let verdict = self.deviate_vote(answer, me, ask, out);
+
+        let granted = verdict.is_yes();
+        verdict.report(out, |answer| match answer {
+            Ok(()) => Some(Event::PreVoteGranted {
+                candidate,
+                term: request.term.next(),
+            }),
+            Err(why) => Some(Event::PreVoteRefused { candidate, why }),
+        });
+
         let response = PreVoteResponse {
             term: self.term,
             asked: request.term,
@@ -73,25 +83,6 @@ impl Raft {
         // The answer names this server's term, so the term must be durable.
         let response = Message::PreVoteResponse(response);
         self.send_after(After::HardState, candidate, response, out);
-    }
-
-    /// Returns whether it is granted.
-    fn judge_pre_vote(&self, now: Instant, ask: Ask, out: &mut Output) -> bool {
-        let candidate = ask.candidate;
-        let answer = self.judge_with_bugs(self.voter(now, &ask), ask);
-        let granted = answer.is_ok();
-        out.events.push(match answer {
-            Err(why) => Event::PreVoteRefused { candidate, why },
-            Ok(None) => Event::PreVoteGranted {
-                candidate,
-                term: ask.term.next(),
-            },
-            Ok(Some((mutant, despite))) => Event::KnownBug {
-                mutant,
-                effect: BugEffect::PreVoted { candidate, despite },
-            },
-        });
-        granted
     }
 
     /// A server breaks a tie only while it waits for the other's answer. Otherwise one that
@@ -138,7 +129,9 @@ impl Raft {
             votes: votes.len() as u64,
             needed: membership.quorum().min_size() as u64,
         });
-        if rules::election(&membership, &votes) == Election::Won || self.bug_winning(&votes, out) {
+
+        let answer = rules::election(&membership, &votes);
+        if self.deviate_election(answer, &votes, out) == Election::Won {
             let why = CampaignReason::PreVoteWon { votes };
             self.become_candidate(now, why, CampaignType::Election, out);
         }

@@ -6,9 +6,9 @@
 //! candidate. So a leader that has sent it has no lease for the rest of its term, whether the
 //! transfer succeeds or not.
 
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
 use crate::{Message, Raft, Role, TimeoutNow, TransferRefusal};
-use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId};
+use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// A transfer of leadership in progress.
@@ -69,31 +69,30 @@ impl Raft {
     /// Asks the successor to start an election once it has every entry and all are committed. So
     /// clients get their answers from the leader that they asked.
     pub(crate) fn advance_hand_over(&mut self, out: &mut Output) {
-        let term = self.term;
-        let commit = self.commit;
+        let Role::Leader(leader) = &self.role else {
+            return;
+        };
+        let Some(HandOver { to, asked, .. }) = leader.hand_over else {
+            return;
+        };
         let last = self.log.last().index;
-        let keeps_lease = self.has_mutant(KnownBug::TransferKeepsLease);
-        let Role::Leader(leader) = &mut self.role else {
-            return;
-        };
-        let Some(hand_over) = &mut leader.hand_over else {
-            return;
-        };
-        let to = hand_over.to;
-        let successor = leader.progress.iter().find(|progress| progress.node == to);
-        let matched = successor.map_or(Index::ZERO, |progress| progress.matched);
-        if hand_over.asked || matched < last || commit < last {
+        if asked || self.stored_by(to) < last || self.commit < last {
             return;
         }
-        hand_over.asked = true;
-        if keeps_lease {
-            let effect = BugEffect::LeaseKept { successor: to };
-            out.report_bug(KnownBug::TransferKeepsLease, effect);
-        } else {
-            leader.lease.forfeit();
+
+        // Voters will elect the successor despite their promises, so the lease must end first.
+        let keeps_lease = self.bug_keeping_lease(to, out);
+        if let Role::Leader(leader) = &mut self.role
+            && let Some(hand_over) = &mut leader.hand_over
+        {
+            hand_over.asked = true;
+            if !keeps_lease {
+                leader.lease.forfeit();
+            }
         }
-        out.messages
-            .push((to, Message::TimeoutNow(TimeoutNow { term })));
+
+        let request = Message::TimeoutNow(TimeoutNow { term: self.term });
+        out.messages.push((to, request));
         out.events.push(Event::SuccessorAsked { to, last });
     }
 

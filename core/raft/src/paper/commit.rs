@@ -23,11 +23,9 @@ impl Raft {
         let Some(me) = self.leading().filter(|me| me.commit < me.log.last().index) else {
             return;
         };
-        if let Some(decision) = self.commit_decision() {
-            return self.commit_by_rule(now, decision, out);
-        }
-        let decision = rules::leader_commit(&me, self.counted_copies());
-        match self.bug_committing(decision, out) {
+
+        let answer = rules::leader_commit(&me, self.counted_copies());
+        match self.deviate_leader_commit(answer, out) {
             Commit::NoMajority => {}
             Commit::OlderTerm(entry) => {
                 if self.note_older_entry(entry) {
@@ -60,17 +58,14 @@ impl Raft {
 
     /// How far a server has stored this leader's log for certain.
     pub(crate) fn stored_by(&self, node: NodeId) -> Index {
-        match &self.role {
-            _ if node == self.id => self.durability.durable_last(),
-            Role::Leader(leader) => {
-                let follower = leader.progress.iter().find(|one| one.node == node);
-                follower.map_or(Index::ZERO, |progress| progress.matched)
-            }
-            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => Index::ZERO,
+        if node == self.id {
+            return self.durability.durable_last();
         }
+        self.progress(node)
+            .map_or(Index::ZERO, |follower| follower.matched)
     }
 
-    pub(crate) fn commit_as_leader(&mut self, now: Instant, held: Index, out: &mut Output) {
+    fn commit_as_leader(&mut self, now: Instant, held: Index, out: &mut Output) {
         let membership = self.membership();
         let matched = match out.level {
             EventLevel::All => {
@@ -104,12 +99,12 @@ impl Raft {
     /// The leader has committed up to `commit`, and this log matches its own up to `matched`.
     pub(crate) fn follow_commit(
         &mut self,
+        answer: Follow,
         leader: NodeId,
         commit: Index,
-        matched: Index,
         out: &mut Output,
     ) {
-        match rules::follower_commit(self.commit, commit, matched) {
+        match answer {
             Follow::NothingNew => {}
             Follow::UpToMatch(index) | Follow::UpToLeader(index) => {
                 self.raise_commit(index, || CommitReason::LeaderCommit { leader, commit }, out);

@@ -140,7 +140,9 @@ impl Raft {
             votes: votes.len() as u64,
             needed: membership.quorum().min_size() as u64,
         });
-        if rules::election(&membership, &votes) == Election::Won || self.bug_winning(&votes, out) {
+
+        let answer = rules::election(&membership, &votes);
+        if self.deviate_election(answer, &votes, out) == Election::Won {
             self.become_leader(now, votes, out);
         }
     }

@@ -3,15 +3,14 @@
 //! Each timer has a random length, so that one server is usually first, and wins before the next
 //! one starts. A message from the leader resets the timer, and so does a granted vote.
 
+use crate::rules::{self, Election};
 use crate::{Raft, Role, Timer};
 use flotilla_types::{Duration, Instant};
 
 impl Raft {
     pub(crate) fn new_timer(&mut self, now: Instant) -> Timer {
-        let (low, high) = (
-            self.config.election_timeout_min,
-            self.config.election_timeout_max,
-        );
+        let low = self.config.election_timeout_min;
+        let high = self.config.election_timeout_max;
         let wait = self.rng.between(low.as_micros(), high.as_micros());
         Timer {
             set_at: now,
@@ -51,8 +50,7 @@ impl Raft {
     /// Such a candidate waits only for its disk. Each further election would wait as long again, so
     /// a disk that is slower than the timer would keep it from ever leading.
     pub(crate) fn needs_no_other_vote(&self) -> bool {
-        let quorum = self.membership().quorum();
-        quorum.is_quorum(|node| node == self.id)
+        rules::election(self.membership(), &[self.id]) == Election::Won
     }
 
     /// Returns the first moment at which a shortened timer may start an election, or `None` while a

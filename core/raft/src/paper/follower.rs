@@ -10,6 +10,7 @@
 //!
 //! The answer waits until the disk has stored the entries, because the leader counts it as a copy.
 
+use crate::deviations::answers::Verdict;
 use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::paper::reads::ForwardedReads;
@@ -22,6 +23,180 @@ use core::iter;
 use flotilla_types::{Index, Instant, NodeId, Position, Term};
 
 impl Raft {
+    /// An append or a heartbeat from the leader of this term.
+    pub(crate) fn on_append(
+        &mut self,
+        now: Instant,
+        leader: NodeId,
+        request: AppendRequest,
+        out: &mut Output,
+    ) {
+        if !self.follow(now, leader, out) {
+            return;
+        }
+
+        // Step 2: this log must have the entry before the new ones.
+        let previous = request.previous;
+        let answer = rules::append(&self.log, previous).and(self.check_founding(previous));
+        let verdict = self.deviate_append(answer, leader, &request, out);
+
+        // If disks have lost committed entries, the server stops and keeps its copy of them.
+        if !verdict.is_overruled()
+            && let Some(conflict) = self.committed_conflict(leader, &request)
+        {
+            out.conflict = Some(conflict);
+            return;
+        }
+
+        // Steps 3 to 5 change the log. A rejection tells the leader where to try next.
+        let round = request.round;
+        let is_heartbeat = request.entries.is_empty();
+        let outcome = if verdict.is_yes() {
+            let matched = self.append_entries(leader, request, out);
+            AppendOutcome::Accepted { matched }
+        } else {
+            if let Verdict::No(why) = verdict {
+                out.events.push(Event::AppendRejected { leader, why });
+            }
+            AppendOutcome::Rejected(self.conflict(previous))
+        };
+
+        // The response waits for the disk, because the leader counts it as a copy.
+        let response = AppendResponse {
+            term: self.term,
+            round,
+            clock: now,
+            outcome,
+        };
+        let is_redundant = is_heartbeat && self.confirm_heartbeat(leader, &response, out);
+        if !is_redundant {
+            self.send_after(After::Log, leader, Message::AppendResponse(response), out);
+        }
+    }
+
+    /// Returns the last index up to which the log now matches the leader's.
+    fn append_entries(
+        &mut self,
+        leader: NodeId,
+        request: AppendRequest,
+        out: &mut Output,
+    ) -> Index {
+        let entries = request.entries;
+        let upto = request.previous.index.plus(entries.len() as u64);
+        let matched = upto.max(self.log.base().index);
+
+        // Step 3: remove an entry that conflicts with a new one, and all that follow it.
+        let answer = self.replace_foreign(rules::merge(&self.log, &entries), &entries);
+        let merge = self.deviate_merge(answer, &entries, out);
+        if let Merge::ReplaceFrom(first) = merge {
+            self.remove_conflicting(first, out);
+        }
+        if let Some(first) = merge.first() {
+            for entry in entries.into_iter().skip_while(|it| it.position != first) {
+                self.store_entry(entry, out);
+            }
+            out.report(|| Event::EntriesAppended {
+                leader: Some(leader),
+                first,
+                last: self.log.last(),
+            });
+        }
+
+        // Step 5: commit what the leader has committed, as far as the logs are known to match.
+        let answer = rules::follower_commit(self.commit, request.commit, matched);
+        let answer = self.deviate_follower_commit(answer, request.commit, matched, out);
+        self.follow_commit(answer, leader, request.commit, out);
+
+        self.bug_acknowledging_uncompared(matched, out)
+    }
+
+    fn store_entry(&mut self, entry: Entry, out: &mut Output) {
+        let Position { term, index } = entry.position;
+        assert!(
+            !self.has_no_mutants() || term >= self.log.last().term,
+            "terms in a log never decrease"
+        );
+        self.log.push(entry.clone());
+        self.durability.log_issued(index);
+        self.adopt_membership(index, &entry.payload, out);
+        out.records.push(Persist::Entry(entry));
+    }
+
+    /// Removes the entry at `first` and all after it. The leader has another entry there, so they
+    /// were never committed.
+    fn remove_conflicting(&mut self, first: Position, out: &mut Output) {
+        let last = self.log.last();
+        assert!(
+            !self.has_no_mutants() || first.index > self.commit,
+            "{}: an append would remove index {} of a log committed to {}",
+            self.id,
+            first.index,
+            self.commit
+        );
+        let before = first.index.prev().unwrap_or(Index::ZERO);
+        self.commit = self.commit.min(before);
+        let cut = self.log.term_at(first.index).unwrap_or(Term::ZERO);
+        self.log.truncate_from(first.index);
+        if !self.bug_expecting_removed(first.index, last.index, out) {
+            self.durability.log_truncated(first.index);
+        }
+        self.revert_membership(first.index, out);
+        out.events.push(Event::LogTruncated {
+            first: Position::new(cut, first.index),
+            last,
+            term: first.term,
+        });
+    }
+
+    fn conflict(&self, previous: Position) -> Conflict {
+        self.foreign_conflict(previous).unwrap_or_else(|| Conflict {
+            previous,
+            last: self.log.last().index,
+            conflicting: self.log.first_of_term_at(previous.index),
+        })
+    }
+
+    /// The first entry of the leader that contradicts a committed one. There is none unless a
+    /// majority lost entries that it had stored (Leader Completeness; Raft paper, section 5.4).
+    pub(crate) fn committed_conflict(
+        &self,
+        leader: NodeId,
+        request: &AppendRequest,
+    ) -> Option<CommittedConflict> {
+        let entries = request.entries.iter().map(|entry| entry.position);
+        let sent = iter::once(request.previous).chain(entries);
+        let mut committed = sent.take_while(|sent| sent.index <= self.commit);
+        let conflict = committed.find_map(|sent| match self.log.fit(sent) {
+            Fit::Conflict(held) => Some(CommittedConflict {
+                leader,
+                sent,
+                held: Position::new(held, sent.index),
+                commit: self.commit,
+            }),
+            Fit::Matches | Fit::BelowBase | Fit::Missing => None,
+        });
+        conflict.filter(|_| !self.mutants.has_bugs())
+    }
+
+    /// Follows `leader` and resets the election timer. Returns false if this server leads the term
+    /// itself.
+    pub(crate) fn follow(&mut self, now: Instant, leader: NodeId, out: &mut Output) -> bool {
+        match &self.role {
+            Role::Leader(_) => return false,
+            Role::Follower(follower) if follower.leader == Some(leader) => {}
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
+                self.become_follower(now, self.term, FollowReason::LeaderOfTerm { leader }, out);
+                self.abstains_until = None;
+            }
+        }
+        self.reset_election_timer(now);
+        self.stickiness = LeaderStickiness {
+            until: now + self.config.election_timeout_min,
+            why: StickinessReason::HeardFrom { leader },
+        };
+        true
+    }
+
     /// Adopts a newer term, or follows the leader of the present one.
     pub(crate) fn become_follower(
         &mut self,
@@ -73,180 +248,6 @@ impl Raft {
             leader,
             timer,
             reads,
-        });
-    }
-
-    /// An append or a heartbeat from the leader of this term.
-    pub(crate) fn on_append(
-        &mut self,
-        now: Instant,
-        leader: NodeId,
-        request: AppendRequest,
-        out: &mut Output,
-    ) {
-        if !self.follow(now, leader, out) {
-            return;
-        }
-        let decision = self.append_decision(leader, &request);
-        let by_rule = decision.map(|decision| out.report_decision(decision));
-        if by_rule.is_none()
-            && let Some(conflict) = self.committed_conflict(leader, &request)
-        {
-            out.conflict = Some(conflict);
-            return;
-        }
-        let round = request.round;
-        let is_heartbeat = request.entries.is_empty();
-        let refusal = rules::append(&self.log, request.previous).err();
-        let refusal = refusal.or_else(|| self.refuse_foreign(request.previous));
-        let refusal = self.bug_accepting(leader, request.term, refusal, out);
-        let outcome = match (by_rule, refusal) {
-            (None, Some(why)) => {
-                out.events.push(Event::AppendRejected { leader, why });
-                AppendOutcome::Rejected(self.conflict(request.previous))
-            }
-            (Some(false), _) => AppendOutcome::Rejected(self.conflict(request.previous)),
-            (None, None) | (Some(true), _) => AppendOutcome::Accepted {
-                matched: self.append_entries(leader, request, out),
-            },
-        };
-        let response = AppendResponse {
-            term: self.term,
-            round,
-            clock: now,
-            outcome,
-        };
-        if !(is_heartbeat && self.confirm_heartbeat(leader, &response, out)) {
-            self.send_after(After::Log, leader, Message::AppendResponse(response), out);
-        }
-    }
-
-    /// Follows `leader` and resets the election timer. Returns false if this server leads the term
-    /// itself.
-    pub(crate) fn follow(&mut self, now: Instant, leader: NodeId, out: &mut Output) -> bool {
-        match &self.role {
-            Role::Leader(_) => return false,
-            Role::Follower(follower) if follower.leader == Some(leader) => {}
-            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
-                self.become_follower(now, self.term, FollowReason::LeaderOfTerm { leader }, out);
-                self.abstains_until = None;
-            }
-        }
-        self.reset_election_timer(now);
-        self.stickiness = LeaderStickiness {
-            until: now + self.config.election_timeout_min,
-            why: StickinessReason::HeardFrom { leader },
-        };
-        true
-    }
-
-    /// The first entry of the leader that contradicts a committed one. There is none unless a
-    /// majority lost entries that it had stored (Leader Completeness; Raft paper, section 5.4).
-    pub(crate) fn committed_conflict(
-        &self,
-        leader: NodeId,
-        request: &AppendRequest,
-    ) -> Option<CommittedConflict> {
-        let entries = request.entries.iter().map(|entry| entry.position);
-        let sent = iter::once(request.previous).chain(entries);
-        let mut committed = sent.take_while(|sent| sent.index <= self.commit);
-        let conflict = committed.find_map(|sent| match self.log.fit(sent) {
-            Fit::Conflict(held) => Some(CommittedConflict {
-                leader,
-                sent,
-                held: Position::new(held, sent.index),
-                commit: self.commit,
-            }),
-            Fit::Matches | Fit::BelowBase | Fit::Missing => None,
-        });
-        conflict.filter(|_| !self.mutants.has_bugs())
-    }
-
-    fn conflict(&self, previous: Position) -> Conflict {
-        let foreign = self.foreign_from.filter(|from| *from <= previous.index);
-        if let Some(last) = foreign.and_then(Index::prev)
-            && self.log.fit(previous) == Fit::Matches
-        {
-            // Equal terms would mislead the leader.
-            let conflicting = None;
-            return Conflict {
-                previous,
-                last,
-                conflicting,
-            };
-        }
-        Conflict {
-            previous,
-            last: self.log.last().index,
-            conflicting: self.log.first_of_term_at(previous.index),
-        }
-    }
-
-    /// Returns the last index up to which the log now matches the leader's.
-    fn append_entries(
-        &mut self,
-        leader: NodeId,
-        request: AppendRequest,
-        out: &mut Output,
-    ) -> Index {
-        let entries = request.entries;
-        let upto = request.previous.index.plus(entries.len() as u64);
-        let matched = upto.max(self.log.base().index);
-        let merge = self.replace_foreign(rules::merge(&self.log, &entries), &entries);
-        let merge = self.bug_replacing(merge, &entries, out);
-        if let Merge::ReplaceFrom(first) = merge {
-            self.remove_conflicting(first, out);
-        }
-        if let Some(first) = merge.first() {
-            for entry in entries.into_iter().skip_while(|it| it.position != first) {
-                self.store_entry(entry, out);
-            }
-            out.report(|| Event::EntriesAppended {
-                leader: Some(leader),
-                first,
-                last: self.log.last(),
-            });
-        }
-        let compared = self.bug_committing_uncompared(request.commit, matched, out);
-        self.follow_commit(leader, request.commit, compared, out);
-        self.bug_acknowledging_uncompared(matched, out)
-    }
-
-    fn store_entry(&mut self, entry: Entry, out: &mut Output) {
-        let Position { term, index } = entry.position;
-        assert!(
-            !self.has_no_mutants() || term >= self.log.last().term,
-            "terms in a log never decrease"
-        );
-        self.log.push(entry.clone());
-        self.durability.log_issued(index);
-        self.adopt_membership(index, &entry.payload, out);
-        out.records.push(Persist::Entry(entry));
-    }
-
-    /// Removes the entry at `first` and all after it. The leader has another entry there, so they
-    /// were never committed.
-    fn remove_conflicting(&mut self, first: Position, out: &mut Output) {
-        let last = self.log.last();
-        assert!(
-            !self.has_no_mutants() || first.index > self.commit,
-            "{}: an append would remove index {} of a log committed to {}",
-            self.id,
-            first.index,
-            self.commit
-        );
-        let before = first.index.prev().unwrap_or(Index::ZERO);
-        self.commit = self.commit.min(before);
-        let cut = self.log.term_at(first.index).unwrap_or(Term::ZERO);
-        self.log.truncate_from(first.index);
-        if !self.bug_expecting_removed(first.index, last.index, out) {
-            self.durability.log_truncated(first.index);
-        }
-        self.revert_membership(first.index, out);
-        out.events.push(Event::LogTruncated {
-            first: Position::new(cut, first.index),
-            last,
-            term: first.term,
         });
     }
 }

@@ -183,13 +183,15 @@ impl Log {
             let place = index.since(self.disk_only) as usize;
             place.min(self.entries.len())
         };
-        let (from, to) = (place(after), place(upto));
+        let from = place(after);
+        let to = place(upto);
         self.entries.range(from..to)
     }
 
     /// The caller checks that the term is not below the last entry's.
     pub fn push(&mut self, entry: Entry) {
-        let (last, added) = (self.last(), entry.position);
+        let last = self.last();
+        let added = entry.position;
         assert_eq!(added.index, last.index.next(), "the log has no gaps");
         if added.term != last.term {
             self.terms.push(added);

@@ -149,9 +149,6 @@ impl Membership {
     }
 
     fn check(&self, wanted: &MembershipChange) -> Result<(), ChangeRefusal> {
-        if self.is_joint() {
-            return Err(ChangeRefusal::InProgress);
-        }
         if wanted.voters.is_empty() {
             return Err(ChangeRefusal::NoVoters);
         }

@@ -16,7 +16,7 @@ use crate::{
     ChangeRefusal, FollowReason, Membership, MembershipChange, Message, Payload, Progress,
     ProgressState, Raft, Role, TimeoutNow,
 };
-use flotilla_types::Instant;
+use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
 impl Raft {
@@ -28,18 +28,58 @@ impl Raft {
         change: MembershipChange,
         out: &mut Output,
     ) -> Result<(), ChangeRefusal> {
+        // No learner is promoted by the first entry, even if it has caught up already.
+        let (Stage::Joint(first) | Stage::Learners(first)) = self.ask_change(Some(change), &[])?;
+        let first = self.deviate_change(first, out);
+
+        self.append_membership(now, self.with_incarnations_of_new_voters(&first), out);
+        self.replicate(now, out);
+        self.assert_invariants();
+        Ok(())
+    }
+
+    /// Takes the next stage of a change once the one before is committed.
+    pub(crate) fn advance_membership_change(&mut self, now: Instant, out: &mut Output) {
+        let caught_up = self.learners_caught_up(now);
+        let Ok(stage) = self.ask_change(None, &caught_up) else {
+            return;
+        };
+
+        let membership = self.membership();
+        if let Some(next) = membership.leave_joint() {
+            // Joint consensus is committed, so the new voters may decide alone.
+            self.append_membership(now, next, out);
+        } else if !membership.is_voter(self.id) {
+            self.step_down_after_removal(now, out);
+        } else if let Some(next) = self.next_rejoin_step(now, out) {
+            // A voter that has lost data is dealt with before the voters change.
+            self.append_membership(now, next, out);
+        } else if let Stage::Joint(next) = stage {
+            for learner in caught_up {
+                out.events.push(Event::LearnerCaughtUp {
+                    learner,
+                    matched: self.stored_by(learner),
+                    last: self.log.last().index,
+                });
+            }
+            self.append_membership(now, self.with_incarnations_of_new_voters(&next), out);
+        }
+    }
+
+    /// Asks [`rules::change`] with what this server knows.
+    fn ask_change(
+        &self,
+        wish: Option<MembershipChange>,
+        caught_up: &[NodeId],
+    ) -> Result<Stage, ChangeRefusal> {
         let me = self.leading().ok_or(ChangeRefusal::NotLeader)?;
         let members = Members {
             latest: self.membership(),
             index: self.membership_index(),
+            caught_up,
             is_handing_over: self.handing_over_to().is_some(),
         };
-        let (Stage::Joint(next) | Stage::Learners(next)) = rules::change(&me, &members, change)?;
-        let next = self.with_incarnations_of_new_voters(self.bug_changing_at_once(next, out));
-        self.append_membership(now, next, out);
-        self.replicate(now, out);
-        self.assert_invariants();
-        Ok(())
+        rules::change(&me, &members, wish)
     }
 
     fn append_membership(&mut self, now: Instant, membership: Membership, out: &mut Output) {
@@ -72,53 +112,16 @@ impl Raft {
         leader.progress.sort_by_key(|progress| progress.node);
     }
 
-    /// Takes the next stage of a change once the one before is committed.
-    pub(crate) fn advance_membership_change(&mut self, now: Instant, out: &mut Output) {
-        let Role::Leader(leader) = &self.role else {
-            return;
+    /// Returns the learners that are to become voters, and have caught up.
+    fn learners_caught_up(&self, now: Instant) -> Vec<NodeId> {
+        let is_ready = |learner: &NodeId| {
+            let progress = self.progress(*learner);
+            progress.is_some_and(|progress| self.is_caught_up(now, progress))
         };
-        let settled = self.membership_index() <= self.commit && self.commit >= leader.first_of_term;
-        if !settled || leader.hand_over.is_some() {
-            return;
-        }
-        let membership = self.membership();
-        if let Some(next) = membership.leave_joint() {
-            self.append_membership(now, next, out);
-        } else if !membership.is_voter(self.id) {
-            self.step_down_after_removal(now, out);
-        } else if let Some(next) = self.next_rejoin_step(now, out) {
-            self.append_membership(now, next, out);
-        } else if let Some(next) = membership.joint()
-            && self.learners_caught_up(now, membership, out)
-        {
-            self.append_membership(now, self.with_incarnations_of_new_voters(next), out);
-        }
-    }
-
-    fn learners_caught_up(&self, now: Instant, membership: &Membership, out: &mut Output) -> bool {
-        let Role::Leader(leader) = &self.role else {
-            return false;
-        };
-        let last = self.log.last().index;
-        let mut caught_up = Vec::new();
-        for learner in membership.learners_to_promote() {
-            let progress = leader
-                .progress
-                .iter()
-                .find(|progress| progress.node == learner);
-            let Some(progress) = progress.filter(|progress| self.is_caught_up(now, progress))
-            else {
-                return false;
-            };
-            let matched = progress.matched;
-            caught_up.push(Event::LearnerCaughtUp {
-                learner,
-                matched,
-                last,
-            });
-        }
-        out.events.extend(caught_up);
-        true
+        self.membership()
+            .learners_to_promote()
+            .filter(is_ready)
+            .collect()
     }
 
     /// Whether a server may get a vote. A server that is down must not: it would raise the majority

@@ -5,7 +5,7 @@
 
 use crate::internal::{Event, Output};
 use crate::{Log, Membership, Payload, Raft, Role};
-use flotilla_types::{Index, KnownBug, NodeId};
+use flotilla_types::{Index, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -130,9 +130,7 @@ impl Raft {
 
     pub(crate) fn other_voters(&self) -> Vec<NodeId> {
         let mut voters = self.membership().all_voters();
-        if self.has_mutant(KnownBug::RemovedServersVote) {
-            voters.extend(&self.membership().retired);
-        }
+        voters.extend(self.bug_asking_removed());
         voters.retain(|voter| *voter != self.id);
         voters
     }

@@ -192,7 +192,9 @@ impl Progress {
 
     /// Panics if an invariant is broken.
     pub(crate) fn check_invariants(&self) {
-        let (node, matched, next) = (self.node, self.matched, self.next);
+        let node = self.node;
+        let matched = self.matched;
+        let next = self.next;
         assert!(matched < next, "{node}: matched {matched} < next {next}");
         if let ProgressState::Replicate { inflight } = &self.state {
             let bytes: u64 = inflight.appends.iter().map(|(_, bytes)| bytes).sum();

@@ -10,13 +10,14 @@
 //!
 //! A read goes through `begin_read`, `begin_read_round` and `confirm_reads`.
 
-use crate::internal::{BugEffect, Event, Output};
+use crate::deviations::answers::Verdict;
+use crate::internal::{Event, Output};
 use crate::rules::{self, Read};
 use crate::{
     Message, Raft, ReadId, ReadIndexRequest, ReadIndexResponse, ReadOutcome, ReadTag, ReadVia, Role,
 };
 use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Index, Instant, KnownBug, Level, NodeId};
+use flotilla_types::{Duration, Index, Instant, Level, NodeId};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -102,76 +103,6 @@ impl Raft {
         self.assert_invariants();
     }
 
-    pub(crate) fn on_read_index_request(
-        &mut self,
-        now: Instant,
-        from: NodeId,
-        request: &ReadIndexRequest,
-        out: &mut Output,
-    ) {
-        match &self.role {
-            Role::Leader(_) => {
-                let reader = Reader::Follower {
-                    node: from,
-                    read: request.read,
-                };
-                self.read_as_leader(now, reader, request.via, out);
-            }
-            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
-                let refusal = ReadIndexResponse {
-                    term: self.term,
-                    read: request.read,
-                    index: None,
-                };
-                out.messages
-                    .push((from, Message::ReadIndexResponse(refusal)));
-            }
-        }
-    }
-
-    pub(crate) fn on_read_index_response(
-        &mut self,
-        leader: NodeId,
-        response: &ReadIndexResponse,
-        out: &mut Output,
-    ) {
-        // The leader wrote the entries of its term, so the log matches up to there. The read need
-        // not wait for the next heartbeat.
-        if let Some(commit) = response.index
-            && self.level > Level::ONE
-            && self.log.term_at(commit) == Some(response.term)
-            && self.foreign_from.is_none()
-        {
-            self.follow_commit(leader, commit, commit, out);
-        }
-        let mutant = KnownBug::AnswerToEarlierRun;
-        let is_of_earlier_run = response.read.run != self.run;
-        let takes_any = self.has_mutant(mutant);
-        let Role::Follower(follower) = &mut self.role else {
-            return;
-        };
-        if is_of_earlier_run && !takes_any {
-            return;
-        }
-        let read = ReadId(response.read.number);
-        let Some(place) = follower
-            .reads
-            .asked
-            .iter()
-            .position(|(asked, _)| *asked == read)
-        else {
-            return;
-        };
-        follower.reads.asked.remove(place);
-        if is_of_earlier_run {
-            out.report_bug(mutant, BugEffect::EarlierAnswerTaken);
-        }
-        out.reads.push((
-            read,
-            response.index.map_or(ReadOutcome::Failed, ReadOutcome::At),
-        ));
-    }
-
     fn read_as_leader(&mut self, now: Instant, reader: Reader, via: ReadVia, out: &mut Output) {
         if via == ReadVia::Lease && self.reads_by_lease(now, out) {
             return self.answer_reader(reader, self.commit, out);
@@ -185,17 +116,22 @@ impl Raft {
         leader.reads.queued.push(reader);
         if leader.reads.queued.len() == 1 {
             self.report_early_read(out);
-            if self.judge_read(&[]) == Some(Read::NothingCommittedInTerm) {
+            if self.delays_reads() {
                 out.events.push(Event::ReadsDelayed { term: self.term });
             }
         }
         self.begin_read_round(now, out);
     }
 
-    /// `None` unless this server leads.
-    fn judge_read(&self, answered: &[NodeId]) -> Option<Read> {
-        let me = self.bug_reading_early(self.leading()?);
-        Some(rules::read(&me, answered))
+    /// Tells whether this leader has yet to commit an entry of its term, so that no answers of its
+    /// followers could confirm a read.
+    pub(crate) fn is_too_early_to_read(&self) -> bool {
+        let answer = self.leading().map(|me| rules::read(&me, &[]));
+        answer == Some(Read::NothingCommittedInTerm)
+    }
+
+    fn delays_reads(&self) -> bool {
+        self.is_too_early_to_read() && self.bug_reading_early().is_none()
     }
 
     /// Starts a round for the queued reads. Waits if a round is in progress, if more reads are
@@ -203,8 +139,7 @@ impl Raft {
     pub(crate) fn begin_read_round(&mut self, now: Instant, out: &mut Output) {
         let is_due = matches!(&self.role, Role::Leader(leader)
             if leader.reads.confirming.is_none() && !leader.reads.queued.is_empty());
-        if !is_due || out.more_inputs || self.judge_read(&[]) == Some(Read::NothingCommittedInTerm)
-        {
+        if !is_due || out.more_inputs || self.delays_reads() {
             return;
         }
         let Role::Leader(leader) = &mut self.role else {
@@ -226,27 +161,28 @@ impl Raft {
         let Role::Leader(leader) = &self.role else {
             return;
         };
-        let Some(Confirming {
-            round,
-            index,
-            readers,
-        }) = &leader.reads.confirming
-        else {
+        let (Some(confirming), Some(me)) = (&leader.reads.confirming, self.leading()) else {
             return;
         };
+        let round = confirming.round;
+        let index = confirming.index;
+        let reads = confirming.readers.len() as u64;
+
+        // An answer to a later round confirms the reads as well.
         let on_hold = self.votes_on_hold();
-        let answered = leader.progress.iter().filter(|one| one.round >= *round);
+        let answered = leader.progress.iter().filter(|one| one.round >= round);
         let mut by = vec![self.id];
         by.extend(answered.map(|progress| progress.node));
         by.retain(|node| self.membership().is_voter(*node) && !on_hold.contains(node));
-        let index = *index;
-        let reads = readers.len() as u64;
-        if self.judge_read(&by) == Some(Read::Confirmed) {
-            out.report(|| Event::ReadsConfirmed { reads, index, by });
-        } else if !self.bug_confirming(reads, out) {
-            return;
+
+        let answer = rules::read(&me, &by);
+        match self.deviate_read(answer, &by, reads, out) {
+            Verdict::Yes => out.report(|| Event::ReadsConfirmed { reads, index, by }),
+            Verdict::No(_) => return,
+            Verdict::Overruled { .. } => {}
         }
-        for reader in readers {
+
+        for reader in &confirming.readers {
             self.answer_reader(*reader, index, out);
         }
         if let Role::Leader(leader) = &mut self.role {
@@ -302,6 +238,69 @@ impl Raft {
             }
             Role::PreCandidate(_) | Role::Candidate(_) => {}
         }
+    }
+
+    pub(crate) fn on_read_index_request(
+        &mut self,
+        now: Instant,
+        from: NodeId,
+        request: &ReadIndexRequest,
+        out: &mut Output,
+    ) {
+        match &self.role {
+            Role::Leader(_) => {
+                let reader = Reader::Follower {
+                    node: from,
+                    read: request.read,
+                };
+                self.read_as_leader(now, reader, request.via, out);
+            }
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
+                let refusal = ReadIndexResponse {
+                    term: self.term,
+                    read: request.read,
+                    index: None,
+                };
+                out.messages
+                    .push((from, Message::ReadIndexResponse(refusal)));
+            }
+        }
+    }
+
+    pub(crate) fn on_read_index_response(
+        &mut self,
+        leader: NodeId,
+        response: &ReadIndexResponse,
+        out: &mut Output,
+    ) {
+        // The leader wrote the entries of its term, so the log matches up to there. The read need
+        // not wait for the next heartbeat.
+        if let Some(commit) = response.index
+            && self.level > Level::ONE
+            && self.log.term_at(commit) == Some(response.term)
+            && self.foreign_from.is_none()
+        {
+            let answer = rules::follower_commit(self.commit, commit, commit);
+            self.follow_commit(answer, leader, commit, out);
+        }
+
+        // The read may have failed meanwhile, or be one from before a restart with the same number.
+        let Role::Follower(follower) = &self.role else {
+            return;
+        };
+        let read = ReadId(response.read.number);
+        let Some(place) = follower.reads.asked.iter().position(|(id, _)| *id == read) else {
+            return;
+        };
+        if response.read.run != self.run && !self.bug_taking_earlier_answer(out) {
+            return;
+        }
+
+        if let Role::Follower(follower) = &mut self.role {
+            follower.reads.asked.remove(place);
+        }
+        let outcome = response.index.map_or(ReadOutcome::Failed, ReadOutcome::At);
+        out.reads.push((read, outcome));
     }
 
     /// How long a follower waits for a read index, which may travel behind large entries.

@@ -37,7 +37,7 @@ impl Raft {
             }
             match follower.state {
                 ProgressState::Snapshot(_) => {
-                    raft.send_snapshot_pieces(now, (follower, link), &mut paced_until, out)
+                    raft.send_snapshot_pieces(now, follower, link, &mut paced_until, out)
                 }
                 ProgressState::Probe { .. } | ProgressState::Replicate { .. } => {
                     raft.send_entries(follower, link, out)
@@ -222,13 +222,44 @@ impl Raft {
             }
             AppendOutcome::Storing => {}
             AppendOutcome::Rejected(conflict) => {
-                if !self.detect_lost_entries(now, (from, response.round), conflict, out) {
+                if !self.detect_lost_entries(now, from, response.round, conflict, out) {
                     self.on_append_rejected(from, conflict, out);
                 }
             }
         }
-        self.measure_link(now, (from, response.round), before, out);
+        self.measure_link(now, from, response.round, before, out);
         self.confirm_reads(now, out);
+    }
+
+    /// Returns what this leader knows about a follower, or `None` if it doesn't lead.
+    pub(crate) fn progress(&self, node: NodeId) -> Option<&Progress> {
+        self.followers().iter().find(|one| one.node == node)
+    }
+
+    pub(crate) fn followers(&self) -> &[Progress] {
+        match &self.role {
+            Role::Leader(leader) => &leader.progress,
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => &[],
+        }
+    }
+
+    /// Does nothing unless this server leads. Meanwhile the server has no followers and no links.
+    pub(crate) fn for_each_follower(
+        &mut self,
+        mut work: impl FnMut(&Raft, &mut Progress, &mut Link),
+    ) {
+        let Role::Leader(leader) = &mut self.role else {
+            return;
+        };
+        let mut progress = std::mem::take(&mut leader.progress);
+        let mut links = std::mem::take(&mut self.flow.links);
+        for follower in &mut progress {
+            work(self, follower, links.of(follower.node, self));
+        }
+        self.flow.links = links;
+        if let Role::Leader(leader) = &mut self.role {
+            leader.progress = progress;
+        }
     }
 
     fn progress_mut(&mut self, node: NodeId) -> Option<&mut Progress> {

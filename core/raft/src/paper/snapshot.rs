@@ -79,8 +79,9 @@ impl Raft {
             // The leader's log has everything that is committed here (Leader Completeness).
             let is_heartbeat = request.data.is_empty() && !self.restarts_snapshots();
             let commit = self.commit;
-            out.events
-                .extend((!is_heartbeat).then_some(Event::SnapshotIgnored { covers, commit }));
+            if !is_heartbeat {
+                out.events.push(Event::SnapshotIgnored { covers, commit });
+            }
             SnapshotOutcome::Installed {
                 matched: self.commit,
             }

@@ -13,8 +13,8 @@
 use crate::additions::flow_control::Link;
 use crate::internal::{Event, Output};
 use crate::{
-    Leader, Message, Progress, ProgressState, Raft, Role, Snapshot, SnapshotOutcome,
-    SnapshotRequest, SnapshotResponse, SnapshotTransfer,
+    Leader, Message, Progress, ProgressState, Raft, Snapshot, SnapshotOutcome, SnapshotRequest,
+    SnapshotResponse, SnapshotTransfer,
 };
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId, Position};
@@ -80,13 +80,6 @@ impl Raft {
         })
     }
 
-    fn followers(&self) -> &[Progress] {
-        match &self.role {
-            Role::Leader(leader) => &leader.progress,
-            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => &[],
-        }
-    }
-
     /// A newer snapshot is about to replace the newest one. The disk keeps that one, and the
     /// entries after it, until the next. So followers that catch up may go on using them. Returns
     /// up to which entry none needs the log.
@@ -133,7 +126,10 @@ impl Raft {
         let Some(covers) = self.flow.previous_snapshot.as_ref().map(|it| it.covers) else {
             return;
         };
-        let receives = |one: &Progress| matches!(&one.state, ProgressState::Snapshot(it) if it.covers == covers);
+        let receives = |one: &Progress| match &one.state {
+            ProgressState::Snapshot(transfer) => transfer.covers == covers,
+            ProgressState::Probe { .. } | ProgressState::Replicate { .. } => false,
+        };
         if !self.followers().iter().any(receives) {
             self.flow.previous_snapshot = None;
         }
@@ -158,7 +154,8 @@ impl Raft {
     pub(crate) fn send_snapshot_pieces(
         &self,
         now: Instant,
-        (follower, link): (&mut Progress, &mut Link),
+        follower: &mut Progress,
+        link: &mut Link,
         paced_until: &mut Instant,
         out: &mut Output,
     ) {
@@ -321,7 +318,7 @@ impl Raft {
                 SnapshotOutcome::Received { .. } | SnapshotOutcome::Installed { .. } => {}
             }
         }
-        self.measure_link(now, (from, response.round), before, out);
+        self.measure_link(now, from, response.round, before, out);
         self.advance_commit(now, out);
         self.confirm_reads(now, out);
     }

@@ -11,34 +11,72 @@
 //! A vote request is judged twice. `ignored_vote_request` comes before the server adopts the
 //! request's term, and `on_vote_request` after that.
 
-use crate::internal::{BugEffect, Event, Output};
+use crate::internal::{Event, Output};
 use crate::paper::durability::After;
-use crate::rules::{self, Ask, Voter};
+use crate::rules::{self, Ask, MessageTerm, Voter};
 use crate::{CampaignType, Message, Raft, Role, VoteRefusal, VoteRequest, VoteResponse};
 use flotilla_types::{Instant, NodeId};
 
-/// The paper's rule, and the three steps beyond it. The first refusal counts.
-pub(crate) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
-    let by_paper = rules::vote(me, ask);
-    if let Err(VoteRefusal::StaleTerm { candidate, own }) = by_paper {
-        let candidate = if ask.is_pre_vote {
-            candidate.next()
-        } else {
-            candidate
-        };
-        return Err(VoteRefusal::StaleTerm { candidate, own });
-    }
-    // Only a vote request is ignored because of the leader, so there that reason comes first.
-    if ask.is_pre_vote {
-        rules::hold_vote(me)?;
-    }
-    rules::stick_to_leader(me, ask)?;
-    rules::hold_vote(me)?;
-    by_paper?;
-    rules::break_tie(me, ask)
-}
-
 impl Raft {
+    pub(crate) fn on_vote_request(
+        &mut self,
+        now: Instant,
+        candidate: NodeId,
+        request: &VoteRequest,
+        out: &mut Output,
+    ) {
+        let ask = self.ask_for_vote(candidate, request);
+        let me = self.voter(now, &ask);
+        let answer = judge(&me, &ask);
+        let verdict = self.deviate_vote(answer, me, ask, out);
+
+        // A repeated request gets the same vote again, and changes nothing.
+        let granted = verdict.is_yes();
+        let is_new_vote = granted && self.vote.is_none();
+        if is_new_vote {
+            self.vote = Some(candidate);
+            self.persist_hard_state(out);
+            self.reset_election_timer(now);
+            self.note_vote(now);
+        }
+
+        let term = self.term;
+        verdict.report(out, |answer| match answer {
+            Ok(()) => is_new_vote.then(|| Event::VoteGranted {
+                term,
+                candidate,
+                candidate_last: request.last,
+                own_last: self.log.last(),
+            }),
+            Err(why) => Some(Event::VoteRefused { candidate, why }),
+        });
+
+        // The response waits for the disk. Otherwise a crash could let this server vote twice.
+        let response = Message::VoteResponse(VoteResponse { term, granted });
+        self.send_after(After::HardState, candidate, response, out);
+    }
+
+    /// Why this server must ignore a vote request, without an answer and without adopting its term.
+    /// Adopting it would depose a working leader (dissertation, section 4.2.3).
+    pub(crate) fn ignored_vote_request(
+        &self,
+        now: Instant,
+        candidate: NodeId,
+        request: &VoteRequest,
+    ) -> Option<VoteRefusal> {
+        let ask = self.ask_for_vote(candidate, request);
+        let me = self.voter(now, &ask);
+
+        // A request of an older term deposes nobody, and its answer tells the candidate the new
+        // term.
+        if let MessageTerm::Stale = rules::message_term(ask.term, me.term) {
+            return None;
+        }
+
+        let answer = rules::stick_to_leader(&me, &ask);
+        self.deviate_stick_to_leader(answer).err()
+    }
+
     fn ask_for_vote(&self, candidate: NodeId, request: &VoteRequest) -> Ask {
         Ask {
             candidate,
@@ -64,71 +102,25 @@ impl Raft {
             asks_too: ask.is_pre_vote && self.breaks_tie_with(ask.candidate),
         }
     }
+}
 
-    /// Why this server must ignore a vote request, without an answer and without adopting its term.
-    /// Adopting it would depose a working leader (dissertation, section 4.2.3).
-    pub(crate) fn ignored_vote_request(
-        &self,
-        now: Instant,
-        candidate: NodeId,
-        request: &VoteRequest,
-    ) -> Option<VoteRefusal> {
-        let ask = self.ask_for_vote(candidate, request);
-        let refusal = self.judge_with_bugs(self.voter(now, &ask), ask).err()?;
-        let for_leader = matches!(
-            refusal,
-            VoteRefusal::Leads { .. } | VoteRefusal::SticksToLeader { .. }
-        );
-        for_leader.then_some(refusal)
-    }
-
-    pub(crate) fn on_vote_request(
-        &mut self,
-        now: Instant,
-        candidate: NodeId,
-        request: &VoteRequest,
-        out: &mut Output,
-    ) {
-        let ask = self.ask_for_vote(candidate, request);
-        let answer = self.judge_with_bugs(self.voter(now, &ask), ask);
-        let decision = self.vote_decision(now, &ask);
-        let by_raft = decision.is_none();
-        let grants = match (decision, answer.clone().err()) {
-            (Some(decision), _) => out.report_decision(decision),
-            (None, Some(why)) => {
-                out.events.push(Event::VoteRefused { candidate, why });
-                false
-            }
-            (None, None) => true,
+/// The paper's rule, and the three steps beyond it. The first refusal counts.
+pub(crate) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
+    let by_paper = rules::vote(me, ask);
+    if let Err(VoteRefusal::StaleTerm { candidate, own }) = by_paper {
+        let candidate = if ask.is_pre_vote {
+            candidate.next()
+        } else {
+            candidate
         };
-        if !grants {
-            let refusal = Message::VoteResponse(VoteResponse {
-                term: self.term,
-                granted: false,
-            });
-            return self.send_after(After::HardState, candidate, refusal, out);
-        }
-        let is_new = self.vote.is_none();
-        if is_new {
-            self.vote = Some(candidate);
-            self.persist_hard_state(out);
-            self.reset_election_timer(now);
-            self.note_vote(now);
-        }
-        if let Ok(Some((mutant, despite))) = answer {
-            out.report_bug(mutant, BugEffect::Voted { candidate, despite });
-        } else if is_new && by_raft {
-            out.events.push(Event::VoteGranted {
-                term: self.term,
-                candidate,
-                candidate_last: request.last,
-                own_last: self.log.last(),
-            });
-        }
-        let granted = Message::VoteResponse(VoteResponse {
-            term: self.term,
-            granted: true,
-        });
-        self.send_after(After::HardState, candidate, granted, out);
+        return Err(VoteRefusal::StaleTerm { candidate, own });
     }
+    // Only a vote request is ignored because of the leader, so there that reason comes first.
+    if ask.is_pre_vote {
+        rules::hold_vote(me)?;
+    }
+    rules::stick_to_leader(me, ask)?;
+    rules::hold_vote(me)?;
+    by_paper?;
+    rules::break_tie(me, ask)
 }

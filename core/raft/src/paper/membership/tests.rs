@@ -1,7 +1,9 @@
 //! Tables of membership changes, stage by stage.
 
 use super::{ChangeRefusal, Membership, MembershipChange, Standing};
-use flotilla_types::NodeId;
+use crate::Log;
+use crate::rules::{self, Leading, Members};
+use flotilla_types::{Index, NodeId, Position, Term};
 use std::fmt::Write;
 
 fn nodes(ids: &[u32]) -> Vec<NodeId> {
@@ -131,8 +133,21 @@ fn impossible_changes_are_refused_with_a_reason() {
         .begin(change(&[1, 2], &[]))
         .and_then(|next| next.joint().ok_or(ChangeRefusal::Unchanged))
         .expect("a vote changes");
-    let again = joint.begin(change(&[1, 2, 3], &[]));
-    assert_eq!(again, Err(ChangeRefusal::InProgress));
+    let me = Leading {
+        term: Term::ZERO,
+        log: &Log::new(Position::ZERO, []),
+        commit: Index::ZERO,
+        first_of_term: Index::ZERO,
+        voters: joint.quorum(),
+    };
+    let members = Members {
+        latest: &joint.clone().into(),
+        index: Index::ZERO,
+        caught_up: &[],
+        is_handing_over: false,
+    };
+    let again = rules::change(&me, &members, Some(change(&[1, 2, 3], &[])));
+    assert_eq!(again.err(), Some(ChangeRefusal::InProgress));
 }
 
 #[test]
