@@ -80,6 +80,7 @@ impl Config {
     /// Checks the range of each field, and the rules that tie fields together.
     pub fn validate(&self) -> Result<(), ConfigError> {
         self.check_ranges()?;
+
         let shortest = self.election_timeout_min;
         let longest = self.election_timeout_max;
         let heartbeat = self.heartbeat_interval;
@@ -92,6 +93,7 @@ impl Config {
                 ),
             ));
         }
+
         if longest <= shortest {
             return Err(ConfigError::new(
                 "election_timeout_max",
@@ -101,6 +103,7 @@ impl Config {
                 ),
             ));
         }
+
         if self.clock_jump_bound.0 > shortest.0 / 2 {
             return Err(ConfigError::new(
                 "clock_jump_bound",

@@ -31,7 +31,7 @@ open! {
         PreVoteCounted {
             from: NodeId,
             granted: bool,
-            /// Its own included.
+            /// The pre-votes that were granted so far, including its own.
             votes: u64,
             needed: u64,
         },
@@ -42,7 +42,7 @@ open! {
         },
         BecameLeader {
             term: Term,
-            /// Its own included.
+            /// The servers that voted for it, including itself.
             votes: Vec<NodeId>,
             needed: u64,
         },
@@ -71,12 +71,13 @@ open! {
             why: AppendRefusal,
         },
         EntriesAppended {
-            /// `None` for a leader's own entries.
+            /// The sender of the entries, or `None` for a leader's own.
             leader: Option<NodeId>,
             first: Position,
             last: Position,
         },
-        /// The leader's log has other entries there. They were never committed.
+        /// A follower removed these entries, because the leader's log has others there. They were
+        /// never committed.
         LogTruncated {
             first: Position,
             last: Position,
@@ -108,7 +109,7 @@ open! {
             reads: u64,
             /// What a server must have applied before it answers these reads.
             index: Index,
-            /// The leader included.
+            /// The voters that confirmed, including the leader.
             by: Vec<NodeId>,
         },
         /// Reads wait until the leader has committed an entry of its own term. Before that it can't
@@ -210,7 +211,7 @@ open! {
             from: NodeId,
             term: Term,
         },
-        /// This server may have lost data, so its vote is on hold.
+        /// The sender has a new incarnation: it may have lost data, so its vote is on hold.
         IncarnationHeard {
             from: Address,
             former: Incarnation,
@@ -318,7 +319,7 @@ pub enum FollowReason {
     },
     /// It led, but heard from no quorum for `waited` (dissertation, section 6.2).
     QuorumLost {
-        /// Its own id included.
+        /// The voters that it did hear from, including itself.
         heard: Vec<NodeId>,
         waited: Duration,
     },
@@ -351,16 +352,19 @@ pub enum VoteRefusal {
     VoteOnHold {
         incarnation: Incarnation,
     },
-    /// Only for a pre-vote: see [`Config::break_ties`](crate::Config::break_ties).
+    /// Two servers asked each other for a pre-vote, and this one goes first: see
+    /// [`Config::break_ties`](crate::Config::break_ties).
     WinsTie,
 }
 
+/// Why a follower rejects an append: it lacks the `previous` entry, or holds one of another term.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum AppendRefusal {
     Missing { previous: Position, last: Index },
     TermConflict { previous: Position, held: Term },
 }
 
+/// Why a server has raised its commit index.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum CommitReason {
     Quorum {
@@ -388,7 +392,7 @@ pub enum InstalledLog {
 /// Why a leader may not answer a read by its lease.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum LeaseRefusal {
-    /// Leases rest on check-quorum.
+    /// The setting `check_quorum` is off, and leases depend on it.
     SwitchedOff,
     /// No round has been answered by a quorum since the leadership began or the clock jumped.
     NotHeld,

@@ -23,8 +23,9 @@ use crate::{
 use flotilla_types::{Address, Instant, NodeId, earlier};
 
 impl Raft {
-    /// The sender need not be a member. A new server knows no members yet, and a server that lags
-    /// may not know the latest ones (dissertation, section 4.2.1).
+    /// Handles a message from another server. The sender need not be a member. A new server knows
+    /// no members yet, and a server that lags may not know the latest ones (dissertation, section
+    /// 4.2.1).
     #[doc(hidden)]
     pub fn handle_message(
         &mut self,
@@ -38,6 +39,9 @@ impl Raft {
         if from == self.id || message.is_status() {
             return;
         }
+
+        // Two kinds of messages must not even change the term: those from before their sender lost
+        // its data, and vote requests that would depose a working leader.
         self.check_clock(now, out);
         if !self.record_incarnation(now, address, &message, out) {
             return;
@@ -72,6 +76,7 @@ impl Raft {
         self.after_input(now, out);
     }
 
+    /// Passes a message to its handler.
     fn dispatch(&mut self, now: Instant, from: NodeId, message: Message, out: &mut Output) {
         match message {
             Message::PreVoteRequest(request) => {
@@ -152,7 +157,7 @@ impl Raft {
         true
     }
 
-    /// When to call [`Raft::on_deadline`].
+    /// Returns when the host must call [`Raft::on_deadline`]. Each input may change that time.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         earlier(self.deadline_of_role(), self.short_timer())
@@ -176,6 +181,7 @@ impl Raft {
         }
     }
 
+    /// Does what is due: starts an election, sends heartbeats, or ends waits that took too long.
     /// Does nothing before the deadline.
     #[doc(hidden)]
     pub fn handle_deadline(&mut self, now: Instant, out: &mut Output) {
@@ -183,6 +189,7 @@ impl Raft {
         if self.deadline().is_none_or(|deadline| now < deadline) {
             return self.assert_invariants();
         }
+
         match &self.role {
             Role::Follower(follower) => {
                 let silent = now >= follower.timer.fires_at;
@@ -200,28 +207,35 @@ impl Raft {
                 }
             }
         }
+
         self.after_input(now, out);
     }
 
-    /// All records up to `record` are durable. [`Output::records`] says how to count them.
+    /// Takes the host's report that all records up to `record` are durable. [`Output::records`]
+    /// says how to count them.
     #[doc(hidden)]
     pub fn handle_durable(&mut self, now: Instant, record: u64, out: &mut Output) {
         self.check_clock(now, out);
+
+        // Votes and acknowledgements may leave now.
         let ready: Vec<_> = self.durability.mark_durable(record).collect();
         for (to, message) in ready {
             let sent = self.bug_readdressing(to, message, out);
             out.messages.push(sent);
         }
+
+        // This server's own vote and its own copy of the log count from now on.
         self.note_stored_vote(now);
         self.count_own_vote(now, out);
         self.advance_commit(now, out);
+
         // A change of members may have left a quorum that has confirmed the reads already.
         self.confirm_reads(now, out);
         self.after_input(now, out);
     }
 
-    /// Sends what the inputs since [`Output::more_inputs`] was set have left to send: one message
-    /// for each follower instead of one for each input.
+    /// Ends a batch of inputs that began with [`Output::more_inputs`]. The leader now sends one
+    /// message to each follower, instead of one for each input.
     #[doc(hidden)]
     pub fn finish_inputs(&mut self, now: Instant, out: &mut Output) {
         out.more_inputs = false;

@@ -12,6 +12,45 @@
 //! what happened and why. It has no clock, disk, network or randomness of its own, and it never
 //! looks inside commands and snapshots.
 //!
+//! # Using it
+//!
+//! A cluster of one server elects itself, and commits a command:
+//!
+//! ```
+//! use flotilla_raft::{Config, Membership, Output, Raft, Restored};
+//! use flotilla_types::{Instant, Level, NodeId};
+//!
+//! let id = NodeId(1);
+//! let seed = 7;
+//! let restored = Restored {
+//!     bootstrap: Membership::of_voters(&[id]),
+//!     ..Restored::default()
+//! };
+//! let mut raft = Raft::new(id, (Config::default().into(), seed), restored, Instant::ZERO);
+//! raft.set_level(Level::NEWEST);
+//! let mut out = Output::default();
+//! let mut disk = Vec::new();
+//!
+//! // The election timer runs out. The server leads once its own vote is stored.
+//! let now = raft.deadline().expect("a voter has an election timer");
+//! raft.on_deadline(now, &mut out);
+//! disk.append(&mut out.records);
+//! raft.on_durable(now, disk.len() as u64, &mut out);
+//! assert_eq!(raft.leader(), Some(id));
+//!
+//! // A command is committed once a majority has stored it. Then the host may apply it.
+//! let entry = raft.propose(now, &["add 5".into()], &mut out)?;
+//! assert!(raft.commit() < entry.index);
+//! disk.append(&mut out.records);
+//! raft.on_durable(now, disk.len() as u64, &mut out);
+//! assert_eq!(raft.commit(), entry.index);
+//! # Ok::<(), flotilla_raft::ProposeRefusal>(())
+//! ```
+//!
+//! With more servers, the host also sends [`Output::messages`], and passes those that arrive to
+//! [`Raft::on_message`]. `examples/replicated_sum.rs` is a complete host, with snapshots, restarts
+//! and a server that loses its disk.
+//!
 //! # The papers' words
 //!
 //! | in the papers | here |
@@ -30,32 +69,38 @@
 //!
 //! # Where to start
 //!
-//! Read `rules.rs` beside figure 2 of the paper. Each rule there is a short, pure function. The
-//! other modules ask a rule and do what it says, and each opens with a tutorial on its part:
+//! Read `rules.rs` beside figure 2 of the paper. Each rule there is a short, pure function. Go on
+//! with `inputs.rs`, which passes each input to its handler, and then with the folder `paper`.
+//!
+//! | place | what it holds |
+//! |---|---|
+//! | `raft.rs`, `message.rs`, `output.rs` | a server's state, and what goes in and out |
+//! | `released.rs` | the functions that a host calls: `on_message` calls `handle_message` |
+//! | `paper/` | elections, replication, changes of members, snapshots and reads |
+//! | `dissertation/` | pre-votes, check-quorum, leases and leadership transfer |
+//! | `additions/` | what Flotilla adds for lost data, slow disks and links, and jumping clocks |
+//! | `deviations/` | known bugs and readers' rules, with which the playground breaks Raft |
+//!
+//! A handler asks its rule, passes the answer through one call `deviate_*`, and acts. In a real
+//! server, that call and those named `bug_*` change nothing, so you can read past them.
 //!
 //! | what is decided | rule | who asks it |
 //! |---|---|---|
-//! | what a message's term means | `message_term` | `handle_message` in `raft.rs` |
+//! | what a message's term means | `message_term` | `handle_message` in `inputs.rs` |
 //! | whether to grant a vote | `vote` | `on_vote_request` in `paper/voting.rs` |
 //! | whether a candidate has won | `election` | `count_vote` in `paper/election.rs` |
 //! | whether to accept an append | `append` | `on_append` in `paper/follower.rs` |
 //! | which entries are removed | `merge` | `append_entries` in `paper/follower.rs` |
-//! | how far a follower commits | `follower_commit` | `follow_commit` in `paper/commit.rs` |
+//! | how far a follower commits | `follower_commit` | `append_entries` in `paper/follower.rs` |
 //! | how far the leader commits | `leader_commit` | `advance_commit` in `paper/commit.rs` |
 //! | whether a read is confirmed | `read` | `confirm_reads` in `paper/reads.rs` |
 //! | whether the lease holds | `lease` | `reads_by_lease` in `dissertation/lease.rs` |
-//! | what a snapshot does to the log | `install` | `handle_snapshot_stored` in `paper/snapshot.rs` |
-//! | how a change of members begins | `change` | `begin_change` in `paper/membership_change.rs` |
+//! | what a snapshot replaces | `install` | `handle_snapshot_stored` in `paper/snapshot.rs` |
+//! | how the members change | `change` | `ask_change` in `paper/membership_change.rs` |
 //!
 //! To follow one write, begin with `propose_commands` in `paper/leader.rs`, and go on to
-//! `paper/replication.rs`, `paper/follower.rs`, `paper/durability.rs` and `paper/commit.rs`.
-//! `additions/rejoin.rs` goes beyond the papers: it lets a server that lost data return without
-//! breaking any rule.
-//!
-//! On a first reading, skip `deviations/mutants.rs`, `deviations/own_rules.rs` and every call of a
-//! function `bug_*`. They let the playground break the rules, and do nothing in a real server. Skip
-//! `released.rs` too. It has the functions that programs call, such as [`Raft::on_message`], which
-//! only pass their arguments on.
+//! `replication.rs`, `follower.rs`, `durability.rs` and `commit.rs`. A restart is [`Raft::new`]
+//! with what the disk had. If the disk has lost data, `additions/rejoin.rs` takes over.
 //!
 //! # What is missing
 //!
@@ -113,7 +158,7 @@ pub use raft::{Raft, Restored};
 #[allow(deprecated)]
 pub use released::{BugEffect, Event, Output};
 
-/// For the other crates of this workspace. It is outside the promise of compatibility.
+/// Items for the other crates of this workspace. They are outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
     pub use crate::additions::read_ahead::StoredEntries;

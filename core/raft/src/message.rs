@@ -1,13 +1,15 @@
 //! The messages between servers, with one type for each.
 //!
-//! | message | sent by | source |
+//! | request | sent by | source |
 //! |---|---|---|
-//! | [`PreVoteRequest`], [`PreVoteResponse`] | pre-candidate, voter | dissertation, section 9.6 |
-//! | [`VoteRequest`], [`VoteResponse`] | candidate, voter | Raft paper, figure 2, RequestVote |
-//! | [`AppendRequest`], [`AppendResponse`] | leader, follower | Raft paper, figure 2, AppendEntries |
-//! | [`SnapshotRequest`], [`SnapshotResponse`] | leader, follower | Raft paper, figure 13, InstallSnapshot |
-//! | [`ReadIndexRequest`], [`ReadIndexResponse`] | follower, leader | dissertation, section 6.4 |
+//! | [`PreVoteRequest`] | pre-candidate | dissertation, section 9.6 |
+//! | [`VoteRequest`] | candidate | Raft paper, figure 2, RequestVote |
+//! | [`AppendRequest`] | leader | Raft paper, figure 2, AppendEntries |
+//! | [`SnapshotRequest`] | leader | Raft paper, figure 13, InstallSnapshot |
+//! | [`ReadIndexRequest`] | follower | dissertation, section 6.4 |
 //! | [`TimeoutNow`] | leader | dissertation, section 3.10 |
+//!
+//! Each request but the last has a response. Any message may be lost, delayed or repeated.
 
 use crate::Entry;
 use bytes::Bytes;
@@ -27,7 +29,8 @@ pub enum Message {
     ReadIndexRequest(ReadIndexRequest),
     ReadIndexResponse(ReadIndexResponse),
     TimeoutNow(TimeoutNow),
-    /// From a leader, at level 2 or to raise the level. Consensus ignores it.
+    /// A leader's question for the layer above Raft, sent from level 2 on or to raise the level.
+    /// Raft ignores it.
     StatusRequest(Status),
     StatusResponse(Status),
 }
@@ -73,7 +76,8 @@ impl Message {
         matches!(self, Message::StatusRequest(_) | Message::StatusResponse(_))
     }
 
-    /// The lowest level whose servers can all read it.
+    /// Returns the lowest level at which all servers can read this message. A cluster's level says
+    /// which features all of its servers have.
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
@@ -95,7 +99,8 @@ impl Message {
         }
     }
 
-    /// Whether it is an acknowledgement that includes the earlier one, which then need not be sent.
+    /// Tells whether this message acknowledges all that `earlier` does, which then need not be
+    /// sent.
     #[must_use]
     pub fn includes(&self, earlier: &Message) -> bool {
         let (Message::AppendResponse(later), Message::AppendResponse(earlier)) = (self, earlier)
@@ -121,7 +126,7 @@ pub struct PreVoteRequest {
     pub last: Position,
 }
 
-/// It need not wait for the disk, because it commits the voter to nothing.
+/// Says whether the sender would vote for the pre-candidate. It commits the sender to nothing.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PreVoteResponse {
     pub term: Term,
@@ -130,9 +135,11 @@ pub struct PreVoteResponse {
     pub granted: bool,
 }
 
+/// A candidate's request for a vote: the paper's RequestVote.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct VoteRequest {
     pub term: Term,
+    /// The candidate's last entry: lastLogTerm and lastLogIndex.
     pub last: Position,
     pub campaign: CampaignType,
 }
@@ -152,13 +159,14 @@ pub struct TimeoutNow {
     pub term: Term,
 }
 
-/// A granted vote leaves only once it is durable.
+/// A voter's answer. A granted vote leaves only once it is durable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct VoteResponse {
     pub term: Term,
     pub granted: bool,
 }
 
+/// New entries or a heartbeat from the leader: the paper's AppendEntries.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct AppendRequest {
     pub term: Term,
@@ -170,13 +178,14 @@ pub struct AppendRequest {
     /// message. It may read fewer. 0 if the leader has them in memory.
     #[serde(skip)]
     pub to_read: u64,
+    /// The leader's commit index: leaderCommit.
     pub commit: Index,
     /// Numbers the leader's checks that it still leads; the follower returns it. From the answers
     /// the leader learns that it still led after a read arrived, and when its lease began.
     pub round: u64,
 }
 
-/// An acknowledgement leaves only once the entries are durable.
+/// A follower's answer to an append. An acknowledgement leaves only once the entries are durable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct AppendResponse {
     pub term: Term,
@@ -193,13 +202,13 @@ pub enum AppendOutcome {
     Accepted { matched: Index },
     /// The follower's log does not have the previous entry.
     Rejected(Conflict),
-    /// From level 2 on, for a heartbeat whose answer waits for the disk. It confirms the round, and
-    /// says nothing about the log.
+    /// An early answer to a heartbeat whose full answer waits for the disk, from level 2 on. It
+    /// confirms the round, and says nothing about the log.
     Storing,
 }
 
-/// Lets the leader skip a whole term of conflicting entries at once (Raft paper, end of section
-/// 5.3).
+/// What a follower says about its log when it rejects an append. It lets the leader skip a whole
+/// term of conflicting entries at once (Raft paper, end of section 5.3).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Conflict {
     /// `previous` of the request, which tells this answer from an older one.
@@ -211,11 +220,13 @@ pub struct Conflict {
     pub conflicting: Option<Position>,
 }
 
+/// One piece of the leader's snapshot: the paper's InstallSnapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SnapshotRequest {
     pub term: Term,
     /// As in [`AppendRequest::round`].
     pub round: u64,
+    /// The last entry that the snapshot covers: lastIncludedTerm and lastIncludedIndex.
     pub covers: Position,
     /// Where `data` starts in the snapshot, in bytes.
     pub offset: u64,
@@ -259,7 +270,7 @@ pub struct ReadIndexRequest {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ReadTag {
     pub run: u64,
-    /// Chosen by the host.
+    /// The number that the host chose for the read.
     pub number: u64,
 }
 

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 pub enum EventLevel {
     /// Elections, snapshots and problems: few, whatever the load.
     Rare,
-    /// Also those that come with each entry and each request.
+    /// All events, including those that come with each entry and each request.
     #[default]
     All,
 }
@@ -31,15 +31,19 @@ open! {
         /// Records to write, in order. A host counts them from 1 over the whole run, and reports
         /// that number to [`Raft::on_durable`](super::Raft::on_durable).
         pub records: Vec<Persist>,
+        /// The results of reads that [`Raft::read`](super::Raft::read) has begun.
         pub reads: Vec<(ReadId, ReadOutcome)>,
         /// A complete snapshot from the leader. Store it, then call
         /// [`Raft::on_snapshot_stored`](super::Raft::on_snapshot_stored).
         pub received: Option<ReceivedSnapshot>,
-        /// Restore the state machine from the snapshot that covers this.
+        /// Set if the host must restore its state machine from the stored snapshot that ends with
+        /// this entry.
         pub installed: Option<Position>,
+        /// What happened and why, for logs and metrics. A host may ignore them.
         pub events: Vec<Event>,
+        /// Which events the host wants. The host sets it.
         pub level: EventLevel,
-        /// Stop the server, and don't change its disk.
+        /// Set if a majority has lost data. Stop the server, and don't change its disk.
         pub conflict: Option<CommittedConflict>,
         /// Set by a host that has more inputs for the same moment: the leader sends nothing to its
         /// followers until [`Raft::complete`](super::Raft::complete).
@@ -79,10 +83,8 @@ pub struct CommittedConflict {
 /// A record that must survive a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Persist {
-    HardState {
-        term: Term,
-        vote: Option<NodeId>,
-    },
+    /// The paper's currentTerm and votedFor. It replaces the previous record of its kind.
+    HardState { term: Term, vote: Option<NodeId> },
     /// Replaces the entry at its index and everything after it.
     Entry(Entry),
     /// The log begins after this snapshot, which is durable already. Later entries stay.
@@ -91,20 +93,21 @@ pub enum Persist {
     Reset(Position),
 }
 
+/// A snapshot whose pieces have all arrived. `covers` is its last entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ReceivedSnapshot {
     pub covers: Position,
     pub data: Rope,
 }
 
-/// Chosen by the host.
+/// The number by which a host recognizes the result of a read. The host chooses it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ReadId(pub u64);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ReadOutcome {
-    /// Answer it from any state that has applied this index.
+    /// Answer the read from any state that has applied this index.
     At(Index),
-    /// No leader could confirm it here. Ask another server.
+    /// No leader could confirm the read here. Ask another server.
     Failed,
 }

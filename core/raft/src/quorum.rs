@@ -33,7 +33,7 @@ pub enum VoteResult {
 }
 
 impl Voters<'_> {
-    /// `vote` returns `None` for a voter that has not answered yet.
+    /// Returns how an election stands. `vote` returns `None` for a voter that has not answered yet.
     #[must_use]
     pub fn result(&self, vote: impl Fn(NodeId) -> Option<bool>) -> VoteResult {
         let incoming = majority_result(self.incoming, &vote);
@@ -59,7 +59,8 @@ impl Voters<'_> {
         self.reached_by_majority(matched)
     }
 
-    /// During joint consensus, both majorities must have reached it.
+    /// Returns the highest index that a majority has reached. During joint consensus, both
+    /// majorities must have reached it.
     pub(crate) fn reached_by_majority(&self, matched: impl Fn(NodeId) -> Index) -> Index {
         let incoming = held_by_majority(self.incoming, &matched);
         if self.outgoing.is_empty() {
@@ -109,6 +110,7 @@ fn majority_result(voters: &[NodeId], vote: &impl Fn(NodeId) -> Option<bool>) ->
             None => open += 1,
         }
     }
+
     if granted >= needed {
         VoteResult::Won
     } else if granted + open >= needed {
@@ -118,6 +120,7 @@ fn majority_result(voters: &[NodeId], vote: &impl Fn(NodeId) -> Option<bool>) ->
     }
 }
 
+/// Returns the highest index that a majority of one set of voters has.
 fn held_by_majority(voters: &[NodeId], matched: &impl Fn(NodeId) -> Index) -> Index {
     let held: SmallVec<[Index; 9]> = voters.iter().map(|node| matched(*node)).collect();
     let held = &held[..];

@@ -25,9 +25,12 @@ pub struct Restored {
     /// The members that a new cluster begins with. Empty for a server that joins later; its leader
     /// tells it.
     pub bootstrap: Membership,
+    /// Which life of this server begins or continues. A server that may have lost stored data must
+    /// start with a higher incarnation than all its earlier ones.
     pub incarnation: Incarnation,
-    /// Set if all this is durable only once record 1 is. [`Raft::records_issued`] counts that
-    /// record, but it is not in [`Output::records`].
+    /// Set if the restored data may not be synced yet, as after a killed process. The host's sync
+    /// then counts as record 1. [`Raft::records_issued`] counts that record, but it is not in
+    /// [`Output::records`](crate::Output::records).
     pub unsynced: bool,
     pub term: Term,
     pub vote: Option<NodeId>,
@@ -52,15 +55,18 @@ pub struct Raft {
     /// The newest incarnation of each server that this run has heard from, if it is not the first.
     pub(crate) heard_incarnations: Vec<Address>,
     pub(crate) memberships: Memberships,
-    /// Like `mutants`, it is not encoded: see [`Raft::configure`].
+    /// The settings. Like `mutants`, they are not encoded: see [`Raft::configure`].
     #[serde(skip)]
     pub(crate) config: Arc<Config>,
     pub(crate) rng: Rng,
-    /// Tells the runs of this server apart.
+    /// A number that differs for each start of this server.
     pub(crate) run: u64,
+    /// The latest term that this server has seen: the paper's currentTerm.
     pub(crate) term: Term,
+    /// The candidate that got its vote in that term: votedFor.
     pub(crate) vote: Option<NodeId>,
     pub(crate) log: Log,
+    /// The highest index that it knows to be committed: commitIndex.
     pub(crate) commit: Index,
     pub(crate) snapshot: Option<Snapshot>,
     pub(crate) role: Role,
@@ -70,10 +76,12 @@ pub struct Raft {
     pub(crate) stickiness: LeaderStickiness,
     /// When it last led: when it sent the newest round that a majority answered. `None` if unknown.
     pub(crate) led_at: Option<Instant>,
-    /// Survives a change of leader, because equal snapshots of two leaders have equal bytes.
+    /// The snapshot that is arriving. It survives a change of leader, because equal snapshots of
+    /// two leaders have equal bytes.
     pub(crate) incoming: Option<IncomingSnapshot>,
     /// The time of the latest input.
     pub(crate) latest: Instant,
+    /// The known bugs and readers' rules that are on. A real server has none.
     #[serde(skip)]
     pub(crate) mutants: Mutants,
     /// See [`Raft::set_founding_command`].
@@ -88,20 +96,22 @@ pub struct Raft {
     /// See [`Raft::set_release`].
     #[serde(skip)]
     pub(crate) release: Release,
-    /// Set by a late timer: see `running_time.rs`.
+    /// Until when the server wakes up often, after a late timer: see `additions/running_time.rs`.
     #[serde(skip)]
     pub(crate) short_timers_until: Option<Instant>,
-    /// See [`Raft::step_down`].
+    /// Until when the server starts no election: see `additions/step_down.rs`.
     #[serde(skip)]
     pub(crate) abstains_until: Option<Instant>,
 }
 
 impl Raft {
-    /// Starts a follower from what its disk had. `setup` includes a seed, which must differ for
-    /// each run of a server.
+    /// Starts a follower from what its disk had. `setup` has the settings and the seed for random
+    /// timeouts, which must differ for each server and each of its starts.
     #[must_use]
     pub fn new(id: NodeId, setup: (Arc<Config>, u64), restored: Restored, now: Instant) -> Raft {
         let (config, seed) = setup;
+
+        // The log begins after the snapshot, which also names the members at that point.
         let (base, membership) = match &restored.snapshot {
             Some(snapshot) => (snapshot.covers, Arc::clone(&snapshot.membership)),
             None => (Position::ZERO, Arc::new(restored.bootstrap)),
@@ -111,6 +121,7 @@ impl Raft {
             && restored.incarnation == Incarnation::FIRST;
         let log = Log::new(base, restored.entries);
         let commit = restored.commit.max(base.index).min(log.last().index);
+
         let timer = Timer {
             set_at: now,
             fires_at: now,
@@ -120,12 +131,14 @@ impl Raft {
         } else {
             Durability::recovered(log.last().index)
         };
+
         // The run before may have heard from a leader just before it ended.
         let wait = if is_new {
             Duration::ZERO
         } else {
             config.election_timeout_min
         };
+
         let mut raft = Raft {
             id,
             incarnation: restored.incarnation,
@@ -163,13 +176,14 @@ impl Raft {
             abstains_until: None,
             config,
         };
+
         raft.reset_election_timer(now);
         raft.assert_invariants();
         raft
     }
 
-    /// The host has applied everything up to `applied`, so it needs these entries only for
-    /// followers.
+    /// Frees the memory of old entries beyond `memory_bytes`. The host has applied everything up to
+    /// `applied`, and reads these entries from its disk if a follower needs them.
     pub fn unload_log(&mut self, applied: Index) {
         // Some known bugs replace committed entries.
         if self.has_no_mutants() {
@@ -178,12 +192,13 @@ impl Raft {
         }
     }
 
-    /// The host has applied the entries up to this one from its disk, and never gave their
-    /// payloads.
+    /// Marks all entries up to `applied` as being on the disk only. It is for a host that has
+    /// applied them during its recovery, and restored them without their payloads.
     pub fn unload_applied(&mut self, applied: Index) {
         self.log.unload_all(applied);
     }
 
+    /// Panics if one of the invariants that [`Raft`] lists is broken.
     pub(crate) fn assert_invariants(&self) {
         let base = self.log.base().index;
         let last = self.log.last().index;
@@ -193,6 +208,7 @@ impl Raft {
             self.id,
             self.commit
         );
+
         let covered = self
             .snapshot
             .as_ref()
@@ -202,6 +218,7 @@ impl Raft {
             "{}: a snapshot of {covered} covers the base {base}",
             self.id
         );
+
         if let Role::Leader(leader) = &self.role {
             for progress in &leader.progress {
                 let matched = progress.matched;
@@ -241,7 +258,7 @@ impl Raft {
         self.id
     }
 
-    /// As far as this server's own log says.
+    /// Returns whether this server is a voter, a learner or neither, according to its own log.
     #[must_use]
     pub fn standing(&self) -> Standing {
         if self.is_vote_on_hold() {
@@ -255,17 +272,19 @@ impl Raft {
         self.stickiness
     }
 
+    /// Returns the snapshot that is arriving from a leader.
     #[must_use]
     pub fn incoming(&self) -> Option<&IncomingSnapshot> {
         self.incoming.as_ref()
     }
 
-    /// Durable or not.
+    /// Returns the current term, which may not be durable yet.
     #[must_use]
     pub fn term(&self) -> Term {
         self.term
     }
 
+    /// Returns the candidate that this server voted for in the current term.
     #[must_use]
     pub fn vote(&self) -> Option<NodeId> {
         self.vote
@@ -276,7 +295,7 @@ impl Raft {
         &self.role
     }
 
-    /// `None` until this server hears from the leader of its term.
+    /// Returns the leader of the current term, or `None` until this server hears from it.
     #[must_use]
     pub fn leader(&self) -> Option<NodeId> {
         match &self.role {
@@ -291,6 +310,7 @@ impl Raft {
         &self.log
     }
 
+    /// Returns the commit index. The host may apply all entries up to it.
     #[must_use]
     pub fn commit(&self) -> Index {
         self.commit
@@ -302,7 +322,7 @@ impl Raft {
         self.durability.durable_last()
     }
 
-    /// The number of the newest record in [`Output::records`].
+    /// Returns the number of the newest record in [`Output::records`](crate::Output::records).
     #[must_use]
     pub fn records_issued(&self) -> u64 {
         self.durability.issued()
@@ -314,7 +334,8 @@ impl Raft {
         self.unsynced && !self.durability.is_durable(1)
     }
 
-    /// Each with the record that must be durable first, oldest first.
+    /// Returns the messages that wait for the disk, oldest first. Each comes with the number of the
+    /// record that it waits for, and its receiver.
     pub fn waiting_messages(&self) -> impl Iterator<Item = &(u64, NodeId, Message)> {
         self.durability.waiting_messages()
     }

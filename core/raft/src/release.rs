@@ -1,4 +1,8 @@
 //! Which release's behavior a server has, and the state that releases after 0.3.0 have added.
+//!
+//! An old scenario or recording must give the same run as in its release, so a server can be told
+//! to behave as it did then. A **checkpoint** is the encoded state of a server, from which a
+//! recording is replayed. Its format is fixed, so each release stores its new fields separately.
 
 use crate::additions::flow_control::{FlowControl, Limits};
 use crate::additions::window::Window;
@@ -8,8 +12,7 @@ use flotilla_types::Instant;
 use flotilla_types::internal::{FormerBehavior, Release};
 use serde::{Deserialize, Serialize};
 
-/// What decides effects since release 0.4.0. The encoding of [`Raft`] lacks it, so checkpoints
-/// store it apart.
+/// The state that release 0.4.0 added. The encoding of [`Raft`] lacks it.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ReleaseFour {
@@ -17,7 +20,7 @@ pub struct ReleaseFour {
     short_timers_until: Option<Instant>,
 }
 
-/// The same for release 0.5.0.
+/// The state that release 0.5.0 added.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ReleaseFive {
@@ -52,7 +55,8 @@ impl FlowPolicy {
         matches!(self, FlowPolicy::Measured)
     }
 
-    /// A follower that answers again after a silence makes a piece due now, and not in the past.
+    /// Returns when the next piece of a snapshot is due. If a follower answers again after a
+    /// silence, that is now, and not a time in the past.
     pub(crate) fn piece_due(self, paced_until: Instant, now: Instant) -> Instant {
         match self {
             FlowPolicy::Measured => paced_until.max(now),
@@ -69,8 +73,8 @@ impl Raft {
         }
     }
 
-    /// For [`FormerBehavior::StallsByCause`]: steps down if the round trip to every majority is
-    /// longer than the election timeout.
+    /// Steps down if the round trip to every majority is longer than the election timeout. Only
+    /// releases with [`FormerBehavior::StallsByCause`] do this.
     #[doc(hidden)]
     pub fn step_down_if_far(&mut self, now: Instant, out: &mut Output) {
         let waited = self.config.election_timeout_max;
@@ -80,6 +84,7 @@ impl Raft {
                 .get(node)
                 .is_some_and(|link| link.window.is_longer_than(waited))
         };
+
         if matches!(self.role, Role::Leader(_))
             && !self.membership().quorum().is_quorum(|node| !is_far(node))
         {
@@ -100,7 +105,7 @@ impl Raft {
         self.release
     }
 
-    /// For old scenarios and recordings. Otherwise a server has the newest behavior.
+    /// Makes the server behave as an earlier release did. By default, it has the newest behavior.
     #[doc(hidden)]
     pub fn set_release(&mut self, release: Release) {
         self.release = release;
@@ -115,7 +120,7 @@ impl Raft {
         }
     }
 
-    /// For a server that was decoded.
+    /// Completes a server that was decoded from a checkpoint.
     #[doc(hidden)]
     pub fn restore_release_four(&mut self, stored: ReleaseFour) {
         self.flow = stored.flow;

@@ -1,4 +1,8 @@
-//! The events and the output of release 0.3.0, and the functions that take them.
+//! The functions that a host calls, with the events and the output that they fill.
+//!
+//! These types stay as they were in release 0.3.0, so that programs keep compiling. The rest of the
+//! crate uses the "open" types in `internal`, which may grow. Each function here calls the one that
+//! does the work, and converts its output.
 
 use crate::{
     AppendRefusal, CampaignReason, ChangeRefusal, ClockJump, CommitReason, CommittedConflict,
@@ -44,7 +48,8 @@ impl Output {
         self.received.is_some() || self.installed.is_some() || self.conflict.is_some()
     }
 
-    /// Converts only the events that `call` adds.
+    /// Lends this output to `call` as the open type. Only the events that `call` adds are
+    /// converted.
     fn fill<T>(&mut self, call: impl FnOnce(&mut open::Output) -> T) -> T {
         let mut events = take(&mut self.events);
         let mut open = open::Output::from(take(self));
@@ -57,7 +62,8 @@ impl Output {
 }
 
 impl Raft {
-    /// Every input calls this first. Returns whether the clock jumped.
+    /// Tells the server the time, and returns whether its clock has jumped. Messages, deadlines,
+    /// proposals and reads do this by themselves.
     pub fn observe_clock(&mut self, now: Instant, out: &mut Output) -> bool {
         out.fill(|out| self.check_clock(now, out))
     }
@@ -89,6 +95,11 @@ impl Raft {
         out.fill(|out| self.begin_change(now, change, out))
     }
 
+    /// Handles a message from another server.
+    ///
+    /// `from` should name the sender's [`Raft::incarnation`]. A bare `NodeId` stands for the first
+    /// one, which is right only as long as that server has never lost data.
+    ///
     /// The sender need not be a member. A new server knows no members yet, and a server that lags
     /// may not know the latest ones (dissertation, section 4.2.1).
     pub fn on_message(
@@ -101,18 +112,20 @@ impl Raft {
         out.fill(|out| self.handle_message(now, from, message, out))
     }
 
-    /// Sends what the inputs since [`Output::more_inputs`] was set have left to send: one message
-    /// for each follower instead of one for each input.
+    /// Ends a batch of inputs that began with [`Output::more_inputs`]. The leader now sends one
+    /// message to each follower, instead of one for each input.
     pub fn complete(&mut self, now: Instant, out: &mut Output) {
         out.fill(|out| self.finish_inputs(now, out))
     }
 
-    /// Does nothing before the deadline.
+    /// Does what is due: starts an election, sends heartbeats, or ends waits that took too long.
+    /// Does nothing before [`Raft::deadline`].
     pub fn on_deadline(&mut self, now: Instant, out: &mut Output) {
         out.fill(|out| self.handle_deadline(now, out))
     }
 
-    /// All records up to `record` are durable. [`Output::records`] says how to count them.
+    /// Reports that all records up to `record` are durable. [`Output::records`] says how to count
+    /// them.
     pub fn on_durable(&mut self, now: Instant, record: u64, out: &mut Output) {
         out.fill(|out| self.handle_durable(now, record, out))
     }
@@ -123,14 +136,15 @@ impl Raft {
         out.fill(|out| self.begin_read(now, read, via, out))
     }
 
-    /// The host has stored the received snapshot that covers `snapshot.covers`. It replaces the
+    /// Reports that the host has stored the snapshot of [`Output::received`]. It replaces the
     /// beginning of the log, unless all of that is committed here by now.
     pub fn on_snapshot_stored(&mut self, now: Instant, snapshot: Snapshot, out: &mut Output) {
         out.fill(|out| self.handle_snapshot_stored(now, snapshot, out))
     }
 
-    /// This server's own snapshot is stored, so the log may drop the entries that it covers. It
-    /// keeps the last `trailing_entries`, so that a slow follower needs no snapshot.
+    /// Reports that the host has stored a snapshot of its own state, so the log may drop the
+    /// entries that it covers. It keeps the last `trailing_entries`, so that a slow follower needs
+    /// no snapshot.
     pub fn on_snapshot_taken(&mut self, snapshot: Snapshot, out: &mut Output) {
         out.fill(|out| self.handle_snapshot_taken(snapshot, out))
     }

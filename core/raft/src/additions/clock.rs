@@ -30,9 +30,11 @@ impl ClockRate {
     }
 }
 
+/// Measures the speed of one follower's clock, from the times in its responses.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClockReadings {
+    /// The earlier reading, with which the next one is compared.
     anchor: Option<Reading>,
     rate: Option<ClockRate>,
 }
@@ -47,7 +49,7 @@ pub(crate) struct Reading {
 }
 
 impl ClockReadings {
-    /// `None` until there are two readings far enough apart.
+    /// Returns the measured speed, or `None` until there are two readings far enough apart.
     #[must_use]
     pub fn rate(&self) -> Option<ClockRate> {
         self.rate
@@ -57,17 +59,20 @@ impl ClockReadings {
         *self = ClockReadings::default();
     }
 
+    /// Takes a reading. If it is at least `window` after the anchor, measures the speed anew.
     pub(crate) fn add(&mut self, reading: Reading, window: Duration) {
         let Some(anchor) = self.anchor else {
             self.anchor = Some(reading);
             return;
         };
+
         // Between its two readings the follower waited at least `shortest` and at most `longest`.
         let shortest = reading.sent.since(anchor.received).0;
         let longest = reading.received.since(anchor.sent).0;
         if shortest < window.0 {
             return;
         }
+
         let theirs = reading.theirs.since(anchor.theirs).0;
         let ppm = |ours: u64| {
             let ratio = u128::from(theirs) * 1_000_000 / u128::from(ours.max(1));
@@ -82,13 +87,15 @@ impl ClockReadings {
 }
 
 impl Raft {
-    /// Two readings of the follower's clock, far enough apart, show its speed.
+    /// Records the time in a follower's response. Two readings of the follower's clock, far enough
+    /// apart, show its speed.
     pub(crate) fn record_clock(&mut self, now: Instant, from: NodeId, response: &AppendResponse) {
         let window = self.config.clock_window;
         let timeout = self.config.election_timeout_max;
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
+
         let sent = leader.lease.began(response.round);
         let follower = leader
             .progress
@@ -110,7 +117,8 @@ impl Raft {
         }
     }
 
-    /// Every input calls this first. Returns whether the clock jumped.
+    /// Notes the time of an input, and corrects the timers if the clock has jumped. Returns whether
+    /// it has.
     #[doc(hidden)]
     pub fn check_clock(&mut self, now: Instant, out: &mut Output) -> bool {
         let bound = self.config.clock_jump_bound;
@@ -122,6 +130,7 @@ impl Raft {
             let late = self.deadline().map_or(Duration::ZERO, |due| now.since(due));
             (late > bound).then_some(ClockJump::Forward { late })
         };
+
         let before = std::mem::replace(&mut self.latest, now);
         if let Some(jump) = jump {
             out.events.push(Event::ClockJumped { jump });
@@ -131,7 +140,7 @@ impl Raft {
         jump.is_some()
     }
 
-    /// They say how long ago something was at most, and that is unknown now.
+    /// Forgets the lease and all measurements of time, which are wrong after a jump of the clock.
     fn forget_clock_readings(&mut self, now: Instant) {
         self.led_at = None;
         if let Role::Leader(leader) = &mut self.role {

@@ -14,12 +14,12 @@ use crate::{AppendRequest, Progress, ProgressState, Raft, Snapshot};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
-/// What a leader knows beyond [`Progress`].
+/// What a leader knows about sending to its followers, beyond their [`Progress`].
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct FlowControl {
     pub(crate) links: Links,
-    /// The one before the newest, while a follower still receives it.
+    /// The snapshot before the newest, while a follower still receives it.
     pub(crate) previous_snapshot: Option<Snapshot>,
     /// Whether the host calls [`Raft::read_ahead`].
     pub(crate) reads_ahead: bool,
@@ -28,6 +28,7 @@ pub(crate) struct FlowControl {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Links(Vec<Link>);
 
+/// What the leader knows about the network path to one follower.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Link {
@@ -52,6 +53,7 @@ pub(crate) struct Limits {
 }
 
 impl Limits {
+    /// Lowers these limits to what the link's window allows.
     pub(crate) fn within(self, window: &Window) -> Limits {
         Limits {
             bytes: self.bytes.min(window.bytes()),
@@ -66,6 +68,7 @@ impl Links {
         self.0.iter().find(|link| link.node == node)
     }
 
+    /// Returns the link to `node`, and creates it at the first call.
     pub(crate) fn of(&mut self, node: NodeId, raft: &Raft) -> &mut Link {
         let place = self.0.iter().position(|link| link.node == node);
         let place = place.unwrap_or_else(|| {
@@ -86,6 +89,7 @@ impl Links {
         self.0.retain(|link| link.node != node);
     }
 
+    /// Drops the measurements that are under way, after a jump of the clock.
     pub(crate) fn forget_times(&mut self, now: Instant) {
         for link in &mut self.0 {
             link.window.forget_heartbeat();
@@ -95,6 +99,7 @@ impl Links {
 }
 
 impl Link {
+    /// Remembers an append up to entry `last` if it is large enough to delay heartbeats.
     pub(crate) fn note_append(&mut self, last: Index, bytes: u64) {
         if bytes > self.window.message_bytes() {
             self.large = last;
@@ -103,10 +108,12 @@ impl Link {
 }
 
 impl Raft {
+    /// Returns how long messages may queue on a link: well below the election timeout.
     fn allowed_wait(&self) -> Duration {
         Duration(self.config.election_timeout_min.0 / 4)
     }
 
+    /// Returns how many appends and bytes may be in flight on a link.
     pub(crate) fn append_limits(&self, link: &Link) -> Limits {
         let config = &self.config;
         let window = &link.window;
@@ -115,6 +122,7 @@ impl Raft {
             bytes: config.inflight_bytes,
             message_bytes: config.append_bytes,
         };
+
         // At level 1, the answer to a heartbeat waits for the follower's disk, which looks like a
         // slow link.
         match self.level {
@@ -123,6 +131,7 @@ impl Raft {
         }
     }
 
+    /// Returns how many pieces and bytes of a snapshot may be in flight on a link.
     pub(crate) fn snapshot_limits(&self, link: Option<&Link>) -> Limits {
         let messages = self.config.snapshot_inflight;
         let message_bytes = self.config.snapshot_chunk_bytes;
@@ -137,7 +146,7 @@ impl Raft {
         })
     }
 
-    /// A heartbeat of a new round is about to leave.
+    /// Starts to measure the round trip of the heartbeat that is about to leave.
     pub(crate) fn time_heartbeat(&self, now: Instant, follower: &Progress, link: &mut Link) {
         if self.flow_policy().adapts_to_links() {
             link.window.time(TimedHeartbeat {
@@ -150,7 +159,8 @@ impl Raft {
         }
     }
 
-    /// Follows the handling of each answer. `before` is what the follower had stored until then.
+    /// Adapts a follower's window after its answer to `round`. `before` is how far the follower had
+    /// stored the log until this answer.
     pub(crate) fn measure_link(
         &mut self,
         now: Instant,
@@ -163,6 +173,7 @@ impl Raft {
         let Some(link) = self.flow.links.0.iter_mut().find(|link| link.node == node) else {
             return;
         };
+
         if matched > before {
             link.read_at = now;
         }
@@ -176,7 +187,7 @@ impl Raft {
         }
     }
 
-    /// Whether messages to the follower wait on its link. It then gets none that it can do without.
+    /// Tells whether the link to a follower is congested. It then gets only essential messages.
     pub(crate) fn is_late(&self, node: NodeId) -> bool {
         let link = self.flow.links.get(node);
         link.is_some_and(|link| link.window.is_late(self.latest))
@@ -212,6 +223,7 @@ impl Raft {
         })
     }
 
+    /// Returns a follower's progress if it is in the state `Replicate`.
     fn streaming(&self, node: NodeId) -> Option<&Progress> {
         self.progress(node)
             .filter(|one| matches!(one.state, ProgressState::Replicate { .. }))

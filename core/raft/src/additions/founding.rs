@@ -1,8 +1,9 @@
-//! What a host needs to tell two foundings of a cluster apart.
+//! How a follower replaces entries that stem from another **founding** of its cluster.
 //!
-//! Log Matching holds within one cluster. If its servers begin anew, they use the same terms and
-//! indexes for other entries. So a host may let the first entry name the founding, and compare
-//! these names.
+//! Log Matching holds within one cluster. If its servers begin anew with empty disks, they use the
+//! same terms and indexes for other entries. So a host may put a unique name into the first entry,
+//! and compare its own with the leader's. If they differ, it marks this server's entries as
+//! **foreign**, and they conflict with the leader's even where the terms are equal.
 
 use crate::rules::Merge;
 use crate::{AppendRefusal, Conflict, Entry, Fit, Payload, Raft};
@@ -10,18 +11,19 @@ use bytes::Bytes;
 use flotilla_types::{Index, Position};
 
 impl Raft {
-    /// If this server is elected with an empty log, its first entry has this command instead of
-    /// none.
+    /// Sets the command that names the founding. If this server is elected with an empty log, its
+    /// first entry has this command instead of none.
     pub fn set_founding_command(&mut self, command: Bytes) {
         self.founding_command = Some(command);
     }
 
-    /// The leader whose message comes next has other entries from this index on, whatever their
-    /// terms. They must not be committed here.
+    /// Marks the entries from `index` on as foreign: the leader whose message comes next has others
+    /// there, whatever their terms. They must not be committed here.
     pub fn set_foreign_from(&mut self, index: Option<Index>) {
         self.foreign_from = index;
     }
 
+    /// Returns what a new leader appends first: an empty entry, unless it founds the cluster.
     pub(crate) fn first_payload_of_term(&mut self) -> Payload {
         let command = self.founding_command.take();
         let command = command.filter(|_| self.log.last() == Position::ZERO);
@@ -57,7 +59,8 @@ impl Raft {
         (self.log.fit(previous) == Fit::Matches).then_some(conflict)
     }
 
-    /// Follows [`rules::merge`](crate::rules::merge), which compares only terms.
+    /// Corrects the answer of `rules::merge`, which compares only terms, so that foreign entries
+    /// are replaced too.
     pub(crate) fn replace_foreign(&self, merge: Merge, entries: &[Entry]) -> Merge {
         let sent = entries.iter().map(|entry| entry.position);
         let mut kept = sent.take_while(|sent| Some(*sent) != merge.first());

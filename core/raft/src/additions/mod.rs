@@ -1,4 +1,14 @@
-//! What Flotilla adds for real disks, networks and clocks.
+//! What Flotilla adds to Raft for real disks, networks and clocks.
+//!
+//! | problem | files |
+//! |---|---|
+//! | a disk has lost data | `rejoin` |
+//! | a disk is from an earlier founding of the cluster | `founding` |
+//! | a disk is slow | `slow_disk` |
+//! | a link is slow | `flow_control`, `window` |
+//! | the log does not fit into memory | `read_ahead` |
+//! | a clock jumps, or a server is paused | `clock`, `running_time` |
+//! | a leader gets nothing done | `step_down` |
 
 pub(crate) mod clock;
 pub(crate) mod flow_control;

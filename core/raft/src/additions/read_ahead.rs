@@ -9,8 +9,8 @@ use crate::internal::Output;
 use crate::{AppendRequest, Message, Progress, ProgressState, Raft};
 use flotilla_types::Index;
 
-/// The entries that a host reads at once are fewer than a real server's message could carry, by
-/// this factor.
+/// How many appends from the disk may be in flight for each one from memory. A host reads fewer
+/// entries at once than a real server's message could carry, by about this factor.
 const READS_PER_APPEND: u64 = 8;
 
 /// Entries that a host reads from its disk in one piece.
@@ -22,8 +22,7 @@ pub struct StoredEntries {
 }
 
 impl Raft {
-    /// The host will call [`Raft::read_ahead`] after each input. Otherwise entries from the disk
-    /// leave one message at a time.
+    /// Announces that the host will call [`Raft::read_ahead`] after each input.
     #[doc(hidden)]
     pub fn expect_read_ahead(&mut self) {
         self.flow.reads_ahead = self.flow_policy().helps_to_catch_up();
@@ -38,6 +37,7 @@ impl Raft {
         if !self.flow.reads_ahead || disk_only < first {
             return;
         }
+
         let stored = self.durable_last().min(self.commit);
         self.for_each_follower(|raft, follower, link| {
             // Entries from memory follow only once the reads are acknowledged, and meanwhile
@@ -52,6 +52,7 @@ impl Raft {
         });
     }
 
+    /// Fills one follower's window with appends whose entries the host must read.
     fn read_for(
         &self,
         follower: &mut Progress,
@@ -62,6 +63,7 @@ impl Raft {
         let ProgressState::Replicate { inflight } = &mut follower.state else {
             return;
         };
+
         let limits = self.append_limits(link);
         let upto = link.read_until;
         while follower.next <= upto {
@@ -70,6 +72,8 @@ impl Raft {
             {
                 return link.window.note_unsent(inflight.bytes());
             }
+
+            // Only the size of the whole piece is known, so each entry counts with the average.
             let StoredEntries { first, last, bytes } = locate(follower.next);
             let entry_bytes = bytes.div_ceil(last.since(first) + 1).max(1);
             let fitting = (limits.message_bytes / entry_bytes).clamp(1, self.config.append_entries);
@@ -78,6 +82,7 @@ impl Raft {
                 to_read,
                 ..self.append_from(follower.next, 0, 0)
             };
+
             let sent = append.previous.index.plus(to_read);
             let bytes = to_read * entry_bytes;
             follower.next = sent.next();

@@ -71,6 +71,7 @@ impl Membership {
 
 /// Every server.
 impl Raft {
+    /// Returns this server's incarnation, which the host sends along with each of its messages.
     #[must_use]
     pub fn incarnation(&self) -> Incarnation {
         self.incarnation
@@ -118,23 +119,27 @@ impl Raft {
         membership.is_voter(self.id) && !membership.counts(self.address())
     }
 
-    /// Safety doesn't need this shortcut: it only skips searches that would find no other server.
+    /// Tells whether no member is known to have lost data. Safety doesn't need this shortcut: it
+    /// only skips searches that would find no other server.
     fn knows_only_first_incarnations(&self) -> bool {
         self.heard_incarnations.is_empty() && self.membership().incarnations.is_empty()
     }
 
+    /// Tells whether this incarnation of this server has a vote in `membership`.
     pub(crate) fn has_vote_in(&self, membership: &Membership) -> bool {
         membership.counts(self.address())
     }
 
-    /// As far as this server knows. Safety doesn't need it to judge itself by its own incarnation,
-    /// because it starts no election while its vote is on hold, and so never counts itself.
+    /// Returns the voters whose votes are on hold, as far as this server knows. Safety doesn't need
+    /// it to judge itself by its own incarnation, because it starts no election while its vote is
+    /// on hold, and so never counts itself.
     #[must_use]
     pub fn votes_on_hold(&self) -> Vec<NodeId> {
         let membership = self.membership();
         if self.knows_only_first_incarnations() {
             return Vec::new();
         }
+
         let on_hold = |node: &NodeId| {
             let node = *node;
             let incarnation = self.incarnation_of(node);
@@ -159,8 +164,8 @@ impl Raft {
         self.too_many_votes_on_hold_besides(&|_| false)
     }
 
-    /// The same, if some servers are known to have their votes. A log that lags lacks the entries
-    /// that restored them.
+    /// Like `too_many_votes_on_hold`, but `has_vote` names servers that are known to have their
+    /// votes. A log that lags lacks the entries that restored them.
     #[doc(hidden)]
     #[must_use]
     pub fn too_many_votes_on_hold_besides(&self, has_vote: &dyn Fn(NodeId) -> bool) -> bool {
@@ -172,6 +177,7 @@ impl Raft {
             let judges_others = !follows && !self.is_vote_on_hold();
             on_hold.retain(|node| *node == self.id || (judges_others && !has_vote(*node)));
         }
+
         let quorum = self.membership().quorum();
         !on_hold.is_empty()
             && quorum
@@ -196,12 +202,15 @@ impl Raft {
                 .push(Event::FormerIncarnationRefused { from, known });
             return false;
         }
+
         if from.incarnation != known {
             self.heard_incarnations
                 .retain(|address| address.node != from.node);
             self.heard_incarnations.push(from);
             self.heard_incarnations.sort();
         }
+
+        // The sender has lost data since this server last heard from it.
         if from.incarnation > known {
             out.events.push(Event::IncarnationHeard {
                 from,
@@ -243,6 +252,7 @@ impl Raft {
         if last >= matched || round <= known.matched_round || is_ignored {
             return false;
         }
+
         let incarnation = self.incarnation_of(node);
         let follower = Address { node, incarnation };
         out.events.push(Event::AcknowledgedEntriesLost {
@@ -250,6 +260,8 @@ impl Raft {
             matched,
             last,
         });
+
+        // The leader acts as if it had heard from the next incarnation already.
         let incarnation = Incarnation(incarnation.0.saturating_add(1));
         self.heard_incarnations
             .retain(|address| address.node != node);
@@ -259,9 +271,9 @@ impl Raft {
         true
     }
 
-    /// What an older incarnation acknowledged says nothing about the new one, which would never get
-    /// those entries again. Safety doesn't need this: they are committed before the vote is
-    /// restored.
+    /// Forgets how far a follower's log matches. What an older incarnation acknowledged says
+    /// nothing about the new one, which would never get those entries again. Safety doesn't need
+    /// this: they are committed before the vote is restored.
     fn reset_progress(&mut self, now: Instant, node: NodeId) {
         let next = self.log.last().index.next();
         let Role::Leader(leader) = &mut self.role else {
@@ -278,7 +290,7 @@ impl Raft {
     }
 }
 
-/// Whether only a candidate or a leader sends this.
+/// Tells whether only a candidate or a leader sends this message, which shows that it has a vote.
 fn needs_own_vote(message: &Message) -> bool {
     match message {
         Message::PreVoteRequest(_)
@@ -315,6 +327,8 @@ impl Raft {
         if self.knows_only_first_incarnations() {
             return None;
         }
+
+        // The first entry names a new incarnation, and keeps its vote on hold.
         let membership = self.membership();
         let voters = membership.voters.iter().chain(&membership.outgoing);
         let lost = voters.copied().filter_map(|node| {
@@ -326,6 +340,7 @@ impl Raft {
             return Some(membership.with_vote_on_hold(address));
         }
 
+        // The second entry restores the vote of a server that has caught up.
         let waits = |member: &&MemberIncarnation| {
             !member.has_vote && membership.is_voter(member.address.node)
         };

@@ -12,7 +12,8 @@ use crate::{ClockJump, LeaderStickiness, Raft, Role, StickinessReason};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Instant, KnownBug};
 
-/// In `election_timeout_min`. Each pause takes the span of at most one from the count.
+/// How many short timers fit into `election_timeout_min`. With each pause, the server fails to
+/// count at most one of them as running time.
 const SHORT_TIMERS: u64 = 16;
 
 impl Raft {
@@ -25,7 +26,8 @@ impl Raft {
             && !self.has_mutant(KnownBug::LateTimerRestarts)
     }
 
-    /// `before` is the time of the last input before the jump.
+    /// Adjusts all timeouts after a jump of the clock. `before` is the time of the last input
+    /// before the jump.
     pub(crate) fn correct_waits(&mut self, before: Instant, jump: ClockJump, out: &mut Output) {
         let now = self.latest;
         if !self.continues_waits_after(jump) {
@@ -34,6 +36,8 @@ impl Raft {
             self.move_waits(|_| now);
             return self.reset_election_timer(now);
         }
+
+        // Every timeout moves by the time that the server may not have run.
         let skipped = now.since(before);
         self.short_timers_until = Some(now + self.config.election_timeout_max);
         self.move_waits(|began| began + skipped);
@@ -48,7 +52,7 @@ impl Raft {
         });
     }
 
-    /// Gives each wait of a fixed length a new beginning.
+    /// Moves the start of each timeout of a fixed length. `moved` maps an old start to the new one.
     fn move_waits(&mut self, moved: impl Fn(Instant) -> Instant) {
         let end = |end: Instant, length: Duration| moved(end - length) + length;
         self.stickiness = LeaderStickiness {
@@ -57,6 +61,7 @@ impl Raft {
         };
         let abstention = self.abstention();
         self.abstains_until = (self.abstains_until).map(|until| end(until, abstention));
+
         match &mut self.role {
             Role::Leader(leader) => {
                 if let Some(hand_over) = &mut leader.hand_over {
@@ -72,7 +77,8 @@ impl Raft {
         }
     }
 
-    /// Nothing happens at this deadline, except that the server sees that it still runs.
+    /// Returns the end of the next short timer, if a timer was late recently. Nothing happens at
+    /// this deadline, except that the server sees that it still runs.
     pub(crate) fn short_timer(&self) -> Option<Instant> {
         let span = Duration(self.config.election_timeout_min.0 / SHORT_TIMERS);
         let until = self.short_timers_until?;

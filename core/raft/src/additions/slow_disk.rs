@@ -1,8 +1,10 @@
-//! From level 2 on, a slow disk causes no election, and prevents none.
+//! How a slow disk is kept from causing elections, and from preventing them.
 //!
 //! A follower answers a heartbeat before its log is stored. No election timer ends while a vote is
 //! being stored, and a candidate waits as much longer as votes take. The time for which a follower
 //! sticks to its leader stays the same, and so does the lease.
+//!
+//! All this applies from level 2 on. A cluster's level says which features all its servers have.
 
 use crate::message::{AppendOutcome, AppendResponse, Message};
 use crate::output::Output;
@@ -28,7 +30,7 @@ pub(crate) struct VoteTimes {
 }
 
 impl VoteTimes {
-    /// The server has not run for so long.
+    /// Leaves a `span` in which the server did not run out of the measurements.
     pub(crate) fn skip(&mut self, span: Duration) {
         self.storing_since = self.storing_since.map(|since| since + span);
         self.asked = self.asked.map(|(term, at)| (term, at + span));
@@ -36,13 +38,15 @@ impl VoteTimes {
 }
 
 impl Raft {
-    /// The level that the cluster has reached. At level 1, servers behave as release 0.1.0 does.
+    /// Sets the level that the cluster has reached, which says what all its servers understand. A
+    /// new cluster should use `Level::NEWEST`. At the default, level 1, servers behave as release
+    /// 0.1.0 does.
     pub fn set_level(&mut self, level: Level) {
         self.level = level;
     }
 
-    /// Confirms the round of a heartbeat at once if `response` must wait. Returns whether an answer
-    /// that waits already says the same about the log.
+    /// Answers a heartbeat with `Storing` at once, if `response` must wait for the disk. Returns
+    /// whether `response` can be dropped, because a waiting one says the same about the log.
     pub(crate) fn confirm_heartbeat(
         &self,
         leader: NodeId,
@@ -56,12 +60,14 @@ impl Raft {
         {
             return false;
         }
+
         let storing = AppendResponse {
             outcome: AppendOutcome::Storing,
             ..response.clone()
         };
         out.messages
             .push((leader, Message::AppendResponse(storing)));
+
         matches!(
             (durability.waiting_messages().last(), &response.outcome),
             (Some((_, _, Message::AppendResponse(waiting))), AppendOutcome::Accepted { .. })
@@ -69,6 +75,7 @@ impl Raft {
         )
     }
 
+    /// Starts to measure how long the disk takes to store a vote.
     pub(crate) fn note_vote(&mut self, now: Instant) {
         if self.level > Level::ONE {
             self.vote_times.storing_since = Some(now);
@@ -79,13 +86,16 @@ impl Raft {
         self.vote_times.storing_since.is_some()
     }
 
-    /// The election begins only now, when the vote or the requests for votes leave.
+    /// Restarts the election timer if a vote has just become durable. The election begins only now,
+    /// when the vote or the requests for votes leave.
     pub(crate) fn note_stored_vote(&mut self, now: Instant) {
         let is_stored = self.durability.has_stored(After::HardState);
         let Some(since) = self.vote_times.storing_since.take_if(|_| is_stored) else {
             return;
         };
         self.reset_election_timer(now);
+
+        // The voters' disks are probably as slow as this one, so a candidate waits longer.
         if let Role::Candidate(candidate) = &mut self.role {
             let took = now
                 .since(since)
@@ -100,7 +110,8 @@ impl Raft {
         }
     }
 
-    /// The voter's disk may be slower than this server's.
+    /// Measures a vote that came after the election was over, so that the next election waits
+    /// longer. The voter's disk may be slower than this server's.
     pub(crate) fn note_late_vote(&mut self, now: Instant) {
         if let Some((_, at)) = self.vote_times.asked.filter(|(term, _)| *term == self.term) {
             self.vote_times.late = now.since(at);

@@ -15,7 +15,7 @@ impl Raft {
     /// Ends this leadership, and lets the others elect a successor. The server still votes. Later
     /// it campaigns again, because its log may be the only one that can win.
     ///
-    /// Its lease ends here, and its followers stick to it for as long as ever.
+    /// Its lease ends at once. Its followers still refuse to vote for the usual election timeout.
     #[doc(hidden)]
     pub fn step_down(&mut self, now: Instant, out: &mut Output) {
         if let Role::Leader(_) = self.role {
@@ -27,6 +27,7 @@ impl Raft {
         }
     }
 
+    /// Returns for how long a former leader starts no election.
     pub(crate) fn abstention(&self) -> Duration {
         self.config.election_timeout_max.times(ABSTAINS)
     }

@@ -8,19 +8,23 @@
 use flotilla_types::{Duration, Index, Instant};
 use serde::{Deserialize, Serialize};
 
+/// The window of a link that has not been measured yet.
 const FIRST_BYTES: u64 = 64 << 10;
 const MIN_BYTES: u64 = 8 << 10;
-/// It takes 33 ms at 1 Mbit/s.
+/// The lowest limit for the size of a message. Such a message takes 33 ms at 1 Mbit/s.
 const MIN_MESSAGE_BYTES: u64 = 4 << 10;
 
+/// The window of one link, and the measurements that it is based on.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Window {
+    /// How many bytes may be in flight.
     bytes: u64,
     /// How long messages may wait on the link.
     allowed_wait: Duration,
     /// The round trip while nothing waits.
     shortest: Option<Duration>,
+    /// The round trip that was measured last.
     latest: Duration,
     /// The two latest round trips of heartbeats that had the link to themselves.
     alone: [Duration; 2],
@@ -32,6 +36,7 @@ pub(crate) struct Window {
     keeps_up: Option<bool>,
 }
 
+/// The heartbeat whose round trip is being measured.
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct TimedHeartbeat {
@@ -87,6 +92,7 @@ impl Window {
         1 + 2 * self.shortest().0 / self.allowed_wait.0
     }
 
+    /// Returns how large one message may be, so that several fit into the window.
     pub(crate) fn message_bytes(&self) -> u64 {
         (self.bytes / (self.messages() + 1)).max(MIN_MESSAGE_BYTES)
     }
@@ -104,47 +110,52 @@ impl Window {
         self.latest.max(waited.unwrap_or_default()) > self.longest_allowed()
     }
 
-    /// More is left to send behind `in_flight` bytes. If these are few, another limit is the cause.
+    /// Notes that more is left to send behind `in_flight` bytes. If these are few, another limit is
+    /// the cause, and the window need not grow.
     pub(crate) fn note_unsent(&mut self, in_flight: u64) {
         self.was_too_small |= in_flight >= self.bytes / 4;
     }
 
-    /// Does nothing while an earlier one has no answer.
+    /// Starts to time a heartbeat, unless an earlier one has no answer yet.
     pub(crate) fn time(&mut self, heartbeat: TimedHeartbeat) {
         self.timed.get_or_insert(heartbeat);
     }
 
-    /// The timed heartbeat, if an answer that names `round` follows it. A later round also does, if
-    /// it was lost.
+    /// Returns the timed heartbeat if `round` is its round, or a later one in case it was lost.
     pub(crate) fn answered_by(&self, round: u64) -> Option<TimedHeartbeat> {
         self.timed.filter(|timed| timed.round <= round)
     }
 
-    /// The clock has jumped, or the timed heartbeat is about a snapshot that the leader no longer
-    /// sends.
+    /// Stops timing the heartbeat, because the clock has jumped, or because it followed a snapshot
+    /// that the leader no longer sends.
     pub(crate) fn forget_heartbeat(&mut self) {
         self.timed = None;
     }
 
-    /// The follower answers `round`, and has stored the log up to `matched`. Returns whether the
-    /// window shrinks.
+    /// Adapts the window when the follower answers `round`, and has stored the log up to `matched`.
+    /// Returns whether the window shrinks.
     pub(crate) fn on_answer(&mut self, now: Instant, round: u64, matched: Index) -> bool {
         let Some(timed) = self.timed.take_if(|timed| timed.round <= round) else {
             return false;
         };
+
         self.keeps_up = self.last_before.map(|last| last <= matched);
         self.last_before = Some(timed.last);
         self.latest = now.since(timed.sent_at);
         if timed.is_alone {
             self.alone = [self.alone[1], self.latest];
         }
-        // If the smallest window doesn't help, the way itself has become longer.
+
+        // If the smallest window doesn't help, the network path itself has become longer.
         let is_shortest = timed.is_alone
             || self.shortest.is_none_or(|known| self.latest < known)
             || (self.bytes == MIN_BYTES && self.latest > self.longest_allowed());
         if is_shortest {
             self.shortest = Some(self.latest);
         }
+
+        // The time beyond the shortest round trip was spent in a queue. If that is too long, the
+        // window shrinks in proportion, but at most by half.
         let before = self.bytes;
         let waited = self.latest.0 - self.shortest().0;
         if waited > self.allowed_wait.0 {

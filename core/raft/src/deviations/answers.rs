@@ -156,6 +156,7 @@ impl Raft {
         if !self.has_mutant(bug) {
             return answer;
         }
+
         let mut sent = entries.iter().map(|entry| entry.position);
         let Some(from) = sent.find(|sent| sent.index > self.log.base().index) else {
             return Merge::KeepAll;
@@ -165,6 +166,7 @@ impl Raft {
         if first > last {
             return Merge::AppendFrom(from);
         }
+
         if answer.first().is_none_or(|right| first < right.index) {
             out.report_bug(bug, BugEffect::MatchingEntriesRemoved { first, last });
         }

@@ -34,7 +34,7 @@ open! {
             leader: NodeId,
             despite: AppendRefusal,
         },
-        /// The entries are the leader's, too.
+        /// A follower removed entries that the leader has too.
         MatchingEntriesRemoved {
             first: Index,
             last: Index,
@@ -77,7 +77,7 @@ open! {
             successor: NodeId,
         },
         MembersChangedAtOnce,
-        /// These entries may contradict the leader's.
+        /// These entries stayed after a snapshot, although they may contradict the leader's.
         SuffixKept {
             first: Index,
             last: Index,

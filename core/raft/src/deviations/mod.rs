@@ -1,5 +1,8 @@
-//! Deliberate deviations from Raft's rules, with which the playground shows why each rule is
-//! needed.
+//! Deliberate deviations from Raft, with which the playground shows why each rule is needed.
+//!
+//! There are two kinds: known bugs (`mutants`), and rules that a reader has written (`own_rules`).
+//! Both change the answers of Raft's rules in `answers`, which is the place to start. Without the
+//! feature `mutants` of `flotilla-types`, neither can be switched on.
 
 pub(crate) mod answers;
 pub(crate) mod bug_effect;

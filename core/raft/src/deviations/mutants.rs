@@ -1,9 +1,9 @@
-//! What the known bugs change (see [`KnownBug`]).
+//! The known bugs: mistakes that the playground and the tests can switch on (see [`KnownBug`]).
 //!
-//! No bug stands inside a rule. A function `bug_*` gets a rule's input or its answer, and returns
-//! it unchanged unless its bug is on. One that returns a `bool` is false without its bug. A bug
-//! reports what it did wrong as a `BugEffect`. In a build without the feature `mutants`, no bug is
-//! ever on.
+//! No bug stands inside a rule. Those that change a rule's answer are reached through `answers.rs`.
+//! The others change what a server stores or sends, so a handler calls them at that place. Without
+//! its bug, a function `bug_*` returns its argument unchanged, or false, or nothing. A bug reports
+//! what it did wrong as a `BugEffect`.
 
 use crate::internal::{BugEffect, Event, Output};
 use crate::paper::reads::Reader;
@@ -16,14 +16,15 @@ use crate::{
 use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 
 impl Raft {
+    /// Switches known bugs and readers' rules on.
     #[must_use]
     pub fn with_mutants(mut self, mutants: Mutants) -> Raft {
         self.mutants = mutants;
         self
     }
 
-    /// For a server that was decoded, or that a simulation takes over. Timers that run keep their
-    /// ends.
+    /// Replaces the settings and the known bugs of a server that was decoded, or that a simulation
+    /// takes over. Running timers keep their ends.
     pub fn configure(&mut self, config: std::sync::Arc<crate::Config>, mutants: Mutants) {
         self.config = config;
         self.mutants = mutants;
@@ -50,12 +51,13 @@ impl Raft {
         self.has_mutant(bug)
     }
 
-    /// Known bugs break invariants that are asserted otherwise.
+    /// Tells whether the server follows Raft's rules. Some invariants can be asserted only then.
     pub(crate) fn has_no_mutants(&self) -> bool {
         !self.mutants.any()
     }
 
-    /// Changes a message that waited for the disk, as it leaves.
+    /// Sends an acknowledgement that waited for the disk to the present leader, in the present
+    /// term, although it was made for an earlier one.
     pub(crate) fn bug_readdressing(
         &self,
         to: NodeId,
@@ -149,7 +151,7 @@ impl Raft {
         }
     }
 
-    /// The vote that goes to the disk.
+    /// Returns the vote to store, which the bug leaves out.
     pub(crate) fn bug_forgetting_vote(
         &self,
         vote: Option<NodeId>,
@@ -179,7 +181,8 @@ impl Raft {
 
 /// The log.
 impl Raft {
-    /// What is left of the refusal of an append. Also reports an append of an older `term`.
+    /// Returns the refusal of an append, unless a bug ignores it. Also reports an append of an
+    /// older `term`.
     pub(crate) fn bug_accepting(
         &self,
         leader: NodeId,
@@ -191,6 +194,7 @@ impl Raft {
             let effect = || BugEffect::OlderLeaderFollowed { leader, term };
             self.acts(KnownBug::AcceptsLowerTerm, effect, out);
         }
+
         let why = refusal?;
         let effect = || BugEffect::Appended {
             leader,
@@ -212,7 +216,7 @@ impl Raft {
         self.durable_last() < last && self.acts(KnownBug::OverwrittenCountsAsStored, effect, out)
     }
 
-    /// How far a follower takes its log for the leader's when it answers.
+    /// Returns the index that a follower acknowledges: `matched`, or with the bug its whole log.
     pub(crate) fn bug_acknowledging_uncompared(&self, matched: Index, out: &mut Output) -> Index {
         let index = self.log.last().index;
         let effect = || BugEffect::AcknowledgedUncompared { index, matched };
@@ -242,6 +246,7 @@ impl Raft {
     pub(crate) fn bug_committing(&mut self, right: Commit, out: &mut Output) -> Commit {
         let miscounts = self.first_on([KnownBug::LearnerCounted, KnownBug::LeaderCountsUnsynced]);
         let mut decision = miscounts.and_then(|_| self.miscounted()).unwrap_or(right);
+
         if let Commit::OlderTerm(entry) = decision {
             let effect = || BugEffect::CommittedOlderTerm { entry };
             if self.acts(KnownBug::CommitsOlderTerms, effect, out) {
@@ -249,6 +254,7 @@ impl Raft {
                 decision = Commit::UpTo(entry.index);
             }
         }
+
         if let Some(bug) = miscounts
             && let Commit::UpTo(index) = decision
             && self.membership().quorum().committed(self.counted_copies()) < index
@@ -366,7 +372,8 @@ impl Raft {
         self.has_mutant(mutant)
     }
 
-    /// From when a lease counts. Only a leader's first one is reported, though all are too long.
+    /// Returns from when a lease counts: from when its round was `sent`, or with the bug from the
+    /// answer. Only a leader's first lease is reported, though all are too long.
     pub(crate) fn bug_starting_lease(
         &self,
         sent: Instant,
@@ -383,7 +390,7 @@ impl Raft {
         }
     }
 
-    /// How long a lease lasts.
+    /// Returns how long a lease lasts. The bug leaves no margin for clocks that drift.
     pub(crate) fn bug_ignoring_drift(&self, lasts: Duration) -> Duration {
         match self.has_mutant(KnownBug::DriftIgnored) {
             true => self.config.election_timeout_min,

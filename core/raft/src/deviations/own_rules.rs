@@ -1,7 +1,9 @@
-//! Where a reader's expression decides in place of Raft (see [`Rules`](flotilla_types::Rules)).
+//! Readers' rules: expressions that someone has typed into the playground, to decide votes, appends
+//! or commits in place of Raft (see [`Rules`](flotilla_types::Rules)).
 //!
-//! Each function here asks both, and returns a [`RuleDecision`] only if they differ. So a right
-//! rule gives the run of Raft itself, event for event.
+//! Each function `readers_*` asks the expression and Raft's own rule, and returns a
+//! [`RuleDecision`] only if they differ. So a right rule gives the run of Raft itself, event for
+//! event.
 
 use crate::internal::{Event, Output};
 use crate::rules::{self, Ask, Commit, MessageTerm, Voter};
@@ -19,6 +21,7 @@ pub struct RuleDecision {
     pub values: Vec<u64>,
 }
 
+/// What a reader's rule was asked to decide.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum RuleQuestion {
     PreVote { candidate: NodeId },
@@ -27,6 +30,7 @@ pub enum RuleQuestion {
     Commit { index: Index },
 }
 
+/// What a reader's rule has answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum RuleAnswer {
     Yes,
@@ -75,7 +79,7 @@ impl RuleDecision {
 }
 
 impl Output {
-    /// Returns whether the server does what it was asked.
+    /// Reports the decision as an event. Returns whether it is a yes that the server can carry out.
     pub(crate) fn report_decision(&mut self, decision: RuleDecision) -> bool {
         let agrees = decision.answer == RuleAnswer::Yes;
         self.events.push(Event::RuleDiffers(decision));
@@ -84,9 +88,9 @@ impl Output {
 }
 
 impl Raft {
-    /// The rule replaces the reasons of the Raft paper's figure 2. Sticking to a leader, a vote on
-    /// hold and a tie still come first. A pre-vote is judged as the vote that the candidate would
-    /// ask for next.
+    /// Asks the reader's rule for a vote. The rule replaces the reasons of the Raft paper's figure
+    /// 2. Sticking to a leader, a vote on hold and a tie still come first. A pre-vote is judged as
+    /// the vote that the candidate would ask for next.
     pub(crate) fn readers_vote(&self, me: &Voter, ask: &Ask) -> Option<RuleDecision> {
         let rule = self.mutants.rules().get(RuleKind::Vote)?;
         rules::stick_to_leader(me, ask).ok()?;
@@ -124,6 +128,7 @@ impl Raft {
         (grants != raft_grants).then(|| RuleDecision::new(question, grants, &values))
     }
 
+    /// Asks the reader's rule whether to accept an append.
     pub(crate) fn readers_append(
         &self,
         leader: NodeId,
@@ -157,6 +162,8 @@ impl Raft {
         if accepts == raft_accepts {
             return None;
         }
+
+        // No server can follow a rule that leaves a gap, or replaces a committed entry.
         let mut decision = RuleDecision::new(RuleQuestion::Append { leader }, accepts, &values);
         if accepts && let Some(conflict) = self.committed_conflict(leader, request) {
             let index = conflict.held.index;
@@ -168,8 +175,9 @@ impl Raft {
         Some(decision)
     }
 
-    /// The decision about the last entry on which the two differ, and the index that the rule
-    /// commits. During joint consensus, the rule must hold for the old and for the new voters.
+    /// Asks the reader's rule about each uncommitted entry, newest first, until it commits one.
+    /// Returns the first decision that differs from Raft's, and the new commit index. During joint
+    /// consensus, the rule must hold for the old and for the new voters.
     pub(crate) fn readers_commit(&self) -> Option<(RuleDecision, Index)> {
         let rule = self.mutants.rules().get(RuleKind::Commit)?;
         let me = self.leading()?;
@@ -204,6 +212,7 @@ impl Raft {
             if rule.holds(&seen) && !quorum.outgoing.is_empty() {
                 seen = values(quorum.outgoing);
             }
+
             let commits = rule.holds(&seen);
             if first_difference.is_none() && commits != raft_commits(index) {
                 let question = RuleQuestion::Commit { index };

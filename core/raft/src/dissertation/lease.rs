@@ -18,16 +18,18 @@ use std::collections::VecDeque;
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Lease {
+    /// The number of the newest round.
     pub(crate) round: u64,
-    /// Oldest first.
+    /// When each of the latest rounds began, oldest first.
     began: VecDeque<(u64, Instant)>,
     /// When the newest round began that a quorum has answered.
     confirmed: Option<Instant>,
-    /// No lease for the rest of the term.
+    /// Whether the leader has given up its lease for the rest of the term.
     forfeited: bool,
 }
 
-/// Answers to older rounds do not renew the lease. That is always safe.
+/// How many rounds a leader remembers. Answers to older rounds do not renew the lease. That is
+/// always safe.
 const REMEMBERED_ROUNDS: usize = 256;
 
 impl Lease {
@@ -39,7 +41,7 @@ impl Lease {
         self.began.push_back((self.round, now));
     }
 
-    /// `None` if the round is no longer remembered.
+    /// Returns when a round began, or `None` if it is no longer remembered.
     pub(crate) fn began(&self, round: u64) -> Option<Instant> {
         let (first, _) = self.began.front()?;
         let place = usize::try_from(round.checked_sub(*first)?).ok()?;
@@ -56,7 +58,7 @@ impl Lease {
         newest <= self.confirmed
     }
 
-    /// Times measured before a clock jump mean nothing.
+    /// Ends the lease and forgets all times, which mean nothing after a jump of the clock.
     pub(crate) fn reset(&mut self) {
         self.confirmed = None;
         self.began.clear();
@@ -79,6 +81,9 @@ impl Raft {
         if lease.is_newest() {
             return;
         }
+
+        // The newest round that a majority has answered is found like the newest entry that a
+        // majority has stored, so rounds pass as indexes here.
         let on_hold = self.votes_on_hold();
         let answered = |node: NodeId| {
             if node == self.id {
@@ -89,6 +94,7 @@ impl Raft {
             Index(counted.map_or(0, |one| one.round))
         };
         let Index(round) = self.membership().quorum().reached_by_majority(answered);
+
         let Some(sent) = lease.began(round).filter(|at| Some(*at) > lease.confirmed) else {
             return;
         };
@@ -98,6 +104,7 @@ impl Raft {
         }
     }
 
+    /// Returns what the rule needs to know about the lease, or `None` unless this server leads.
     fn lease(&self) -> Option<rules::Lease> {
         let Role::Leader(Leader { lease, .. }) = &self.role else {
             return None;

@@ -18,6 +18,7 @@ use crate::{
 use flotilla_types::{Instant, Level, NodeId};
 use std::sync::Arc;
 
+/// Puts a request into the form that the rules take.
 pub(crate) fn ask_for_pre_vote(candidate: NodeId, request: &PreVoteRequest) -> Ask {
     Ask {
         candidate,
@@ -29,8 +30,8 @@ pub(crate) fn ask_for_pre_vote(candidate: NodeId, request: &PreVoteRequest) -> A
 }
 
 impl Raft {
-    /// No server's term changes, so a server that can't win disturbs no leader, however often it
-    /// asks.
+    /// Asks all voters for their pre-votes. No server's term changes, so a server that can't win
+    /// disturbs no leader, however often it asks.
     pub(crate) fn become_pre_candidate(
         &mut self,
         now: Instant,
@@ -43,6 +44,7 @@ impl Raft {
         self.role = Role::PreCandidate(PreCandidate { votes, timer });
         let term = self.term.next();
         out.events.push(Event::BecamePreCandidate { term, why });
+
         let request = PreVoteRequest {
             term: self.term,
             last: self.log.last(),
@@ -51,9 +53,12 @@ impl Raft {
             out.messages
                 .push((voter, Message::PreVoteRequest(request.clone())));
         }
+
+        // Its own pre-vote counts at once, because nothing has to be stored.
         self.count_pre_vote(now, self.id, true, out);
     }
 
+    /// Says whether this server would vote for the candidate. Its state does not change.
     pub(crate) fn on_pre_vote_request(
         &mut self,
         now: Instant,
@@ -85,8 +90,9 @@ impl Raft {
         self.send_after(After::HardState, candidate, response, out);
     }
 
-    /// A server breaks a tie only while it waits for the other's answer. Otherwise one that
-    /// can't win could keep another from winning.
+    /// Tells whether the rule for a tie applies between this server and `other`. It does only while
+    /// this server waits for the other's answer. Otherwise one that can't win could keep another
+    /// from winning.
     pub(crate) fn breaks_tie_with(&self, other: NodeId) -> bool {
         let Role::PreCandidate(pre_candidate) = &self.role else {
             return false;
@@ -97,6 +103,7 @@ impl Raft {
             && pre_candidate.votes.iter().all(|(voter, _)| *voter != other)
     }
 
+    /// Counts each voter's first answer. A voter that may have lost data counts as a no.
     pub(crate) fn on_pre_vote_response(
         &mut self,
         now: Instant,
@@ -116,11 +123,13 @@ impl Raft {
         }
     }
 
+    /// Records one answer, and starts the real election if the server would win it.
     fn count_pre_vote(&mut self, now: Instant, from: NodeId, granted: bool, out: &mut Output) {
         let membership = Arc::clone(self.membership());
         let Role::PreCandidate(pre_candidate) = &mut self.role else {
             return;
         };
+
         pre_candidate.votes.push((from, granted));
         let votes = granted_by(&pre_candidate.votes);
         out.events.push(Event::PreVoteCounted {

@@ -27,12 +27,13 @@ pub enum StickinessReason {
     ClockJumped,
 }
 
-/// The newest sign that a server knew what was committed.
+/// The last time at which a server was in touch with its cluster. It shows how stale the server's
+/// data may be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Contact {
     /// It heard from this leader.
     Leader { leader: NodeId, ago: Duration },
-    /// It led: then it sent the newest round that a majority has answered.
+    /// It was the leader, and sent a round of heartbeats that a majority has answered.
     Majority { ago: Duration },
     /// It has heard from no leader since it started.
     NoneSinceStart,
@@ -41,6 +42,7 @@ pub enum Contact {
 }
 
 impl Raft {
+    /// Returns when this server last heard from a leader, or led a majority, whichever is later.
     #[must_use]
     pub fn last_contact(&self, now: Instant) -> Contact {
         let led = match &self.role {
@@ -48,6 +50,7 @@ impl Raft {
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => self.led_at,
         };
         let heard_at = self.stickiness.until - self.config.election_timeout_min;
+
         match (self.stickiness.why, led) {
             (StickinessReason::HeardFrom { leader }, led)
                 if led.is_none_or(|led| led < heard_at) =>

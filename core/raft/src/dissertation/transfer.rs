@@ -37,12 +37,14 @@ impl Raft {
             leader.hand_over = Some(HandOver { to, until, asked });
         }
         out.events.push(Event::TransferStarted { to });
+
         self.advance_hand_over(out);
         self.replicate(now, out);
         self.assert_invariants();
         Ok(to)
     }
 
+    /// Checks that `to` can take over. Without `to`, picks the voter with the most complete log.
     fn choose_successor(&self, to: Option<NodeId>) -> Result<NodeId, TransferRefusal> {
         let Role::Leader(leader) = &self.role else {
             return Err(TransferRefusal::NotLeader);
@@ -50,6 +52,7 @@ impl Raft {
         if let Some(hand_over) = &leader.hand_over {
             return Err(TransferRefusal::InProgress { to: hand_over.to });
         }
+
         let mut voters = self.membership().voters.clone();
         let on_hold = self.votes_on_hold();
         voters.retain(|voter| !on_hold.contains(voter));
@@ -58,6 +61,7 @@ impl Raft {
             let best = followers.max_by_key(|progress| (progress.matched, progress.heard_at));
             best.map(|progress| progress.node)
         };
+
         match to {
             Some(to) if to == self.id => Err(TransferRefusal::LeadsAlready),
             Some(to) if !voters.contains(&to) => Err(TransferRefusal::NotAVoter { node: to }),
@@ -125,6 +129,7 @@ impl Raft {
         }
     }
 
+    /// Gives up a transfer that has taken too long, so that the leader accepts proposals again.
     pub(crate) fn expire_hand_over(&mut self, now: Instant, out: &mut Output) {
         let Role::Leader(leader) = &mut self.role else {
             return;
@@ -136,6 +141,7 @@ impl Raft {
         }
     }
 
+    /// Starts an election at once, because the leader asks this server to take over.
     pub(crate) fn on_timeout_now(&mut self, now: Instant, leader: NodeId, out: &mut Output) {
         match &self.role {
             Role::Follower(_) | Role::PreCandidate(_) if self.may_campaign() => {
@@ -146,6 +152,7 @@ impl Raft {
         }
     }
 
+    /// Returns the successor, while this leader hands over leadership.
     #[must_use]
     pub fn handing_over_to(&self) -> Option<NodeId> {
         match &self.role {

@@ -37,7 +37,8 @@ impl Raft {
         }
     }
 
-    /// A majority has this entry of an older term. Returns whether that is new to the leader.
+    /// Remembers that a majority has this entry of an older term, so that it is reported only once.
+    /// Returns whether that is new to the leader.
     pub(crate) fn note_older_entry(&mut self, entry: Position) -> bool {
         let Role::Leader(leader) = &mut self.role else {
             return false;
@@ -47,7 +48,8 @@ impl Raft {
         is_new
     }
 
-    /// How far each server's copy of the log counts: not at all, while its vote is on hold.
+    /// Returns a function that says how far each server's copy of the log counts. The copy of a
+    /// server that may have lost data does not count at all.
     pub(crate) fn counted_copies(&self) -> impl Fn(NodeId) -> Index {
         let on_hold = self.votes_on_hold();
         move |node| match node == self.id || !on_hold.contains(&node) {
@@ -65,7 +67,9 @@ impl Raft {
             .map_or(Index::ZERO, |follower| follower.matched)
     }
 
+    /// Commits the entries up to `held`, which a majority has stored.
     fn commit_as_leader(&mut self, now: Instant, held: Index, out: &mut Output) {
+        // The event shows which copies made the majority.
         let membership = self.membership();
         let matched = match out.level {
             EventLevel::All => {
@@ -82,6 +86,8 @@ impl Raft {
             needed_of_old: (membership.is_joint())
                 .then(|| majority(membership.outgoing.len()) as u64),
         };
+
+        // The committed entries make room for new proposals.
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
@@ -92,11 +98,13 @@ impl Raft {
             let bytes = committed.map(|entry| entry.payload.len()).sum();
             leader.uncommitted_bytes.saturating_sub(bytes)
         };
+
+        // Reads may have waited for the first commit of this term.
         self.raise_commit(held, || why, out);
         self.begin_read_round(now, out);
     }
 
-    /// The leader has committed up to `commit`, and this log matches its own up to `matched`.
+    /// Acts on the answer of [`rules::follower_commit`]. `commit` is the leader's commit index.
     pub(crate) fn follow_commit(
         &mut self,
         answer: Follow,
@@ -112,6 +120,7 @@ impl Raft {
         }
     }
 
+    /// Raises the commit index, and reports why. It never lowers the index.
     pub(crate) fn raise_commit(
         &mut self,
         to: Index,

@@ -9,8 +9,7 @@ use crate::{Persist, Raft, Snapshot};
 use flotilla_types::{Index, Instant, Position};
 
 impl Raft {
-    /// This server's own snapshot is stored, so the log may drop the entries that it covers. It
-    /// keeps the last `trailing_entries`, so that a slow follower needs no snapshot.
+    /// Drops the entries that a snapshot covers which the host has just taken and stored.
     #[doc(hidden)]
     pub fn handle_snapshot_taken(&mut self, snapshot: Snapshot, out: &mut Output) {
         let covers = snapshot.covers;
@@ -25,15 +24,19 @@ impl Raft {
             covers.index <= self.commit,
             "only committed entries are in a snapshot"
         );
+
+        // Trailing entries stay, and so do those that a follower is still catching up with.
         let needed = self.keep_for_followers(out).unwrap_or(covers.index);
         let cut = self.first_trailing(covers.index).min(needed);
+
         self.snapshot = Some(snapshot);
         out.records.push(Persist::Snapshot(covers));
         self.durability.log_issued(self.log.last().index);
         self.compact_log(cut, covers, out);
     }
 
-    /// The entry before those that stay in the log although a snapshot covers them.
+    /// Returns the last entry that a new snapshot up to `covered` lets the log drop. The trailing
+    /// entries follow it.
     pub(crate) fn first_trailing(&self, covered: Index) -> Index {
         let first = Index(covered.0.saturating_sub(self.config.trailing_entries));
         // The disk keeps the entries since the snapshot before the newest.
@@ -54,6 +57,7 @@ impl Raft {
         }
     }
 
+    /// Drops the entries up to `cut`, and reports it.
     fn compact_log(&mut self, cut: Index, covers: Position, out: &mut Output) {
         let before = self.log.len();
         if !self.bug_keeping_log(cut, covers, out) {

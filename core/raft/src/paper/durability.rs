@@ -15,14 +15,16 @@ use flotilla_types::{Index, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// While a disk hangs, each heartbeat can add a message. Further ones are dropped, as a network may
-/// do.
+/// The most messages that may wait for the disk. While a disk hangs, each heartbeat can add one.
+/// Further ones are dropped, as a network may do.
 pub(crate) const MAX_WAITING: usize = 10_000;
 
+/// Tracks the records that the host was asked to write, and holds back messages until they are
+/// durable.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Durability {
-    /// Numbers count records from 1.
+    /// The number of the newest record. The first one has number 1.
     issued: u64,
     /// All records up to this one are durable.
     durable: u64,
@@ -49,6 +51,7 @@ pub enum After {
 }
 
 impl Durability {
+    /// Starts with a log that is durable up to `last`.
     #[must_use]
     pub fn recovered(last: Index) -> Durability {
         Durability {
@@ -57,8 +60,8 @@ impl Durability {
         }
     }
 
-    /// What recovery found is durable only once record 1 is. After a process was killed, the disk
-    /// returns writes that a power failure would still take.
+    /// Starts with a log up to `last` that is durable only once record 1 is. After a process was
+    /// killed, the disk returns writes that a power failure would still take.
     #[must_use]
     pub fn unsynced(last: Index) -> Durability {
         Durability {
@@ -70,21 +73,22 @@ impl Durability {
         }
     }
 
+    /// Counts a new record of the term and the vote, and returns its number.
     pub fn hard_state_issued(&mut self) -> u64 {
         self.issued += 1;
         self.hard_state = self.issued;
         self.issued
     }
 
-    /// The log ends at `last` after this record.
+    /// Counts a new record of an entry or a snapshot, after which the log ends at `last`.
     pub fn log_issued(&mut self, last: Index) {
         self.issued += 1;
         self.log = self.issued;
         self.ends.push_back((self.issued, last));
     }
 
-    /// The entries at `index` and beyond were removed, so records issued before say nothing about
-    /// them.
+    /// Notes that the entries from `index` on were removed. Records that were issued before say
+    /// nothing about the entries that replace them.
     pub fn log_truncated(&mut self, index: Index) {
         let end = index.prev().unwrap_or(Index::ZERO);
         self.durable_last = self.durable_last.min(end);
@@ -93,6 +97,7 @@ impl Durability {
         }
     }
 
+    /// Returns the number of the record that must be durable for `after`.
     fn newest(&self, after: After) -> u64 {
         match after {
             After::HardState => self.hard_state,
@@ -108,7 +113,7 @@ impl Durability {
         self.waiting.len() >= MAX_WAITING
     }
 
-    /// Returns the message if it need not wait.
+    /// Queues a message until its records are durable, or returns it if it need not wait.
     #[must_use]
     pub fn hold_until_durable(
         &mut self,
@@ -120,6 +125,8 @@ impl Durability {
         if needed <= self.durable && self.waiting.is_empty() {
             return Some(message);
         }
+
+        // Messages keep their order, so each also waits for the one before it.
         let record = self
             .waiting
             .back()
@@ -128,13 +135,15 @@ impl Durability {
         None
     }
 
-    /// All records up to `record` are durable. Returns the messages that waited for them.
+    /// Notes that all records up to `record` are durable. Returns the messages that waited for
+    /// them.
     pub fn mark_durable(&mut self, record: u64) -> impl Iterator<Item = (NodeId, Message)> {
         assert!(
             record <= self.issued,
             "record {record} of {} is durable",
             self.issued
         );
+
         self.durable = self.durable.max(record);
         while let Some((number, last)) = self.ends.front().copied() {
             if number > self.durable {
@@ -143,6 +152,7 @@ impl Durability {
             self.durable_last = last;
             self.ends.pop_front();
         }
+
         let ready = self
             .waiting
             .iter()
@@ -163,7 +173,7 @@ impl Durability {
         self.issued
     }
 
-    /// Oldest first, each with the record that it waits for.
+    /// Returns the queued messages, oldest first, each with the record that it waits for.
     pub fn waiting_messages(&self) -> impl Iterator<Item = &(u64, NodeId, Message)> {
         self.waiting.iter()
     }
@@ -175,6 +185,7 @@ impl Durability {
 }
 
 impl Raft {
+    /// Asks the host to store the term and the vote. Returns the number of that record.
     pub(crate) fn persist_hard_state(&mut self, out: &mut Output) -> u64 {
         let term = self.term;
         let vote = self.bug_forgetting_vote(self.vote, out);
@@ -182,6 +193,7 @@ impl Raft {
         self.durability.hard_state_issued()
     }
 
+    /// Sends a message as soon as the state that `after` names is durable.
     pub(crate) fn send_after(
         &mut self,
         after: After,

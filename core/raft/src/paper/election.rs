@@ -1,12 +1,9 @@
 //! How a server becomes the leader (Raft paper, section 5.2). `voting.rs` has the voter's side.
 //!
-//! 1. A follower hears from no leader until its election timer runs out: `campaign`. Each timer has
-//!    a random length, so that one server is usually first.
-//! 2. It asks the others whether they would vote for it: `become_pre_candidate`. Such
-//!    a **pre-vote** changes no term, so a server that can't win disturbs nobody (dissertation,
-//!    section 9.6).
-//! 3. With a majority of pre-votes, it begins the next term, votes for itself, and asks for votes:
-//!    `become_candidate`.
+//! 1. A follower hears from no leader until its election timer runs out: `campaign`.
+//! 2. With the setting `pre_vote`, it first asks whether it could win at all. That step is not in
+//!    the paper: see `dissertation/pre_vote.rs`.
+//! 3. It begins the next term, votes for itself, and asks for votes: `become_candidate`.
 //! 4. `count_vote` asks [`rules::election`] after each answer. With a majority, the server leads.
 //!
 //! A candidate that hears from the leader of its term follows it. If the votes are split, nobody
@@ -22,12 +19,15 @@ use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
 impl Raft {
-    /// The election timer ran out.
+    /// Starts an election, because the election timer ran out.
     pub(crate) fn campaign(&mut self, now: Instant, out: &mut Output) {
+        // A server waits for another timeout if its last vote has not even left yet, or if it has
+        // just stepped down to let another server lead.
         self.abstains_until.take_if(|until| *until <= now);
         if self.is_storing_vote() || self.abstains_until.is_some() {
             return self.reset_election_timer(now);
         }
+
         let why = self.campaign_reason();
         if self.config.pre_vote {
             self.become_pre_candidate(now, why, out);
@@ -36,14 +36,13 @@ impl Raft {
         }
     }
 
-    /// The leader asked for this election, so no pre-votes are needed.
+    /// Starts the election that the leader has asked for. It needs no pre-votes.
     pub(crate) fn campaign_for_transfer(&mut self, now: Instant, leader: NodeId, out: &mut Output) {
         let why = CampaignReason::AskedByLeader { leader };
         self.become_candidate(now, why, CampaignType::Transfer, out);
     }
 
-    /// The vote requests leave once the candidate's own vote is durable. Otherwise it could crash,
-    /// forget that vote, and vote again in the same term.
+    /// Begins the next term, votes for itself, and asks for votes (figure 2, "Candidates").
     pub(crate) fn become_candidate(
         &mut self,
         now: Instant,
@@ -52,10 +51,12 @@ impl Raft {
         out: &mut Output,
     ) {
         self.abandon_reads(out);
+
         self.term = self.term.next();
         self.vote = Some(self.id);
         let own_vote = self.persist_hard_state(out);
         self.note_vote(now);
+
         let timer = self.new_timer(now);
         self.role = Role::Candidate(Candidate {
             votes: Vec::new(),
@@ -66,6 +67,9 @@ impl Raft {
             term: self.term,
             why,
         });
+
+        // The requests leave once the candidate's own vote is durable. Otherwise it could crash,
+        // forget that vote, and vote again in the same term.
         let request = VoteRequest {
             term: self.term,
             last: self.log.last(),
@@ -77,12 +81,14 @@ impl Raft {
         }
     }
 
+    /// Describes the wait that has just ended, for the event.
     fn campaign_reason(&self) -> CampaignReason {
         let no_majority = |timer: Timer, votes: &[(NodeId, bool)]| CampaignReason::NoMajority {
             waited: timer.fires_at.since(timer.set_at),
             votes: granted_by(votes).len() as u64,
             needed: self.membership().quorum().min_size() as u64,
         };
+
         match &self.role {
             Role::Follower(follower) => CampaignReason::NoLeader {
                 waited: follower.timer.fires_at.since(follower.timer.set_at),
@@ -95,7 +101,7 @@ impl Raft {
         }
     }
 
-    /// The candidate's own vote counts once it is durable.
+    /// Counts a candidate's vote for itself, once that vote is durable.
     pub(crate) fn count_own_vote(&mut self, now: Instant, out: &mut Output) {
         let id = self.id;
         let Role::Candidate(candidate) = &self.role else {
@@ -107,6 +113,7 @@ impl Raft {
         }
     }
 
+    /// Counts each voter's first answer. A voter that may have lost data counts as a no.
     pub(crate) fn on_vote_response(
         &mut self,
         now: Instant,
@@ -127,11 +134,13 @@ impl Raft {
         }
     }
 
+    /// Records one answer, and makes the candidate the leader if it has won.
     fn count_vote(&mut self, now: Instant, from: NodeId, granted: bool, out: &mut Output) {
         let membership = Arc::clone(self.membership());
         let Role::Candidate(candidate) = &mut self.role else {
             return;
         };
+
         candidate.votes.push((from, granted));
         let votes = granted_by(&candidate.votes);
         out.events.push(Event::VoteCounted {
@@ -148,6 +157,7 @@ impl Raft {
     }
 }
 
+/// Returns the voters that said yes.
 pub(crate) fn granted_by(votes: &[(NodeId, bool)]) -> Vec<NodeId> {
     let granted = votes.iter().filter(|(_, granted)| *granted);
     granted.map(|(voter, _)| *voter).collect()

@@ -8,6 +8,7 @@ use crate::{Raft, Role, Timer};
 use flotilla_types::{Duration, Instant};
 
 impl Raft {
+    /// Returns a timer that starts now, with a random length between the two election timeouts.
     pub(crate) fn new_timer(&mut self, now: Instant) -> Timer {
         let low = self.config.election_timeout_min;
         let high = self.config.election_timeout_max;
@@ -34,7 +35,7 @@ impl Raft {
         }
     }
 
-    /// `None` if this server never starts an election in its present role.
+    /// Returns the election timer, or `None` if this server starts no election in its present role.
     #[must_use]
     pub fn election_timer(&self) -> Option<Timer> {
         let timer = match &self.role {
@@ -47,8 +48,9 @@ impl Raft {
         self.may_campaign().then_some(timer)
     }
 
-    /// Such a candidate waits only for its disk. Each further election would wait as long again, so
-    /// a disk that is slower than the timer would keep it from ever leading.
+    /// Tells whether this server wins with its own vote alone. Such a candidate waits only for its
+    /// disk. Each further election would wait as long again, so a disk that is slower than the
+    /// timer would keep it from ever leading.
     pub(crate) fn needs_no_other_vote(&self) -> bool {
         rules::election(self.membership(), &[self.id]) == Election::Won
     }

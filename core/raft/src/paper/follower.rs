@@ -23,7 +23,7 @@ use core::iter;
 use flotilla_types::{Index, Instant, NodeId, Position, Term};
 
 impl Raft {
-    /// An append or a heartbeat from the leader of this term.
+    /// Handles entries or a heartbeat from the leader: the receiver of AppendEntries in figure 2.
     pub(crate) fn on_append(
         &mut self,
         now: Instant,
@@ -74,7 +74,8 @@ impl Raft {
         }
     }
 
-    /// Returns the last index up to which the log now matches the leader's.
+    /// Carries out an accepted append. Returns the last index up to which the log now matches the
+    /// leader's.
     fn append_entries(
         &mut self,
         leader: NodeId,
@@ -91,6 +92,8 @@ impl Raft {
         if let Merge::ReplaceFrom(first) = merge {
             self.remove_conflicting(first, out);
         }
+
+        // Step 4: append the entries that are not in the log yet.
         if let Some(first) = merge.first() {
             for entry in entries.into_iter().skip_while(|it| it.position != first) {
                 self.store_entry(entry, out);
@@ -110,12 +113,14 @@ impl Raft {
         self.bug_acknowledging_uncompared(matched, out)
     }
 
+    /// Appends one of the leader's entries to the log, and asks the host to store it.
     fn store_entry(&mut self, entry: Entry, out: &mut Output) {
         let Position { term, index } = entry.position;
         assert!(
             !self.has_no_mutants() || term >= self.log.last().term,
             "terms in a log never decrease"
         );
+
         self.log.push(entry.clone());
         self.durability.log_issued(index);
         self.adopt_membership(index, &entry.payload, out);
@@ -133,14 +138,18 @@ impl Raft {
             first.index,
             self.commit
         );
+
+        // Only a known bug or a reader's rule can make the commit index go back here.
         let before = first.index.prev().unwrap_or(Index::ZERO);
         self.commit = self.commit.min(before);
+
         let cut = self.log.term_at(first.index).unwrap_or(Term::ZERO);
         self.log.truncate_from(first.index);
         if !self.bug_expecting_removed(first.index, last.index, out) {
             self.durability.log_truncated(first.index);
         }
         self.revert_membership(first.index, out);
+
         out.events.push(Event::LogTruncated {
             first: Position::new(cut, first.index),
             last,
@@ -148,6 +157,7 @@ impl Raft {
         });
     }
 
+    /// Describes this log to a leader whose `previous` entry it lacks.
     fn conflict(&self, previous: Position) -> Conflict {
         self.foreign_conflict(previous).unwrap_or_else(|| Conflict {
             previous,
@@ -175,6 +185,8 @@ impl Raft {
             }),
             Fit::Matches | Fit::BelowBase | Fit::Missing => None,
         });
+
+        // With a known bug the server carries on, so that the checks can show the harm.
         conflict.filter(|_| !self.mutants.has_bugs())
     }
 
@@ -189,6 +201,7 @@ impl Raft {
                 self.abstains_until = None;
             }
         }
+
         self.reset_election_timer(now);
         self.stickiness = LeaderStickiness {
             until: now + self.config.election_timeout_min,
@@ -215,6 +228,7 @@ impl Raft {
         out.events.push(Event::BecameFollower { term, why });
     }
 
+    /// Does the work of `become_follower`, without reporting an event.
     pub(crate) fn become_follower_of(
         &mut self,
         now: Instant,
@@ -227,15 +241,19 @@ impl Raft {
             "terms never go back: {} to {term}",
             self.term
         );
+
         self.abandon_reads(out);
         if let Role::Leader(leader) = &self.role {
             self.led_at = leader.lease.confirmed().or(self.led_at);
         }
+
+        // A server has a new vote in each term.
         if term > self.term {
             self.term = term;
             self.vote = None;
             self.persist_hard_state(out);
         }
+
         // Only a leader's message or a granted vote resets the election timer.
         let timer = match &self.role {
             Role::Follower(follower) => follower.timer,

@@ -1,4 +1,4 @@
-//! How a leader begins its term, takes commands, and steps down (Raft paper, sections 5.2 and 5.3).
+//! How a leader begins its term and takes commands (Raft paper, sections 5.2 and 5.3).
 //!
 //! A leader only ever appends to its log. `become_leader` begins with an empty entry, and
 //! `propose_commands` adds those of clients. `replication.rs` copies them to the followers, and
@@ -6,10 +6,7 @@
 //!
 //! `heartbeat` keeps the followers from starting an election. Each heartbeat begins a
 //! numbered **round**, and each answer names its round. So the leader knows that a follower still
-//! followed it after a certain moment, which reads and leases rest on. If no majority answers for
-//! an election timeout, `step_down_without_quorum` ends the leadership. A leader that reaches a
-//! majority and still gets nothing done can't be recognized here, so the layer above calls
-//! `step_down`.
+//! followed it after a certain moment, which reads and leases rest on.
 
 use crate::additions::flow_control::Links;
 use crate::dissertation::lease::Lease;
@@ -31,15 +28,15 @@ pub enum ProposeRefusal {
     HandingOver { to: NodeId },
     #[error("{uncommitted} bytes are not committed yet, and the limit is {limit}")]
     Busy {
-        /// Payload bytes.
+        /// The payload bytes of all uncommitted entries.
         uncommitted: u64,
         limit: u64,
     },
 }
 
 impl Raft {
-    /// The new leader first appends an empty entry. Only an entry of its own term tells it what is
-    /// committed (Raft paper, section 5.4.2).
+    /// Makes the winner of an election the leader, and tells the other servers (figure 2,
+    /// "Leaders").
     pub(crate) fn become_leader(&mut self, now: Instant, votes: Vec<NodeId>, out: &mut Output) {
         assert!(
             matches!(self.role, Role::Candidate(_)),
@@ -51,6 +48,8 @@ impl Raft {
             votes,
             needed: membership.quorum().min_size() as u64,
         });
+
+        // The leader guesses that each follower has its whole log. Rejections will correct that.
         let first = self.first_payload_of_term();
         let next = self.log.last().index.next();
         let others = membership
@@ -71,9 +70,14 @@ impl Raft {
             heartbeat_at: now + self.config.heartbeat_interval,
             withheld: Index::ZERO,
         });
+
+        // Transfers and measurements of earlier terms are of no use now.
         self.incoming = None;
         self.flow.links = Links::default();
         self.flow.previous_snapshot = None;
+
+        // Only an entry of its own term tells a leader what is committed (section 5.4.2), so it
+        // appends an empty one at once. Sending that entry is also its first heartbeat.
         self.append_own(first, out);
         if let Role::Leader(leader) = &mut self.role {
             leader.lease.begin_round(now);
@@ -98,19 +102,25 @@ impl Raft {
         if let Some(hand_over) = &leader.hand_over {
             return Err(ProposeRefusal::HandingOver { to: hand_over.to });
         }
+
+        // The limit bounds the log while followers lag. A single batch always fits.
         let bytes: u64 = commands.iter().map(|command| command.len() as u64).sum();
         let uncommitted = leader.uncommitted_bytes;
         if uncommitted > 0 && uncommitted.saturating_add(bytes) > limit {
             return Err(ProposeRefusal::Busy { uncommitted, limit });
         }
+
         leader.uncommitted_bytes += bytes;
         for command in commands {
             self.append_own(Payload::Command(command.clone()), out);
         }
+
+        // The entries leave for the followers while this server's own disk stores them.
         self.after_input(now, out);
         Ok(self.log.last())
     }
 
+    /// Appends an entry of this leader's term to the log, and asks the host to store it.
     pub(crate) fn append_own(&mut self, payload: Payload, out: &mut Output) -> Position {
         let position = self.log.append(self.term, payload.clone());
         self.durability.log_issued(position.index);
@@ -142,15 +152,19 @@ impl Raft {
         }
     }
 
+    /// Begins a new round, and sends its heartbeat to every follower.
     pub(crate) fn heartbeat(&mut self, now: Instant, out: &mut Output) {
         let interval = self.config.heartbeat_interval;
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
+
         leader.heartbeat_at = now + interval;
         leader.lease.begin_round(now);
         self.for_each_follower(|raft, follower, link| raft.time_heartbeat(now, follower, link));
         self.send_heartbeats(now, &[], out);
+
+        // The leader's other periodic work uses the same timer.
         self.drop_unused_snapshot();
         self.remind_successor(out);
         self.stop_sending_to_removed(now);

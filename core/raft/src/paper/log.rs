@@ -3,6 +3,8 @@
 //! An index and a term name an entry in the whole cluster, because a term has one leader, which
 //! writes each index once. So the rules compare only such positions, and never what entries
 //! contain.
+//!
+//! The entry just before the first one is the log's **base**. A snapshot covers all up to there.
 
 use crate::{Entry, Payload};
 use flotilla_types::{Index, List, Position, Term};
@@ -21,7 +23,7 @@ pub struct Log {
     last: Index,
     /// The last entry that is not in memory, or the base.
     disk_only: Index,
-    /// All after `disk_only`.
+    /// The entries after `disk_only`.
     entries: List<Entry>,
     /// The payload bytes of `entries`.
     bytes: u64,
@@ -85,7 +87,7 @@ impl Log {
         self.len() == 0
     }
 
-    /// Entries up to this one are not in memory. The host can read them from its disk.
+    /// Returns the last entry that is no longer in memory. The host can read it from its disk.
     #[must_use]
     pub fn disk_only(&self) -> Index {
         self.disk_only
@@ -97,7 +99,7 @@ impl Log {
         self.bytes
     }
 
-    /// `None` if the entry is not in memory.
+    /// Returns the entry at `index`, or `None` if it is not in memory.
     #[must_use]
     pub fn get(&self, index: Index) -> Option<&Entry> {
         let place = index.0.checked_sub(self.disk_only.0 + 1)?;
@@ -118,8 +120,8 @@ impl Log {
         self.terms.iter().rposition(starts).unwrap_or(0)
     }
 
-    /// Log Matching: logs that agree on a position agree on everything before it (Raft paper,
-    /// section 5.3).
+    /// Compares a position of another log with this log. Log Matching: logs that agree on a
+    /// position agree on everything before it (Raft paper, section 5.3).
     #[must_use]
     pub fn fit(&self, position: Position) -> Fit {
         if position.index < self.base().index {
@@ -157,12 +159,14 @@ impl Log {
     /// fits.
     #[must_use]
     pub fn slice(&self, first: Index, count: u64, bytes: u64) -> Vec<Entry> {
+        // This is a shortcut for the usual case, in which a follower lacks only the newest entry.
         if first == self.last && count > 0 {
             return self
                 .entries
                 .back()
                 .map_or(Vec::new(), |last| vec![last.clone()]);
         }
+
         let before = first.prev().unwrap_or(Index::ZERO);
         let mut room = bytes;
         let mut taken = Vec::new();
@@ -188,7 +192,8 @@ impl Log {
         self.entries.range(from..to)
     }
 
-    /// The caller checks that the term is not below the last entry's.
+    /// Adds an entry, which must have the next index. The caller checks that the term is not below
+    /// the last entry's.
     pub fn push(&mut self, entry: Entry) {
         let last = self.last();
         let added = entry.position;
@@ -201,6 +206,7 @@ impl Log {
         self.entries.push_back(entry);
     }
 
+    /// Adds an entry of `term` at the next index, and returns its position.
     pub fn append(&mut self, term: Term, payload: Payload) -> Position {
         let position = Position::new(term, self.last.next());
         self.push(Entry { position, payload });
@@ -229,6 +235,7 @@ impl Log {
         self.unload_all(index);
     }
 
+    /// Removes all entries up to `upto` from memory. Their terms stay known.
     pub(crate) fn unload_all(&mut self, upto: Index) {
         while self.disk_only < upto {
             self.unload_first();
@@ -300,7 +307,7 @@ mod tests {
         assert_eq!(indexes(5, 10, 1000), [0; 0]);
     }
 
-    /// However a log came about.
+    /// Compares the log with a plain list, after random changes.
     #[test]
     fn a_log_knows_its_terms_and_what_is_in_memory() {
         let mut rng = Rng::new(1);

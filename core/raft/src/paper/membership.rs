@@ -14,10 +14,11 @@ use serde::{Deserialize, Serialize};
 /// The members of a cluster at one index of its log. All lists are sorted and have no duplicates.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Membership {
-    /// During joint consensus, the new voters.
+    /// The servers that vote. During joint consensus, these are the new voters.
     pub voters: Vec<NodeId>,
     /// The old voters during joint consensus, when their majority is needed too; empty otherwise.
     pub outgoing: Vec<NodeId>,
+    /// The servers that get the log, but have no vote.
     pub learners: Vec<NodeId>,
     /// The target of the change in progress.
     pub wanted: Option<MembershipChange>,
@@ -35,6 +36,7 @@ pub struct MembershipChange {
     pub learners: Vec<NodeId>,
 }
 
+/// The part that a server has in its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(rename_all = "camelCase")]
@@ -46,11 +48,12 @@ pub enum Standing {
     VoteOnHold,
 }
 
+/// Why a change of the membership can't begin.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
 pub enum ChangeRefusal {
     #[error("this server does not lead")]
     NotLeader,
-    /// Only then does the leader know that no change of an earlier leader is still in progress.
+    /// A change of an earlier leader may still be in progress.
     #[error("the leader has not committed an entry of its own term yet")]
     NothingCommittedInTerm,
     #[error("another change is in progress")]
@@ -77,6 +80,7 @@ impl Membership {
         }
     }
 
+    /// Returns the voters whose majority decides: one set, or two during joint consensus.
     #[must_use]
     pub fn quorum(&self) -> Voters<'_> {
         Voters {
@@ -131,10 +135,12 @@ impl Membership {
             learners: sorted(change.learners),
         };
         self.check(&wanted)?;
+
         let coming = wanted.voters.iter().filter(|node| !self.is_voter(**node));
         // A voter that becomes a learner keeps its vote until joint consensus ends.
         let kept = wanted.learners.iter().filter(|node| !self.is_voter(**node));
         let learners = sorted(coming.chain(kept).copied().collect());
+
         let votes_change = wanted.voters != self.voters;
         let mut next = Membership {
             voters: self.voters.clone(),
@@ -148,6 +154,7 @@ impl Membership {
         Ok(next)
     }
 
+    /// Refuses a change that is impossible, or that would change nothing.
     fn check(&self, wanted: &MembershipChange) -> Result<(), ChangeRefusal> {
         if wanted.voters.is_empty() {
             return Err(ChangeRefusal::NoVoters);
@@ -163,6 +170,7 @@ impl Membership {
         if let Some(node) = everyone.copied().find(|node| self.retired.contains(node)) {
             return Err(ChangeRefusal::Retired { node });
         }
+
         let settled = MembershipChange {
             voters: self.voters.clone(),
             learners: self.learners.clone(),
@@ -193,6 +201,7 @@ impl Membership {
         if self.is_joint() {
             return None;
         }
+
         let stays = |node: &&NodeId| !wanted.voters.contains(node) && !self.is_voter(**node);
         Some(Membership {
             voters: wanted.voters.clone(),
@@ -209,6 +218,7 @@ impl Membership {
         if !self.is_joint() {
             return None;
         }
+
         let learners = self
             .wanted
             .as_ref()
@@ -225,6 +235,7 @@ impl Membership {
         Some(next)
     }
 
+    /// Adds the servers that were members `before`, and no longer are, to `retired`.
     fn retire_leavers(&mut self, before: &Membership) {
         let gone = |node: &NodeId| self.standing(*node) == Standing::NonMember;
         let leavers: Vec<NodeId> = before.members().into_iter().filter(gone).collect();

@@ -1,14 +1,13 @@
-//! How a running server changes its membership: which one counts, and how the leader completes a
-//! change (Raft paper, section 6; dissertation, sections 4.2 and 4.3).
+//! How a leader adds and removes servers (Raft paper, section 6; dissertation, 4.2 and 4.3).
 //!
 //! Servers can't all switch at the same moment. If they went straight from the old voters to the
 //! new ones, a majority of each could elect a leader for the same term (figure 10). So a change has
 //! stages, which `membership.rs` describes, and the quorums of two neighboring stages always share
 //! a server.
 //!
-//! `begin_change` asks [`rules::change`] for the first stage. `advance_membership_change` appends
-//! each further one when the one before is committed. It needs only the log, so a new leader
-//! finishes a change.
+//! `begin_change` asks [`rules::change`] for the first stage. `advance_membership_change` asks it
+//! again after every input, and appends the next stage when the rule allows it. That needs only the
+//! log, so a new leader finishes a change.
 
 use crate::internal::{Event, Output};
 use crate::rules::{self, Members, Stage};
@@ -95,11 +94,13 @@ impl Raft {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
+
         for progress in &mut leader.progress {
             let member = members.contains(&progress.node);
             let since = progress.removed_at.unwrap_or(now);
             progress.removed_at = (!member).then_some(since);
         }
+
         for member in members.into_iter().filter(|member| *member != id) {
             if !leader
                 .progress
@@ -138,10 +139,11 @@ impl Raft {
             && silence <= self.config.election_timeout_max
     }
 
-    /// The change that removed this leader is committed. It tells all servers, asks the voter with
-    /// the most complete log to take over, and steps down.
+    /// Steps down, because the change that removed this leader is committed. It first tells all
+    /// servers so, and asks the voter with the most complete log to take over.
     fn step_down_after_removal(&mut self, now: Instant, out: &mut Output) {
         self.send_heartbeats(now, &[], out);
+
         let term = self.term;
         let last = self.log.last().index;
         let mut voters = self.membership().voters.clone();
@@ -157,11 +159,12 @@ impl Raft {
                 .push((to, Message::TimeoutNow(TimeoutNow { term })));
             out.events.push(Event::SuccessorAsked { to, last });
         }
+
         self.become_follower(now, self.term, FollowReason::Removed, out);
     }
 
-    /// Heartbeats have just told all servers what is committed. Forgets former members that know of
-    /// their removal, or have been silent for too long.
+    /// Forgets former members that know of their removal, or have been silent for too long. It is
+    /// called right after the heartbeats that tell them what is committed.
     pub(crate) fn stop_sending_to_removed(&mut self, now: Instant) {
         let settled = self.membership_index() <= self.commit;
         let index = self.membership_index();
@@ -169,6 +172,7 @@ impl Raft {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
+
         leader
             .progress
             .retain(|progress| match progress.removed_at {

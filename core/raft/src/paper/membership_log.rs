@@ -37,6 +37,7 @@ impl Memberships {
         self.0.get(place).map(|(_, membership)| membership)
     }
 
+    /// Returns the membership that counts at `index`.
     fn at(&self, index: Index) -> &Arc<Membership> {
         let reached = self.0.iter().rev().find(|(at, _)| *at <= index);
         reached.map_or(&self.0[0].1, |(_, membership)| membership)
@@ -58,6 +59,7 @@ impl Memberships {
         (self.latest().0 < latest).then_some(latest)
     }
 
+    /// Forgets the memberships before the one that counts at the log's new `base`.
     pub(crate) fn compact(&mut self, base: Index) {
         let reached = self.0.partition_point(|(at, _)| *at <= base);
         self.0.drain(..reached.saturating_sub(1));
@@ -89,13 +91,14 @@ impl Raft {
         voted || self.has_vote_in(self.membership())
     }
 
-    /// The log must reach back to `index`.
+    /// Returns the membership that counts at `index`, which a snapshot up to there must store. The
+    /// log must reach back to `index`.
     #[must_use]
     pub fn membership_at(&self, index: Index) -> &Arc<Membership> {
         self.memberships.at(index)
     }
 
-    /// A membership counts as soon as its entry is in the log.
+    /// Adopts the membership of an entry that was just appended, if it has one.
     pub(crate) fn adopt_membership(&mut self, index: Index, payload: &Payload, out: &mut Output) {
         if let Payload::Membership(membership) = payload {
             self.memberships.adopt(index, Arc::clone(membership));
@@ -105,6 +108,8 @@ impl Raft {
         }
     }
 
+    /// Goes back to an earlier membership if the latest was among the entries removed from `cut`
+    /// on.
     pub(crate) fn revert_membership(&mut self, cut: Index, out: &mut Output) {
         if let Some(index) = self.memberships.truncate(cut) {
             let membership = Arc::clone(self.membership());
@@ -128,6 +133,7 @@ impl Raft {
         }
     }
 
+    /// Returns the servers that a candidate asks for their votes.
     pub(crate) fn other_voters(&self) -> Vec<NodeId> {
         let mut voters = self.membership().all_voters();
         voters.extend(self.bug_asking_removed());

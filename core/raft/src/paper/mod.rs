@@ -1,4 +1,14 @@
-//! The Raft of the paper: elections, replication, reads, snapshots and changes of members.
+//! The Raft of the paper. Its handlers ask the rules in `rules.rs`, and act on the answers.
+//!
+//! | section | subject | files, in the order to read them |
+//! |---|---|---|
+//! | 5.1 | a server's state | `role`, `entry`, `log` |
+//! | 5.2 | elections | `election_timer`, `election`, `voting` |
+//! | 5.3 | replication | `leader`, `progress`, `replication`, `follower`, `durability` |
+//! | 5.4 | committing | `commit` |
+//! | 6 | changes of members | `membership`, `membership_log`, `membership_change` |
+//! | 7 | snapshots | `compaction`, `snapshot_sending`, `snapshot` |
+//! | 8 | reads | `reads` |
 
 pub(crate) mod commit;
 pub(crate) mod compaction;

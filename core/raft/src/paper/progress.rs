@@ -18,6 +18,7 @@ pub struct Progress {
     pub node: NodeId,
     /// The log of the follower matches up to here, durably.
     pub matched: Index,
+    /// The index of the next entry to send.
     pub next: Index,
     pub state: ProgressState,
     /// The latest round of the leader that the follower answered.
@@ -72,12 +73,13 @@ impl Inflight {
         self.bytes
     }
 
+    /// Records an append whose last entry is `last`.
     pub fn sent(&mut self, last: Index, bytes: u64) {
         self.appends.push_back((last, bytes));
         self.bytes += bytes;
     }
 
-    /// The log of the follower matches up to `matched`.
+    /// Forgets the appends that end at or before `matched`, which the follower has stored.
     pub fn acknowledged(&mut self, matched: Index) {
         while let Some((last, bytes)) = self.appends.front() {
             if *last > matched {
@@ -92,7 +94,9 @@ impl Inflight {
 /// A snapshot in flight to one follower, in pieces.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SnapshotTransfer {
+    /// The last entry that the snapshot covers.
     pub covers: Position,
+    /// How many bytes the follower has confirmed. `sent` and `total` count bytes too.
     pub acknowledged: u64,
     pub sent: u64,
     pub total: u64,
@@ -121,7 +125,7 @@ impl SnapshotTransfer {
         self.sent - self.acknowledged
     }
 
-    /// The follower has `bytes` without a gap.
+    /// Records the follower's report that it has `bytes` without a gap.
     pub(crate) fn received(&mut self, bytes: u64, now: Instant) {
         let bytes = bytes.min(self.total);
         match bytes.cmp(&self.acknowledged) {
@@ -136,7 +140,7 @@ impl SnapshotTransfer {
         }
     }
 
-    /// Pieces were lost, so the leader continues from what the follower has.
+    /// Goes back to what the follower has, because later pieces were lost.
     pub(crate) fn rewind(&mut self) {
         self.acknowledged = self.claimed.take().unwrap_or(self.acknowledged);
         self.sent = self.acknowledged;
@@ -163,8 +167,8 @@ impl Progress {
         }
     }
 
-    /// The log of the follower matches up to `matched`, as the leader learns in this round. Returns
-    /// whether the leader did not know that.
+    /// Records that the follower's log matches up to `matched`. `round` is the leader's newest
+    /// round. Returns whether `matched` has risen.
     pub fn acknowledge(&mut self, matched: Index, round: u64) -> bool {
         let is_new = matched > self.matched;
         if matched >= self.matched {
@@ -172,6 +176,7 @@ impl Progress {
         }
         self.matched = self.matched.max(matched);
         self.next = self.next.max(self.matched.next());
+
         match &mut self.state {
             ProgressState::Probe { .. } => {
                 self.next = self.matched.next();
@@ -202,13 +207,13 @@ impl Progress {
         }
     }
 
-    /// The follower rejected an append, so the leader sends one at a time from `next` on.
+    /// Goes back to sending one append at a time, from `next` on.
     pub fn probe_from(&mut self, next: Index) {
         self.next = next.max(self.matched.next());
         self.state = ProgressState::Probe { waiting: false };
     }
 
-    /// The clock jumped, so `moved_at` means nothing.
+    /// Forgets when a snapshot last made progress, because the clock has jumped.
     pub(crate) fn forget_snapshot_time(&mut self) {
         if let ProgressState::Snapshot(transfer) = &mut self.state {
             transfer.moved_at = None;

@@ -1,4 +1,4 @@
-//! Linearizable reads without a log entry: ReadIndex (dissertation, section 6.4).
+//! Linearizable reads without a log entry: ReadIndex (Raft paper, section 8; dissertation, 6.4).
 //!
 //! A leader can't just answer from its state: it may have been replaced without knowing it, and
 //! would miss the new leader's writes. [`rules::read`] says when it may answer.
@@ -20,12 +20,14 @@ use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, Level, NodeId};
 use serde::{Deserialize, Serialize};
 
+/// Who waits for a read: the leader's own host, or a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Reader {
     Own(ReadId),
     Follower { node: NodeId, read: ReadTag },
 }
 
+/// The reads that wait at a leader.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaderReads {
@@ -35,10 +37,11 @@ pub struct LeaderReads {
     queued: Vec<Reader>,
 }
 
+/// The reads for which a round of heartbeats is under way.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Confirming {
-    /// A later round, of a heartbeat, confirms these reads as well.
+    /// The round that a majority must answer.
     round: u64,
     /// The commit index when the round began.
     index: Index,
@@ -53,7 +56,7 @@ pub struct ForwardedReads {
 }
 
 impl ForwardedReads {
-    /// How many wait.
+    /// Returns how many reads wait.
     #[must_use]
     pub fn count(&self) -> usize {
         self.asked.len()
@@ -64,7 +67,7 @@ impl ForwardedReads {
         self.asked.first().map(|(_, asked_at)| *asked_at + timeout)
     }
 
-    /// The clock jumped, so the waits of all reads get a new beginning.
+    /// Moves the time from which each read's timeout counts, after a jump of the clock.
     pub(crate) fn move_timeouts(&mut self, moved: impl Fn(Instant) -> Instant) {
         self.asked
             .iter_mut()
@@ -82,6 +85,7 @@ impl Raft {
         if self.bug_reading_alone(out) {
             return out.reads.push((read, ReadOutcome::At(self.commit)));
         }
+
         match &mut self.role {
             Role::Leader(_) => self.read_as_leader(now, Reader::Own(read), via, out),
             Role::Follower(follower) => match follower.leader {
@@ -103,10 +107,13 @@ impl Raft {
         self.assert_invariants();
     }
 
+    /// Answers a read at once by the lease, or queues it for the next round of heartbeats.
     fn read_as_leader(&mut self, now: Instant, reader: Reader, via: ReadVia, out: &mut Output) {
         if via == ReadVia::Lease && self.reads_by_lease(now, out) {
             return self.answer_reader(reader, self.commit, out);
         }
+
+        // A round that is under way began before this read, and proves nothing about it.
         if let Some(readers) = self.bug_joining_round(out) {
             return readers.push(reader);
         }
@@ -114,6 +121,8 @@ impl Raft {
             return;
         };
         leader.reads.queued.push(reader);
+
+        // A delay is reported once, for the first read in the queue.
         if leader.reads.queued.len() == 1 {
             self.report_early_read(out);
             if self.delays_reads() {
@@ -130,6 +139,7 @@ impl Raft {
         answer == Some(Read::NothingCommittedInTerm)
     }
 
+    /// Tells whether reads must wait for the first commit of this term.
     fn delays_reads(&self) -> bool {
         self.is_too_early_to_read() && self.bug_reading_early().is_none()
     }
@@ -145,6 +155,8 @@ impl Raft {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
+
+        // The commit index of this moment covers every write that was answered before the reads.
         let reads = &mut leader.reads;
         leader.lease.begin_round(now);
         reads.confirming = Some(Confirming {
@@ -152,6 +164,8 @@ impl Raft {
             index: self.commit,
             readers: std::mem::take(&mut reads.queued),
         });
+
+        // If the leader is the only voter, the round is confirmed at once.
         self.send_heartbeats(now, &self.followers_to_skip_for_reads(), out);
         self.confirm_reads(now, out);
     }
@@ -191,6 +205,7 @@ impl Raft {
         self.begin_read_round(now, out);
     }
 
+    /// Tells a reader which index must be applied before its read is answered.
     fn answer_reader(&self, reader: Reader, index: Index, out: &mut Output) {
         match reader {
             Reader::Own(read) => out.reads.push((read, ReadOutcome::At(index))),
@@ -206,7 +221,7 @@ impl Raft {
         }
     }
 
-    /// The role changes, so its reads fail.
+    /// Fails all waiting reads, because the server's role or leader changes.
     pub(crate) fn abandon_reads(&mut self, out: &mut Output) {
         let term = self.term;
         match &mut self.role {
@@ -240,6 +255,7 @@ impl Raft {
         }
     }
 
+    /// Treats a follower's read like one of the leader's own. Any other server refuses it.
     pub(crate) fn on_read_index_request(
         &mut self,
         now: Instant,
@@ -267,6 +283,7 @@ impl Raft {
         }
     }
 
+    /// Passes the leader's answer to a read on to the host.
     pub(crate) fn on_read_index_response(
         &mut self,
         leader: NodeId,
@@ -311,7 +328,7 @@ impl Raft {
         }
     }
 
-    /// The request or the answer was lost.
+    /// Fails the reads of a follower that the leader has not answered in time.
     pub(crate) fn expire_forwarded_reads(&mut self, now: Instant, out: &mut Output) {
         let timeout = self.read_index_timeout();
         let Role::Follower(follower) = &mut self.role else {

@@ -7,7 +7,7 @@
 //! - **Probe.** The leader sends one append at a time. A rejection names the conflicting term and
 //!   its first index, so `on_append_rejected` goes back by a whole term, and not by one entry.
 //! - **Replicate.** The logs match. `send_entries` doesn't wait for answers, as far as
-//!   `flow_control.rs` allows.
+//!   `additions/flow_control.rs` allows.
 //! - **Snapshot.** The leader has dropped what the follower needs: see `snapshot_sending.rs`.
 //!
 //! A heartbeat is an append without entries, so its answer also shows whether an earlier append was
@@ -30,6 +30,8 @@ impl Raft {
         if out.more_inputs {
             return;
         }
+
+        // All followers share one limit on the bandwidth for snapshots.
         let mut paced_until = leader.snapshot_paced_until;
         self.for_each_follower(|raft, follower, link| {
             if follower.next <= raft.log.base().index {
@@ -49,6 +51,7 @@ impl Raft {
         }
     }
 
+    /// Sends one follower a probe, or as many appends as may be in flight.
     fn send_entries(&self, follower: &mut Progress, link: &mut Link, out: &mut Output) {
         let last = self.log.last().index;
         let in_memory = follower.next > self.log.disk_only();
@@ -60,6 +63,8 @@ impl Raft {
             // one waits for the answer.
             follower.probe_from(follower.next);
         }
+
+        // While it is unknown where the logs match, one append is in flight at a time.
         if follower.state == (ProgressState::Probe { waiting: false }) {
             follower.state = ProgressState::Probe { waiting: true };
             follower.read_round = (!in_memory).then(|| self.round());
@@ -68,17 +73,22 @@ impl Raft {
                 .messages
                 .push((follower.node, Message::AppendRequest(probe)));
         }
+
+        // Entries from memory must not overtake those that the host still reads from its disk.
         if follower.next > last || !in_memory || self.is_reading(follower, link) {
             return;
         }
         let ProgressState::Replicate { inflight } = &mut follower.state else {
             return;
         };
+
+        // The logs match, so `next` advances without waiting for answers.
         let limits = self.append_limits(link);
         while follower.next <= last {
             if inflight.len() as u64 >= limits.messages || inflight.bytes() >= limits.bytes {
                 return link.window.note_unsent(inflight.bytes());
             }
+
             let append = self.append_from(
                 follower.next,
                 self.config.append_entries,
@@ -94,7 +104,8 @@ impl Raft {
         }
     }
 
-    /// The follower may reject it, so it has no entries that may be large.
+    /// Builds an append that tests whether the logs match before `next`. The follower may reject
+    /// it, so it has no entries that may be large.
     fn probe_request(&self, next: Index, bytes: u64) -> AppendRequest {
         let may_be_large = match self.log.get(next) {
             Some(entry) => entry.payload.len() > bytes && self.flow_policy().adapts_to_links(),
@@ -108,14 +119,15 @@ impl Raft {
         self.append_from(next, count, bytes)
     }
 
-    /// At most `count` entries from `next` on, and of those in memory at most `bytes`. A single
-    /// entry always fits.
+    /// Builds an append with at most `count` entries from `next` on. If they are in memory, they
+    /// have at most `bytes`, but a single entry always fits. Otherwise the host must read them.
     pub(crate) fn append_from(&self, next: Index, count: u64, bytes: u64) -> AppendRequest {
         let before = next.prev().unwrap_or(Index::ZERO);
         let term = self
             .log
             .term_at(before)
             .expect("what is sent lies above the log's base");
+
         let on_disk = self.log.disk_only().since(before);
         AppendRequest {
             term: self.term,
@@ -130,8 +142,9 @@ impl Raft {
         }
     }
 
-    /// A heartbeat is an append without entries. It names the last entry that was sent, so the
-    /// follower's answer shows whether an earlier message was lost.
+    /// Sends a heartbeat to each follower that `except` doesn't name. A heartbeat is an append
+    /// without entries. It names the last entry that was sent, so the follower's answer shows
+    /// whether an earlier message was lost.
     pub(crate) fn send_heartbeats(&mut self, now: Instant, except: &[NodeId], out: &mut Output) {
         let Role::Leader(leader) = &self.role else {
             return;
@@ -149,6 +162,7 @@ impl Raft {
     }
 
     fn send_heartbeat(&self, follower: &Progress, link: Option<&Link>, out: &mut Output) {
+        // A heartbeat would overtake entries that the host still reads, so it must not name them.
         let next = match link.is_some_and(|link| self.is_reading(follower, link)) {
             true => follower.matched.next(),
             false => follower.next,
@@ -160,8 +174,8 @@ impl Raft {
         }
     }
 
-    /// The followers whose links are full, if the others are a majority. Rounds for reads can
-    /// follow each other faster than such a link carries them.
+    /// Returns the followers whose links are congested, provided that the others are a majority.
+    /// Rounds for reads can follow each other faster than such a link carries them.
     pub(crate) fn followers_to_skip_for_reads(&self) -> Vec<NodeId> {
         let Role::Leader(leader) = &self.role else {
             return Vec::new();
@@ -194,6 +208,7 @@ impl Raft {
         }
     }
 
+    /// Updates the follower's progress, and commits what a majority now has (figure 2, "Leaders").
     pub(crate) fn on_append_response(
         &mut self,
         now: Instant,
@@ -207,16 +222,18 @@ impl Raft {
         let Some(follower) = self.record_contact(now, from, response.round) else {
             return;
         };
+
         let before = follower.matched;
         match &response.outcome {
+            // No follower can match entries that the leader doesn't have.
             AppendOutcome::Accepted { matched } if *matched > last => return,
             AppendOutcome::Accepted { matched } => {
                 let awaits_read = follower.awaits_read(response.round);
                 if follower.acknowledge(*matched, round) {
                     self.advance_commit(now, out);
                 } else if awaits_read {
-                    // If each repeated answer started a read, each would be repeated for all later
-                    // entries.
+                    // This is a repeated answer, and entries from the disk are on their way.
+                    // Sending them again would double all later appends as well.
                     follower.state = ProgressState::Probe { waiting: true };
                 }
             }
@@ -227,6 +244,8 @@ impl Raft {
                 }
             }
         }
+
+        // Even a rejection shows that the follower still follows this leader.
         self.measure_link(now, from, response.round, before, out);
         self.confirm_reads(now, out);
     }
@@ -236,6 +255,7 @@ impl Raft {
         self.followers().iter().find(|one| one.node == node)
     }
 
+    /// Returns the progress of all followers. It is empty unless this server leads.
     pub(crate) fn followers(&self) -> &[Progress] {
         match &self.role {
             Role::Leader(leader) => &leader.progress,
@@ -243,7 +263,8 @@ impl Raft {
         }
     }
 
-    /// Does nothing unless this server leads. Meanwhile the server has no followers and no links.
+    /// Calls `work` for each follower, if this server leads. The followers and their links are
+    /// taken out of the server meanwhile, so `work` can't look up others.
     pub(crate) fn for_each_follower(
         &mut self,
         mut work: impl FnMut(&Raft, &mut Progress, &mut Link),
@@ -251,11 +272,13 @@ impl Raft {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
+
         let mut progress = std::mem::take(&mut leader.progress);
         let mut links = std::mem::take(&mut self.flow.links);
         for follower in &mut progress {
             work(self, follower, links.of(follower.node, self));
         }
+
         self.flow.links = links;
         if let Role::Leader(leader) = &mut self.role {
             leader.progress = progress;
@@ -273,7 +296,8 @@ impl Raft {
         }
     }
 
-    /// The follower answered this round, so it still follows this leader.
+    /// Records that a follower has answered `round`, and so still follows this leader. Returns its
+    /// progress.
     pub(crate) fn record_contact(
         &mut self,
         now: Instant,
@@ -294,16 +318,18 @@ impl Raft {
         let Some(follower) = self.progress_mut(from) else {
             return;
         };
+
+        // A late or repeated rejection must not undo what the leader has learned since.
         let answers_probe = follower.next.prev() == Some(refused.index);
         let current = match &follower.state {
             ProgressState::Probe { .. } => answers_probe,
             ProgressState::Replicate { .. } => refused.index > follower.matched,
             ProgressState::Snapshot(_) => false,
         };
-        // The answer is older than the latest acknowledgement.
         if !current || agreeing < follower.matched {
             return;
         }
+
         follower.probe_from(agreeing.min(last).next());
         let next = follower.next;
         let conflicting = conflict.conflicting;
@@ -320,6 +346,8 @@ impl Raft {
         let before = |index: Index| index.prev().unwrap_or(Index::ZERO);
         match conflict.conflicting {
             Some(held) => {
+                // If this log has entries of the follower's term too, the last of them may match.
+                // Otherwise none of the follower's entries of that term does.
                 let own = self
                     .log
                     .last_with_term_up_to(held.term, before(conflict.previous.index));

@@ -22,7 +22,7 @@ pub enum Role {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Follower {
-    /// `None` until the server hears from the leader of its term.
+    /// The leader of this term, or `None` until the server hears from it.
     pub leader: Option<NodeId>,
     pub timer: Timer,
     /// Reads that wait for the leader's answer.
@@ -40,14 +40,14 @@ pub struct PreCandidate {
 pub struct Candidate {
     /// What each voter answered. The candidate's own vote counts once it is durable.
     pub votes: Vec<(NodeId, bool)>,
-    /// The record with the candidate's own vote.
+    /// The number of the disk record with the candidate's own vote.
     pub own_vote: u64,
     pub timer: Timer,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Leader {
-    /// Sorted by id: all other members, and for a while the removed ones.
+    /// The progress of all other members, and for a while of removed ones, sorted by id.
     pub progress: Vec<Progress>,
     /// The first entry of the leader's term. Until it is committed, the leader can't know what else
     /// is.
@@ -60,12 +60,14 @@ pub struct Leader {
     pub uncommitted_bytes: u64,
     /// When the configured bandwidth allows the next piece of a snapshot.
     pub snapshot_paced_until: Instant,
+    /// When the next heartbeat is due.
     pub heartbeat_at: Instant,
     /// The newest entry of an earlier term that a majority has stored. That alone does not commit
     /// it.
     pub withheld: Index,
 }
 
+/// An election timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Timer {
     pub set_at: Instant,

@@ -1,9 +1,7 @@
-//! How a follower receives a snapshot, and how servers drop entries that a snapshot covers (Raft
-//! paper, section 7). `snapshot_sending.rs` has the leader's side.
+//! How a follower receives a snapshot (Raft paper, section 7). `snapshot_sending.rs` has the
+//! leader's side.
 //!
-//! A log can't grow for ever. So each server saves its state now and then, and
-//! `handle_snapshot_taken` drops the entries that led to it. A follower that needs one of those
-//! gets the leader's snapshot instead:
+//! A follower that needs an entry which the leader has dropped gets the leader's snapshot instead:
 //!
 //! 1. `on_snapshot` collects the pieces, and gives the whole to the host if its checksum is right.
 //! 2. The host stores it. Meanwhile the log may grow.
@@ -29,7 +27,8 @@ pub struct Snapshot {
     pub covers: Position,
     /// The members at that entry.
     pub membership: Arc<Membership>,
-    /// It may lack the bytes, if the host has them in a file.
+    /// The encoded state machine. If the host has it in a file, only its size and checksum are
+    /// here.
     pub data: Rope,
 }
 
@@ -63,6 +62,7 @@ impl IncomingSnapshot {
 }
 
 impl Raft {
+    /// Handles one piece of a snapshot: the receiver of InstallSnapshot in figure 13.
     pub(crate) fn on_snapshot(
         &mut self,
         now: Instant,
@@ -73,6 +73,7 @@ impl Raft {
         if !self.follow(now, leader, out) {
             return;
         }
+
         let covers = request.covers;
         let round = request.round;
         let outcome = if rules::install(&self.log, self.commit, covers) == Install::Ignore {
@@ -90,6 +91,7 @@ impl Raft {
                 bytes: self.add_piece(leader, request, out),
             }
         };
+
         let response = SnapshotResponse {
             term: self.term,
             round,
@@ -101,6 +103,7 @@ impl Raft {
 
     /// Adds the piece if it continues what is there. Returns how many bytes are there.
     fn add_piece(&mut self, leader: NodeId, request: SnapshotRequest, out: &mut Output) -> u64 {
+        // A piece of another snapshot ends the transfer of the one before.
         let same = self.incoming.as_ref().is_some_and(|incoming| {
             incoming.covers == request.covers
                 && incoming.total == request.total
@@ -121,6 +124,8 @@ impl Raft {
             checksum: request.checksum,
             data: Rope::default(),
         });
+
+        // A repeated piece is dropped, and so is one after a gap.
         let received = incoming.data.len();
         let fits =
             request.offset == received && received + request.data.len() as u64 <= incoming.total;
@@ -128,6 +133,7 @@ impl Raft {
         if fits {
             incoming.data.push(request.data);
         }
+
         let received = incoming.data.len();
         if incoming.is_complete() && !was_complete {
             return self.complete_snapshot(out);
@@ -135,7 +141,8 @@ impl Raft {
         received
     }
 
-    /// Passes a complete snapshot on to the host. If its checksum is wrong, starts from 0.
+    /// Passes a complete snapshot on to the host, and returns its size. If its checksum is wrong,
+    /// discards it and returns 0, so that the leader starts again.
     fn complete_snapshot(&mut self, out: &mut Output) -> u64 {
         let Some(incoming) = &self.incoming else {
             return 0;
@@ -147,6 +154,7 @@ impl Raft {
             out.events.push(Event::SnapshotDamaged { covers });
             return 0;
         }
+
         let received = data.len();
         out.received = Some(ReceivedSnapshot { covers, data });
         received
@@ -159,14 +167,16 @@ impl Raft {
         incoming.map_or_else(Rope::default, |incoming| incoming.data.forget())
     }
 
-    /// The host has stored the received snapshot that covers `snapshot.covers`. It replaces the
-    /// beginning of the log, unless all of that is committed here by now.
+    /// Installs a received snapshot that the host has stored. It replaces the beginning of the log,
+    /// unless all of that is committed here by now.
     #[doc(hidden)]
     pub fn handle_snapshot_stored(&mut self, now: Instant, snapshot: Snapshot, out: &mut Output) {
         self.check_clock(now, out);
         let covers = snapshot.covers;
         let leader = self.leader();
         self.incoming = None;
+
+        // Steps 6 and 7 of figure 13: keep the entries after the snapshot, or discard the log.
         let last = self.log.last().index;
         let (log, record) = match rules::install(&self.log, self.commit, covers) {
             Install::Ignore => {
@@ -184,12 +194,16 @@ impl Raft {
         out.records.push(record);
         self.durability.log_issued(self.log.last().index);
         out.events.push(Event::SnapshotInstalled { covers, log });
+
+        // Step 8: the state machine and the members are now those of the snapshot.
         self.raise_commit(covers.index, || CommitReason::Snapshot { covers }, out);
         out.installed = Some(covers);
         let index = self.membership_index();
         let membership = Arc::clone(self.membership());
         out.events
             .push(Event::MembershipAdopted { index, membership });
+
+        // This response answers no particular request, so it names round 0, which confirms nothing.
         if let Some(leader) = leader.filter(|leader| *leader != self.id) {
             let outcome = SnapshotOutcome::Installed {
                 matched: covers.index,
@@ -203,14 +217,19 @@ impl Raft {
             };
             self.send_after(After::Log, leader, Message::SnapshotResponse(response), out);
         }
+
+        // This server may have been elected while its host stored the snapshot.
         self.replicate(now, out);
     }
 
+    /// Discards the log, which then begins after `snapshot`. Returns what to report and to store.
     fn replace_log(&mut self, snapshot: &Snapshot, out: &mut Output) -> (InstalledLog, Persist) {
         let covers = snapshot.covers;
         let last = self.log.last().index;
         self.log = Log::new(covers, self.bug_keeping_suffix(covers.index, out));
         self.memberships = Memberships::from_log(Arc::clone(&snapshot.membership), &self.log);
+
+        // Only a known bug leaves entries here.
         if !self.log.is_empty() {
             return (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers));
         }

@@ -20,7 +20,8 @@ use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId, Position};
 
 impl Raft {
-    /// The leader has dropped the entries that the follower needs.
+    /// Begins to send a snapshot, because the leader has dropped the entries that the follower
+    /// needs.
     pub(crate) fn switch_to_snapshot(
         &self,
         follower: &mut Progress,
@@ -30,6 +31,7 @@ impl Raft {
         if matches!(follower.state, ProgressState::Snapshot(_)) {
             return;
         }
+
         let snapshot = self.newest_snapshot();
         out.events.push(Event::SnapshotSendStarted {
             follower: follower.node,
@@ -41,6 +43,7 @@ impl Raft {
         follower.state = ProgressState::Snapshot(self.begin_snapshot(link));
     }
 
+    /// Returns a transfer of the newest snapshot from its first byte.
     fn begin_snapshot(&self, link: &mut Link) -> SnapshotTransfer {
         link.window.forget_heartbeat();
         let snapshot = self.newest_snapshot();
@@ -52,7 +55,7 @@ impl Raft {
         held.expect("a log with a base has a snapshot")
     }
 
-    /// The one that covers `covers` if the leader still has it, and else the newest.
+    /// Returns the snapshot that ends at `covers` if the leader still has it, and else the newest.
     fn sendable_snapshot(&self, covers: Position) -> &Snapshot {
         let previous = self.flow.previous_snapshot.as_ref();
         let previous =
@@ -60,9 +63,9 @@ impl Raft {
         previous.unwrap_or_else(|| self.newest_snapshot())
     }
 
-    /// Whether a follower that answers would need a snapshot again if this server dropped all old
-    /// entries that a new one covers. A leader that took snapshots faster than it can send them
-    /// would never finish.
+    /// Tells whether a new snapshot up to `covered` would drop entries that a responsive follower
+    /// still needs. The host should then wait: a leader that takes snapshots faster than it can
+    /// send them never finishes.
     #[must_use]
     pub fn is_follower_in_need(&self, covered: Index) -> bool {
         let slowest = self.answering().map(|one| one.matched).min();
@@ -71,7 +74,7 @@ impl Raft {
         })
     }
 
-    /// On a slow link, answers are far apart.
+    /// Returns the followers that have answered recently. A slow link gets one more round trip.
     fn answering(&self) -> impl Iterator<Item = &Progress> {
         self.followers().iter().filter(|follower| {
             let link = self.flow.links.get(follower.node);
@@ -80,13 +83,14 @@ impl Raft {
         })
     }
 
-    /// A newer snapshot is about to replace the newest one. The disk keeps that one, and the
-    /// entries after it, until the next. So followers that catch up may go on using them. Returns
-    /// up to which entry none needs the log.
+    /// Keeps the present snapshot for followers that are receiving it, before a newer one replaces
+    /// it. The disk has it, and the entries after it, until the snapshot after that. Returns the
+    /// last entry that the log may drop, or `None` if no follower sets a limit.
     pub(crate) fn keep_for_followers(&mut self, out: &mut Output) -> Option<Index> {
         if !self.flow_policy().helps_to_catch_up() {
             return None;
         }
+
         let held = self
             .snapshot
             .as_ref()
@@ -107,6 +111,8 @@ impl Raft {
             }
         }
         self.flow.previous_snapshot = self.snapshot.clone().filter(|_| is_in_flight);
+
+        // Followers that are catching up from the log keep their entries too.
         let lags = |node| {
             self.flow
                 .links
@@ -122,6 +128,7 @@ impl Raft {
         needed.chain(is_in_flight.then_some(held.index)).min()
     }
 
+    /// Forgets the snapshot before the newest, once no follower receives it.
     pub(crate) fn drop_unused_snapshot(&mut self) {
         let Some(covers) = self.flow.previous_snapshot.as_ref().map(|it| it.covers) else {
             return;
@@ -163,10 +170,14 @@ impl Raft {
         let ProgressState::Snapshot(transfer) = &mut follower.state else {
             return;
         };
+
+        // Change to the newest snapshot if nothing is sent yet, or if the older one is gone.
         let is_at_start = transfer.sent == 0 && transfer.covers != self.newest_snapshot().covers;
         if is_at_start || transfer.covers != self.sendable_snapshot(transfer.covers).covers {
             *transfer = self.begin_snapshot(link);
         }
+
+        // Each piece delays the next by the time that it takes at the allowed bandwidth.
         let limits = self.snapshot_limits(Some(link));
         while !is_silent && may_send_piece(transfer, limits.bytes) && *paced_until <= now {
             let piece = self.snapshot_piece(transfer, limits.message_bytes);
@@ -177,11 +188,13 @@ impl Raft {
             *paced_until = now + Duration::micros(micros);
             out.messages.push((follower.node, piece));
         }
+
         if transfer.sent < transfer.total {
             link.window.note_unsent(transfer.in_flight());
         }
     }
 
+    /// Returns when the bandwidth allows the next piece, if any follower waits for one.
     pub(crate) fn snapshot_piece_due(&self, leader: &Leader) -> Option<Instant> {
         let waits = leader.progress.iter().any(|follower| {
             let ProgressState::Snapshot(transfer) = &follower.state else {
@@ -195,8 +208,9 @@ impl Raft {
         waits.then(|| self.flow_policy().piece_due(paced_until, self.latest))
     }
 
-    /// How many bytes of its snapshot a heartbeat would follow on the link. Those from a file may
-    /// still be at the host, so they count only once nothing has moved for a while.
+    /// Returns how many bytes of the follower's snapshot have certainly left before a heartbeat
+    /// that is sent now. The host may still be reading pieces from a file, so those count only once
+    /// the transfer has stood still for a while.
     pub(crate) fn bytes_on_link(&self, now: Instant, follower: &Progress) -> u64 {
         let ProgressState::Snapshot(transfer) = &follower.state else {
             return 0;
@@ -209,12 +223,15 @@ impl Raft {
         }
     }
 
+    /// Tells whether a timer repeats unacknowledged pieces, as in old releases and with a known
+    /// bug.
     pub(crate) fn restarts_snapshots(&self) -> bool {
         self.release.has(FormerBehavior::SnapshotRestarts)
             || self.has_mutant(KnownBug::SnapshotRestarts)
     }
 
-    /// An empty piece keeps the follower from starting an election, and asks how much it has.
+    /// Sends an empty piece, which keeps the follower from starting an election, and asks how much
+    /// it has.
     pub(crate) fn send_snapshot_heartbeat(
         &self,
         now: Instant,
@@ -226,6 +243,7 @@ impl Raft {
         let ProgressState::Snapshot(transfer) = &mut follower.state else {
             return;
         };
+
         if self.restarts_snapshots() {
             let has_stood = |moved_at| now.since(moved_at) >= self.config.heartbeat_interval;
             if transfer.moved_at.is_some_and(has_stood) {
@@ -236,11 +254,12 @@ impl Raft {
                 return;
             }
         }
+
         out.messages
             .push((follower.node, self.snapshot_piece(transfer, 0)));
     }
 
-    /// The next `bytes` of a snapshot, or fewer at its end.
+    /// Builds the message with the next `bytes` of a snapshot, or fewer at its end.
     fn snapshot_piece(&self, transfer: &SnapshotTransfer, bytes: u64) -> Message {
         let snapshot = self.sendable_snapshot(transfer.covers);
         // For an empty piece, `transfer` may still be that of an older and larger snapshot.
@@ -258,8 +277,8 @@ impl Raft {
         })
     }
 
-    /// How many bytes of the snapshot must have arrived before the message that the follower
-    /// answers with this round. `None` if the leader doesn't tell answers apart.
+    /// Returns how many bytes of the snapshot a follower must have when it answers `round`, unless
+    /// pieces were lost. Returns `None` if the leader repeats pieces by a timer instead.
     #[doc(hidden)]
     #[must_use]
     pub fn snapshot_bytes_due(&self, node: NodeId, round: u64) -> Option<u64> {
@@ -271,6 +290,7 @@ impl Raft {
         (!self.restarts_snapshots()).then(|| timed.map_or(0, |timed| timed.snapshot_bytes))
     }
 
+    /// Records how far a follower has got with a snapshot. Once it is installed, entries follow.
     pub(crate) fn on_snapshot_response(
         &mut self,
         now: Instant,
@@ -285,6 +305,7 @@ impl Raft {
         let Some(follower) = self.record_contact(now, from, response.round) else {
             return;
         };
+
         let before = follower.matched;
         if let ProgressState::Snapshot(transfer) = &mut follower.state {
             let is_current = response.covers == transfer.covers;
@@ -318,6 +339,7 @@ impl Raft {
                 SnapshotOutcome::Received { .. } | SnapshotOutcome::Installed { .. } => {}
             }
         }
+
         self.measure_link(now, from, response.round, before, out);
         self.advance_commit(now, out);
         self.confirm_reads(now, out);

@@ -8,7 +8,7 @@
 //! breaking a tie. A pre-vote is judged in the same way, but binds nobody. A vote does, so its
 //! answer leaves only when the disk has stored it.
 //!
-//! A vote request is judged twice. `ignored_vote_request` comes before the server adopts the
+//! A vote request passes two functions. `ignored_vote_request` comes before the server adopts the
 //! request's term, and `on_vote_request` after that.
 
 use crate::internal::{Event, Output};
@@ -18,6 +18,7 @@ use crate::{CampaignType, Message, Raft, Role, VoteRefusal, VoteRequest, VoteRes
 use flotilla_types::{Instant, NodeId};
 
 impl Raft {
+    /// Grants or refuses a vote: the receiver of RequestVote in figure 2.
     pub(crate) fn on_vote_request(
         &mut self,
         now: Instant,
@@ -77,6 +78,7 @@ impl Raft {
         self.deviate_stick_to_leader(answer).err()
     }
 
+    /// Puts a request into the form that the rules take.
     fn ask_for_vote(&self, candidate: NodeId, request: &VoteRequest) -> Ask {
         Ask {
             candidate,
@@ -87,6 +89,7 @@ impl Raft {
         }
     }
 
+    /// Collects what the rules need to know about this server to judge `ask`.
     pub(crate) fn voter(&self, now: Instant, ask: &Ask) -> Voter {
         // In a later term, which every pre-vote is about, this server has not voted yet.
         let is_about_this_term = !ask.is_pre_vote && ask.term == self.term;
@@ -104,10 +107,12 @@ impl Raft {
     }
 }
 
-/// The paper's rule, and the three steps beyond it. The first refusal counts.
+/// Asks the paper's rule for a vote, and the three rules beyond it. All must agree. Their order
+/// only decides which reason a refusal names.
 pub(crate) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     let by_paper = rules::vote(me, ask);
     if let Err(VoteRefusal::StaleTerm { candidate, own }) = by_paper {
+        // The reason names the term of the election, which for a pre-vote is the next one.
         let candidate = if ask.is_pre_vote {
             candidate.next()
         } else {
@@ -115,7 +120,9 @@ pub(crate) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
         };
         return Err(VoteRefusal::StaleTerm { candidate, own });
     }
-    // Only a vote request is ignored because of the leader, so there that reason comes first.
+
+    // A pre-vote names lost data first. A vote names the working leader first, because that is
+    // why its request gets no answer.
     if ask.is_pre_vote {
         rules::hold_vote(me)?;
     }

@@ -74,7 +74,7 @@ fn a_round_renews_the_lease_once_a_majority_has_answered_it() {
     );
 }
 
-/// So it sends no clients to a former leader.
+/// A server must send no clients to a former leader.
 #[test]
 fn a_follower_names_its_leader_only_while_it_hears_from_it() {
     let config = Config {
@@ -96,7 +96,7 @@ fn a_follower_names_its_leader_only_while_it_hears_from_it() {
     }
 }
 
-/// Older ones renew no lease.
+/// Answers to older rounds renew no lease.
 #[test]
 fn the_latest_256_rounds_are_remembered() {
     let mut lease = Lease::default();

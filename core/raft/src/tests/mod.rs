@@ -53,7 +53,7 @@ fn paper_config() -> Config {
     }
 }
 
-/// With pre-votes and check-quorum.
+/// Returns the settings with pre-votes and check-quorum.
 fn default_config() -> Config {
     Config {
         trailing_entries: 0,

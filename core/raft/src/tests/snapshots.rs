@@ -9,7 +9,7 @@ use crate::{
 use bytes::Bytes;
 use flotilla_types::{Duration, Index, Instant, Position, Rope, Term};
 
-/// Enough that no piece waits.
+/// A bandwidth that is high enough that no piece waits.
 const UNBOUNDED: u64 = 1 << 40;
 
 /// A leader that starts to send a snapshot, in pieces of 1,024 bytes.
@@ -173,7 +173,7 @@ fn a_silent_follower_leaves_the_bandwidth_to_others() {
     }
 }
 
-/// Otherwise the follower would start an election, again and again.
+/// Without heartbeats, the follower would start an election, again and again.
 #[test]
 fn an_empty_piece_replaces_the_heartbeat_while_bandwidth_is_short() {
     // One piece takes a second.

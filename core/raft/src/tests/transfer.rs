@@ -212,7 +212,7 @@ fn a_successor_must_have_every_entry_even_if_all_are_committed() {
     assert_eq!(cluster.terms(N2), [1, 1, 2]);
 }
 
-/// So clients get their answers from the leader that they asked.
+/// Clients must get their answers from the leader that they asked.
 #[test]
 fn a_successor_waits_until_every_entry_is_committed() {
     let mut cluster = leading();
