@@ -1,4 +1,5 @@
-//! Two variants side by side. The runs are made in workers of their own.
+//! Bindings for Compare, which runs one scenario with two sets of settings and many seeds. The page
+//! makes these runs in separate workers.
 
 use crate::{Playground, memory, to_js};
 use flotilla_core::view::{self, CompareSetup, RunOutcome, SettingChange};

@@ -1,4 +1,5 @@
-//! The rule that decided an event.
+//! Bindings for "Show the rule": which rule decided an event, its source, and a branch of the run
+//! in which a known bug ignores that rule.
 
 use crate::{Playground, to_js};
 use flotilla_core::view;

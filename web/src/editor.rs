@@ -1,4 +1,5 @@
-//! The text of a scenario in the editor, and that of a table of logs.
+//! Bindings for the page's editors: they check and complete the text of a scenario, and answer
+//! questions about a table of logs.
 
 use crate::{Playground, to_js};
 use flotilla_core::view::internal as view;

@@ -1,4 +1,4 @@
-//! The exercise of the run on the screen.
+//! Bindings for exercises: showing and answering that of the current run, and making one of a run.
 
 use crate::playground::Playground;
 use crate::to_js;

@@ -1,4 +1,5 @@
-//! The failure search, for workers of their own.
+//! Bindings for the failure search, which looks for a random run that fails a check, and shrinks it
+//! to a short scenario. The page calls them in separate workers.
 
 pub use crate::lists::{checks, coverage, modes, mutants};
 use crate::{memory, to_js};
@@ -14,8 +15,8 @@ pub struct FailureSearch(CoreSearch);
 
 #[wasm_bindgen]
 impl FailureSearch {
-    /// The worker at place `index` out of `count`. All workers start at the same seed and take
-    /// different runs.
+    /// Creates the search of worker number `index` out of `count`. All workers start at the seed
+    /// `first`, and take different runs.
     #[wasm_bindgen(constructor)]
     pub fn new(
         modes: Vec<String>,

@@ -1,8 +1,12 @@
-//! Browser bindings of `flotilla-core`, without logic of their own.
+//! The bindings of `flotilla-core` for JavaScript, without logic of their own.
 //!
-//! [`Playground`] is the run on the screen; it passes every call on to `Session` of the core, where
-//! the methods are described. [`failure_search`] is for workers that search random runs. Times are
-//! microseconds of simulated time.
+//! Start with [`Playground`] in `playground.rs`, which is one simulated cluster. It passes every
+//! call on to the method of the same name in the core's `Session`, where it is described. Most
+//! other files add the methods for one part of the page. [`failure_search`] is for workers that
+//! search random runs.
+//!
+//! Times are microseconds of simulated time. They and other 64-bit numbers cross as `f64`, so that
+//! JavaScript needs no `BigInt`. `examples/cluster.mjs` drives a cluster from Node.js.
 
 use js_sys::JSON;
 use serde::Serialize;
@@ -42,6 +46,7 @@ pub fn start() {
     }));
 }
 
+/// Converts a value to a plain JavaScript object, by way of JSON.
 fn to_js(value: &impl Serialize) -> Result<JsValue, JsError> {
     let text = serde_json::to_string(value)?;
     Ok(JSON::parse(&text).expect_throw("serde_json writes valid JSON"))

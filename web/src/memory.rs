@@ -10,7 +10,7 @@ use std::alloc::System;
 #[global_allocator]
 static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
-/// With more in use, the core keeps less of what lies far back.
+/// The bytes in use above which the core keeps less of the run's distant past.
 const LIMIT: usize = 200 << 20;
 
 /// Whether memory must be saved.
@@ -18,8 +18,8 @@ pub(crate) fn is_short() -> bool {
     ALLOCATOR.allocated() > LIMIT
 }
 
-/// Call this before work. If the memory has grown since the last call, it allocates an eighth more,
-/// at least 2 MiB.
+/// Grows the memory in one step, ahead of work that allocates. If it has grown since the last call,
+/// this reserves an eighth more, less near the limit, and at least 2 MiB.
 #[cfg(target_arch = "wasm32")]
 pub(crate) fn make_room() {
     use core::arch::wasm32::memory_size;
@@ -33,6 +33,7 @@ pub(crate) fn make_room() {
     if memory_size::<0>() == PAGES.load(Ordering::Relaxed) {
         return;
     }
+
     let size = memory_size::<0>() * PAGE;
     // The allocator keeps what is freed here.
     let room = MIN.max(size.min(LIMIT.saturating_sub(size)) / 8);

@@ -1,4 +1,5 @@
-//! The run on the screen.
+//! Bindings for one run of a simulated cluster: playing it, moving through its time, acting on it,
+//! and reading its state. The core's `Session` describes the methods.
 
 use crate::{memory, to_js};
 use flotilla_core::sim::Recording;
@@ -19,6 +20,7 @@ const ACTION: &str = "export type Action = AnyAction | ({ client: ClientId } & O
 #[wasm_bindgen(typescript_custom_section)]
 const EVENT_KIND: &str = include_str!("event_kinds.d.ts");
 
+/// One simulated or recorded cluster, with its history and its branches.
 #[wasm_bindgen]
 pub struct Playground(pub(crate) Session);
 
@@ -63,6 +65,7 @@ pub fn fresh_seed() -> Result<f64, JsValue> {
 
 #[wasm_bindgen]
 impl Playground {
+    /// Starts the cluster that the text of a scenario file describes, at time 0.
     #[wasm_bindgen(constructor)]
     pub fn new(scenario: &str) -> Result<Playground, JsError> {
         Ok(Playground(Session::parse(scenario)?))
@@ -99,8 +102,8 @@ impl Playground {
         to_js(&self.0.action_facts())
     }
 
-    /// A `PageUpdate` as JSON text: a text crosses from a worker to the page faster than thousands
-    /// of objects. `Look` of the core describes what it is given.
+    /// Returns a `PageUpdate` as JSON text, which crosses from a worker to the page faster than
+    /// thousands of objects. The core's `Look` describes the arguments.
     pub fn update(
         &mut self,
         max_details: u32,
@@ -117,7 +120,7 @@ impl Playground {
         Ok(serde_json::to_string(&self.0.logs())?)
     }
 
-    /// The same, unless the last call has returned it.
+    /// Like `logs`, but returns nothing if they have not changed since the last call.
     #[wasm_bindgen(js_name = changedLogs)]
     pub fn changed_logs(&mut self) -> Result<Option<String>, JsError> {
         Ok(self
@@ -132,7 +135,8 @@ impl Playground {
         self.0.changes() as f64
     }
 
-    /// Like every method with `max_steps`, returns whether it is done. If not, call it again.
+    /// Simulates up to `time`. Like every method with `max_steps`, returns whether it is done. If
+    /// not, call it again.
     #[wasm_bindgen(js_name = runUntil)]
     pub fn run_until(&mut self, time: f64, max_steps: u32) -> bool {
         self.make_room();
@@ -168,7 +172,8 @@ impl Playground {
         self.0.seek(instant(time), u64::from(max_steps));
     }
 
-    /// Goes to any moment in parts; until it is done, the moment shown is one on the way.
+    /// Moves towards `time`, forwards or backwards. Until it is done, the run shows a moment on the
+    /// way.
     #[wasm_bindgen(js_name = goTowards)]
     pub fn go_towards(&mut self, time: f64, max_steps: u32) -> bool {
         self.make_room();
@@ -180,7 +185,8 @@ impl Playground {
         self.0.go_to_step(number as u64);
     }
 
-    /// When it is done, `searchResult` says what was found.
+    /// Looks for the next event that matches `filter`. When it is done, `searchResult` says what
+    /// was found.
     #[wasm_bindgen(js_name = seekNext)]
     pub fn seek_next(
         &mut self,
@@ -254,6 +260,7 @@ impl Playground {
         to_js(&self.0.branch_comparison())
     }
 
+    /// Carries out an action at the present moment, such as a client's command or a crash.
     pub fn act(
         &mut self,
         #[wasm_bindgen(unchecked_param_type = "Action")] action: JsValue,
@@ -287,6 +294,7 @@ impl Playground {
         to_js(&self.0.prompt(client))
     }
 
+    /// Returns the commands of a client, with the replies that it has got.
     #[wasm_bindgen(unchecked_return_type = "TranscriptLine[]")]
     pub fn transcript(&self, client: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.transcript(client))
@@ -388,7 +396,8 @@ impl Playground {
         to_js(&self.0.settings())
     }
 
-    /// Returns a refusal instead of throwing it; the run then stays as it is.
+    /// Changes settings. If they are refused, returns the reason instead of throwing it, and the
+    /// run stays as it is.
     #[wasm_bindgen(unchecked_return_type = "SettingRefusal | undefined")]
     pub fn configure(
         &mut self,
@@ -430,7 +439,7 @@ impl Playground {
         )
     }
 
-    /// In hexadecimal.
+    /// Returns the hash of the run's history, in hexadecimal. Equal runs have equal fingerprints.
     #[must_use]
     pub fn fingerprint(&self) -> String {
         format!("{:016x}", self.0.fingerprint())
@@ -438,7 +447,7 @@ impl Playground {
 }
 
 impl Playground {
-    /// Before work that takes memory.
+    /// Reserves memory before work that needs it, and frees some if too much is in use.
     pub(crate) fn make_room(&mut self) {
         memory::make_room();
         if memory::is_short() {
@@ -451,6 +460,7 @@ pub(crate) fn instant(us: f64) -> Instant {
     Instant(us as u64)
 }
 
+/// Collects the arguments of `update`, which say what the page is showing.
 pub(crate) fn look(
     max_details: u32,
     message: Option<f64>,

@@ -1,4 +1,5 @@
-//! Rules that a reader writes. Their test is in `failure_search.rs`.
+//! Bindings for the rules that a reader writes in place of Raft's. `RuleSearch` in
+//! `failure_search.rs` tests such a rule on random runs.
 
 use crate::{Playground, to_js};
 use flotilla_core::view;

@@ -21,7 +21,7 @@ pub(crate) struct File {
     pub(crate) text: &'static str,
 }
 
-/// In the order of the menu.
+/// All scenarios, in the order of the menu.
 pub(crate) const ALL: &[File] = menu![
     "Elections": [
         "leader-crash",
@@ -86,6 +86,7 @@ pub(crate) const ALL: &[File] = menu![
     "Everything at once": ["rough-weather"],
 ];
 
+/// Returns the name and the description of each scenario, for the menu.
 pub(crate) fn infos() -> Result<Vec<ScenarioInfo>, ScenarioError> {
     let info = |file: &File| {
         let scenario = Scenario::parse(file.text)?;

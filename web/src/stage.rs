@@ -1,4 +1,5 @@
-//! The keys of the run on the screen.
+//! Bindings for the keys that the page shows on its stage, the picture of the cluster: choosing
+//! them, finding them, and reading the history of one.
 
 use crate::{Playground, to_js};
 use flotilla_core::view::KeyName;
@@ -11,7 +12,8 @@ impl Playground {
         Ok(serde_json::to_string(&self.0.stage())?)
     }
 
-    /// Returns the stage with these keys. An empty `of_lesson` is none.
+    /// Chooses the key that the reader follows and that of the lesson, and returns the new stage.
+    /// `of_lesson` is empty if the lesson has no key.
     #[wasm_bindgen(js_name = showKeys)]
     pub fn show_keys(
         &mut self,

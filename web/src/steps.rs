@@ -1,4 +1,4 @@
-//! The steps that follow an action, and the way from step to step.
+//! Bindings that list the steps which follow from an action, and move the run from step to step.
 
 use crate::{Playground, to_js};
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};

@@ -1,4 +1,4 @@
-//! The story of the run on the screen.
+//! Bindings for a story, which is a scenario with captions, and for its "What if" branch.
 
 use crate::{Playground, to_js};
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};

@@ -33,7 +33,8 @@ impl Playground {
         to_js(&self.0.estimate_plan(incident))
     }
 
-    /// A text says why the settings are refused.
+    /// Estimates how long clients would wait in an incident with other settings. If the settings
+    /// are refused, returns the reason as a string.
     #[wasm_bindgen(unchecked_return_type = "Waits | string")]
     pub fn estimate(
         &self,

@@ -1,4 +1,4 @@
-//! The trace of a user's own Raft on the screen.
+//! Bindings that show a trace: the recorded run of a user's own implementation of Raft.
 
 use crate::playground::{instant, look};
 use crate::to_js;
@@ -6,8 +6,8 @@ use flotilla_core::view::internal::TraceSession;
 use serde_wasm_bindgen::from_value;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
-/// It takes the place of `Playground`, and the page calls both alike. All its work is done at the
-/// first call, so it needs no limit of steps.
+/// A trace with the methods of `Playground`, so that the page calls both alike. Each method
+/// finishes in one call, so none needs a limit of steps.
 #[wasm_bindgen]
 pub struct TracePlayground(TraceSession);
 
