@@ -326,6 +326,13 @@ fn the_manual_and_the_help_name_the_newest_level() {
 }
 
 #[test]
+fn the_example_in_javascript_is_quoted() {
+    let code = include_str!("../../../web/examples/cluster.mjs");
+    let quote = format!("```js\n{code}```\n");
+    check("contribute/host.md", "the script", &quote);
+}
+
+#[test]
 fn the_example_of_a_host_is_quoted() {
     let code = include_str!("../../../core/replica/examples/three_servers.rs");
     // The comment above the code says what the document says.
