@@ -12,12 +12,11 @@
 //! Each ends with `after_input`, in which a leader sends what its followers lack. Only the
 //! `become_*` functions change the role.
 
-use crate::Raft;
 use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::rules::{self, MessageTerm};
 use crate::{
-    AppendOutcome, AppendResponse, Conflict, FollowReason, Message, Role, SnapshotOutcome,
+    AppendOutcome, AppendResponse, Conflict, FollowReason, Message, Raft, Role, SnapshotOutcome,
     SnapshotResponse,
 };
 use flotilla_types::{Address, Instant, NodeId, earlier};

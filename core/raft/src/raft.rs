@@ -25,8 +25,8 @@ pub struct Restored {
     /// The members that a new cluster begins with. Empty for a server that joins later; its leader
     /// tells it.
     pub bootstrap: Membership,
-    /// Which life of this server begins or continues. A server that may have lost stored data must
-    /// start with a higher incarnation than all its earlier ones.
+    /// A number that changes when the server may have lost stored data. It must then be higher than
+    /// all earlier ones.
     pub incarnation: Incarnation,
     /// Set if the restored data may not be synced yet, as after a killed process. The host's sync
     /// then counts as record 1. [`Raft::records_issued`] counts that record, but it is not in

@@ -7,11 +7,12 @@
 
 use crate::internal::{BugEffect, Event, Output};
 use crate::paper::reads::Reader;
+use crate::paper::voting;
 use crate::quorum::majority;
 use crate::rules::{self, Ask, Commit, Leading, Voter};
 use crate::{
     AppendOutcome, AppendRefusal, AppendResponse, ClockJump, Entry, Membership, Message, Raft,
-    Role, StickinessReason, VoteRefusal, paper::voting,
+    Role, StickinessReason, VoteRefusal,
 };
 use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 

@@ -8,8 +8,8 @@
 //! entry, and replace it (figure 8). That can't happen to an entry of the leader's own term. So a
 //! new leader appends an empty entry at once, and commits the older ones with it.
 //!
-//! Followers learn the commit index from the next append, and `follow_commit` asks
-//! [`rules::follower_commit`] how much of it holds for their own log.
+//! Followers learn the commit index from the next append, and ask [`rules::follower_commit`] how
+//! much of it holds for their own log.
 
 use crate::internal::{Event, Output};
 use crate::quorum::majority;

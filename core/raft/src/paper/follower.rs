@@ -8,7 +8,8 @@
 //!   replaces others.
 //! - Step 5: [`rules::follower_commit`] raises the commit index.
 //!
-//! The answer waits until the disk has stored the entries, because the leader counts it as a copy.
+//! Where the paper compares only terms, `check_founding` and `replace_foreign` also recognize
+//! entries from an earlier cluster of the same servers: see `additions/founding.rs`.
 
 use crate::deviations::answers::Verdict;
 use crate::internal::{Event, Output};
@@ -82,6 +83,7 @@ impl Raft {
         request: AppendRequest,
         out: &mut Output,
     ) -> Index {
+        // The logs will match up to the last entry sent. What a snapshot covers matches anyway.
         let entries = request.entries;
         let upto = request.previous.index.plus(entries.len() as u64);
         let matched = upto.max(self.log.base().index);
