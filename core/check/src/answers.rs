@@ -23,7 +23,7 @@ pub(super) struct Answers {
 struct Received {
     /// The newest requests with an answer.
     answered: NumberMap<()>,
-    /// The newest request that was forgotten.
+    /// The newest request that was dropped from `answered`.
     forgotten: Request,
     /// Answers that the client did not use, at most one for each request.
     unused: u64,
@@ -38,7 +38,8 @@ const REMEMBERED: usize = 256;
 impl Answers {
     /// Returns how many answers were compared, and what is wrong.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> (u64, Option<String>) {
-        // Through a server, one answer may end several operations or none.
+        // Skip runs in which clients go through a server, because one answer may then end several
+        // operations or none.
         let has_connected = |client: &Client| world.has_connected(client.id());
         if world.current_scenario().clients.connections > 0
             || world.clients().iter().any(has_connected)
@@ -110,6 +111,7 @@ impl Answers {
             received.unused += 1;
         }
         let (unused, given_up) = (received.unused, received.given_up);
+        // Each request that the client has given up excuses one unused answer.
         let lost = (unused > given_up).then(|| {
             format!(
                 "{client} ignores the answer to its request {request}: it has ignored {unused} answers, and \

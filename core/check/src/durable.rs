@@ -22,7 +22,8 @@ pub(super) fn missing(
         damaged.contains(&node) || running.is_none_or(|one| is_durable(one.raft(), committed))
     };
     let stored_index = |node| if has_stored(node) { index } else { Index::ZERO };
-    // A leader may propose a membership change in the same step in which it commits.
+    // A leader may propose a membership change in the same step in which it commits, so a majority
+    // of the newest members or of those at `index` is enough.
     let memberships = [leading.membership(), leading.membership_at(index)];
     let enough =
         |members: &flotilla_raft::Membership| members.quorum().committed(stored_index) >= index;
@@ -49,7 +50,7 @@ fn is_durable(raft: &Raft, entry: Position) -> bool {
     match raft.log().fit(entry) {
         Fit::BelowBase => true,
         // After a restart, a server does not know yet what of its log would survive a power
-        // failure, and neither does the check.
+        // failure. The check doesn't know either, so it takes the entry for stored.
         Fit::Matches => raft.durable_last() >= entry.index || raft.is_unsynced(),
         Fit::Missing | Fit::Conflict(_) => false,
     }

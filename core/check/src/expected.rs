@@ -5,8 +5,8 @@ use super::invariants::Checker;
 use flotilla_sim::{Expectation, World};
 use flotilla_types::internal::Release;
 
-/// All expectations of the scenario about the cluster and the checks. The checker may have seen
-/// later steps.
+/// Evaluates the scenario's expectations about the cluster and the checks. The checker may be ahead
+/// of `world`, and its failures in later steps are ignored.
 #[must_use]
 pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
     let mut all = flotilla_sim::expectations(world);
@@ -35,7 +35,8 @@ pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
 pub fn unexpected(world: &World, checker: &Checker) -> Vec<Check> {
     let scenario = world.current_scenario();
     let expected = &scenario.expect.broken;
-    // A file of 0.3.0 that shows a failure on purpose can't name a check that came later.
+    // A file of 0.3.0 that shows a failure on purpose can't name a check that came later, so that
+    // check may fail too.
     let may_lack_later =
         scenario.release == Release::V0_3 && (scenario.mutants.any() || !expected.is_empty());
     let seen = checker.failed().iter().map(|violation| violation.check);

@@ -44,7 +44,7 @@ impl Leases {
         };
     }
 
-    /// The server knows that its clock was set.
+    /// Records that the server has noticed the jump of its clock, or has restarted.
     pub(super) fn on_noticed(&mut self, node: NodeId) {
         self.unaware.remove(&node);
     }

@@ -14,7 +14,8 @@ const REMEMBERED: usize = 256;
 impl Members {
     /// Records a membership that a server has in its log at `index`.
     pub(super) fn on_adopted(&mut self, raft: &Raft, index: Index, membership: &Arc<Membership>) {
-        // Another input of the same step may have replaced it.
+        // Another input of the same step may have replaced the entry, so look whether it is still
+        // there.
         let is_there =
             |entry: &Entry| matches!(&entry.payload, Payload::Membership(it) if it == membership);
         if let Some(term) = raft.log().term_at(index)
@@ -28,8 +29,9 @@ impl Members {
         }
     }
 
-    /// Compares the membership that a server uses with its log, and before that with the committed
-    /// entries, whose terms `committed` knows. `None` if that is not known.
+    /// Compares the membership that a server uses with the latest one among its entries in memory,
+    /// or else with the latest committed one before those. `committed` gives the term of a
+    /// committed entry. Returns `None` if the right membership is not known.
     pub(super) fn compare(
         &self,
         raft: &Raft,

@@ -1,6 +1,6 @@
 //! Compares the replies to Redis commands with those of a single cache that applies the log. The
-//! log is then the order that makes them linearizable, if no reply comes from before an earlier
-//! one.
+//! log is then the order that makes them linearizable, provided that no command is answered from an
+//! older entry than a reply that arrived before it was sent.
 //!
 //! It checks the cluster's answers. The checks of applications cover what a connection then sends
 //! to its client.
@@ -32,8 +32,8 @@ use std::sync::Arc;
 pub(crate) struct Replies {
     /// The reference cache, which is created at the first Redis command.
     single: Option<SingleCache>,
-    /// Commands without a reply, and their number. Of those that a client sends at the same time,
-    /// the first one counts.
+    /// The commands without a reply, by client and time of sending: what had happened before the
+    /// first of them, and how many there are.
     open: SmallMap<(ClientId, Instant), (Known, u32)>,
     newest: Option<Told>,
 }

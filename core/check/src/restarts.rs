@@ -8,8 +8,8 @@ use flotilla_types::{Incarnation, Index, NodeId, Position, SmallMap, Term};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Acknowledged {
     entries: SmallMap<NodeId, Acknowledgement>,
-    /// The newest term that each server has named in a message that waits for its disk, and its
-    /// vote then.
+    /// The newest term that each server has named in a message that it may send only after a sync,
+    /// and its vote then.
     terms: SmallMap<NodeId, (Term, Option<NodeId>)>,
 }
 
@@ -68,10 +68,12 @@ impl Acknowledged {
         }
     }
 
-    /// What a server lacks that has just started. `None` if it has said nothing.
+    /// Checks that a server that has just started has what it confirmed. Returns `None` if it has
+    /// confirmed nothing.
     pub(super) fn on_started(&self, world: &World, node: NodeId) -> Option<Result<(), String>> {
         let raft = world.member(node)?.raft();
-        // A recording may lack the step in which a later leader has replaced the entries.
+        // A recording may lack the step in which a later leader has replaced the entries, so a
+        // replay doesn't compare them once the term has grown.
         let is_later = |known: &Acknowledgement| raft.term() > known.last.term;
         let is_unknown = world.is_replay() && self.entries.get(&node).is_some_and(is_later);
         let entries = self.compare_entries(node, raft).filter(|_| !is_unknown);

@@ -195,8 +195,8 @@ impl RuleTest {
     }
 }
 
-/// Ranks how hard a counterexample is to understand. A failure that shows only at a restart looks
-/// like the fault of a disk.
+/// Ranks how hard a counterexample is to understand: first by whether it shows only at a restart,
+/// which looks like the fault of a disk, and then by its number of steps.
 fn difficulty(found: &Counterexample) -> (bool, u64) {
     let needs_restart = matches!(&found.failure, RuleFailure::CheckFailed(it) if it.check == Check::AcknowledgedSurvives);
     (needs_restart, found.step)

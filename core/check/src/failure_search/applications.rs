@@ -62,8 +62,8 @@ fn named(name: &'static str, judged: Judged) -> Result<(), (&'static str, String
     judged.map_err(|seen| (name, seen))
 }
 
-/// Whether all faults are undone, and the client's server is a member. One that was removed may not
-/// know it.
+/// Whether all faults are undone, and the client's server is a member. The leader's membership
+/// decides, because a removed server may not know of its removal.
 pub(super) fn is_served(world: &World, client: ClientId) -> bool {
     let leader = world
         .leader()

@@ -369,6 +369,7 @@ impl Coverage {
                     }),
                 ..
             } => self.count_one(CoverageMark::SeriesApplied),
+            // A level that is reached at index 1 is the cluster's first, and was not raised.
             Event::LevelReached {
                 index: Index(2..), ..
             } => self.count_one(CoverageMark::LevelRaised),
@@ -449,6 +450,7 @@ fn asks_leader(world: &World, message: MessageId) -> bool {
     matches!(sent, Some(Payload::Peer(envelope)) if matches!(envelope.message, Message::ReadIndexRequest(_)))
 }
 
+/// Tells whether a follower answers an append only to say that its disk is still busy.
 fn is_storing(world: &World, message: MessageId) -> bool {
     let Some(Payload::Peer(envelope)) = world.network().get(message).map(|sent| &sent.payload)
     else {

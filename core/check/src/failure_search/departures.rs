@@ -86,6 +86,8 @@ impl Departures {
                     .extend(own_key(words).map(|key| (connection, key.clone()))),
                 Traffic::Closed(ClosedBy::Client) => {
                     let server = world.server_of(event.client).map(|it| world.node(it));
+                    // A paused server doesn't notice the disconnect yet, and so may still send the
+                    // pop.
                     let is_seen = server.is_some_and(|it| !it.input_queue().is_paused());
                     self.left
                         .extend(self.popped.remove(&connection).filter(|_| is_seen));

@@ -11,10 +11,14 @@ use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The times of `docs/use/failover.md`, with a margin.
+/// How soon a server must name a new leader. This and the following times are those of
+/// `docs/use/failover.md`, with a margin.
 const NAMES_LEADER: Duration = Duration::millis(300);
+/// How soon a server without a leader must name a substitute.
 const NAMES_OTHER: Duration = Duration::millis(1_300);
+/// How long a server must keep naming the same substitute.
 const SHORTEST_TURN: Duration = Duration::millis(700);
+/// A server without a leader closes its Sentinel clients between this time and the next.
 const CLOSES_EARLIEST: Duration = Duration::millis(1_500);
 const CLOSES_LATEST: Duration = Duration::millis(2_500);
 
@@ -53,7 +57,8 @@ pub(super) fn is_sentinel_message(event: &ConnectionEvent) -> bool {
     matches!(&event.traffic, Traffic::Message(bytes) if line(bytes, 4).starts_with('+'))
 }
 
-/// Returns line `place` of a RESP2 reply, counted from 0, or an empty string.
+/// Returns line `place` of a RESP2 reply, counted from 0, or an empty string. The strings of an
+/// array are in lines 2, 4, 6 and so on, so a message has its channel in line 4.
 fn line(bytes: &[u8], place: usize) -> &str {
     let text = str::from_utf8(bytes).unwrap_or_default();
     text.lines().nth(place).unwrap_or_default()
@@ -143,9 +148,11 @@ impl Connection {
             return Some(format!("gets \"{text}\" in {channel} from a Sentinel"));
         }
         let words = (channel == "+switch-master").then(|| Vec::from_iter(text.split(' ')))?;
+        // The words are the master's name, its old host and port, and its new host and port.
         let (old, new) = (*words.get(1)?, *words.get(3)?);
         let known = self.master.replace(new.into())?;
-        // The clients of a substitute are told of the leader that has stayed.
+        // The client may already know the new master: after a substitute, a switch is announced
+        // even if the leader has stayed the same.
         (known != old && known != new || old == new)
             .then(|| format!("hears of a switch from {old} to {new}, and knows {known}"))
     }

@@ -12,7 +12,8 @@ use flotilla_types::{Incarnation, NodeId, Position, SmallSet};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Disks {
-    /// Snapshots that came from a leader. The log need not reach them from the snapshot before.
+    /// Snapshots that came from a leader. The log may have a gap before such a snapshot, so the
+    /// older one can't replace it if it is damaged.
     installed: SmallSet<(NodeId, Position)>,
 }
 

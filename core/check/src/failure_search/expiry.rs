@@ -118,6 +118,7 @@ impl Expiry {
             return None;
         }
         let tolerance = self.tolerance(world);
+        // Fast calendars may move log time ahead only if at least half of the voters have one.
         let may_be_early = !self.ahead.is_empty() && self.ahead.len() * 2 >= self.fewest_voters;
         let mut own = raft
             .log()
@@ -129,7 +130,8 @@ impl Expiry {
             let is_early = time > world.now() + tolerance && !may_be_early;
             let is_late = time + tolerance < world.now() && self.behind.is_empty();
             let is_request = matches!(stamped.command, LogCommand::Apply(_));
-            // At level 1, log time has no calendar: the first one may have been wrong.
+            // An epoch above 0 was read from a calendar after a start at level 1. If any calendar
+            // was wrong, the epoch may be too, and the times can't be compared.
             let is_shifted = epoch.0 > 0 && !(self.ahead.is_empty() && self.behind.is_empty());
             (is_request && !is_shifted && (is_early || is_late))
                 .then(|| format!("{id} gives entry {} the time {time}", entry.position.index))
@@ -154,7 +156,8 @@ fn reading_error(world: &World) -> Duration {
     world.current_scenario().server.raft.election_timeout_max + drift(world)
 }
 
-/// How far an estimate falls behind while its reading lasts.
+/// How far an estimate falls behind while its reading lasts, if the two clocks drift in opposite
+/// directions.
 fn drift(world: &World) -> Duration {
     let ppm = world.current_scenario().server.raft.clock_drift_ppm;
     Duration(READING_LASTS.0 * 2 * ppm / 1_000_000)

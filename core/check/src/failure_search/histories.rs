@@ -55,6 +55,8 @@ impl Histories {
         ))
     }
 
+    /// Extends the server's history to its applied index, or forgets it if the log lacks the
+    /// entries.
     fn follow(&mut self, replica: &Replica) {
         let (id, digest, applied) = (
             replica.id(),
@@ -82,7 +84,7 @@ impl Histories {
         }
     }
 
-    /// A server that still follows a leader with another history.
+    /// Reports a server that still follows a leader with another history.
     pub(super) fn unnoticed(&self, world: &World) -> Option<String> {
         let leader = world.leader()?;
         let theirs = self.applied.get(&leader)?;

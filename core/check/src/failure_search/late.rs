@@ -113,7 +113,7 @@ impl Late {
         let newest = running.map(|replica| replica.raft().commit()).max();
         self.commit = self.commit.max(newest.unwrap_or_default());
 
-        // Through a server, requests wait for each other.
+        // Through a server, requests wait for each other, so only direct clients are checked.
         let mut clients = world
             .clients()
             .iter()
@@ -177,7 +177,8 @@ impl Late {
 
         let config = &world.current_scenario().server.raft;
         if let Role::Leader(_) = raft.role() {
-            // A leader may hold requests, and answers them when it has lost its place.
+            // A leader may hold requests for as long as it leads, so their wait counts only from
+            // when it steps down.
             let held = self
                 .unanswered
                 .range_mut((id, ClientId(0), 0)..=(id, ClientId(u32::MAX), u64::MAX));
@@ -194,8 +195,8 @@ impl Late {
             ));
         }
 
-        // A read waits five timeouts for its index, by a clock that may be slow. Then it may wait
-        // for entries that the server lacks.
+        // A follower's read waits five timeouts for its index, by a clock that may be slow, so
+        // allow ten. A follower that lacks committed entries may wait longer.
         let patience = config.election_timeout_max.times(10);
         let mut waiting = self
             .unanswered
@@ -248,7 +249,7 @@ impl Waiting {
     fn late(&mut self, world: &World, client: &Client) -> Option<String> {
         let (id, now, config) = (client.id(), world.now(), &world.current_scenario().clients);
         // The simulation takes one step in a microsecond, and many messages may come before the
-        // client's turn.
+        // client's turn. So a client whose timer is due is not late yet.
         let is_due = client.deadline().is_some_and(|at| at <= now);
         if is_due || client.paused_until().is_some() {
             return None;
@@ -270,7 +271,8 @@ impl Waiting {
             ));
         }
 
-        // The client has given those up, and begins to count anew.
+        // The client gives up requests that are past their deadline, and the time until its next
+        // keep-alive then starts again.
         let open = self.of_session.len();
         self.of_session
             .retain(|_, first| !is_late(*first, config.deadline));

@@ -58,7 +58,8 @@ impl LogTimes {
                     let at = now;
                     self.servers.insert(node, Known { time, at, last });
                 }
-                // Among several inputs, it is not known in which role it applied an entry.
+                // If a step batches inputs and changes the role, it is unknown in which role the
+                // server applied an entry. So stop checking that server.
                 SimEventKind::Replica(Event::Raft(
                     flotilla_raft::internal::Event::BecameLeader { .. }
                     | flotilla_raft::internal::Event::BecameFollower { .. }
@@ -159,7 +160,7 @@ fn stepped(world: &World, step: &Step) -> Option<NodeId> {
     if step.events.iter().any(is_queued) {
         return None;
     }
-    // Operators may leave no other trace.
+    // An operator's command may cause no event, so take the server from the action.
     if let Cause::Action(action) = &step.cause {
         match **action {
             Action::ConfigureCache { .. } => return world.leader(),

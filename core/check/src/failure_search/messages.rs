@@ -114,7 +114,8 @@ impl Messages {
         wrong.or(self.hear(world, step.time, node, sent))
     }
 
-    /// Notes when the server heard from its leader, and returns whether it missed a newer term.
+    /// Notes when the server heard from its leader, and reports it if it has not adopted the
+    /// message's newer term.
     fn hear(&mut self, world: &World, now: Instant, node: NodeId, sent: Sent) -> Option<String> {
         let Sent {
             from, term: heard, ..

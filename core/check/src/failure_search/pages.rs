@@ -1,5 +1,5 @@
-//! Checks a page of a scan against the keys of the server that has answered. The naive cache
-//! doesn't know their order.
+//! Checks a page of a scan against the keys of the server that has answered. The reference cache of
+//! `contents.rs` can't do that, because it doesn't know the order of the keys.
 
 use flotilla_cache::{Cache, Found, Query};
 

@@ -191,7 +191,8 @@ impl CheckedRun {
                 let at = self.world().now();
                 return Some(Verdict::Failed(Failure::NotIdle { at, why }));
             }
-            // At a fixed interval, every test could meet the keep-alive of a client.
+            // At a fixed interval, every test could meet the keep-alive of a client, and never find
+            // the cluster idle. So the interval is random.
             let wait = Rng::new(self.idle_test_at.0).between(1, 2 * IDLE_TEST_INTERVAL.0);
             self.idle_test_at = self.idle_test_at + Duration(wait);
             return None;

@@ -192,6 +192,7 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
         }
     }
 
+    /// Tries to round the times of all actions down to 100 ms, 10 ms or 1 ms.
     fn rounder_times(&mut self) {
         for unit in [100_000, 10_000, 1_000] {
             self.try_with(|scenario| {

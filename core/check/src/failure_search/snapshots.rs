@@ -17,7 +17,7 @@ use flotilla_storage::{Disk, open_snapshot};
 use flotilla_types::{Index, Level, NodeId, Position, SmallMap};
 
 /// The size of the pieces in which a snapshot is restored. It is small and odd, so that rows and
-/// their lengths are cut.
+/// their lengths are split across pieces.
 const PIECE_BYTES: usize = 509;
 
 #[derive(Clone, Debug, Default)]
@@ -52,8 +52,8 @@ impl Snapshots {
                 Event::SnapshotAbandoned { covers } => drop(self.sources.remove(&(node, *covers))),
                 Event::SnapshotTaken { covers, .. } => {
                     let replica = world.node(node).replica()?;
-                    // The seeds of known bugs at the released levels are there to test the other
-                    // checks.
+                    // Skip runs with known bugs below level 3. Their seeds are there to test other
+                    // checks, so this one must not fail first.
                     if replica.level() >= Level::THREE || !world.current_scenario().mutants.any() {
                         let source = Source::of(replica, covers.index)?;
                         self.sources.insert((node, *covers), source);

@@ -26,6 +26,8 @@ impl Checker {
         known
     }
 
+    /// Checks that a read is fresh, or that an acknowledged write is committed. `known` is the
+    /// highest index that was acknowledged before the operation began.
     pub(super) fn on_answered(
         &mut self,
         (client, known): (ClientId, Index),
@@ -34,7 +36,8 @@ impl Checker {
         }: &Answered,
         failures: &mut Failures,
     ) {
-        // The reply to a Redis command names no version.
+        // The reply to a Redis command names no version, so the request tells a read from a write:
+        // only a read has a `path`.
         let replied = match result {
             OperationResult::Applied {
                 index,
@@ -58,7 +61,8 @@ impl Checker {
             }
         }
 
-        // The answer to a repeated batch names a later index, which is committed too.
+        // Record an acknowledged write. For a repeated batch, `index` is that of the repetition,
+        // which must be committed too.
         if let OperationResult::Applied { index, answer } = result
             && (answer.version().is_some()
                 || matches!(answer, Answer::Batch(_))

@@ -28,7 +28,9 @@ impl Checker {
                 granted: true,
                 ..
             } if *from == node => {
-                // Another input of the same step may have ended that election.
+                // Another input of the same step may have ended that election, and the server's
+                // term may then not be that of the vote. With a `gather` of 0, inputs are not
+                // batched.
                 let has_counted = |replica: &&Replica| match replica.raft().role() {
                     Role::Candidate(candidate) => candidate.votes.contains(&(node, true)),
                     role => {
@@ -148,7 +150,8 @@ impl Checker {
         let Some(replica) = world.node(node).replica() else {
             return;
         };
-        // A server may learn of its election so late that later terms have committed more.
+        // A server may learn of its election so late that later terms have committed more. So
+        // demand only the entries that were committed in earlier terms.
         let all = self.facts.iter().rev();
         let mut committed = all.filter_map(|(index, facts)| Some((index, facts.committed?)));
         let Some((index, committed)) = committed.find(|(_, known)| known.within < term) else {
@@ -169,7 +172,7 @@ impl Checker {
             failures.push((Check::LeaderCompleteness, vec![node], seen));
         }
 
-        // No event reports a leader's own first entry.
+        // No event reports a leader's own first entry, so compare it here.
         let end = replica.raft().log().last().index;
         self.on_appended(world, node, end, end, failures);
     }
@@ -196,6 +199,8 @@ impl Checker {
         }
     }
 
+    /// Checks Log Matching: all entries at one position have the same payload, and follow an entry
+    /// of the same term, `previous`.
     fn compare(&mut self, node: NodeId, entry: &Entry, previous: Term, failures: &mut Failures) {
         let content = (Fingerprint::of(&entry.payload), previous);
         let Some(first) = self.entries.get(&entry.position) else {
@@ -224,7 +229,7 @@ impl Checker {
         };
         for entry in replica.raft().log().range(from, to) {
             let Position { term, index } = entry.position;
-            // No events report a leader's own entries.
+            // No events report a leader's own entries, so compare them when they are committed.
             if let Some(previous) = replica.raft().log().term_at(Index(index.0 - 1)) {
                 self.compare(node, entry, previous, failures);
             }
@@ -278,14 +283,14 @@ impl Checker {
         }
     }
 
-    /// Compares the whole cache with another one after the same entry. A snapshot could lose what
-    /// has no effect yet.
+    /// Compares the whole cache with another one after the same entry. This finds state that a
+    /// snapshot has lost, before any answer depends on it.
     pub(super) fn compare_caches(&mut self, world: &World, node: NodeId, failures: &mut Failures) {
         let Some(replica) = world.node(node).replica() else {
             return;
         };
         let (index, digest) = (replica.applied().index, replica.cache().digest());
-        // Before its first entry, a cache has the settings of its server.
+        // Before its first entry, a cache has the settings of its server, so caches may differ.
         if index == Index::ZERO && world.current_scenario().server.level > Level::ONE {
             return;
         }

@@ -6,8 +6,9 @@ use flotilla_sim::World;
 use flotilla_types::{Index, NodeId};
 
 impl Checker {
-    /// Learns the past of a run that starts from given logs. Their safe entries count as committed,
-    /// and the server's entries are compared like those that it has appended.
+    /// Learns the past of a run that starts from given logs. Their safe entries, which no future
+    /// leader can overwrite, count as committed, and the server's entries are compared like those
+    /// that it has appended.
     fn on_given_log(&mut self, world: &World, node: NodeId, failures: &mut Failures) {
         let Some(table) = world.given_logs() else {
             return;

@@ -62,8 +62,8 @@ pub struct Call {
 /// Answers that contradict each other.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contradiction {
-    /// Their places in the history, in order of the answers: the fewest that were found in a short
-    /// time.
+    /// The indexes of the calls in the history, in the order of their answers. This is the smallest
+    /// set that a short search has found.
     pub calls: Vec<usize>,
 }
 

@@ -1,9 +1,9 @@
 //! The search for an order of all calls on one key.
 //!
 //! It goes through the answers in order of time. Each call takes effect as late as possible: just
-//! before an answer that needs it (Lowe, "Testing for linearizability", 2017). Only what is open at
-//! an answer is remembered, and of two partial orders that lead to the same value, only the one
-//! that leaves more open.
+//! before an answer that needs it (Lowe, "Testing for linearizability", 2017). A partial order
+//! remembers only the key's value and which of the open calls have taken effect. It is dropped if
+//! another one with the same value allows all its continuations.
 
 use super::values::{ABSENT, State, Step, Values};
 use smallvec::SmallVec;
@@ -54,6 +54,7 @@ impl Effects {
     /// includes both other cases.
     fn cover(&self, other: &Effects) -> bool {
         self.0.iter().zip(&other.0).all(|(one, other)| {
+            // Mark each slot that differs in its low bit. In all of them, `one` must be `Possible`.
             let differs = one ^ other;
             let differs = (differs | differs >> 1) & LOW_BITS;
             differs & !one == 0
@@ -77,6 +78,7 @@ pub struct TooManyOrders;
 
 pub(super) struct Search<'a, 'v> {
     values: &'a mut Values<'v>,
+    /// What each call does to the key, by the call's number.
     steps: &'a [Step],
     events: &'a [Event],
     /// The places of all answers in `events`.
@@ -96,8 +98,9 @@ pub(super) struct Search<'a, 'v> {
     next: Vec<(usize, Order)>,
     /// By place of the answer: orders to extend by other calls first.
     later: Vec<Vec<Order>>,
+    /// The place of the furthest answer that any order has reached.
     deepest: usize,
-    /// How many more steps to take.
+    /// The remaining budget of work, in comparisons.
     left: &'a mut usize,
 }
 
@@ -190,6 +193,7 @@ impl<'a, 'v> Search<'a, 'v> {
             let is_forward = self.at < to;
             self.at -= usize::from(!is_forward);
             let Event { call, is_answer } = self.events[self.at];
+            // Going forward, a call's beginning opens it. Going back, its answer does.
             let is_open = is_answer != is_forward;
             self.open[self.slot_of[call as usize] as usize] = is_open.then_some(call);
             self.at += usize::from(is_forward);
@@ -223,7 +227,8 @@ impl<'a, 'v> Search<'a, 'v> {
     /// Remembers an order, unless another one covers it.
     fn add(&mut self, place: usize, mut order: Order) -> Result<(), TooManyOrders> {
         self.move_to(place);
-        // What changes nothing here can take effect at once.
+        // A call that fits this state and leaves it unchanged can take effect at once, so it is no
+        // longer awaited.
         for (slot, call) in self.open.iter().enumerate() {
             if let Some(call) = call
                 && order.effects.get(slot) == Effect::Awaited

@@ -77,12 +77,15 @@ pub(super) enum Response<'a> {
     Deleted(bool),
     Touched(bool),
     NotSwapped(Option<u64>),
+    /// The new number, or the length after an append, and the new version.
     Counted(i64, u64),
     NotANumber,
     Overflow(i64),
     Values(Vec<Option<Value<'a>>>),
+    /// The listed keys, and whether more follow.
     Page(Vec<&'a [u8]>, bool),
     Batch(&'a [Answer]),
+    /// The place of the operation that stopped the batch, and its answer.
     BatchNotDone(usize, &'a Answer),
     AsExpected,
     Described(&'a [Option<Description>]),
@@ -184,7 +187,8 @@ impl Call {
                     EffectIndex::Wrote
                 })
             }
-            // The answer to a repeated request through the log names the later index.
+            // The answer to a repeated request through the log names the index of the repetition,
+            // so the index of a read through the log can't be used.
             OperationResult::Found { index, .. }
             | OperationResult::FoundMany { index, .. }
             | OperationResult::Listed { index, .. }
@@ -279,6 +283,7 @@ impl<'a> Response<'a> {
 
 /// Classifies an answer.
 pub(super) fn classify(operation: &Operation, result: &OperationResult) -> AnswerKind {
+    // `None` for a real answer, and otherwise whether the operation may have been applied.
     let unknown = match result {
         OperationResult::GivenUp {
             may_have_been_applied,
@@ -345,7 +350,8 @@ impl<'a> Footprint<'a> {
             | Operation::Append { key, .. } => {
                 self.keys.insert(key);
             }
-            // The failure search compares their answers with a naive cache.
+            // These operations get no keys, and so are not checked here. The failure search
+            // compares their answers with a naive cache.
             Operation::GetExpiry { .. }
             | Operation::Count {}
             | Operation::Scan { .. }

@@ -21,7 +21,8 @@ const MAX_STEPS: u32 = 5_000;
 /// The maximum number of small parts to try. After that, answers are removed one by one.
 const PARTS: usize = 1_500;
 
-/// The smallest part that contains this call: all answers before it have a linearization.
+/// Finds the fewest answers that contradict the answer to `call`. The answers before it must have a
+/// linearization. `writers` are the earlier calls that wrote the values in `orders`.
 pub(super) fn smallest(
     (search, orders): (&Search<'_>, &[Linearization]),
     call: &Call,
@@ -41,6 +42,7 @@ pub(super) fn smallest(
         part.find_witness(orders, &mut Budget(MAX_STEPS)) == SearchResult::NoOrder
     };
 
+    // Try the call alone, then with one other answer, and then with two.
     let small = [Vec::new()]
         .into_iter()
         .chain(others.iter().map(|one| vec![*one]))
@@ -86,6 +88,7 @@ pub(super) fn smallest(
     Contradiction { calls, why }
 }
 
+/// The most keys that an explanation names.
 const MAX_KEYS: usize = 3;
 
 /// Explains why the call contradicts the answers in `kept`.

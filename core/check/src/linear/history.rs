@@ -59,6 +59,7 @@ struct Group {
 }
 
 impl History {
+    /// Counts the searches that were given up.
     #[must_use]
     pub fn undecided(&self) -> u64 {
         self.undecided
@@ -236,6 +237,7 @@ impl History {
             return None;
         };
         let group = Arc::make_mut(self.groups.get_mut(id)?);
+        // A Redis command may have changed these keys, so forget what is known of them.
         if self.command_keys.meet(&answered.operation) {
             group.restart(State::unknown(), self.writes.as_ref());
         }
@@ -311,7 +313,8 @@ impl History {
                         self.record.remove_point(call.number());
                     }
                 }
-                // The record has the effects of the only linearization by now.
+                // A single linearization's points are final and already in the record, so free
+                // them.
                 if let [order] = &mut group.orders[..] {
                     order.points = WitnessOrder::default();
                 }
@@ -354,8 +357,8 @@ impl Group {
         }
     }
 
-    /// Continues from a state alone. An open call may have taken effect before it, so its answer
-    /// will say nothing.
+    /// Forgets all answers, and continues from `state`. An open call that may already have taken
+    /// effect counts as one of unknown outcome, so its answer won't be checked.
     fn restart(&mut self, state: State, writes: Option<&Writes>) {
         self.orders = vec![Linearization::new(state)];
         let calls = std::mem::take(&mut self.calls).into_iter();
@@ -429,7 +432,7 @@ impl Group {
         if let ([order], 1) = (&self.orders[..], self.calls.len()) {
             let orders = search.apply_alone(order, &call, &mut budget)?;
             let mut orders: Vec<Linearization> = SmallSet::from_iter(orders).into_iter().collect();
-            // Save memory: each key keeps such a vector, which has room for four orders.
+            // Save memory: each key keeps such a vector, and `collect` leaves room for four orders.
             orders.shrink_to_fit();
             if let Some(witness) = orders.first().cloned() {
                 (self.orders, self.witness) = (orders, Some(witness));

@@ -3,8 +3,8 @@
 //! A history is linearizable if each operation can take effect at one point between its invocation
 //! and its answer, so that a single cache would have given every answer (Herlihy and Wing,
 //! "Linearizability", TOPLAS 1990). This module sees only requests and answers. It does not know
-//! leaders or servers, so none of their bugs can hide a wrong answer from it. Only of writes that
-//! clients gave up, it learns what became of them (`history/given_up.rs`).
+//! leaders or servers, so none of their bugs can hide a wrong answer from it. The one exception is
+//! that it learns what became of writes that clients gave up (`history/given_up.rs`).
 //!
 //! The search is that of Wing and Gong, with Lowe's just-in-time linearization and memoization
 //! ("Testing for linearizability", 2017), made incremental. Operations without a common key are

@@ -263,6 +263,7 @@ impl State {
             .iter()
             .flat_map(|prefix| self.with_prefix(prefix));
         let mut before = named.chain(listed.map(|(_, known)| known));
+        // The calls on a key must take effect in the order of their log indexes.
         if before.any(|known| effect_index.is_late(known.newest)) {
             return Vec::new();
         }
@@ -625,7 +626,8 @@ impl State {
                 let before = operations[..*at]
                     .iter()
                     .fold(begin, |states, operation| each(states, operation, None));
-                // Other refusals do not depend on any key.
+                // The failed operation's answer must be possible after the operations before it.
+                // `Nothing` stands for a refusal that depends on no key, and so always fits.
                 let fits = matches!(response, Response::Nothing)
                     || before.iter().any(|state| {
                         !state

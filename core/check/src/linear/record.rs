@@ -131,8 +131,9 @@ impl Record {
     }
 }
 
-/// The calls in a linearization with their points, the last one first. All values are equal, so
-/// that the search treats linearizations that lead to the same state as one. Cloning is cheap.
+/// The calls in a linearization with their points, the last one first. Any two such lists compare
+/// as equal, so that the search treats linearizations that lead to the same state as one. Cloning
+/// is cheap.
 #[derive(Clone, Debug, Default)]
 pub(super) struct WitnessOrder(Option<Arc<Effect>>);
 
@@ -156,7 +157,7 @@ impl WitnessOrder {
         })))
     }
 
-    /// Joins the effects on other keys.
+    /// Appends the calls of `other`, which must use different keys.
     pub(super) fn union(&self, other: &WitnessOrder) -> WitnessOrder {
         let mut others: Vec<&Effect> = other.iter().collect();
         others.reverse();

@@ -178,8 +178,8 @@ impl Search<'_> {
         Ok(orders.map(|order| order.without_answered(call)).collect())
     }
 
-    /// Linearizations up to the answer of this call. Together with those that can follow them, they
-    /// are complete.
+    /// Returns the extensions of `order` in which `call` has taken effect, possibly after
+    /// concurrent calls. It leaves out calls that can just as well take effect later.
     pub(super) fn extensions(
         &self,
         order: &Linearization,
@@ -225,8 +225,9 @@ impl Search<'_> {
 
     /// The next linearization if this call takes effect now and changes nothing. Any other call
     /// that could precede it can follow it as well, so no other order needs to be tried. Otherwise
-    /// the search would try concurrent reads of one key in every order. A write may change nothing
-    /// here and something later: a touch removes only an expiry that was set before it.
+    /// the search would try concurrent reads of one key in every order. Writes are excluded,
+    /// because one that changes nothing here may change something later, such as a touch that
+    /// removes an expiry.
     fn apply_without_effect(
         &self,
         order: &Linearization,
@@ -304,7 +305,7 @@ impl Search<'_> {
                 (!effect_index.is_late(order.newest)).then_some(effect_index.index())
             }
         };
-        // Calls with a lower index could not take effect any more.
+        // Don't pass over a call with a lower index, because it could not take effect afterwards.
         let newest = newest.filter(|newest| !concurrent.skips_earlier_index(order, call, *newest));
 
         let states = newest.map(|newest| {

@@ -10,12 +10,13 @@ use flotilla_sim::{ClientEvent, Operation, Place, World};
 use flotilla_types::{Instant, Map, NodeId};
 use std::sync::Arc;
 
-/// Derives the model's `Environment` from a run's events. Cloning is cheap.
+/// Derives from a run's events the conditions under which keys may disappear. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
     environment: Environment,
     /// The largest size that each key may have had.
     sizes: Map<Arc<str>, u64>,
+    /// The sum of `sizes`.
     bytes: u64,
     /// A client has sent a Redis command. What that writes is not in `sizes`.
     has_commands: bool,
@@ -42,8 +43,8 @@ impl Watch {
     }
 
     /// Tracks since when the leader knows log time, the cluster's clock for expiry. A leader knows
-    /// all earlier stamps once it has committed an entry. After a jump of its clock, its log time
-    /// stood still for a while.
+    /// the times of all earlier entries once it has committed an entry. After a jump of its clock,
+    /// its log time stood still for a while.
     fn on_raft(&mut self, now: Instant, node: NodeId, event: &flotilla_raft::internal::Event) {
         match (event, &mut self.leader) {
             (flotilla_raft::internal::Event::BecameLeader { .. }, leader) => {
@@ -80,7 +81,8 @@ impl Watch {
             SimEventKind::SettingEdited { name, value } if name == "capacity_bytes" => {
                 self.on_capacity(value.parse().ok())
             }
-            // What clients write does not show how much memory it takes.
+            // With Redis commands or `maxmemory`, `sizes` can't predict a full cache, so go by the
+            // evictions that happen.
             SimEventKind::Replica(Event::KeysRemoved { removed, .. })
                 if self.has_commands || has_maxmemory(world) =>
             {
@@ -116,7 +118,8 @@ impl Watch {
 
     fn on_capacity(&mut self, seen: Option<u64>) {
         self.capacity = self.capacity.into_iter().chain(seen).min();
-        // A model may evict before the cache is full, but only if more than half of it is used.
+        // The learned policy may evict before the cache is full, but only if more than half of it
+        // is used.
         let is_full = |capacity: u64| self.bytes > capacity / 2;
         self.environment.may_evict |= self.capacity.is_some_and(is_full);
     }

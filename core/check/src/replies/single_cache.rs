@@ -106,18 +106,21 @@ impl SingleCache {
         }
 
         let logged = in_entry.iter().rfind(|(it, _)| is_same(it)).cloned();
-        // A connection's read is in the log if it was sent with writes. The request doesn't tell
-        // that.
+        // A connection's read is in the log if it was sent with writes. The request doesn't show
+        // whether it was, so also try it as a read outside the log.
         let row = request.redis_command();
         let found = match (&operation, request.read()) {
             (Operation::Redis(command), Some((_, path))) if path != ReadPath::Log => {
+                // A word of this length may have been shortened for display, so the real command is
+                // unknown.
                 let is_cut = command.words.iter().any(|word| word.len() == WORD_BYTES);
                 if is_cut || row?.flags.contains(&Flag::Varies) {
                     return None;
                 }
                 Some(state.read(command))
             }
-            // Only the log has the time and the random numbers with which a script ran.
+            // Only the log has the time and the random numbers with which a script ran, so EVAL_RO
+            // and EVALSHA_RO can't be repeated here.
             _ if row.is_some_and(|row| row.name.ends_with("_ro")) => return None,
             _ => None,
         };

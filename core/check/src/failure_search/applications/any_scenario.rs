@@ -74,17 +74,20 @@ impl ScenarioApplications {
     fn judge(&mut self, step: &Step) -> Result<bool, String> {
         for event in step.traffic().filter(|it| !is_sentinel_message(it)) {
             let checks = Arc::make_mut(self.checks.get_or_insert_default());
-            // The replies that a dialogue expects depend on the settings.
+            // Skip scripted dialogues and ignore their verdicts, because the replies that they
+            // expect depend on the settings.
             if checks.dialogues.judge(event, false).is_some() {
                 continue;
             }
             for news in checks.history.add(step.time, event) {
-                // Under WATCH, a stale read may be older than what WATCH has seen.
+                // Under WATCH, a stale read may be older than what WATCH has seen, so a correct
+                // transaction could write a wrong value. That ends the checks.
                 let watches_stale = matches!(news, News::Sent(op) if {
                     let op = &checks.history[op];
                     op.may_be_stale && matches!(op.topic, Topic::Accounts | Topic::Flags)
                 });
-                // A limit of the scenario may refuse what applications send.
+                // An unexpected error also ends them without a violation, because a limit of the
+                // scenario may have caused it.
                 if watches_stale || progress::judge(&checks.history, &news, false).is_err() {
                     return Ok(false);
                 }

@@ -73,10 +73,12 @@ impl Dialogue {
         }
         self.answered.push(line);
         let found = short(reply);
+        // After a full cache or a fault, the announced replies no longer hold.
         let is_full = matches!(reply, Reply::Error(error) if error.contains("OOM"));
         if is_full || !is_calm && ["CLUSTERDOWN", "UNCERTAIN"].contains(&&found[..]) {
             self.expected.clear();
         }
+        // "+" stands for any number above 0.
         let is_met = |expected: &String| {
             *expected == found || expected == "+" && matches!(reply, Reply::Number(1..))
         };

@@ -61,7 +61,8 @@ impl Job {
         {
             return Err(format!("{op} gets the job {name}, which was acknowledged"));
         }
-        // Log time may advance in steps, so only half of the idle time is demanded.
+        // Log time may advance in steps, so only half of the idle time is demanded. Word 4 of
+        // XAUTOCLAIM is that time in milliseconds.
         let is_early = |first: &Op| {
             let idle = Duration::millis(call.word(4).parse().unwrap_or(0) / 2);
             is_calm && call.name() == "XAUTOCLAIM" && op.ended_at() < Some(first.sent.time + idle)
@@ -121,6 +122,7 @@ impl Groups {
             if texts.contains(&UNDONE) {
                 return Err(format!("{op} shows a delivery that was undone"));
             }
+            // In a reply, an entry is its ID, the field "job", and the job's name.
             for entry in texts.windows(3).filter(|words| words[1] == "job") {
                 let job = self.job(op, entry[0], entry[2])?;
                 if call.name() != "XRANGE" {
@@ -190,7 +192,8 @@ impl Groups {
                 .added
                 .map(|added| &history[added])
                 .filter(|_| job.delivered.is_none());
-            // A consumer that has left may have got it.
+            // A consumer that left without a reply may have got the job, so count only jobs that
+            // were added well after the last one left.
             added.is_some_and(|added| {
                 added.ended_at().is_some_and(is_old)
                     && last_left.is_none_or(|left| left + SOON < added.sent.time)

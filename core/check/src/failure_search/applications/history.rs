@@ -263,7 +263,8 @@ impl Op {
                 self.error = error;
                 return;
             }
-            // A watched key has changed, or DISCARD has ended it.
+            // The transaction did not run: a watched key has changed (nil), or it was discarded
+            // (OK).
             Reply::Nil | Reply::Text(_) if self.is_transaction => {
                 self.outcome = Outcome::Refused;
                 return;
@@ -307,7 +308,8 @@ impl core::ops::Index<usize> for History {
     }
 }
 
-/// The calls of a command, and their number if it is a script.
+/// Returns the calls of a command, and their number if it is a script. A simulated script is
+/// `calls:` followed by commands with semicolons between them.
 fn calls(words: Vec<String>) -> (Vec<Call>, Option<usize>) {
     let call = |words| Call {
         words,
@@ -442,7 +444,7 @@ impl Connection {
 
         let (calls, commands): (Vec<_>, Vec<_>) = commands.into_iter().map(calls).unzip();
         let calls = calls.concat();
-        // Random commands have keys of all names.
+        // Random commands have keys of all names, so their keys select no topic.
         let is_random = RANDOM_DATABASES.contains(&&self.database[..]);
         let words = calls
             .iter()
@@ -458,6 +460,7 @@ impl Connection {
                 .next()
                 .map_or(Topic::Other, |(_, topic)| *topic),
             database: self.database.clone(),
+            // `[None]` is a single command that is not a script.
             may_be_stale: self.has_stale_reads && !is_transaction && commands == [None],
             watches: if is_transaction {
                 std::mem::take(&mut self.watches)

@@ -8,6 +8,7 @@ use flotilla_types::Instant;
 use std::collections::{BTreeMap, BTreeSet};
 
 const POPS: [&str; 6] = ["BLPOP", "BRPOP", "BLMPOP", "BZPOPMIN", "BLMOVE", "LPOP"];
+/// The queue from which BLMOVE moves jobs to the list `TAKEN`.
 const MOVED: &str = "queue:moved";
 const TAKEN: &str = "queue:taken";
 
@@ -16,6 +17,7 @@ pub(super) struct Jobs {
     all: BTreeMap<String, Job>,
 }
 
+/// One job. `push` and `taker` are the ids of operations in the history.
 #[derive(Clone, Debug)]
 struct Job {
     queue: String,
@@ -109,6 +111,7 @@ impl Jobs {
                 continue;
             }
             let takers = unanswered(history, &job.queue);
+            // Each unanswered pop excuses one missing job, and a BLMPOP two.
             let most = |pop: &Op| 1 + pop.calls_of("BLMPOP").count();
             let lost = lost.entry(&job.queue).or_default();
             *lost += 1;

@@ -45,6 +45,7 @@ impl Lists {
             .iter()
             .filter(|it| op.is_done() && it.key().starts_with("list:"))
         {
+            // Find the list's length before and after the call. Only database 0 has these lists.
             let (before, after) = match (call.name(), &call.reply) {
                 (_, Reply::List(all)) if op.database != "0" && all.is_empty() => continue,
                 _ if op.database != "0" => return Err(format!("{op} sees database 0")),
@@ -125,6 +126,8 @@ impl Lists {
         Ok(())
     }
 
+    /// Checks that a list of length `found` is no shorter than an earlier operation has left it.
+    /// Within one operation, the length must be exactly what the previous call left.
     fn judge_length(&self, history: &History, op: &Op, call: &Call, found: usize) -> Judged {
         let known = self.lengths.get(call.key()).map_or(&[][..], |known| known);
         let is_stale = op.may_be_stale && call.name() != "RPUSH";

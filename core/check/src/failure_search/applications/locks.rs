@@ -22,7 +22,7 @@ struct Lock<'a> {
 }
 
 impl<'a> Lock<'a> {
-    /// The operations that have taken it, or may have.
+    /// The operations that have taken the lock, or may have.
     fn takers(&self) -> impl Iterator<Item = &'a Op> {
         self.history.of(Topic::Locks).filter(|op| {
             let call = &op.calls[0];
@@ -32,7 +32,7 @@ impl<'a> Lock<'a> {
         })
     }
 
-    /// The earliest time at which another client may take it.
+    /// The earliest time at which another client may take the lock from `taker`.
     fn free_from(&self, taker: &Op) -> Instant {
         let own = self
             .history
@@ -44,7 +44,7 @@ impl<'a> Lock<'a> {
         release.map_or(expires, |release| expires.min(release.sent.time))
     }
 
-    /// The latest time until which it may be there.
+    /// The latest time until which the lock of `taker` may exist.
     fn lasts_until(&self, taker: &Op) -> Instant {
         let delay = if taker.is_done() {
             Duration::ZERO
@@ -61,6 +61,7 @@ pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> Judged {
     let (call, Some(ended)) = (&op.calls[0], op.ended_at().filter(|_| op.is_done())) else {
         return Ok(());
     };
+    // A lock's key ends with its time to live in milliseconds.
     let ttl = call
         .key()
         .strip_prefix("lock:")
@@ -72,6 +73,8 @@ pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> Judged {
         tolerance: if is_calm { CALM_TOLERANCE } else { TOLERANCE },
     };
 
+    // If the reply shows an existing lock, get its least remaining time and its value. PTTL
+    // gives -1 for a key without an expiry, and -2 for a missing key.
     let (left, value) = match (call.name(), &call.reply) {
         ("SET", Reply::Text(_)) => {
             let overlaps = |other: &&Op| {

@@ -1,5 +1,5 @@
 //! Checks Pub/Sub: as long as its connection is open, a subscriber gets each message once, in order
-//! and without a gap. PUBLISH counts it for that long.
+//! and without a gap. For the same time, the reply to PUBLISH counts that subscriber.
 
 use super::history::{Call, History, News, Op, Outcome, Reply};
 use super::{Judged, SOON};

@@ -26,7 +26,8 @@ fn is_expected(op: &Op, is_calm: bool) -> bool {
     } else if op.is_random() {
         !has(&["unexpected answer", "not RESP2"])
     } else if has(&["NOGROUP"]) {
-        // Creating the group may have failed. A consumer waits only after it has found the group.
+        // Creating the group may have failed. A consumer waits only after it has found the group,
+        // so a blocking call must not get this error.
         !op.calls.iter().any(Call::blocks)
     } else {
         has(&[
@@ -50,6 +51,7 @@ fn judge_reply(op: &Op, is_calm: bool) -> Judged {
         return Err(format!("{op} gets the reply of another command"));
     }
     if op.is_done() && call.blocks() && call.reply == Reply::Nil && !op.is_random() {
+        // BLMPOP has its timeout first, where other commands have their key.
         let timeout = if call.name() == "BLMPOP" {
             call.key()
         } else {
@@ -59,7 +61,8 @@ fn judge_reply(op: &Op, is_calm: bool) -> Judged {
             Some(milliseconds) => milliseconds.parse().unwrap_or(0.0) / 1_000.0,
             None => timeout.parse().unwrap_or(0.0),
         };
-        // A server's clock may be fast.
+        // A server's clock may be fast, so demand only 98% of the timeout, in microseconds. A
+        // timeout of 0 never ends.
         let earliest = op.sent.time + Duration((seconds * 980_000.0) as u64);
         if seconds == 0.0 || op.ended_at() < Some(earliest) {
             return Err(format!("{op} gets nil before its timeout"));

@@ -25,6 +25,7 @@ impl Scans {
         if !call.name().ends_with("SCAN") || !op.is_done() {
             return Ok(());
         }
+        // A scan begins with the cursor 0, and ends when a reply has that cursor.
         if call.word(if call.name() == "SCAN" { 1 } else { 2 }) == "0" {
             self.unfinished
                 .insert(op.connection, (op.id, BTreeSet::new()));
@@ -39,6 +40,7 @@ impl Scans {
             return Ok(());
         }
 
+        // Names with `scan:kept:` are never removed, so those added before the scan must be listed.
         let first = &history[*first];
         let earlier = history.of(Topic::Scans).filter(|add| add.shows_in(first));
         let added = earlier

@@ -19,6 +19,7 @@ fn changes(call: &Call, key: &str) -> bool {
     call.key() == key && !reads(call) && call.reply != Reply::Nil && !finds_nothing
 }
 
+/// Checks that an operation that reads all accounts finds a total of 0, with which they began.
 pub(super) fn judge_total(op: &Op) -> Judged {
     if !op.is_done() || op.calls.len() < ACCOUNTS || !op.calls.iter().all(reads) {
         return Ok(());
@@ -57,7 +58,8 @@ pub(super) fn judge_watch(history: &History, exec: &Op) -> Judged {
                     "{exec} is done, although {other} has changed a watched key"
                 ));
             }
-            // This also shows a key that has expired.
+            // The transaction must read the same values of watched keys as `other` did. This also
+            // catches a key that has expired, which no write shows.
             let first_reads = exec.calls.iter().take_while(|call| reads(call));
             for read in first_reads.filter(|read| keys.iter().any(|key| key == read.key())) {
                 let differs = |call: &&Call| call.words == read.words && call.reply != read.reply;

@@ -293,7 +293,8 @@ impl Alerts {
                 .get(&(id, other))
                 .is_some_and(|at| world.now().since(*at) < within)
         };
-        // A clock that was set measures nothing exactly.
+        // After a clock was set, a server may reach its limit early. Then only a message within the
+        // last heartbeat interval proves its alert false.
         let surely = |limit: Duration| {
             if self.was_clock_set {
                 config.raft.heartbeat_interval
@@ -356,7 +357,8 @@ impl Alerts {
                 (!self.was_clock_set, "all clocks are right")
             }
             Alert::VoteOnHold { .. } => (!self.wiped.contains(&id), "it has lost no data"),
-            // A server without a leader can't know whose vote counts again.
+            // A server without a leader can't know whose vote counts again, so it may keep this
+            // alert.
             Alert::TooManyVotesOnHold { .. } => (
                 has_leader && are_majority(world, |_| true),
                 "a majority has its votes, and a leader",
@@ -455,6 +457,7 @@ impl Alerts {
                 .get(it)
                 .is_some_and(|at| *at + DISK_STALLS < world.now())
         };
+        // This many voters may fail without the loss of the majority.
         let spare = (members.voters.len() - 1) / 2;
         let why = match others[..] {
             _ if others.iter().filter(has_hung).count() >= spare.max(1) => "can't store",
@@ -494,7 +497,8 @@ impl Alerts {
             ));
         }
 
-        // A jump of its clock restarts what a server measures.
+        // A jump of its clock restarts what a server measures, so the remaining alerts are not
+        // demanded once a clock was set.
         let (members, others) = (
             raft.membership(),
             world

@@ -168,7 +168,8 @@ fn transfer_time(
         &world.current_scenario().server,
     );
     let raft = &server.raft;
-    // A distant follower gets more appends at once.
+    // A distant follower gets more appends at once: the usual number for each eighth of an election
+    // timeout in its round trip.
     let appends = raft.inflight_appends * (8 * link.delay.0 / raft.election_timeout_min.0).max(1);
     let window = (raft.append_bytes * appends).min(raft.inflight_bytes);
     let window = window.min(raft.snapshot_chunk_bytes * raft.snapshot_inflight);

@@ -30,7 +30,7 @@ impl Commits {
             if known.commit != commit {
                 *known = Known { commit, since: Some(world.now()), sync: Duration::ZERO };
             }
-            // Another write may be in progress, with several syncs.
+            // Another write may be in progress, with several syncs, so allow the time of four.
             known.sync = known.sync.max(health.longest_sync(*id));
 let allowed = STORED_WITHIN + times(4, known.sync);
             let since = known.since.take_if(|since| (*since).max(*well_since).max(health.acted_at) + allowed < world.now())?;

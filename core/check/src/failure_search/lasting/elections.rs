@@ -49,7 +49,8 @@ impl Elections {
             self.note_stalls(world, leader);
         }
 
-        // Messages of the election before, or of a transfer, may still arrive.
+        // Messages of the election before, or of a transfer, may still arrive and depose a new
+        // leader, so it gets time to settle.
         let settling = times(2, raft.election_timeout_max + raft.transfer_timeout);
         let has_settled = |since: Instant| {
             since.max(health.majority_since).max(health.ordered_at) + settling < now
@@ -66,7 +67,8 @@ impl Elections {
                     "{leader} has led a healthy majority since {since}, and its term {term} ends"
                 ));
             }
-            // That hand-over may end after the fault for which it began.
+            // Excuse a hand-over for a stalled follower as soon as it begins, because the stall may
+            // no longer count when it ends.
             let own = world.node(leader).replica();
             if has_settled(since)
                 && own.is_some_and(|it| it.raft().handing_over_to().is_some())
@@ -75,7 +77,8 @@ impl Elections {
                 self.healthy = None;
                 return None;
             }
-            // A server that got its term before may still depose it.
+            // A server that already has a higher term may still depose the leader, so the time to
+            // settle starts again while there is one.
             let is_newest = world
                 .nodes()
                 .iter()
@@ -132,7 +135,8 @@ impl Elections {
         });
         self.overtaken = leader.map(|_| self.overtaken.unwrap_or(world.now()));
         let (leader, since) = leader.zip(self.overtaken)?;
-        // Distant servers have long timeouts, and wait for three of them.
+        // A leader waits three election timeouts before it hands over, and distant servers have
+        // long ones. So allow at least twice that time.
         let timeout = world.current_scenario().server.raft.election_timeout_max;
         (world.now() > since.max(health.acted_at) + HANDS_OVER.max(times(6, timeout)) + TAKES_OVER)
             .then(|| format!("{leader} still leads, and since {since} a majority has stored what its disk has not"))

@@ -34,8 +34,8 @@ pub(super) struct Health {
     pub ordered_at: Instant,
     /// Whether a transfer that an action has ordered still lasts. It waits for earlier writes.
     is_transferring: bool,
-    /// The servers whose log has worked while their snapshot hung. Only a leader can hold writes
-    /// back then.
+    /// The servers whose log has worked while their snapshot hung. Their logs may outgrow the
+    /// bound, because only a leader can hold writes back.
     pub hung_snapshots: SmallSet<NodeId>,
     /// The longest sync of each disk, and when the last such sync ends.
     syncs: SmallMap<NodeId, (Duration, Instant)>,
@@ -115,7 +115,8 @@ fn is_well(node: &Node) -> bool {
     runs_freely(node) && !node.device().hangs_anywhere()
 }
 
-/// The members at the newest commit, and those in the log of a server that knows of it.
+/// Returns the committed membership and the latest one, both of the running server with the highest
+/// commit index.
 pub(super) fn memberships(world: &World) -> Option<[&Arc<Membership>; 2]> {
     let running = world.nodes().iter().filter_map(Node::replica);
     let raft = running
@@ -213,7 +214,8 @@ impl Health {
             if running.any(|it| it.raft().handing_over_to().is_some()) {
                 self.disturb_until(now);
             }
-            // The order may still wait among the leader's inputs.
+            // The order may still wait among the leader's inputs, so keep watching for a transfer
+            // until its timeout.
             self.is_transferring =
                 now <= self.ordered_at + world.current_scenario().server.raft.transfer_timeout;
         }
@@ -262,6 +264,7 @@ impl Health {
             .unwrap_or(now);
     }
 
+    /// Gathers voters that are all close to each other, greedily, beginning with `first`.
     fn group(&self, world: &World, first: NodeId, voters: &[NodeId]) -> Vec<NodeId> {
         let mut group = vec![first];
         for node in voters.iter().filter(|node| **node != first) {

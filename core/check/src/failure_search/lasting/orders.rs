@@ -18,7 +18,8 @@ pub(super) struct Orders {
     before: Option<((NodeId, Term), Arc<Membership>)>,
     /// The order that this leader has accepted, and not begun yet.
     accepted: Option<Order>,
-    /// The first voters, and those of all orders. A new leader may lack the newest ones.
+    /// The first voters, and those of all orders. A new leader may lack the newest orders, so it
+    /// may have any of these.
     asked: Vec<Vec<NodeId>>,
 }
 

@@ -9,6 +9,7 @@ use flotilla_types::{Duration, Index, Instant, SmallSet};
 
 /// The share of a smaller load's throughput that a larger load must reach.
 const LEAST_PERCENT: u64 = 80;
+/// How soon after the last reply a majority must have applied the whole log.
 const NORMAL_WITHIN: Duration = Duration::secs(2);
 
 #[derive(Clone, Debug, Default)]
@@ -134,6 +135,7 @@ impl Overload {
         self.last_reply = Some((now, running.map(|it| it.raft().log().last().index).max()?));
         let load = self.loads.last_mut()?;
         let is_slow = self.slow.contains(&(client, event.connection));
+        // A transaction or a script that succeeds replies with an array.
         let is_success = is_slow && reply.starts_with(b"*") && now <= load.began + load.duration;
         load.successes += u64::from(is_success);
         load.uncertain += u64::from(reply.starts_with(b"-UNCERTAIN"));

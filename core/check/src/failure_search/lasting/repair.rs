@@ -15,7 +15,7 @@ const NOTICED_WITHIN: Duration = Duration::secs(5);
 
 #[derive(Clone, Debug, Default)]
 pub struct Repair {
-    /// The server and the key. It stays after the repair.
+    /// The server and the key that were altered. They stay set after the repair.
     altered: Option<(NodeId, String)>,
     /// When that server applied a read of that key.
     read_at: Option<Instant>,

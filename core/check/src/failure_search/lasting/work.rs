@@ -111,7 +111,8 @@ impl Account {
             let sent = self
                 .snapshots
                 .get_or_insert_with(piece.covers, || none.clone());
-            // The follower has restarted in the middle of it, and the leader learns that only now.
+            // A lower offset means that the follower has restarted during the transfer, so it needs
+            // these bytes again.
             if piece.offset < sent.start {
                 *sent = none;
             }

@@ -10,6 +10,7 @@ use flotilla_sim::{Node, Traffic, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
 
 const SERVES_WITHIN: Duration = Duration::secs(10);
+/// How long writes may fail at a server before it must report that it is not ready.
 const SAYS_SO_WITHIN: Duration = Duration::secs(10);
 /// How long in all a failing server may seem healthy. A server looks twice a second, and is rightly
 /// ready just before its first write succeeds.
@@ -115,7 +116,8 @@ impl Writes {
         }
         let faulty = health.leader.filter(|_| !health.has_healthy_leader());
         self.faulty_leaders.extend(faulty.map(|(leader, _)| leader));
-        // After a change of leader that brought no progress, the next one waits for a minute.
+        // After a change of leader that brought no progress, the next one waits for a minute. So
+        // nothing is demanded under a second faulty leader.
         if faulty.is_some() && self.faulty_leaders.len() > 1 {
             return None;
         }

@@ -1,7 +1,7 @@
 //! The keys of database 0 that Redis commands may have changed.
 //!
-//! The model doesn't know what a command does. So it can't judge the answers to other requests on
-//! these keys.
+//! The linearizability check doesn't know what a command does. So it can't judge the answers to
+//! other requests on these keys.
 
 use crate::linear::call::Footprint;
 use flotilla_redis::{Run, find, split_line};
@@ -40,6 +40,7 @@ impl CommandKeys {
             self.is_all = true;
             return;
         }
+        // Find out whether the command can change database 0.
         let reaches_first = match row.name {
             "flushall" => true,
             "swapdb" => words[1..].iter().any(|word| word == "0"),
@@ -50,6 +51,7 @@ impl CommandKeys {
             return;
         }
         let named = row.keys(&words);
+        // A write without keys, such as FLUSHDB, may change any key.
         self.is_all = named.len() == 0 || self.keys.len() + named.len() > MAX_KEYS;
         if self.is_all {
             return;

@@ -2,8 +2,8 @@
 //!
 //! Such a write may take effect at any time, so each doubles the orders to try. But in a simulation
 //! it is known whether a server applied it, and mostly what that server answered. The search leaves
-//! the write out until then, and uses that answer. This can't hide a wrong one: an order that it
-//! finds also explains what the clients saw.
+//! the write out until it is applied, and then uses that answer. This can't hide a wrong answer,
+//! because an order that the search finds also explains what the clients saw.
 
 use super::History;
 use crate::linear::call::{self, AnswerKind, Call, Outcome};
@@ -77,7 +77,7 @@ impl Writes {
     }
 
     /// Notes which call a part of a request is. A client sends equal operations in the order of
-    /// their calls, and sends those again in a new session that an expired one has refused.
+    /// their calls. If its session has expired, it sends the refused operations again in a new one.
     fn send(&mut self, client: ClientId, (part, operation): (Part, &Operation)) {
         let wanted = (client, Fingerprint::of(operation));
         let is_unsent = |write: &Write| write.part.is_none_or(|(session, ..)| session < part.0);
@@ -199,6 +199,7 @@ impl History {
                     continue;
                 }
                 Some(Answer::Refused(refusal)) => OperationResult::Refused(refusal.clone()),
+                // `Series` tells the search that other writes may share this index.
                 Some(own) => OperationResult::Applied {
                     index: index.0,
                     answer: Answer::Series(vec![own.clone()]),

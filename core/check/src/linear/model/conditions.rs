@@ -1,5 +1,6 @@
-//! The part of the linearizability model for operations that depend on whether a key exists, or on
-//! its version. Each function returns the states after the operation that agree with its answer.
+//! What a single cache may answer to operations that depend on whether a key exists, or on its
+//! version. Each function returns the states after the operation that agree with its answer. A
+//! `response` of `None` means that the answer is unknown.
 
 use super::{Content, Context, Expiry, Possible, State};
 use crate::linear::call::Response;
