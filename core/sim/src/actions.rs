@@ -184,7 +184,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::ReleaseTimers {} => world.release_timers(),
         Action::AlignTimers {} => world.align_timers(),
         Action::SpreadTimers {} => world.spread_timers(),
-        // Every action ends a replay.
+        // This action only ends the replay of a recording, which every action has done by now.
         Action::Simulate {} => {}
         Action::Deliver { message } => world.deliver_now(*message),
     }
@@ -337,13 +337,14 @@ impl World {
         client.session().is_some_and(|session| {
             replicas().all(|replica| {
                 let mut open = replica.cache().sessions();
+                // A session's id is the index of the entry that opened it.
                 replica.applied().index.0 < session.0 || open.any(|(id, _)| id == session)
             })
         })
     }
 
-    /// Resumes the paused clients whose sessions have expired. A server may learn that from a
-    /// snapshot.
+    /// Resumes the paused clients whose sessions have expired. It looks at the caches instead of
+    /// waiting for an event, because a server may learn of the expiry from a snapshot.
     pub(super) fn resume_clients(&mut self) {
         let paused = self
             .clients

@@ -20,6 +20,7 @@ use flotilla_types::{Instant, Level, NodeId, open};
 pub(super) struct Alerts {
     raised: Convertible<Vec<RaisedAlert>>,
     monitor: Monitor,
+    /// Whether the server has been checked since it started.
     has_begun: bool,
     readiness: Readiness,
     /// The alerts from the last check of the replica. `of_cluster` has those from the last reports.
@@ -133,7 +134,7 @@ impl World {
                 continue;
             };
 
-            // The server's own clock decides.
+            // Alerts are timed by the server's own clock.
             let (alerts, clock_now) = (&mut node.alerts, node.clock.at(now));
             if !std::mem::replace(&mut alerts.has_begun, true) && !is_uncorrected {
                 alerts.monitor = Monitor::new(replica, clock_now);
@@ -156,8 +157,8 @@ impl World {
             if let Some((reports, host)) = news {
                 alerts.next_reports = now + PeerReport::PAUSE;
                 alerts.hear(replica, clock_now, reports, host);
-                // The health monitor's inputs join the server's next step. A recording has them
-                // already.
+                // The health monitor's inputs join the server's next step. A replay drops them,
+                // because the recording has them already.
                 let inputs = alerts.monitor.health.take_inputs().into_iter();
                 (inputs.filter(|_| !is_replay)).for_each(|input| node.inputs.push(input));
             }

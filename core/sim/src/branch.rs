@@ -77,7 +77,7 @@ pub(crate) fn lacking<'a, T: PartialEq>(own: &'a [T], theirs: &[T]) -> Vec<&'a T
 }
 
 /// Returns the earliest time at which two runs can differ. `None` if their settings differ, so they
-/// have nothing in common.
+/// have nothing in common. Equal runs give the largest possible time.
 #[must_use]
 pub fn branch_point(one: &Scenario, other: &Scenario) -> Option<Instant> {
     let bare = |scenario: &Scenario| {

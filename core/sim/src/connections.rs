@@ -150,7 +150,8 @@ impl World {
     #[must_use]
     pub fn server_of_request(&self, client: ClientId, request: u64) -> Option<NodeId> {
         let served = self.served.get(&client)?;
-        // A client that goes through a server by `clients.connections` has high numbers too.
+        // `Served` recognizes its requests by their high numbers. With `clients.connections`, the
+        // client's own requests have such numbers too, so exclude those.
         let is_own = self.current_scenario().clients.connections > 0 && !served.has_asked(request);
         served.server_of_request(request).filter(|_| !is_own)
     }

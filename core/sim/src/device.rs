@@ -211,7 +211,7 @@ impl Device {
             .is_some_and(|write| write.id <= last)
         {
             for op in self.lane(last.queue).writes.remove(0).ops {
-                // The recording says whether it failed.
+                // Only replays come here, and the recording says whether the write failed.
                 let _ = self.disk_mut().execute(op);
             }
         }

@@ -30,7 +30,7 @@ impl World {
         }
 
         let mut scenario = Scenario::parse(OTHER_CLUSTER).expect("it is a valid scenario");
-        // The cluster's id derives from the seed.
+        // The cluster's id derives from the seed, so the other cluster needs a different seed.
         scenario.seed = self.current_scenario().seed ^ 1;
         let end = scenario.end;
         let mut other = World::of(Arc::new(scenario));

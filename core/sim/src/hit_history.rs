@@ -18,10 +18,11 @@ pub struct HitCount {
     pub misses: u64,
 }
 
-/// Enough points for a curve.
+/// Into how many spans the scenario's duration is divided: enough points for a curve.
 const MAX_SPANS: u64 = 120;
 
 impl HitHistory {
+    /// Creates the history for a run until `end`. A span is at least 10 ms long.
     #[must_use]
     pub fn new(end: Instant) -> HitHistory {
         HitHistory {

@@ -140,7 +140,8 @@ impl World {
         node.status = Status::Down;
         node.device.drop_writes();
         for op in flotilla_storage::supersede(by) {
-            // If the disk fails, the note is not written, and the server is superseded again.
+            // These operations note the newer incarnation on the disk. If they fail, the server is
+            // just superseded again.
             let _ = op.execute(node.device.disk_mut());
         }
         self.drop_queued_inputs(id);
@@ -225,8 +226,8 @@ impl World {
 /// Returns how long the commands of the latest step keep a server busy. Less than a millisecond is
 /// ignored.
 ///
-/// Only a real server sends heartbeats meanwhile, so the time is cut off before it would look like
-/// a pause.
+/// A real server sends heartbeats meanwhile, but a simulated one can't. So the time is capped, or
+/// the work would look like a pause.
 fn time_for_work(replica: &Replica) -> Option<Duration> {
     const UNITS_PER_MILLISECOND: u64 = 100_000;
 

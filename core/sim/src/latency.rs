@@ -35,6 +35,7 @@ impl Latency {
                 Duration::micros(rng.between(low.as_micros(), high.as_micros()))
             }
             Latency::LongTail { min, median, p99 } => {
+                // Draw a quantile in thousandths, and interpolate within its segment.
                 let at = rng.below(1_000);
                 let (low, high, from, span) = match at {
                     0..500 => (min.0, median.0, 0, 500),

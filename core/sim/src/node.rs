@@ -187,9 +187,9 @@ impl Node {
         self.changes
     }
 
-    /// Returns the incarnation that the server takes if it finds that its disk has lost data. The
-    /// machine counts its starts. Before anything was durable, the server has acknowledged nothing
-    /// and can stay the first.
+    /// Returns the incarnation that the server takes if it finds that its disk has lost data. It is
+    /// the number of this start, which no earlier one has used. Before anything was durable, the
+    /// server has acknowledged nothing, so it keeps the first incarnation.
     pub(super) fn next_incarnation(&self) -> Incarnation {
         if self.device.disk().had_log() {
             Incarnation(self.runs + 1)
@@ -284,7 +284,8 @@ impl Node {
     }
 
     /// Keeps what the latest recovery found. A server that restarts by itself because its
-    /// incarnation was superseded adds to what it found before: that is the cause.
+    /// incarnation was superseded also keeps its earlier findings, because they explain the
+    /// restart.
     pub(super) fn add_recovery(&mut self, findings: Vec<Finding>) {
         let continues = |finding: &Finding| matches!(finding, Finding::Superseded { .. });
         if !findings.iter().any(continues) {

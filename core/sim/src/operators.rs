@@ -50,6 +50,8 @@ impl World {
     pub(super) fn edit_setting(&mut self, id: NodeId, name: &str, value: &str) {
         let shared = Arc::clone(&self.config);
         let overrides = Arc::new(self.current_scenario().overrides.clone());
+        // In the former behavior, an edit changes only `config`, so a policy in `overrides` stays
+        // in force.
         let policy_stays = self.has(FormerBehavior::LaterPolicyStays)
             && later_policy(&overrides.from_level_three).is_some();
         let setup = &mut self.node_mut(id).setup;

@@ -211,6 +211,8 @@ impl World {
         let timed = self.playback().next.clone()?;
         let id = timed.node;
         self.playback().begun = self.playback().place + 1;
+        // Inputs without a recorded sender are first sent in a step of their own. The record stays
+        // next, and is replayed by the following call.
         if let Record::Step(step) = &timed.record
             && self.steps() > 0
             && let Some(from) = self.send_unrecorded(id, step)
@@ -398,7 +400,8 @@ impl World {
                 );
                 let issued = self.playback().log_writes[id.0 as usize - 1];
                 let took = self.now().since(issued);
-                // During a long step, a server does not hear from its disk.
+                // During a long step, a server does not hear from its disk. So don't blame the disk
+                // if such a step took most of the time.
                 let is_cause =
                     |note| matches!(note, Note::LongStep { took: own } if own.0 > took.0 / 2);
                 if write.queue == DiskQueue::Log

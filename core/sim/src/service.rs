@@ -201,8 +201,8 @@ impl ModelService {
     }
 }
 
-/// Changes a correct answer into that of a broken service. Every third score is wrong, beginning
-/// with the first.
+/// Changes a correct answer into that of a broken service. Most modes spoil every third score,
+/// beginning with the first.
 fn break_scores(mode: ServiceMode, mut scores: Vec<Scored>) -> Vec<Scored> {
     match mode {
         ServiceMode::Works | ServiceMode::Slow | ServiceMode::Silent | ServiceMode::Down => {}

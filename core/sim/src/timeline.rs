@@ -59,6 +59,7 @@ struct Moment<O> {
     replay_cost: u64,
 }
 
+/// Why replaying an explored step can't fail: the run is deterministic.
 const REPEATS: &str = "it happened before, and will again";
 
 /// Replays a part of a run without moving the cursor.
@@ -261,6 +262,7 @@ impl<O: Observer> Timeline<O> {
         if self.nearest(number).world.steps() != self.world().steps() {
             self.present = self.copy_of_nearest(number);
         }
+        // Some kept moment must lie between `early` and `late`. A new one is taken at `middle`.
         let [late, middle, early] = [1, 2, 3].map(|times| number.saturating_sub(times * NEARBY));
         let replayed = (number - self.world().steps()).min(max_steps);
         for _ in 0..replayed {
@@ -427,8 +429,8 @@ impl<O: Observer> Timeline<O> {
         let kept = self.ids[done..].iter().copied().zip(future);
         let kept = kept.filter(|(id, _)| *id <= self.last_opened);
         let (kept_ids, kept): (Vec<u32>, Vec<TimedAction>) = kept.unzip();
-        // At the same time, other actions may still wait. The new action goes before them, in the
-        // file too.
+        // Actions of the scenario may be due but not done yet, because each takes a step. The new
+        // action goes before them, so it must not have a later time than they have.
         let waiting = kept.first().map_or(self.cursor, |timed| timed.at);
         let at = self.cursor.min(waiting);
         let timed = TimedAction { at, action };

@@ -68,7 +68,7 @@ impl World {
 
     /// Makes a server time out as soon as it may. Unless it must wait, that is in this step.
     pub(super) fn time_out(&mut self, id: NodeId) {
-        // An action at time 0 comes before the servers boot.
+        // An action at time 0 comes before the servers boot, so start this one now.
         if self.node(id).runs == 0 {
             self.start(id);
         }

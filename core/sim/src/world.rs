@@ -390,7 +390,8 @@ impl World {
         }
 
         for place in 0..self.clients.len() {
-            // Servers boot one after the other, and client 2 begins at server 2.
+            // Client n begins at server n. Servers boot one after the other, so wait for that one,
+            // or all clients would pick server 1.
             let own = &self.nodes[place % self.nodes.len()];
             if own.runs() == 0 && !self.has(FormerBehavior::ClientsBeginAtFirstServer) {
                 continue;
@@ -445,8 +446,8 @@ impl World {
 
     /// Replaces the scenario. After the first step, the new one may differ only in future actions.
     pub(super) fn set_scenario(&mut self, scenario: Arc<Scenario>) {
-        // Servers get their settings when the world is made. Branches that differ in them share no
-        // step.
+        // Servers get their settings when the world is made, so other settings need a new world.
+        // That happens only at step 0, because such branches share no step.
         if self.steps() == 0
             && (&scenario.server, scenario.release, &scenario.logs)
                 != (

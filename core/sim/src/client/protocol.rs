@@ -235,6 +235,8 @@ impl Through {
     /// Moves to the next running server, and fails all calls that were open at the former one.
     fn move_on(&mut self, nodes: &[Node], out: &mut Output) {
         let id = self.calls.client().id();
+        // Ids count from 1, so a server's id is the index of the next one. Client n begins with
+        // server n.
         let first = self.server.map_or(id.0 - 1, |(server, _)| server.0) as usize;
         let mut next = nodes.iter().cycle().skip(first).take(nodes.len());
         let Some((node, replica)) = next.find_map(|node| Some((node, node.replica()?))) else {
@@ -247,6 +249,8 @@ impl Through {
             });
             out.events.push(Event::Answered { call, result });
         }
+        // Start the request numbers at random, so that late answers to the former server match
+        // none.
         let (rng, first_request) = (Rng::new(self.rng.below(u64::MAX)), self.rng.below(1 << 52));
         let client = Client::new(id, self.config.for_one_client(), nodes.len() as u32, rng);
         let limits = replica.cache().config().clone();
@@ -259,7 +263,8 @@ impl Through {
 
     /// Sends the queued calls, and moves answers, events and requests to `out`.
     fn flush(&mut self, now: Instant, out: &mut Output) {
-        // A slow answer shortens the time for which the other writes may wait.
+        // A slow answer shortens the time for which the other writes may wait, so their deadline
+        // may have passed already.
         if !self.behavior.is_simpler() && self.calls.deadline().is_some_and(|due| due <= now) {
             self.calls.on_deadline(now);
         }
@@ -273,12 +278,14 @@ impl Through {
         } in self.calls.take_answers()
         {
             let result = match answers.map(|mut answers| answers.pop()) {
+                // The request ended before it reached this call, so send the call again.
                 Ok(None) => {
                     self.ask(now, call);
                     self.calls.send(now);
                     continue;
                 }
-                // Other writes may have the same entry, and so the same version.
+                // Other writes may have the same entry, and so the same version. `Series` tells the
+                // checks that.
                 Ok(Some(answer)) if answer.version().is_some() => {
                     let answer = Answer::Series(vec![answer]);
                     Ok(Reply::Applied { index, answer })

@@ -114,8 +114,8 @@ impl RunningWorkload {
         } = *self.workload;
         let mut rng = Rng::new(StableHash::of(self.sizes).text(key).finish());
         let size = if long_tail {
-            // Sizes between half and all of the range are as frequent as those between a quarter
-            // and a half.
+            // Pick one of 11 equally likely ranges: from half to all of the span, from a quarter to
+            // a half, and so on.
             let octave = rng.below(11);
             let span = max - min;
             min + rng.between(span >> (octave + 1), span >> octave)
@@ -156,6 +156,8 @@ fn popularity(workload: &Workload) -> Vec<u64> {
 fn exponential(rng: &mut Rng, rate: u64) -> u64 {
     /// The natural logarithm of 2, in units of 2^-32.
     const LN_2: u128 = 2_977_044_471;
+    // The result is -ln(u) / rate for a uniform u in (0, 1]. `halvings` is -log2(u), in units of
+    // 2^-32.
     let uniform = rng.between(1, 1 << 32);
     let halvings = (32 << 32) - log2(uniform);
     let micros = (u128::from(halvings) * LN_2 * 1_000_000) >> 64;

@@ -38,6 +38,7 @@ pub(super) struct Program {
     draw: Draw,
     until: Instant,
     pause: Duration,
+    /// If set, the program alternates between sending and silence, each for this long.
     burst: Option<Duration>,
     /// What it remembers from its latest pipeline.
     memory: Memory,
@@ -63,6 +64,7 @@ struct Draw {
     name: String,
     /// The program's position among the programs of its application and client, from 0.
     place: u32,
+    /// How many unique values the program has made.
     values: u64,
     now: Instant,
 }
@@ -94,9 +96,9 @@ enum Memory {
 struct Turn {
     lines: Vec<String>,
     memory: Memory,
-    /// It closes its sending side at once.
+    /// Whether the program closes its sending side at once.
     ends_input: bool,
-    /// It closes the connection if it has not got all replies by then.
+    /// How long the program waits for all replies before it closes the connection.
     patience: Option<Duration>,
     /// A command may block for ever, so it closes the connection when its time is over.
     blocks: bool,

@@ -388,6 +388,8 @@ impl Served {
             return Ok(());
         }
 
+        // Ids count from 1, so a server's id is the index of the next one. Client n begins with
+        // server n.
         let first = self.latest.map_or(self.client.0 - 1, |latest| latest.0) as usize;
         let next = nodes.iter().cycle().skip(first).take(nodes.len());
         let mut allowed = next.filter(|node| self.wanted.is_none_or(|it| it == node.id()));
@@ -503,7 +505,7 @@ impl Served {
     }
 
     /// Lets the server do all that it can, as the loop of a real one does. `notices` are those of
-    /// its replica.
+    /// its replica. `has_neighbors` says whether other clients use the same server.
     pub(super) fn advance(
         &mut self,
         now: Instant,

@@ -56,7 +56,9 @@ impl World {
                     let is_idle = node.device.is_idle(lane);
                     self.record(Place::Node(id), SimEventKind::WriteDurable { write });
                     self.input(id, Input::Durable(write));
-                    // A write that follows from the input drives the lane itself.
+                    // If the lane was idle, a write that the input has caused is already driving
+                    // it, so stop here. The former behavior went on, and so scheduled that write's
+                    // sync twice.
                     let gets_second_timer =
                         self.has(FormerBehavior::SyncsEndEarly) && self.config.level == Level::ONE;
                     if is_idle && !gets_second_timer {

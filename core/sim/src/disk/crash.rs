@@ -34,6 +34,7 @@ pub struct Survivors {
     /// For each unsynced append, how many bytes survive from its start. Fewer than all is a torn
     /// write. A later append may survive without an earlier one.
     pub appends: Vec<u64>,
+    /// For each unsynced change of a name, whether it survives.
     pub names: Vec<bool>,
 }
 
@@ -207,7 +208,8 @@ impl SimDisk {
     }
 }
 
-/// Applies a change to a directory that may lack the changes before it. A file has one name.
+/// Applies a change to a directory that may lack the changes before it. A file has only one name,
+/// so a new name replaces whichever it has.
 fn apply(names: &mut SmallMap<String, u64>, change: &NameChange, id: u64) {
     match change {
         NameChange::Created { file } | NameChange::Renamed { to: file, .. } => {

@@ -134,7 +134,8 @@ impl LogTable {
             return Ok(history);
         }
 
-        // A further leader helps only if it fills a log, so one for each server is enough.
+        // Find out whether a higher present term would make the logs possible. A further leader
+        // helps only if it fills a log, so one more term for each server is enough.
         let term = search.lowest_term;
         let possible_from = (self.term.0 + 1..=LogTable::MAX_TERM.0)
             .map(Term)

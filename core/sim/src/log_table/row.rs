@@ -77,6 +77,7 @@ fn split_name(text: &str) -> Option<(&str, &str)> {
     // A list's label is a name, even if it is a number: `(a)`, `a)` or `1.`.
     let word = cell.split([' ', '[']).next()?;
     let is_label = word.len() > 1 && word.ends_with([')', '.']) && word != text;
+    // A first word such as `empty` or `down` describes the log, and is no name.
     let is_of_log = words(word).all(|word| is_one_of(word, &NO_ENTRY) || is_one_of(word, &DOWN));
     if is_of_log || !(is_label || word.contains(char::is_alphabetic)) {
         return None;

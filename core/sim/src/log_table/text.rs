@@ -169,7 +169,7 @@ fn remove_header(texts: &mut Vec<RowText>, source: &str) -> Result<(), TableErro
         return Ok(());
     }
 
-    // `Server 1 1 2` is no header, and one that names servers has a log in each column.
+    // `Server 1 1 2` is a server's row after all.
     let is_over_names = first
         .name
         .is_some_and(|name| consists_of(name, &SERVER_WORDS));
@@ -178,12 +178,15 @@ fn remove_header(texts: &mut Vec<RowText>, source: &str) -> Result<(), TableErro
     {
         return Ok(());
     }
+    // Refuse indexes that don't count from 1, and a header such as `index S1 S2`, which has a log
+    // in each column.
     if further.iter().copied().any(is_number)
         || (indexes == 0 && !is_over_names && !further.is_empty())
     {
         return Err(Problem::Header.at(first.line));
     }
 
+    // If the header has a cell before its indexes, the first column holds the names.
     let has_corner = first
         .whole
         .split_once('|')

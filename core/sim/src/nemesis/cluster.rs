@@ -54,7 +54,8 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         };
     }
 
-    // A failed sync may cost a server its vote for a while, and members change.
+    // No server stays down in runs with failed syncs, which may cost another one its vote for a
+    // while, or with changing members. The rest might be no majority.
     let may_lack_one = voters > 2 && !changes_members && !has(FaultKind::FailSyncs);
     let lacks_one =
         may_lack_one && mode.is_survivable() && !kinds.is_empty() && rng.chance(700_000);
@@ -66,7 +67,8 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
 
     settings(mode, &kinds, &mut scenario, rng);
     if changes_members || lacks_one || (mode != RunMode::Calm && rng.chance(300_000)) {
-        // A client that asks a removed server, or one that stays down, waits until its deadline.
+        // A client that asks a removed server, or one that stays down, waits until its deadline, so
+        // keep that short.
         let deadline = rng.between(100, 200) << rng.below(5);
         scenario.clients.deadline = Duration::millis(deadline);
     }
@@ -89,7 +91,8 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
     let victims = victims(mode, &kinds, voters, rng);
 
     if mode == RunMode::Upgrade {
-        // Most requests come while a member is down, and fail.
+        // Most requests to raise the level come while a member is down, and fail. So they are drawn
+        // eight times as often as a fault.
         kinds.extend([FaultKind::RaiseLevel; 8]);
     } else if scenario.server.level == Level::ONE && !kinds.is_empty() && rng.chance(600_000) {
         kinds.push(FaultKind::RaiseLevel);
@@ -189,7 +192,7 @@ fn kinds(mode: RunMode, rng: &mut Rng) -> Vec<FaultKind> {
     exclude(FaultKind::FailSyncs, FaultKind::Kill, &mut kinds);
     exclude(FaultKind::FailSyncs, FaultKind::RestartReader, &mut kinds);
     exclude(FaultKind::FailSyncs, FaultKind::MistypeCluster, &mut kinds);
-    // How many disks may be lost depends on the members.
+    // How many disks may be lost depends on the members, so runs that change the members lose none.
     for change in [FaultKind::Membership, FaultKind::IsolateDuringChange] {
         exclude(change, FaultKind::DamageDisk, &mut kinds);
         exclude(change, FaultKind::Wipe, &mut kinds);
@@ -245,7 +248,7 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
     } else if rng.chance(300_000) {
         raft.snapshot_bytes_per_second = 2_048 << rng.below(5);
     } else if rng.chance(400_000) {
-        // Large answers make large snapshots.
+        // Large answers make large snapshots, so these runs need large chunks.
         raft.snapshot_chunk_bytes = 64 << 10;
         scenario.server.cache.found_bytes = requests::SMALL_RESULT;
     }
@@ -329,7 +332,8 @@ fn sessions(kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     let least = (4 * count * slowest).max(250);
     let mut timeout = rng.between(least, 2 * least) << rng.below(5);
     if kinds.contains(&FaultKind::PauseClient) {
-        // A paused client resumes when its session has expired.
+        // A paused client resumes when its session has expired, which must happen well within the
+        // run.
         timeout = timeout.min(8_000);
     }
     cache.session_timeout = Duration::millis(timeout);
@@ -339,7 +343,7 @@ fn sessions(kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
         false => timeout * 2,
     });
     if rng.chance(100_000) {
-        // A repeated request may open a second session.
+        // A repeated request may open a second session, so allow at least two for each client.
         cache.sessions = rng.between(2 * count, 4 * count);
     }
     if rng.chance(300_000) {
@@ -392,7 +396,8 @@ fn workloads(scenario: &Scenario, lease_reads: bool, rng: &mut Rng) -> Vec<Timed
             distribution: pick(rng, &distributions).unwrap_or_default(),
             value_least,
             value_most: value_least + rng.below(200),
-            // A write that waits for its answer holds up the reads behind it.
+            // A write that waits for its answer holds up the reads behind it, so some clients only
+            // read.
             reads_percent: pick(rng, &[20, 50, 70, 90, 100, 100]).unwrap_or(50),
             path: pick(rng, paths).unwrap_or_default(),
             read_through: rng.chance(500_000),

@@ -16,7 +16,8 @@ pub(super) fn are_sent(mode: RunMode, seed: u64) -> bool {
     mode == RunMode::Upgrade || seed % 16 == 15
 }
 
-/// Every other run with commands has these types, each with the command that adds to it.
+/// The collection types, each with the command that adds to it. At level 2, only every other run
+/// with commands has them.
 const TYPES: [(Family, &str); 5] = [
     (Family::Hash, "hset"),
     (Family::List, "rpush"),
@@ -67,7 +68,8 @@ fn is_type(family: Family) -> bool {
 /// Draws a command. Most commands on collections read or remove, so a third of the draws are made
 /// to add, or there would be little to find.
 fn row(Rows { level, has_types }: Rows, rng: &mut Rng) -> &'static Command {
-    // A level's few additions would seldom come up among all rows.
+    // A level's few additions would seldom come up among all rows, so a tenth of the draws take
+    // only rows that level 2 lacks.
     let is_new = |row: &&Command| commands_at(Level::TWO).all(|old| !core::ptr::eq(old, *row));
     let only_new = level > Level::TWO && rng.chance(100_000);
     let adds = has_types && !only_new && rng.chance(330_000);
@@ -103,7 +105,8 @@ pub(crate) fn random_line(level: Level, rng: &mut Rng) -> String {
 }
 
 fn line(row: &Command, has_types: bool, rng: &mut Rng) -> String {
-    // A string in a type's key would stay there for long.
+    // String commands seldom get a collection's key, because a string would stay there for long and
+    // make the collection's commands fail.
     let takes_types = has_types && (is_type(row.family) || row.family == Family::Generic);
     let words = row.random(rng, &mut |name, rng| match name {
         "database" => rng.between(1, 2).to_string(),

@@ -16,7 +16,7 @@ pub struct Endurance {
     pub rate: u64,
     /// The mean time between faults.
     pub between_faults: Duration,
-    /// The mean time between the nemesis' own requests, which cover every operation.
+    /// The mean time between the random requests beside the workload, which cover every operation.
     pub between_requests: Duration,
 }
 
@@ -64,7 +64,7 @@ impl Endurance {
         scenario.network.duplication_ppm = LOSS_PPM;
         scenario.clients.count = PATHS.len() as u32;
         scenario.clients.window = 2;
-        // In a run of days, a minute without requests is not rare.
+        // In a run of days, a minute without requests is not rare, so sessions must last longer.
         scenario.server.cache.session_timeout = Duration::secs(600);
 
         let workloads = PATHS.iter().zip(1..).map(|(path, id)| Workload {

@@ -110,7 +110,8 @@ impl Episodes {
         rng: &mut Rng,
     ) -> Option<(Episodes, Scenario)> {
         let themes = Theme::all_of(mode);
-        // Other modes return here, before any random number is used.
+        // Modes without themes return here, at the division by zero, before any random number is
+        // used.
         let theme = *themes.get(seed.checked_rem(themes.len() as u64)? as usize)?;
         let slow = links::Link::slow(rng);
         let mut scenario = cluster::draw(theme, (seed, level), slow, rng);

@@ -62,7 +62,8 @@ pub(super) fn draw(
             opportunity::is_changing(world).then(|| partition(all, rng))?
         }
         FaultKind::OneWay => {
-            // A follower that can't hear its leader starts an election.
+            // Half of the cuts begin at the leader, because a follower that can't hear it starts an
+            // election.
             let leader = world.leader().filter(|_| rng.chance(500_000));
             let (from, to) = (leader.or(pick(rng, &all))?, pick(rng, &all)?);
             let cut = with_undo(Action::Cut { from, to }, Action::Mend { from, to });
@@ -103,7 +104,8 @@ pub(super) fn draw(
             let by = Duration::millis(rng.between(20, 300));
             let delay = Action::Delay { message, by };
             let (kill, restart) = (Action::Kill { node }, Action::Restart { node });
-            // Its next reads wait, because the leader does not hear of them.
+            // The cut keeps the follower's new reads waiting, so that the old answer could be
+            // mistaken for theirs.
             let (from, to) = (node, leader);
             let actions = vec![delay, kill, restart, Action::Cut { from, to }];
             Some((actions, vec![Action::Mend { from, to }]))
@@ -178,7 +180,8 @@ pub(super) fn draw(
                 .collect();
             match pick(rng, &lost) {
                 Some(node) => alone(Action::WipeDisk { node }),
-                // The server must be down first.
+                // Only a stopped server can be wiped. So crash one now, and let the wipe follow in
+                // the place of the undo.
                 None => {
                     let node = pick(rng, victims)?;
                     with_undo(Action::crash(node), Action::WipeDisk { node })
@@ -431,8 +434,8 @@ fn drift(world: &World, rng: &mut Rng, times: u64) -> Option<Fault> {
     with_undo(drift(ppm), drift(0))
 }
 
-/// Flips a bit in the older half of a file. Damage in the last write of a log looks like a write
-/// that a crash cut short, and no server can tell them apart.
+/// Flips a bit in the older half of a file. It spares the end, because damage in the last write of
+/// a log looks like a write that a crash cut short, and no server can tell them apart.
 fn damage_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
     let disk = world.node(node).device().disk();
     let files: Vec<(String, u64)> = disk
@@ -461,7 +464,8 @@ fn damage_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
 /// Returns what is left to do of an action that undoes a fault.
 pub(super) fn undoing(undo: Action, world: &World) -> Vec<Action> {
     match undo {
-        // A server with a wrong cluster id has to start again.
+        // A crash is the undo of a mistyped cluster id: the server must start again to read the
+        // right one.
         Action::Crash { node, .. } if is_mistyped(world, node) => {
             vec![undo, Action::Restart { node }]
         }

@@ -74,6 +74,7 @@ pub struct Nemesis {
     waiting: SmallSet<FaultKind>,
     /// The actions that undo faults, by time.
     undo: SmallMap<(Instant, u64), Action>,
+    /// Counts the entries ever added to `undo`, to keep those of the same time apart.
     undone: u64,
     lease_reads: bool,
     /// Whether to send reads to servers that may not know the latest writes, and the reads in
@@ -145,8 +146,8 @@ impl FaultyRun {
         let ends = FAULTS_BEGIN + FAULTS_LAST;
         let nemesis = Nemesis {
             victims: drawn.victims,
-            // Mostly one fault at a time, sometimes many at once. Applications need time to get
-            // something done.
+            // The gap varies widely, so that some runs have many faults at once. Runs with
+            // applications get longer gaps, to get something done.
             gap: (if mode.is_shipped() { 60_000 } else { 15_000 })
                 << rng.below(if mode.is_shipped() { 5 } else { 7 }),
             request_gap: if sends_commands {
@@ -249,6 +250,7 @@ impl FaultyRun {
         nemesis.next_fault = soon;
 
         // Faults get their full time again, unless applications run, which end at a fixed time.
+        // Such runs have no probes.
         if nemesis.probes {
             if nemesis.cleanups > 0 {
                 nemesis.undo = SmallMap::new();
@@ -456,7 +458,8 @@ impl Nemesis {
         self.waiting
             .extend(next.filter(|_| self.rng.chance(750_000)));
 
-        // A new leader may exist soon, and a server that has just started knows little.
+        // Send reads to a server that may be outdated: a leader that may soon be replaced, or a
+        // server that has just started.
         let outdated = match kind {
             FaultKind::RestartReader => restarted(&actions),
             kind => world.leader().filter(|_| kind.leaves_old_leader()),

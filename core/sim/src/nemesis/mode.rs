@@ -44,6 +44,7 @@ open! {
         /// Isolates a leader that changes the members, before another server knows.
         IsolateDuringChange,
         Configure,
+        /// The service that advises the learned eviction policy misbehaves for a while.
         Model,
         /// Crashes a server that has just voted for a candidate, or is about to.
         CrashVoter,
@@ -376,7 +377,7 @@ impl RunMode {
         use FaultKind as F;
         match self {
             RunMode::Calm | RunMode::ShippedCalm => &[],
-            // These have episodes instead.
+            // These modes draw their lasting faults in `episodes.rs` instead.
             RunMode::Minority
             | RunMode::SlowLinks
             | RunMode::Throttled

@@ -25,8 +25,8 @@ pub(super) fn raise(world: &World, highest: Level, rng: &mut Rng) -> Option<Faul
     (leader.level() < highest).then(|| (vec![raise.asked_by(client)], Vec::new()))
 }
 
-/// Switches the learned policy between scores and parameters, if the cluster has that policy and
-/// level 3.
+/// Returns the setting that switches the learned eviction policy to its other way of working
+/// (`model_scores`), if the cluster has that policy and level 3.
 fn other_way_to_learn(world: &World) -> Option<(String, String)> {
     let cache = world.node(world.leader()?).replica()?.cache();
     let can_switch = cache.policy() == PolicyKind::Learned && cache.level() >= Level::THREE;
@@ -115,6 +115,8 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
         FaultKind::MistypeCluster if rng.chance(400_000) => mistype(world, rng),
         FaultKind::InitAgain if is_level_two && rng.chance(100_000) => {
             let kept = pick(rng, &all).filter(|_| all.len() > 2)?;
+            // The server that keeps its data must know its cluster's founding, to tell it from the
+            // new one.
             world.node(kept).replica()?.founding()?;
             let others: Vec<NodeId> = all.iter().copied().filter(|node| *node != kept).collect();
             let inits = others.iter().map(|node| Action::Init { node: *node });
@@ -176,7 +178,8 @@ fn mistype(world: &World, rng: &mut Rng) -> Option<Fault> {
     let actions = crashes(world, &servers)
         .chain(mistypes)
         .chain(restarts(&servers));
-    // The file is right again at once, and the next start reads it.
+    // Correct the configuration at once. The servers keep the wrong id until the undo crashes and
+    // restarts them.
     let corrections = servers
         .iter()
         .map(|node| Action::CorrectCluster { node: *node });

@@ -7,6 +7,7 @@ use crate::world::World;
 use flotilla_raft::{Leader, Message, ProgressState, Raft, Role, SnapshotOutcome};
 use flotilla_types::{Index, NodeId, Rng};
 
+/// How many reads count as a follower's first. After a restart, it soon uses their numbers again.
 const FIRST_READS: u64 = 6;
 
 fn running(world: &World) -> impl Iterator<Item = (NodeId, &Raft)> {

@@ -174,6 +174,8 @@ impl RuleRun {
         stale.map(|it| Action::Deliver { message: it.id }).collect()
     }
 
+    /// Reacts to a decision that differs from Raft's. After a commit, it often isolates the leader.
+    /// After a refusal, it sometimes ends the faults, with both servers left running.
     fn after_decision(&mut self, node: NodeId, decision: &RuleDecision) -> Vec<Action> {
         let other = match decision.question {
             RuleQuestion::PreVote { candidate } | RuleQuestion::Vote { candidate } => candidate,
@@ -208,6 +210,7 @@ impl RuleRun {
         let leader = self.world.leader().unwrap_or(any);
         let down: Vec<Action> = restarts(&self.world).collect();
         let drawn = self.rng.below(9);
+        // Case 4 isolates the leader.
         match if std::mem::take(&mut self.targets_leader) {
             4
         } else {

@@ -56,7 +56,7 @@ pub(super) fn settings(
     if has_snapshots {
         server.snapshot.entries = 40 << rng.below(5);
         // With so few trailing entries, even a healthy follower may need a snapshot, which closes
-        // its subscribers.
+        // its subscribers. A calm run doesn't allow that.
         let few = rng.below(10);
         if mode != RunMode::ShippedCalm {
             server.raft.trailing_entries = few;
@@ -94,7 +94,7 @@ pub(super) fn settings(
         cache.policy = PolicyKind::NoEviction;
     } else if !scenario.seed.is_multiple_of(3) {
         cache.policy = PolicyKind::Learned;
-        // It learns only in a full cache.
+        // The policy learns only in a full cache, so there must be a limit.
         cache.maxmemory = cache.maxmemory.max(60_000);
     } else if scenario.seed.is_multiple_of(2) && level >= Level::FOUR {
         scenario.set_later_policy(EvictionPolicy::VolatileLru);
@@ -124,9 +124,9 @@ pub(super) fn applications(
             false
         }
         Application::Messages | Application::Load | Application::Commands => true,
-        // Every run with the learned policy has it, and no other.
+        // This one is not drawn, but added below to each run with the learned policy.
         Application::CacheAside => false,
-        // They have a mode of their own.
+        // These run in the mode `overload`.
         Application::Bulk | Application::LargeReplies | Application::CostlyScripts => false,
         // Only a run without faults promises each worker its share.
         Application::Workers if mode != RunMode::ShippedCalm => false,
@@ -134,6 +134,7 @@ pub(super) fn applications(
         Application::Locks if kinds.contains(&FaultKind::WrongCalendar) => false,
         // Under WATCH, a stale read may be older than what WATCH has seen.
         Application::Transfers | Application::Locks if path == ReadPath::Stale => false,
+        // The checks of the other applications would take an evicted key for a lost write.
         _ => scenario.server.cache.policy == PolicyKind::NoEviction,
     };
 
@@ -151,7 +152,7 @@ pub(super) fn applications(
     let burst = rng
         .chance(500_000)
         .then(|| Duration::millis(rng.between(300, 1_600)));
-    // Few faults last as long as the usual timeout.
+    // Few faults last as long as the usual timeout, so half of the faulty runs get a short one.
     let timeout = match mode == RunMode::Shipped && rng.chance(500_000) {
         true => Duration::millis(rng.between(100, 1_500)),
         false => ConnectionsConfig::REQUEST_TIMEOUT,

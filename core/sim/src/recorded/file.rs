@@ -92,7 +92,7 @@ impl Recording {
     /// Opens a recording that is still growing. `file` must end with a whole frame.
     ///
     /// # Errors
-    /// They are damaged, or too large.
+    /// The file is damaged, or too large.
     pub fn open_live(file: &Bytes) -> Result<Recording, OpenError> {
         let (header, offset) = header(file)?;
         if !(1..=MAX_PAGE_SERVERS).contains(&header.servers) {
@@ -122,7 +122,7 @@ impl Recording {
     /// Adds whole frames.
     ///
     /// # Errors
-    /// They are damaged, or too large.
+    /// The frames are damaged, or too large.
     pub fn extend(&mut self, frames: &Bytes) -> Result<(), OpenError> {
         let (mut offset, before) = (0, self.bytes);
         self.bytes += frames.len() as u64;

@@ -236,8 +236,8 @@ impl Rerun {
         for lines in self.content.chunks(bounds::AT_ONCE) {
             write(world, lines)?;
         }
-        // A value takes an eighth more memory than it has bytes, and its key some more. So each
-        // round stays below the goal.
+        // Grow the filler in a few rounds. A value takes an eighth more memory than it has bytes,
+        // so each round adds 8/9 of what is missing. The first leaves room for the key.
         let mut length = 0;
         for reserve in [KEY_RESERVE, 0, 0, 0] {
             let used = world.node(leader).replica()?.cache().memory();
@@ -256,7 +256,8 @@ fn next_step(world: &mut World) -> Option<Step> {
     world.take_step().filter(|step| step.number < MAX_STEPS)
 }
 
-/// Returns the connections on which commands have ended, each with how many at most.
+/// Returns the connections on which commands have ended, each with how many. `usize::MAX` stands
+/// for all open ones.
 fn ends(step: &Step) -> impl Iterator<Item = (Socket, usize)> {
     let is_refusal = |it: &SimEvent| matches!(it.kind, SimEventKind::ActionRefused { .. });
     let refused = match &step.cause {
@@ -311,8 +312,8 @@ impl Connection<'_> {
             if world.node(server).replica().is_none() {
                 continue;
             }
-            // A real server starts the clock when it reads the command, which a paused one does
-            // not.
+            // A real server measures latency from when it reads a command. A paused one reads none,
+            // so commands sent to it are not timed.
             let is_timed = next.is_timed && !world.node(server).input_queue().is_paused();
             self.open.extend(
                 (1..=next.lines.len())

@@ -141,7 +141,7 @@ pub(super) trait FieldValue: Sized {
 }
 
 /// Implements `FieldValue`. Each line: a type, its kind and that of a list, how to read it and how
-/// to write it.
+/// to write it. A type of which no field has a list gives `Texts` as a placeholder.
 macro_rules! field_values {
     ($($type:ty, $kind:ident, $list:ident: $read:expr, $write:expr;)*) => {$(
         impl FieldValue for $type {
@@ -408,7 +408,7 @@ pub(crate) fn table(fields: Written) -> Table {
 }
 
 /// Declares an enum whose variants are verbs, or a struct whose fields they share. A field with a
-/// default can be left out in a file. `as` names a field whose name in a file is a word of Rust.
+/// default can be left out in a file. `as` names a field whose name in a file is a Rust keyword.
 ///
 /// ```text
 /// described! {
@@ -470,6 +470,7 @@ macro_rules! described {
                 if let Some(given) = given {
                     row.check_names(Self::DECLARED[given].1.iter().map(|field| field.0))?;
                 }
+                // A macro can't number its repetitions, so count the variants at run time.
                 let mut places = 0..;
                 $(if places.next() == given {
                     return described_as!(@read row $name::$verb
@@ -581,6 +582,7 @@ macro_rules! described_as {
     (@default $default:expr) => { Some($default) };
     (@optional) => { false };
     (@optional $default:expr) => { true };
+    // `$inner` is unused. Naming it makes the caller's repetition expand only for tuple variants.
     (@bound $bound:ident $inner:ident) => { $bound };
 }
 pub(super) use described_as;

@@ -182,6 +182,7 @@ impl Exercise {
         };
         add("exercise", &task);
         for question in &questions {
+            // `add_table` adds another pair of brackets, which gives `[[questions]]`.
             add("[questions]", question);
         }
         add("answer", &answer);
@@ -305,8 +306,8 @@ impl Task {
     }
 
     /// Returns the teacher's scenario with the student's own actions from `handed_in`. The
-    /// teacher's actions all stay, in their order; at the same time, the student's keep their
-    /// places between them.
+    /// teacher's actions all stay, in their order; among actions with equal times, the student's
+    /// keep their places.
     ///
     /// # Errors
     /// An action is not allowed, or not possible in this scenario.

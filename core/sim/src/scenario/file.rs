@@ -230,6 +230,8 @@ impl ScenarioFile {
         (world.actions_done()..due).filter_map(about).collect()
     }
 
+    /// Returns a warning for the run's action at `place`. The run has its actions sorted by time,
+    /// so the file's row is found by content: the nth of equal actions is the nth such row.
     fn about_action(&self, world: &World, place: usize, what: &str) -> Option<Warning> {
         let (timed, before) = world
             .current_scenario()

@@ -264,6 +264,7 @@ impl Scenario {
             .iter()
             .map(|node| ("expect.voters", node));
         for (field, node) in named.chain(voters) {
+            // Any action on a server checks that the server exists, so borrow that check.
             let action = Action::Restart { node: *node };
             let named = action.validate(self.servers(), self.clients.count);
             named.map_err(|e| ConfigError {

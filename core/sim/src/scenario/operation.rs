@@ -256,7 +256,8 @@ impl Operation {
     }
 
     /// Checks only the limits of a scenario. The cache checks its own, because a scenario may show
-    /// such a refusal.
+    /// such a refusal. Versions and cursors borrow `bounds::MESSAGE`, 2^53, so that JavaScript can
+    /// represent them.
     ///
     /// # Errors
     /// The first field that is wrong.

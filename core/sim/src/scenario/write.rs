@@ -20,6 +20,7 @@ impl Scenario {
         let name = quoted(&self.name);
         let level = self.server.level;
         let _ = writeln!(text, "flotilla = {level}");
+        // Up to 0.3.0, the release is left out if the level implies it.
         if self.release > Release::V0_3 || self.release != Release::first_with(self.server.level) {
             let _ = writeln!(text, "release = \"{}\"", self.release);
         }
@@ -56,6 +57,7 @@ impl Scenario {
             // `logs` changes the defaults of these settings, so they are always written then.
             let is_set_by_logs = |name| self.logs.is_some() && BEYOND_PAPER.contains(&name);
             let changed = changed.filter(|it| it.given != it.default || is_set_by_logs(it.name));
+            // A policy among the overrides is written with those, and must not appear twice.
             let has_later_policy = later_policy(&self.overrides.from_level_three).is_some();
             let changed = changed.filter(|setting| !(has_later_policy && setting.name == "policy"));
             let line = |setting: Setting| format!("{} = {}", setting.name, written(&setting.given));

@@ -19,7 +19,8 @@ pub(super) fn large_request(push: String) -> Vec<String> {
     transaction([format!("SET bulk {value}"), push])
 }
 
-/// Creates the job that it takes, so that only the reply is large.
+/// Builds a transaction that creates a large string at the server and takes it, so that only the
+/// reply is large.
 pub(super) fn large_reply(push: String) -> Vec<String> {
     let create = format!("SETRANGE job {} x", Application::BULK_BYTES - 1);
     transaction([create, "GETDEL job".into(), push])

@@ -1,5 +1,5 @@
-//! A client of Sentinel. Its first connection listens for a new master, and the others ask for it
-//! and write.
+//! A simulated client of Redis Sentinel. Its connection at place 0 listens for a new master, and
+//! the others ask for the master. Those from place 2 on also write.
 
 use super::{Draw, Memory, Turn};
 use flotilla_types::Rng;
@@ -20,6 +20,7 @@ pub(super) fn turn(draw: &mut Draw, memory: &Memory, uses_sentinel_port: bool) -
         (0, ..) => vec!["PING"],
         (1, false, _) => return Turn::of([ASK]),
         (1, true, _) => {
+            // A Sentinel must answer ROLE as a Sentinel, and refuse the other commands.
             let other = draw.one_of(["ROLE", "SET discovered x", "PUBLISH +sdown x", "MULTI"]);
             return Turn::of([ASK, other]);
         }

@@ -19,7 +19,8 @@ pub(super) fn turn(draw: &mut Draw, replies: &[Value]) -> Turn {
     let ids = replies.last().map(entry_ids).unwrap_or_default();
     match super::jobs::is_worker(draw) {
         false => Turn::of(add(draw)),
-        // After a lost connection or an error, it may have jobs that it does not know of.
+        // After a lost connection or an error, the worker may have jobs that it does not know of.
+        // The ID 0 reads those again.
         true if replies.last().is_none_or(is_error) => Turn::of([
             format!("XGROUP CREATE {KEY} workers 0 MKSTREAM"),
             read(draw, "", "0"),

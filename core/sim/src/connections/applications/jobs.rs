@@ -30,7 +30,7 @@ fn push(draw: &mut Draw) -> Vec<String> {
     let [one, other] = [(); 2].map(|()| format!("RPUSH queue:list {}", draw.value()));
     match draw.rng.below(16) {
         0..3 => vec![one],
-        // A worker that is woken for the first job may find it gone.
+        // Take a job back with LPOP, so that a worker that is woken for it may find it gone.
         3..8 => vec![
             one,
             "LLEN queue:list".into(),

@@ -25,7 +25,7 @@ pub(super) fn turn(draw: &mut Draw) -> Turn {
     let length = draw.one_of([1, 1, 1, 2, 3, 8]);
     let mut turn = Turn::of(Vec::from_iter((0..length).flat_map(|_| step(draw))));
     if draw.percent(40) {
-        // The pop finds its element.
+        // Add a blocking pop that needn't wait, because the push before it supplies its element.
         let (own, value) = (format!("own:{}", draw.value()), draw.value());
         turn.lines
             .extend([format!("RPUSH {own} {value}"), format!("BLPOP {own} 0")]);

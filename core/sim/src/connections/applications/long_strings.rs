@@ -78,6 +78,7 @@ fn write(draw: &mut Draw, value: &mut String) -> (String, usize) {
             (format!("SETRANGE @a {at} {text}"), value.len())
         }
         _ => {
+            // Redis counts bits from the highest, so bit 7 is a byte's lowest.
             value.replace_range(at..=at, &char::from(byte | 1).to_string());
             (format!("SETBIT @a {} 1", 8 * at + 7), (byte & 1).into())
         }

@@ -24,6 +24,7 @@ pub(super) fn messages(draw: &mut Draw, memory: &Memory) -> Turn {
             vec!["SUBSCRIBE news", "SUBSCRIBE other"],
             Memory::Subscribed,
         ),
+        // An empty pipeline makes the program reconnect.
         (_, 0) => (Vec::new(), Memory::Nothing),
         (_, 1) => (vec!["RESET"], Memory::Nothing),
         (_, 2) => (
@@ -119,6 +120,7 @@ pub(super) fn scans(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn
 pub(super) fn load(draw: &mut Draw) -> Turn {
     if draw.place == 0 && draw.percent(30) {
         // Whatever the policy, a script keeps its keys, even if they are more than the cache holds.
+        // The ECHO tells the checks which reply to expect.
         let large = (0..4).map(|key| format!("SETRANGE large:{key} 39999 x"));
         let mut calls = Vec::from_iter(["SET count 1".into()].into_iter().chain(large));
         calls.push("DEL count large:0 large:1 large:2 large:3".into());
@@ -153,6 +155,7 @@ pub(super) fn cache_aside(draw: &mut Draw, memory: Memory, replies: &[Value]) ->
         && replies.contains(&Value::Nil)
     {
         let missed = (keys.into_iter().zip(replies)).filter(|(_, reply)| **reply == Value::Nil);
+        // Odd keys get about 4 kB, and even ones a single byte.
         let write = |(key, _)| format!("SETRANGE cached:{key} {} x", key % 2 * 4_000);
         return Turn::of(missed.map(write));
     }

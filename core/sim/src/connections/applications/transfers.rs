@@ -61,7 +61,8 @@ pub(super) fn turn(draw: &mut Draw, memory: Memory, replies: &[Value]) -> Turn {
     match (memory, replies) {
         (Memory::Nothing, _) => begin(draw),
         _ if replies[1..].iter().any(is_error) => Turn::of(["UNWATCH"]),
-        // If WATCH has failed, EXEC must fail too.
+        // The first reply, that to WATCH, is ignored on purpose: if WATCH has failed, the server
+        // must fail EXEC too.
         (Memory::Accounts(from, to), [_, of_from, of_to]) => {
             let (from, to, moved) = (&ACCOUNTS[from], &ACCOUNTS[to], draw.one_of([1, 1, 2]));
             let (had, has) = (amount(of_from), amount(of_to));

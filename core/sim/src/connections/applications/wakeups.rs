@@ -12,6 +12,7 @@ pub(crate) const WAITERS: u32 = 6;
 pub(super) fn turn(draw: &mut Draw, replies: &[Value]) -> Option<Turn> {
     match draw.place {
         0 => write(draw),
+        // The command after SELECT has returned the element.
         _ if matches!(replies, [_, Value::Array(_)]) => None,
         place => {
             let key = format!("once:{}:{place}", draw.client.0);
@@ -28,12 +29,16 @@ pub(super) fn turn(draw: &mut Draw, replies: &[Value]) -> Option<Turn> {
     }
 }
 
+/// Selects database 0 or 3, depending on the waiter.
 fn select(place: u32) -> String {
     format!("SELECT {}", place % 2 * 3)
 }
 
+/// Gives the next waiter its element, or returns `None` when all have one. Client 1 writes for
+/// client 2, 2 for 3, and 3 for 1.
 fn write(draw: &mut Draw) -> Option<Turn> {
     let other = format!("renamed:{}", draw.value());
+    // Each call draws one value, so their count numbers the waiters.
     let place = Some(draw.values as u32).filter(|place| *place <= WAITERS)?;
     let key = format!("once:{}:{place}", draw.client.0 % 3 + 1);
     let add = |key: &str| match place % 3 {

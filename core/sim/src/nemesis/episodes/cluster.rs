@@ -45,6 +45,8 @@ pub(super) fn draw(
     match theme {
         Theme::Minority => workloads.push(writing(nodes + 1, rng.between(10_000, 40_000), rng)),
         Theme::CatchUp | Theme::Interruption | Theme::Wipes => {
+            // Writes use less than half of the slow link, and the cache holds what it carries in up
+            // to 3 s.
             let rate = slow.carries(&scenario);
             workloads.push(writing(
                 nodes + 1,
@@ -83,7 +85,8 @@ fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
     server.raft.memory_bytes = 16 << 10 << rng.below(6);
     server.storage.segment_bytes = 32 << 10;
     server.snapshot.piece_bytes = 16 << 10 << rng.below(3);
-    // Otherwise no snapshot is taken unasked, and a follower catches up by entries.
+    // With a small log limit, servers take snapshots by themselves. In the other runs, a follower
+    // catches up by entries.
     if theme != Theme::Interruption && rng.chance(700_000) {
         server.snapshot.log_bytes = 32 << 10 << rng.below(3);
     }
@@ -91,7 +94,7 @@ fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
         // A leader whose disk hangs reaches this limit within seconds, as a real one does under
         // load.
         Theme::Minority => server.raft.uncommitted_bytes = 8 << 10 << rng.below(3),
-        // Snapshots are as rare as on real servers, beside what is in flight.
+        // Relative to the data in flight, snapshots are then as rare as on real servers.
         Theme::Overload => server.snapshot.log_bytes = 512 << 10,
         // A leader that stores no snapshot holds its writers within seconds, and a follower soon
         // needs entries from the disk.

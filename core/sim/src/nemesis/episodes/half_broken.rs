@@ -32,7 +32,8 @@ enum Fault {
     Minority,
 }
 
-/// The faults, by seed. Their number is no multiple of 3, so each meets every level.
+/// The faults, by seed. Their number is no multiple of 3, because `seed % 3` picks the level, and
+/// each fault must meet every level.
 const FAULTS: [Fault; 13] = [
     Fault::SmallMessages,
     Fault::Throttle,
@@ -72,7 +73,8 @@ fn delayed(millis: u64) -> LinkLimits {
     }
 }
 
-/// Sets timeouts that suit the distance, and returns the actions that give it to the links.
+/// Draws a delay between the servers, sets timeouts that suit it, and returns the actions that give
+/// it to the links.
 pub(super) fn distance(scenario: &mut Scenario, rng: &mut Rng) -> Vec<Action> {
     let delay = match fault_of(scenario) {
         Fault::Distance => 1,
@@ -82,7 +84,7 @@ pub(super) fn distance(scenario: &mut Scenario, rng: &mut Rng) -> Vec<Action> {
     raft.election_timeout_min = raft.election_timeout_min.max(Duration::millis(4 * delay));
     raft.election_timeout_max = raft.election_timeout_min + raft.election_timeout_min;
     raft.transfer_timeout = raft.transfer_timeout.max(raft.election_timeout_max);
-    // Only a client's own server is reached without a link.
+    // Clients are close to their own server. Requests to other servers take the links' delay.
     scenario.network.client_latency = Latency::Constant(Duration::micros(100));
     all_links(scenario, &delayed(delay))
 }

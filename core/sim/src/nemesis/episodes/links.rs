@@ -74,7 +74,8 @@ pub(super) fn catch_up(episode: &mut Episode, slow: Link) {
 /// needs no snapshot from the next leader.
 pub(super) fn interrupt(episode: &mut Episode, slow: Link) {
     let (leader, node) = (episode.leader, episode.follower());
-    // The log keeps the entries since the snapshot before the newest.
+    // The log keeps the entries since the snapshot before the newest, so it takes two snapshots to
+    // drop any.
     for _ in 0..2 {
         episode.act(Action::TakeSnapshot { node: leader });
         episode.wait(400, 500);

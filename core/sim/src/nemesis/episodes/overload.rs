@@ -28,7 +28,7 @@ pub(super) fn overload(episode: &mut Episode) {
     slow_down(episode, bandwidth);
 
     let loaded = match episode.rng.below(3) {
-        // Only the replies for a follower's clients cross a link.
+        // Only the replies for a follower's clients cross a link, so large replies need a follower.
         _ if application == Application::LargeReplies => vec![episode.follower()],
         0 => vec![episode.leader],
         1 => vec![episode.follower()],

@@ -20,7 +20,7 @@ pub(super) fn need_each(episode: &mut Episode) {
     episode.wait(1_000, 1_500);
     give_up_at_paused_server(episode);
     episode.wait(1_000, 1_500);
-    // Servers with a known bug ignore verdicts on their digests.
+    // Servers with a known bug ignore being told that their cache differs, so alter none of theirs.
     if !episode.world.current_scenario().mutants.any() {
         alter(episode);
     }
@@ -155,7 +155,7 @@ fn give_up_at_paused_server(episode: &mut Episode) {
     episode.act(send(1, "SET order new"));
     episode.wait(300, 500);
     episode.act(Action::Pause { node });
-    // The second connection is new.
+    // Connection 1 was open before the pause, and connection 2 opens during it.
     for connection in [1, 2] {
         episode.wait(100, 500);
         episode.act(send(connection, "SET order paid"));

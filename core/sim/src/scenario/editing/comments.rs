@@ -60,7 +60,8 @@ impl Comments {
                 && is_behind(source, &item.span, span.start)
             {
                 let line = &lines[&item.path].1;
-                // Only this list has a line for each of its rows.
+                // The list of actions spans many lines, so its comment goes behind the first one.
+                // Any other goes behind the item's end.
                 let from = if item.path == "actions" {
                     line.start
                 } else {
@@ -71,6 +72,7 @@ impl Comments {
                     .map_or(written.len(), |length| from + length);
                 return (end, format!(" {comment}"));
             }
+            // U+FEFF is the byte order mark with which a file may begin.
             let comment = match source[line_start(source, span.start)..span.start].trim() {
                 "" | "\u{feff}" => comment.into(),
                 gone => format!("# {gone} {comment}"),

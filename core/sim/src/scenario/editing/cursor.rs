@@ -62,7 +62,8 @@ pub(super) fn cursor(text: &str, at: usize) -> Cursor<'_> {
             before = reader.scopes.len();
             found = match kind {
                 TokenKind::Comment if is_inside => Some((Expected::Nothing, at..at)),
-                // A text without its last quote takes the rest of the line.
+                // An unclosed string's token takes the rest of the line, so end the word at the
+                // cursor.
                 _ if is_word(kind) && is_inside && is_unclosed(raw) => {
                     Some((expected, span.start..at))
                 }
