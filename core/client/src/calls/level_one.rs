@@ -4,7 +4,7 @@
 use flotilla_cache::{Expiry, Operation, Query, TimeToLive};
 use flotilla_types::CalendarTime;
 
-/// `now` is what the calendar of the server shows that was asked.
+/// Replaces an operation's calendar times by durations from `now`, this server's calendar time.
 pub(super) fn operation(operation: &mut Operation, now: CalendarTime) {
     match operation {
         Operation::Batch(all) => all.iter_mut().for_each(|one| self::operation(one, now)),
@@ -28,6 +28,7 @@ pub(super) fn operation(operation: &mut Operation, now: CalendarTime) {
     }
 }
 
+/// Replaces a query for the time of expiry by one for the time that is left.
 pub(super) fn query(query: &mut Query) {
     if let Query::Expiry { key } = query {
         *query = Query::Describe {

@@ -1,4 +1,5 @@
-//! Reads that wait together become one read of many keys.
+//! Combines the queued reads of a server's connections into one read of many keys, and divides its
+//! result among them.
 
 use super::{Calls, InFlight, Question, answers};
 use crate::{Call, CallError, CallResult, Reply};
@@ -10,13 +11,13 @@ use flotilla_types::{Index, Instant, Level, NodeId};
 /// between servers.
 const MAX_JOINED_BYTES: usize = 32 << 20;
 
-/// Reads of one kind can be answered together.
+/// The kind of a read. Reads of one kind can be combined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum ReadKind {
     Values,
     Descriptions,
-    /// Only one at a time.
+    /// Reads that are never combined.
     Other,
     Commands,
 }
@@ -34,6 +35,7 @@ impl ReadKind {
 }
 
 impl<W> Calls<W> {
+    /// Queues as many of a connection's reads as fit into one request.
     pub(super) fn ask_reads(&mut self, mut question: Question<Query, W>) {
         let parts = &mut question.parts;
         let refusal = self.limits.query_refusal(&parts[0]);
@@ -51,7 +53,9 @@ impl<W> Calls<W> {
             (_, Some(_)) => ReadKind::Other,
             (_, None) => ReadKind::of(&parts[0]),
         };
-        let (mut keys, most) = (0, self.most_together());
+
+        let most = self.most_together();
+        let mut keys = 0;
         let fits = parts.iter().take_while(|query| {
             keys += query.count();
             keys <= most && self.limits.query_refusal(query).is_none()
@@ -61,7 +65,8 @@ impl<W> Calls<W> {
         self.reads.get_or_default(kind).push_back(question);
     }
 
-    /// This server answers a stale read, unless it lacks a write of that connection.
+    /// Returns a read's consistency, and its server if it needs a certain one. This server answers
+    /// a stale read, unless it lacks a write of that connection.
     fn path(&self, question: &Question<Query, W>) -> (Consistency, Option<NodeId>) {
         match (self.consistency, self.own) {
             _ if matches!(question.parts[0], Query::Copies(_)) => (Consistency::Quorum, None),
@@ -73,13 +78,16 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Returns false if no such reads wait.
+    /// Sends the first reads of this kind as one request. Returns false if there are none.
     pub(super) fn send_reads(&mut self, now: Instant, kind: ReadKind) -> bool {
         let most = self.most_together();
         let Some(mut waiting) = self.reads.remove(&kind) else {
             return false;
         };
-        let (mut together, mut keys, mut oldest) = (Vec::new(), 0, now);
+
+        let mut together = Vec::new();
+        let mut oldest = now;
+        let mut keys = 0;
         let mut bytes = 0;
         let path = waiting.front().map(|first| self.path(first));
         while let Some(next) = waiting.front() {
@@ -95,6 +103,7 @@ impl<W> Calls<W> {
         if !waiting.is_empty() {
             self.reads.insert(kind, waiting);
         }
+
         let (consistency, server) = path.unwrap_or((self.consistency, None));
         let call = Call::Read {
             query: joined(&together),
@@ -108,6 +117,7 @@ impl<W> Calls<W> {
         true
     }
 
+    /// Divides the result of a combined read among its questions.
     pub(super) fn read(&mut self, mut questions: Vec<Question<Query, W>>, result: CallResult) {
         let parts: usize = questions.iter().map(|one| one.parts.len()).sum();
         let (found, index) = match result {
@@ -129,6 +139,7 @@ impl<W> Calls<W> {
                 return;
             }
         };
+
         match found {
             Found::Replies(all) => {
                 // The replies may end early. Then the rest was not run.
@@ -170,7 +181,7 @@ impl<W> Calls<W> {
     }
 }
 
-/// One query for all.
+/// Combines the queries of all questions into one.
 fn joined<W>(questions: &[Question<Query, W>]) -> Query {
     let mut all = questions.iter().flat_map(|one| &one.parts);
     if let (Some(only), None) = (all.next(), all.next()) {

@@ -2,7 +2,7 @@
 
 use flotilla_types::{Duration, Instant};
 
-/// It keeps a value for at least one period, and at most two.
+/// A maximum that forgets. It keeps a value for at least one period, and at most two.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RecentPeak<T> {
     /// The number of the present period.
@@ -20,7 +20,7 @@ impl<T: Copy + Default + Ord> RecentPeak<T> {
         self.present = self.present.max(value);
     }
 
-    /// Forgets all other values.
+    /// Replaces all values by this one.
     pub(super) fn set(&mut self, value: T) {
         self.present = value;
         self.before = T::default();

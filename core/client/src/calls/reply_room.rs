@@ -9,10 +9,11 @@ use flotilla_types::Instant;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ReplyRoom {
-    /// In bytes. `None` if the host sets no bound.
+    /// The most bytes of new replies, or `None` if the host sets no bound.
     room: Option<u64>,
+    /// The bytes of the replies that the host has not taken yet.
     built: u64,
-    /// When it has held reads back. They are due from then on.
+    /// When reads were last held back for lack of room. The host is woken at once to send them.
     pub(super) held_at: Option<Instant>,
 }
 
@@ -21,7 +22,7 @@ impl ReplyRoom {
         self.room = Some(bytes);
     }
 
-    /// The host has taken the replies so far.
+    /// Frees the room, after the host has taken the replies.
     pub fn clear(&mut self) {
         self.built = 0;
     }

@@ -8,17 +8,21 @@
 //!
 //! The window limits the bytes of requests, and with `operation_limit.rs` the number of operations.
 
+mod former;
+
 use super::operation_limit::{Executed, OperationLimit, RoundTrip};
 use super::recent::RecentPeak;
-use crate::{CallId, RetryReason};
+use crate::{CallId, Event, RetryReason};
 use flotilla_cache::Answer;
-use flotilla_types::internal::{FormerBehavior, Release};
+use flotilla_types::internal::Release;
 use flotilla_types::{Duration, Instant, SmallMap};
 
-/// The window is smaller only under overload. It takes a quarter of a second at 1 Mbit/s.
+/// The window's first size, which takes a quarter of a second at 1 Mbit/s.
 const FIRST_BYTES: u64 = 32 << 10;
+/// The window's smallest size. Only overload shrinks it below its first size.
 const MIN_BYTES: u64 = 8 << 10;
 
+/// The most bytes of writes that still count as small.
 const SMALL_BYTES: u64 = 16 << 10;
 
 /// The size of the writes that one connection asks for at once. Each size has a queue of its own.
@@ -46,7 +50,7 @@ impl Size {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Load {
     pub(super) bytes: u64,
-    /// Only those of unknown cost count.
+    /// The number of operations of unknown cost.
     pub(super) operations: u64,
 }
 
@@ -54,8 +58,13 @@ pub(super) struct Load {
 pub(super) struct WriteWindow {
     release: Release,
     request_timeout: Duration,
-    /// Slow writes leave some of the client's requests to small ones and to reads.
+    /// How long a write may wait for room, however slow the answers are.
+    least_wait: Duration,
+    /// The period after which measurements begin to be forgotten.
+    period: Duration,
+    /// The most slow writes in flight. The client's other requests are for small writes and reads.
     most_slow: usize,
+    /// The limit on the bytes in flight.
     bytes: u64,
     operations: OperationLimit,
     /// How long a write takes that waits for hardly any other.
@@ -64,33 +73,38 @@ pub(super) struct WriteWindow {
     operation_delay: Duration,
     /// How long the slowest of the recent writes took.
     longest_delay: RecentPeak<Duration>,
-    /// The same, unless the writes before it were much faster. A single stall delays only one of
-    /// them, and overload both (CoDel; Nichols and Jacobson, 2012).
+    /// Like `longest_delay`, but a write counts less if those before it were much faster. A single
+    /// stall delays few writes, and overload all (CoDel; Nichols and Jacobson, 2012).
     lasting_delay: RecentPeak<Duration>,
+    /// Whether large writes go one at a time, because no answer has shown the cluster's speed yet.
+    awaits_first_answer: bool,
+    /// When the latest write was answered.
     answered_at: Option<Instant>,
     in_flight: SmallMap<CallId, Write>,
 }
 
+/// A request in flight, with the state of the window when it was sent.
 #[derive(Clone, Copy, Debug)]
 struct Write {
     size: Size,
     load: Load,
     sent_at: Instant,
-    /// What was in flight at that time.
+    /// The writes that were in flight already.
     ahead: Load,
-    /// The longest delay at that time.
+    /// The window's `longest_delay`.
     delay_before: Duration,
-    /// What was executed at that time.
     executed_before: Executed,
-    /// Its request, if the client has given up. It still takes its share of the links and disks.
+    /// The request's number, if the client has given up. Such a write still uses links and disks.
     given_up: Option<u64>,
 }
 
 impl WriteWindow {
     pub(super) fn new(config: &crate::Config, release: Release) -> WriteWindow {
-        WriteWindow {
+        let window = WriteWindow {
             release,
             request_timeout: config.deadline,
+            least_wait: Duration(config.deadline.0 / 8),
+            period: Duration(config.deadline.0 / 2),
             most_slow: config.window as usize * 3 / 4,
             bytes: FIRST_BYTES,
             operations: OperationLimit::default(),
@@ -98,23 +112,18 @@ impl WriteWindow {
             operation_delay: Duration::ZERO,
             longest_delay: RecentPeak::default(),
             lasting_delay: RecentPeak::default(),
+            awaits_first_answer: true,
             answered_at: None,
             in_flight: SmallMap::new(),
-        }
-    }
-
-    pub(super) fn counts_only_bytes(&self) -> bool {
-        self.release.has(FormerBehavior::WindowOfBytes)
+        };
+        window.with_former_values()
     }
 
     /// Forgets what old answers have shown.
     pub(super) fn advance(&mut self, now: Instant) {
-        if !self.counts_only_bytes() {
-            let period = Duration(self.request_timeout.0 / 2);
-            self.operations.advance(now, period);
-            self.longest_delay.advance(now, period);
-            self.lasting_delay.advance(now, period);
-        }
+        self.operations.advance(now, self.period);
+        self.longest_delay.advance(now, self.period);
+        self.lasting_delay.advance(now, self.period);
     }
 
     /// Tells whether the bytes in flight allow another request. Small writes don't wait for others.
@@ -125,7 +134,7 @@ impl WriteWindow {
         match (size, alike().count()) {
             (_, 0) => true,
             (Size::Small, _) => has_bytes,
-            (Size::Large, _) if self.answered_at.is_none() && !self.counts_only_bytes() => false,
+            (Size::Large, _) if self.awaits_first_answer => false,
             (Size::Large, count) => count < self.most_slow && self.load().bytes < self.bytes,
             (Size::Unknown, count) => {
                 has_bytes && (count < self.most_slow || !self.is_overloaded())
@@ -171,8 +180,7 @@ impl WriteWindow {
     pub(super) fn longest_wait(&self) -> Duration {
         let timeout = self.request_timeout.0;
         let spare = timeout.saturating_sub(2 * self.lasting_delay.get().0);
-        let least = timeout / if self.counts_only_bytes() { 4 } else { 8 };
-        Duration(spare.max(least))
+        Duration(spare).max(self.least_wait)
     }
 
     /// Whether writes get their answers, but take about as long as the window allows.
@@ -183,8 +191,7 @@ impl WriteWindow {
     /// Tells whether a write has waited in vain because of other writes, and not of a fault.
     pub(super) fn is_load_to_blame(&self, now: Instant) -> bool {
         let is_recent = |at| now.since(at) < self.allowed_delay(self.shortest_delay);
-        self.is_overloaded()
-            || (self.answered_at.is_some_and(is_recent) && !self.counts_only_bytes())
+        self.is_overloaded() || self.answered_at.is_some_and(is_recent)
     }
 
     /// How long the writes in flight should take, if a single one takes `alone`. If that is long,
@@ -207,23 +214,32 @@ impl WriteWindow {
         self.in_flight.insert(call, write);
     }
 
-    /// Restarts the time of a write, because the search for a leader says nothing about the load.
-    /// The wait for large answers to be acknowledged does.
-    pub(super) fn on_repeated(&mut self, now: Instant, call: CallId, why: RetryReason) {
-        if (why != RetryReason::Unacknowledged || self.counts_only_bytes())
-            && let Some(write) = self.in_flight.get_mut(&call)
-        {
-            write.sent_at = now;
-            write.executed_before = self.operations.executed();
+    /// Restarts the measured time of writes that have waited for a leader or a session, because
+    /// that says nothing about the load. A wait for large answers to be acknowledged does.
+    pub(super) fn on_held_up(&mut self, now: Instant, event: &Event) {
+        match *event {
+            _ if self.counts_only_bytes() => self.on_held_up_as_formerly(now, event),
+            Event::Retried {
+                call: Some(call),
+                why,
+                ..
+            } if why != RetryReason::Unacknowledged => {
+                self.restart(now, call);
+            }
+            Event::SessionOpened(_) => {
+                for write in self.in_flight.values_mut() {
+                    write.sent_at = now;
+                }
+            }
+            Event::Retried { .. } | Event::Answered { .. } | Event::SessionExpired(_) => {}
         }
     }
 
-    /// Restarts the time of the writes, which have waited for that session.
-    pub(super) fn on_session_opened(&mut self, now: Instant) {
-        if !self.counts_only_bytes() {
-            self.in_flight
-                .values_mut()
-                .for_each(|write| write.sent_at = now);
+    /// Measures a write as if it had been sent just now.
+    fn restart(&mut self, now: Instant, call: CallId) {
+        if let Some(write) = self.in_flight.get_mut(&call) {
+            write.sent_at = now;
+            write.executed_before = self.operations.executed();
         }
     }
 
@@ -232,10 +248,15 @@ impl WriteWindow {
         let Some(write) = self.in_flight.remove(&call) else {
             return;
         };
+        let delay = now.since(write.sent_at);
+        if self.counts_only_bytes() {
+            return self.adapt_as_formerly(&write, delay);
+        }
+
         self.advance(now);
         self.answered_at = Some(now);
+        self.awaits_first_answer = false;
 
-        let delay = now.since(write.sent_at);
         self.note_delay(&write, delay);
         self.adapt_bytes(&write, delay);
         if write.load.operations > 0 {
@@ -245,10 +266,6 @@ impl WriteWindow {
 
     fn note_delay(&mut self, write: &Write, delay: Duration) {
         let lasting = delay.min(write.delay_before.times(4));
-        if self.counts_only_bytes() {
-            self.longest_delay.set(delay);
-            return self.lasting_delay.set(lasting);
-        }
         // Without an earlier delay, only a large write explains its own.
         let is_first = write.delay_before == Duration::ZERO && write.size == Size::Large;
         self.longest_delay.add(delay);
@@ -257,29 +274,26 @@ impl WriteWindow {
     }
 
     fn adapt_bytes(&mut self, write: &Write, delay: Duration) {
-        let few_bytes = if self.counts_only_bytes() {
-            FIRST_BYTES
-        } else {
-            MIN_BYTES
-        };
-        let was_alone = write.ahead.bytes < few_bytes && write.ahead.operations == 0;
+        let was_alone = write.ahead.bytes < MIN_BYTES && write.ahead.operations == 0;
         if delay < self.shortest_delay || was_alone {
             self.shortest_delay = delay;
         }
 
+        let least = match self.is_overloaded() {
+            true => MIN_BYTES,
+            false => FIRST_BYTES,
+        };
+        self.bytes = self.fitting_bytes(write, delay).max(least);
+    }
+
+    /// Scales the bytes that were committed during a write's delay to the allowed delay.
+    fn fitting_bytes(&self, write: &Write, delay: Duration) -> u64 {
         let committed = write.ahead.bytes + write.load.bytes;
         let allowed = self.allowed_delay(self.shortest_delay);
         let fitting = committed.saturating_mul(allowed.0) / delay.0.max(1);
         // Other servers see the same spare time, and may use it at the same moment.
         let cautious = (fitting / 2).max(2 * committed);
-        self.bytes = fitting.min(cautious).max(self.least_bytes());
-    }
-
-    fn least_bytes(&self) -> u64 {
-        match self.is_overloaded() && !self.counts_only_bytes() {
-            true => MIN_BYTES,
-            false => FIRST_BYTES,
-        }
+        fitting.min(cautious)
     }
 
     fn adapt_operations(&mut self, write: &Write, delay: Duration, answer: &Answer) {
@@ -298,7 +312,7 @@ impl WriteWindow {
         self.operations.adapt(&trip, answer);
     }
 
-    /// `request` is `None` unless the write is still on its way.
+    /// Frees the room of a failed write, unless its `request` is still on its way.
     pub(super) fn on_failed(&mut self, call: CallId, request: Option<u64>) {
         match self.in_flight.get_mut(&call) {
             Some(write) if request.is_some() => write.given_up = request,
@@ -312,12 +326,13 @@ impl WriteWindow {
         all.find_map(|(call, write)| (write.given_up == Some(request)).then_some(*call))
     }
 
-    /// The connection or the leader has changed, so their answers may never come.
+    /// Frees the room of the writes that were given up. After a change of the connection or the
+    /// leader, their answers may never come.
     pub(super) fn forget_given_up(&mut self) {
         self.in_flight.retain(|_, write| write.given_up.is_none());
     }
 
-    /// A leader of an older release may drop an answer without a word.
+    /// Frees the room of very old writes, because a leader of an older release may never answer.
     pub(super) fn forget_unanswered(&mut self, now: Instant) {
         let longest = self.request_timeout.0.saturating_mul(4);
         self.in_flight
@@ -336,8 +351,8 @@ mod tests {
         }
     }
 
-    /// With a request timeout of 1 s. Writes of 100 kB have taken so many milliseconds, one after
-    /// the other.
+    /// Returns a window with a request timeout of 1 s, after writes of 100 kB have taken these
+    /// milliseconds, one after the other.
     fn after(delays: &[u64]) -> WriteWindow {
         let mut window =
             WriteWindow::new(crate::testing::calls().client().config(), Release::NEWEST);

@@ -1,4 +1,8 @@
-//! Writes that wait together become a series.
+//! Queues the writes of a server's connections, and sends them as far as the write window allows.
+//!
+//! A *question* is what one connection, its *waiter*, asks for at once. Queued questions are
+//! combined into a *series*: one entry of the log, whose operations run one after the other. A
+//! waiter asks again for the operations that got no answer.
 
 use super::cost::has_unknown_cost;
 use super::{
@@ -34,13 +38,15 @@ fn keep_bytes(operations: &mut Vec<Operation>, most: u64) {
 }
 
 impl<W> Calls<W> {
-    /// The cache checks its limits again, but only once the request is in the log of every server.
+    /// Queues a question's first writes, up to one that exceeds a limit of the cache. The cache
+    /// checks its limits again, but only once the request is in the log of every server.
     pub(super) fn ask_writes(&mut self, mut question: Question<Operation, W>) {
         let parts = &mut question.parts;
         let is_settings = |one: &Operation| *one == Operation::Read(Query::Settings);
         if self.level == Level::ONE && parts.first().is_some_and(is_settings) {
             return self.answer(question.waiter, self.own_settings(), Index::ZERO);
         }
+
         // The cluster may have higher limits, or a higher level, than this server knows.
         let lacks_policy = |one: &Operation| {
             matches!(one, Operation::Configure(changes)
@@ -56,6 +62,7 @@ impl<W> Calls<W> {
                 _ => self.too_large.push_back(question),
             };
         }
+
         parts.truncate(bad.unwrap_or(parts.len()));
         parts.truncate(self.fitting(parts, (0, 0)).clamp(1, self.series_length));
         self.queue_for(&question.parts).push_back(question);
@@ -103,10 +110,10 @@ impl<W> Calls<W> {
         all.min_by_key(|(since, _)| *since)
     }
 
-    /// In bytes, unless the first question of this queue may be sent whole. Pipelines that don't
-    /// fit into the window get equal shares, so all of them slow down before one of them fails.
-    /// `queued` keeps the bytes of the queue once they are counted, because it may hold thousands
-    /// of pipelines.
+    /// Returns how many bytes of the first question in this queue may be sent, or `None` for all.
+    /// Pipelines that don't fit into the window get equal shares, so all of them slow down before
+    /// one of them fails. `queued` keeps the bytes of the queue once they are counted, because it
+    /// may hold thousands of pipelines.
     fn share_of_first(&self, size: Size, queued: &mut Option<u64>) -> Option<u64> {
         let (window, queue) = (self.window.as_ref()?, &self.writes[size as usize]);
         let first = queue.front().filter(|first| first.parts.len() > 1)?;
@@ -142,7 +149,7 @@ impl<W> Calls<W> {
         sent.chain(self.writes.iter().map(VecDeque::len)).sum()
     }
 
-    /// Of a write that was not sent yet.
+    /// How long a write may stay in its queue before it is refused.
     pub(super) fn longest_wait(&self) -> Duration {
         let window = self.window.as_ref();
         window.map_or(self.client.config().deadline, WriteWindow::longest_wait)
@@ -206,13 +213,8 @@ impl<W> Calls<W> {
                 result: Ok(Reply::Applied { ref answer, .. }),
             } => window.on_applied(now, call, answer),
             Event::Answered { call, .. } => window.on_failed(call, self.client.take_given_up(call)),
-            Event::Retried {
-                call: Some(call),
-                why,
-                ..
-            } => window.on_repeated(now, call, why),
-            Event::SessionOpened(_) => window.on_session_opened(now),
-            Event::Retried { .. } | Event::SessionExpired(_) => {}
+            Event::Retried { .. } | Event::SessionOpened(_) => window.on_held_up(now, event),
+            Event::SessionExpired(_) => {}
         }
     }
 
@@ -226,7 +228,8 @@ impl<W> Calls<W> {
         }
     }
 
-    /// How many operations fit into a series, if it has some and their bytes already.
+    /// How many operations fit into a series, if that already has `count` operations with `bytes`
+    /// bytes.
     fn fitting(&self, operations: &[Operation], (mut count, mut bytes): (usize, u64)) -> usize {
         let most = self.most_together();
         let fits = operations.iter().take_while(|one| {
@@ -239,7 +242,7 @@ impl<W> Calls<W> {
         fits.count()
     }
 
-    /// Returns false if no writes wait.
+    /// Sends one series from the queue of this size. Returns false if that is empty.
     pub(super) fn send_writes(&mut self, now: Instant, size: Size) -> bool {
         let queue = size as usize;
         let unlimited = Load {
@@ -316,7 +319,8 @@ impl<W> Calls<W> {
         self.in_flight.insert(id, InFlight::Writes(Vec::new()));
     }
 
-    /// `sent` operations have got these answers.
+    /// Adapts the length of a series to how many of `sent` operations were answered. After large
+    /// answers, it plans a write that acknowledges them.
     fn adapt(&mut self, now: Instant, sent: usize, answers: &[Answer]) {
         if (1..sent).contains(&answers.len()) {
             self.series_length = answers.len();
@@ -330,6 +334,7 @@ impl<W> Calls<W> {
         }
     }
 
+    /// Gives each waiter the answers to its operations, whose number stands beside it.
     pub(super) fn written(&mut self, now: Instant, waiters: Vec<(usize, W)>, result: CallResult) {
         let sent = waiters.iter().map(|(count, _)| count).sum::<usize>();
         let (is_series, is_applied) = (sent > 1, result.is_ok());
@@ -345,6 +350,7 @@ impl<W> Calls<W> {
         {
             self.adapt(now, sent, answers);
         }
+
         let mut answers = answers.map(Vec::into_iter);
         for (count, waiter) in waiters {
             // A series may end early. Then the rest was not executed.
@@ -383,7 +389,8 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Returns whether a series was refused only because it was put together by an outdated limit.
+    /// Adopts the limit that a refusal of a series names. Returns false if the refusal has another
+    /// reason.
     fn lower_limit(&mut self, refusal: &Refusal) -> bool {
         match *refusal {
             Refusal::TooMany { limit, .. } => self.limits.batch_operations = limit,
@@ -411,6 +418,7 @@ impl<W> Calls<W> {
         true
     }
 
+    /// Adopts the cluster's limits, and refuses or queues the writes that have waited for them.
     pub(super) fn limits_read(
         &mut self,
         questions: Vec<Question<Operation, W>>,
