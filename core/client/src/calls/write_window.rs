@@ -58,6 +58,10 @@ pub(super) struct Load {
 pub(super) struct WriteWindow {
     release: Release,
     request_timeout: Duration,
+    /// A write is sent only while its remaining time is this many times the lasting delay. Under
+    /// overload every write is sent at that last moment, so answers may suddenly take this many
+    /// times as long before one is uncertain.
+    safety_factor: u64,
     /// How long a write may wait for room, however slow the answers are.
     least_wait: Duration,
     /// The period after which measurements begin to be forgotten.
@@ -103,6 +107,7 @@ impl WriteWindow {
         let window = WriteWindow {
             release,
             request_timeout: config.deadline,
+            safety_factor: 3,
             least_wait: Duration(config.deadline.0 / 8),
             period: Duration(config.deadline.0 / 2),
             most_slow: config.window as usize * 3 / 4,
@@ -179,7 +184,7 @@ impl WriteWindow {
     /// How long a write may wait for room. Then it would hardly get its answer in time.
     pub(super) fn longest_wait(&self) -> Duration {
         let timeout = self.request_timeout.0;
-        let spare = timeout.saturating_sub(2 * self.lasting_delay.get().0);
+        let spare = timeout.saturating_sub(self.safety_factor * self.lasting_delay.get().0);
         Duration(spare).max(self.least_wait)
     }
 
@@ -415,8 +420,8 @@ mod tests {
 
     #[test]
     fn only_a_lasting_delay_shortens_the_wait() {
-        let waits = [[1, 600], [200, 300], [900, 900]].map(|all| after(&all).longest_wait());
-        assert_eq!(waits, [992, 400, 125].map(Duration::millis));
+        let waits = [[1, 600], [100, 200], [900, 900]].map(|all| after(&all).longest_wait());
+        assert_eq!(waits, [988, 400, 125].map(Duration::millis));
     }
 
     #[test]

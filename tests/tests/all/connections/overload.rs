@@ -61,6 +61,18 @@ fn every_popped_job_reaches_its_worker() {
 }
 
 #[test]
+fn no_pop_is_uncertain_if_a_full_link_falls_to_a_third_of_its_speed() {
+    let mut actions = slow_links();
+    actions.push(application("large_replies", 2, 40, "8s"));
+    actions
+        .push("{ at = '5s', do = 'set_link', from = 1, to = 2, bandwidth = '270 kbit/s' },".into());
+
+    let run = run(&actions);
+    assert!(count(&run, 2, "-CLUSTERDOWN") > 0);
+    assert_eq!(count(&run, 2, "-UNCERTAIN"), 0);
+}
+
+#[test]
 fn cheap_scripts_go_on_beside_large_writes() {
     let mut actions = slow_links();
     actions.push(application("bulk", 1, 20, "8s"));

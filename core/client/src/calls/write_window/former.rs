@@ -15,6 +15,7 @@ impl WriteWindow {
     /// Gives a new window the former first values, if its release had them.
     pub(super) fn with_former_values(mut self) -> WriteWindow {
         if self.counts_only_bytes() {
+            self.safety_factor = 2;
             self.least_wait = Duration(self.request_timeout.0 / 4);
             self.period = Duration(u64::MAX);
             self.awaits_first_answer = false;
