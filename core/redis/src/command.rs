@@ -61,6 +61,9 @@ pub enum Flag {
     /// It is there to add data, so a full cache refuses it. From level 3 on, other writes may
     /// exceed the limits.
     DenyOom,
+    /// It is a common write whose reply is a status or a number, so a server judges its cost by its
+    /// bytes alone. Other writes need a few round trips to reach their full speed.
+    Plain,
 }
 
 /// Which words are keys.

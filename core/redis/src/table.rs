@@ -70,9 +70,9 @@ pub static COMMANDS: &[Command] = table! {
     String {
         "append"       3 ONE         [Fast DenyOom] 1 => Write(strings::append),
             "key value", "Appends to a value, and returns its length";
-        "decr"         2 ONE         [Fast DenyOom] 1 => Write(|keyspace, args| numbers::add(keyspace, &args[0], -1)),
+        "decr"         2 ONE         [Fast DenyOom Plain] 1 => Write(|keyspace, args| numbers::add(keyspace, &args[0], -1)),
             "key", "Subtracts 1 from a number";
-        "decrby"       3 ONE         [Fast DenyOom] 1 => Write(numbers::decrby),
+        "decrby"       3 ONE         [Fast DenyOom Plain] 1 => Write(numbers::decrby),
             "key decrement", "Subtracts from a number";
         "get"          2 ONE         [Fast]        1 => Read(strings::get),
             "key", "Returns a value";
@@ -84,9 +84,9 @@ pub static COMMANDS: &[Command] = table! {
             "key start end", "Returns a part of a value";
         "getset"       3 ONE         [Fast DenyOom] 1 => Write(strings::getset),
             "key value", "Sets a value, and returns the former one";
-        "incr"         2 ONE         [Fast DenyOom] 1 => Write(|keyspace, args| numbers::add(keyspace, &args[0], 1)),
+        "incr"         2 ONE         [Fast DenyOom Plain] 1 => Write(|keyspace, args| numbers::add(keyspace, &args[0], 1)),
             "key", "Adds 1 to a number";
-        "incrby"       3 ONE         [Fast DenyOom] 1 => Write(numbers::incrby),
+        "incrby"       3 ONE         [Fast DenyOom Plain] 1 => Write(numbers::incrby),
             "key increment", "Adds to a number";
         "incrbyfloat"  3 ONE         [Fast DenyOom] 2 => Write(numbers::incrbyfloat),
             "key fraction", "Adds to a number that may have a fraction";
@@ -94,17 +94,17 @@ pub static COMMANDS: &[Command] = table! {
             "key key [LEN] [IDX] [MINMATCHLEN length] [WITHMATCHLEN]", "Finds the longest common subsequence of two values";
         "mget"        -2 ALL         [Fast]        1 => Read(strings::mget),
             "key ...", "Returns several values";
-        "mset"        -3 PAIRS       [DenyOom]     1 => Write(strings::mset),
+        "mset"        -3 PAIRS       [DenyOom Plain] 1 => Write(strings::mset),
             "<key value> ...", "Sets several values";
         "msetnx"      -3 PAIRS       [DenyOom]     1 => Write(strings::msetnx),
             "<key value> ...", "Sets several values if none of their keys exists";
-        "psetex"       4 ONE         [DenyOom]     1 => Write(|keyspace, args| strings::setex(keyspace, args, PX, "psetex")),
+        "psetex"       4 ONE         [DenyOom Plain] 1 => Write(|keyspace, args| strings::setex(keyspace, args, PX, "psetex")),
             "key milliseconds value", "Sets a value with an expiry";
         "set"         -3 ONE         [DenyOom]     1 => Write(strings::set),
             "key value [NX|XX] [GET] [EX seconds|PX milliseconds|EXAT unix-seconds|PXAT unix-milliseconds|KEEPTTL]", "Sets a value";
-        "setex"        4 ONE         [DenyOom]     1 => Write(|keyspace, args| strings::setex(keyspace, args, EX, "setex")),
+        "setex"        4 ONE         [DenyOom Plain] 1 => Write(|keyspace, args| strings::setex(keyspace, args, EX, "setex")),
             "key seconds value", "Sets a value with an expiry in seconds";
-        "setnx"        3 ONE         [Fast DenyOom] 1 => Write(strings::msetnx),
+        "setnx"        3 ONE         [Fast DenyOom Plain] 1 => Write(strings::msetnx),
             "key value", "Sets a value if its key does not exist";
         "setrange"     4 ONE         [DenyOom]     2 => Write(strings::setrange),
             "key offset value", "Overwrites a part of a value";
@@ -130,7 +130,7 @@ pub static COMMANDS: &[Command] = table! {
             "key offset bit", "Sets one bit, and returns the former one";
     }
     Hash {
-        "hdel"        -3 ONE         [Fast]        2 => Write(|keyspace, args| members::remove(keyspace, args, Hash)),
+        "hdel"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, Hash)),
             "key field ...", "Deletes fields";
         "hexists"      3 ONE         [Fast]        2 => Read(hashes::hexists),
             "key field", "Says whether a field exists";
@@ -138,7 +138,7 @@ pub static COMMANDS: &[Command] = table! {
             "key field", "Returns the value of a field";
         "hgetall"      2 ONE         [Unordered]   2 => Read(hashes::hgetall),
             "key", "Returns all fields with their values";
-        "hincrby"      4 ONE         [Fast DenyOom] 2 => Write(hashes::hincrby),
+        "hincrby"      4 ONE         [Fast DenyOom Plain] 2 => Write(hashes::hincrby),
             "key field increment", "Adds to the number in a field";
         "hincrbyfloat" 4 ONE         [Fast DenyOom] 2 => Write(hashes::hincrbyfloat),
             "key field fraction", "Adds to a field's number, which may have a fraction";
@@ -148,13 +148,13 @@ pub static COMMANDS: &[Command] = table! {
             "key", "Counts the fields";
         "hmget"       -3 ONE         [Fast]        2 => Read(|keyspace, args| members::find_all(keyspace, args, Hash, |field| field.map_or(Value::Nil, members::value))),
             "key field ...", "Returns the values of several fields";
-        "hmset"       -4 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hmset").and(Ok(Value::OK))),
+        "hmset"       -4 ONE         [Fast DenyOom Plain] 2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hmset").and(Ok(Value::OK))),
             "key <field value> ...", "The former name of HSET";
         "hrandfield"  -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, Hash)),
             "key [number [WITHVALUES]]", "Returns random fields";
         "hscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Hash)),
             "key cursor [MATCH pattern] [COUNT count] [NOVALUES]", "Lists fields and values page by page";
-        "hset"        -4 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hset")),
+        "hset"        -4 ONE         [Fast DenyOom Plain] 2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hset")),
             "key <field value> ...", "Sets fields, and counts the new ones";
         "hsetnx"       4 ONE         [Fast DenyOom] 2 => Write(hashes::hsetnx),
             "key field value", "Sets a field if it does not exist";
@@ -188,7 +188,7 @@ pub static COMMANDS: &[Command] = table! {
             "key [count]", "Takes the first elements";
         "lpos"        -3 ONE         []            2 => Read(lists::lpos),
             "key element [RANK rank] [COUNT count] [MAXLEN length]", "Finds the indexes of an element";
-        "lpush"       -3 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| lists::push(keyspace, args, Left)),
+        "lpush"       -3 ONE         [Fast DenyOom Plain] 2 => Write(|keyspace, args| lists::push(keyspace, args, Left)),
             "key element ...", "Adds elements at the beginning";
         "lpushx"      -3 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| lists::pushx(keyspace, args, Left)),
             "key element ...", "LPUSH if the list exists";
@@ -204,13 +204,13 @@ pub static COMMANDS: &[Command] = table! {
             "key [count]", "Takes the last elements";
         "rpoplpush"    3 TWO         [DenyOom]     2 => Write(lists::lmove),
             "key destination", "Moves the last element to the beginning of a list";
-        "rpush"       -3 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| lists::push(keyspace, args, Right)),
+        "rpush"       -3 ONE         [Fast DenyOom Plain] 2 => Write(|keyspace, args| lists::push(keyspace, args, Right)),
             "key element ...", "Adds elements at the end";
         "rpushx"      -3 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| lists::pushx(keyspace, args, Right)),
             "key element ...", "RPUSH if the list exists";
     }
     Set {
-        "sadd"        -3 ONE         [Fast DenyOom] 2 => Write(sets::sadd),
+        "sadd"        -3 ONE         [Fast DenyOom Plain] 2 => Write(sets::sadd),
             "key member ...", "Adds members, and counts the new ones";
         "scard"        2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, Set)),
             "key", "Counts the members";
@@ -236,7 +236,7 @@ pub static COMMANDS: &[Command] = table! {
             "key [count]", "Takes random members";
         "srandmember" -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, Set)),
             "key [number]", "Returns random members";
-        "srem"        -3 ONE         [Fast]        2 => Write(|keyspace, args| members::remove(keyspace, args, Set)),
+        "srem"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, Set)),
             "key member ...", "Removes members";
         "sscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Set)),
             "key cursor [MATCH pattern] [COUNT count]", "Lists members page by page";
@@ -252,7 +252,7 @@ pub static COMMANDS: &[Command] = table! {
             "key ... timeout", "Takes the member with the highest score, or waits for one";
         "bzpopmin"    -3 BUT_LAST    [Fast Blocking] 2 => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Left))),
             "key ... timeout", "Takes the member with the lowest score, or waits for one";
-        "zadd"        -4 ONE         [Fast DenyOom] 2 => Write(sorted_sets::zadd),
+        "zadd"        -4 ONE         [Fast DenyOom Plain] 2 => Write(sorted_sets::zadd),
             "key [NX|XX] [GT|LT] [CH] [INCR] <score member> ...", "Adds members, or changes their scores";
         "zcard"        2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, SortedSet)),
             "key", "Counts the members";
@@ -292,7 +292,7 @@ pub static COMMANDS: &[Command] = table! {
             "destination key <start stop|min max BYSCORE|min-name max-name BYLEX> [REV] [LIMIT offset number]", "Stores the result of ZRANGE";
         "zrank"       -3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Left)),
             "key member [WITHSCORE]", "Returns the rank of a member, from the lowest score";
-        "zrem"        -3 ONE         [Fast]        2 => Write(|keyspace, args| members::remove(keyspace, args, SortedSet)),
+        "zrem"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, SortedSet)),
             "key member ...", "Removes members";
         "zremrangebylex" 4 ONE         []            2 => Write(|keyspace, args| ranges::remove(keyspace, args, By::Name)),
             "key min-name max-name", "Removes the members between two names, if all scores are equal";
@@ -318,9 +318,9 @@ pub static COMMANDS: &[Command] = table! {
             "destination numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>]", "Stores the result of ZUNION";
     }
     Stream {
-        "xack"        -4 ONE         [Fast]        3 => Write(groups::xack),
+        "xack"        -4 ONE         [Fast Plain]  3 => Write(groups::xack),
             "key group entry-id ...", "Acknowledges pending entries";
-        "xadd"        -5 ONE         [Fast Varies DenyOom] 2 => Write(streams::xadd),
+        "xadd"        -5 ONE         [Fast Varies DenyOom Plain] 2 => Write(streams::xadd),
             "key [NOMKSTREAM] [<MAXLEN [=|~] count|MINID [=|~] entry-id> [LIMIT count]] new-id <field value> ...", "Adds an entry. With `*`, its id is the time";
         "xautoclaim"  -6 ONE         [Fast Varies] 3 => Write(groups::claims::xautoclaim),
             "key group consumer idle-milliseconds min-id [COUNT count] [JUSTID]", "Takes over the entries that have been pending for so long, page by page";
@@ -360,11 +360,11 @@ pub static COMMANDS: &[Command] = table! {
     Generic {
         "copy"        -3 TWO         [DenyOom]     2 => Write(keys::copy),
             "key destination [DB database] [REPLACE]", "Copies a key with its expiry";
-        "del"         -2 ALL         []            1 => Write(keys::del),
+        "del"         -2 ALL         [Plain]       1 => Write(keys::del),
             "key ...", "Deletes keys";
         "exists"      -2 ALL         [Fast]        1 => Read(keys::exists),
             "key ...", "Counts the keys that exist";
-        "expire"      -3 ONE         [Fast]        1 => Write(|keyspace, args| expiry::expire(keyspace, args, EX, "expire")),
+        "expire"      -3 ONE         [Fast Plain]  1 => Write(|keyspace, args| expiry::expire(keyspace, args, EX, "expire")),
             "key seconds [NX|XX|GT|LT]", "Sets an expiry in seconds";
         "expireat"    -3 ONE         [Fast]        1 => Write(|keyspace, args| expiry::expire(keyspace, args, EXAT, "expireat")),
             "key unix-seconds [NX|XX|GT|LT]", "Sets an expiry in seconds since 1970";
@@ -378,7 +378,7 @@ pub static COMMANDS: &[Command] = table! {
             "<ENCODING|REFCOUNT|FREQ|IDLETIME> key", "Describes a value. FREQ and IDLETIME give Redis's errors, because these figures are not kept";
         "persist"      2 ONE         [Fast]        1 => Write(expiry::persist),
             "key", "Removes an expiry";
-        "pexpire"     -3 ONE         [Fast]        1 => Write(|keyspace, args| expiry::expire(keyspace, args, PX, "pexpire")),
+        "pexpire"     -3 ONE         [Fast Plain]  1 => Write(|keyspace, args| expiry::expire(keyspace, args, PX, "pexpire")),
             "key milliseconds [NX|XX|GT|LT]", "Sets an expiry in milliseconds";
         "pexpireat"   -3 ONE         [Fast]        1 => Write(|keyspace, args| expiry::expire(keyspace, args, PXAT, "pexpireat")),
             "key unix-milliseconds [NX|XX|GT|LT]", "Sets an expiry in milliseconds since 1970";
@@ -404,7 +404,7 @@ pub static COMMANDS: &[Command] = table! {
             "key", "Returns the time to live in seconds";
         "type"         2 ONE         [Fast]        1 => Read(keys::type_of),
             "key", "Returns the type of a key";
-        "unlink"      -2 ALL         [Fast]        1 => Write(keys::del),
+        "unlink"      -2 ALL         [Fast Plain]  1 => Write(keys::del),
             "key ...", "The same as DEL";
         "wait"         3 NONE        []            2 => Server(Wait),
             "replicas timeout", "Waits until the connection's writes are on the disks of this many servers besides one";
@@ -414,7 +414,7 @@ pub static COMMANDS: &[Command] = table! {
     PubSub {
         "psubscribe"  -2 NONE        []            2 => Server(Subscribe(Pattern)),
             "pattern ...", "Subscribes to the channels that match patterns";
-        "publish"      3 NONE        [Fast]        2 => Write(|keyspace, args| messages::publish(keyspace, args, Channel)),
+        "publish"      3 NONE        [Fast Plain]  2 => Write(|keyspace, args| messages::publish(keyspace, args, Channel)),
             "channel value", "Sends a message to the subscribers on all servers, and counts them";
         "pubsub"      -2 NONE        [Unordered]   2 => Read(messages::pubsub),
             "<CHANNELS [pattern]|NUMSUB [channel] ...|NUMPAT|SHARDCHANNELS [pattern]|SHARDNUMSUB [channel] ...>", "Lists and counts the subscriptions on all servers";

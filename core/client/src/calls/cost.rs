@@ -1,11 +1,11 @@
 //! What a server can tell about the cost of a write before it sends it.
 
 use flotilla_cache::Operation;
+use flotilla_redis::{Flag, find};
 
 /// Tells whether the operation may have a large reply or need much work, however small it is.
 ///
-/// That is assumed for all but the common writes that store their arguments, and reply with a
-/// status or a number. A command that is missing here only needs a few round trips for full speed.
+/// That is assumed for all commands without [`Flag::Plain`], except a `SET` without `GET`.
 pub(super) fn has_unknown_cost(operation: &Operation) -> bool {
     match operation {
         Operation::Batch(all) => all.iter().any(has_unknown_cost),
@@ -13,22 +13,14 @@ pub(super) fn has_unknown_cost(operation: &Operation) -> bool {
             [name, _key, _value, options @ ..] if name.eq_ignore_ascii_case(b"SET") => {
                 options.iter().any(|it| it.eq_ignore_ascii_case(b"GET"))
             }
-            [name, ..] => !PLAIN
-                .iter()
-                .any(|it| name.eq_ignore_ascii_case(it.as_bytes())),
             [] => false,
+            words => !find(words).is_ok_and(|row| row.flags.contains(&Flag::Plain)),
         },
         Operation::Read(_) | Operation::Series(_) => true,
         // The cache's other typed operations each change one key or setting.
         _ => false,
     }
 }
-
-const PLAIN: [&str; 25] = [
-    "SETEX", "PSETEX", "SETNX", "MSET", "INCR", "INCRBY", "DECR", "DECRBY", "DEL", "UNLINK",
-    "EXPIRE", "PEXPIRE", "HSET", "HMSET", "HINCRBY", "HDEL", "LPUSH", "RPUSH", "SADD", "SREM",
-    "ZADD", "ZREM", "XADD", "XACK", "PUBLISH",
-];
 
 #[cfg(test)]
 mod tests {
