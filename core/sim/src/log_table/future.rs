@@ -41,9 +41,15 @@ impl LogTable {
     /// Returns the terms of the safe entries, from index 1 on.
     #[must_use]
     pub fn safe_entries(&self) -> Vec<Term> {
-        let prefixes = self.prefixes().into_iter();
-        let safe = prefixes.filter(|prefix| self.is_in_every_future_leader(prefix));
-        let longest = safe.max_by_key(|prefix| prefix.len());
+        if self.check_terms().is_err() {
+            return Vec::new();
+        }
+
+        // The server with the newest log can win, so it has every safe entry.
+        let newest = self.logs().into_iter().max_by_key(|log| last(log));
+        let newest = newest.unwrap_or_default();
+        let mut prefixes = (1..=newest.len()).map(|length| &newest[..length]);
+        let longest = prefixes.rfind(|prefix| self.is_in_every_future_leader(prefix));
         longest.unwrap_or_default().to_vec()
     }
 
