@@ -572,7 +572,7 @@ open! {
         NoSuchImage { image: String },
         #[error("{client} has no open session. Send a write first.")]
         NoSession { client: ClientId },
-        #[error("{} has no workload.", client.map_or("No client".into(), |client| client.to_string()))]
+        #[error("{} workload.", client.map_or("No client has a".into(), |client| format!("{client} has no")))]
         NoWorkload {
             /// All clients if `None`.
             client: Option<ClientId>,
