@@ -6,10 +6,10 @@ use flotilla_replica::Replica;
 use flotilla_replica::internal::Event;
 use flotilla_sim::{SimDisk, World};
 use flotilla_storage::is_snapshot_file;
-use flotilla_types::NodeId;
+use flotilla_types::{Index, NodeId, SmallMap};
 
-/// The log refers to the two newest snapshots. On a slow disk, a few more wait to be referred to,
-/// or to be removed.
+/// The most snapshots on a disk. The log refers to the two newest snapshots. On a slow disk, a few
+/// more wait to be referred to, or to be removed.
 const MAX_SNAPSHOTS: u64 = 8;
 
 /// An amount and its limit.
@@ -27,15 +27,51 @@ impl Measure {
     }
 }
 
-/// The limit that a server exceeds, if any. Amounts are measured when they have grown or should
-/// have shrunk.
-pub(super) fn exceeded(world: &World, node: NodeId, event: &Event) -> Option<String> {
-    let measures = measures(world, node, event);
-    let what = measures.iter().find_map(Measure::exceeded)?;
-    Some(format!("{node} has {what}"))
+/// The check, with what it remembers of the previous step.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Bounds {
+    /// Each leader's lowest match index before the present step. A step may have several inputs,
+    /// and a later one may end the need for entries that an earlier one has kept.
+    lowest_matches: SmallMap<NodeId, Index>,
 }
 
-fn measures(world: &World, node: NodeId, event: &Event) -> Vec<Measure> {
+impl Bounds {
+    /// Describes the limit that a server exceeds after this event, if any.
+    pub(super) fn exceeded(&self, world: &World, node: NodeId, event: &Event) -> Option<String> {
+        let match_before = self.lowest_matches.get(&node).copied();
+        let measures = measures(world, node, event, match_before);
+        let what = measures.iter().find_map(Measure::exceeded)?;
+        Some(format!("{node} has {what}"))
+    }
+
+    pub(super) fn after_step(&mut self, world: &World) {
+        // Otherwise each step has one input, and the state after it suffices.
+        if world.current_scenario().network.gather.0 > 0 {
+            for node in world.nodes() {
+                match node.replica().and_then(lowest_match) {
+                    Some(index) => self.lowest_matches.insert(node.id(), index),
+                    None => self.lowest_matches.remove(&node.id()),
+                };
+            }
+        }
+    }
+}
+
+/// Returns the match index of a leader's slowest follower.
+fn lowest_match(replica: &Replica) -> Option<Index> {
+    match replica.raft().role() {
+        Role::Leader(leader) => leader.progress.iter().map(|one| one.matched).min(),
+        _ => None,
+    }
+}
+
+/// Measures the amounts that may have grown with this event, or should have shrunk.
+fn measures(
+    world: &World,
+    node: NodeId,
+    event: &Event,
+    match_before: Option<Index>,
+) -> Vec<Measure> {
     let on = world.node(node);
     let Some(replica) = on.replica() else {
         return Vec::new();
@@ -43,19 +79,19 @@ fn measures(world: &World, node: NodeId, event: &Event) -> Vec<Measure> {
     match event {
         Event::Applied { .. } => state(replica.cache()).into(),
         Event::Raft(flotilla_raft::internal::Event::LogCompacted { .. }) => {
-            log(world, replica).into_iter().collect()
+            log(replica, match_before).into_iter().collect()
         }
         Event::SnapshotTaken { .. } => disk(replica, on.device().disk()).into(),
         _ => Vec::new(),
     }
 }
 
-/// Limits of the replicated state.
+/// Measures the replicated state.
 fn state(cache: &Cache) -> [Measure; 2] {
     let keys = Measure {
         amount: cache.bytes(),
         what: "bytes of keys and values",
-        // The capacity may have been lowered.
+        // A cache that never evicts keeps its keys when its capacity is lowered.
         max: if cache.policy().refuses() {
             u64::MAX
         } else {
@@ -70,32 +106,25 @@ fn state(cache: &Cache) -> [Measure; 2] {
     [keys, sessions]
 }
 
-/// The log in memory, right after old entries were dropped. For a follower that lacks them, a
-/// leader may keep those since its previous snapshot.
-fn log(world: &World, replica: &Replica) -> Option<Measure> {
+/// Measures the log in memory, right after old entries were dropped. For a follower that lacks
+/// them, a leader may keep those since its previous snapshot.
+fn log(replica: &Replica, match_before: Option<Index>) -> Option<Measure> {
     let covers = replica.raft().snapshot()?.covers.index;
     let first = replica.raft().log().first();
-    // A later input of the same step may have acknowledged them, or ended the leadership.
-    let gathers = world.current_scenario().network.gather.0 > 0;
-    let is_needed = match replica.raft().role() {
-        Role::Leader(leader) => leader.progress.iter().any(|one| one.matched < first),
-        _ => false,
-    };
+    let mut matches = match_before.into_iter().chain(lowest_match(replica));
+    let is_needed = matches.any(|matched| matched < first);
+
     let older = replica.wal().snapshots().map(|mark| mark.position.index);
     let previous = older.filter(|index| *index < covers).max();
     let kept = covers.since(previous.unwrap_or_default());
     Some(Measure {
         amount: (covers.0 + 1).saturating_sub(first.0),
         what: "log entries that its snapshot covers",
-        max: (replica.config().raft.trailing_entries).max(if is_needed || gathers {
-            kept
-        } else {
-            0
-        }),
+        max: (replica.config().raft.trailing_entries).max(if is_needed { kept } else { 0 }),
     })
 }
 
-/// Snapshots on the disk, when another one starts.
+/// Counts the snapshots on the disk, when another one starts.
 fn disk(replica: &Replica, disk: &SimDisk) -> [Measure; 2] {
     let files = disk
         .files()
@@ -159,7 +188,7 @@ mod tests {
                 if let (Place::Node(node), SimEventKind::Replica(event)) =
                     (event.place, &event.kind)
                 {
-                    see(&world, node, event, &measures(&world, node, event));
+                    see(&world, node, event, &measures(&world, node, event, None));
                 }
             }
         }

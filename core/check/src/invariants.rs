@@ -84,6 +84,7 @@ pub struct Checker {
     /// The highest index that each server has acknowledged in a step that its recording lacks.
     unrecorded: SmallMap<NodeId, Index>,
     leases: Leases,
+    bounds: bounds::Bounds,
     history: History,
     watch: Watch,
     /// Histories without a linearization, as many as are kept as violations.
@@ -230,6 +231,7 @@ impl Observer for Checker {
         failures.extend(wrong.map(|seen| (Check::AnswersUsed, Vec::new(), seen)));
         self.compare_replies(world, step, &mut failures);
         self.compare_leases(world, step, &mut failures);
+        self.bounds.after_step(world);
         self.forget();
 
         for (check, mut nodes, seen) in failures {
@@ -371,7 +373,7 @@ impl Checker {
         event: &flotilla_replica::internal::Event,
         failures: &mut Failures,
     ) {
-        let exceeded = bounds::exceeded(world, node, event);
+        let exceeded = self.bounds.exceeded(world, node, event);
         failures.extend(exceeded.map(|seen| (Check::WithinBounds, vec![node], seen)));
         if matches!(event, flotilla_replica::internal::Event::Applied { .. }) {
             self.count(Check::WithinBounds);
