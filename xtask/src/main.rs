@@ -3,6 +3,8 @@
 mod address;
 mod background;
 mod browser;
+#[cfg(test)]
+mod comments;
 mod files;
 mod install;
 mod interface;

@@ -1,0 +1,40 @@
+//! Tests that Rust's comments are no wider than its code, because rustfmt leaves them as they are.
+
+use std::fs;
+use std::path::Path;
+
+use crate::files;
+
+const MAX_COLUMNS: usize = 100;
+
+/// Tells whether a line is too wide, and is a comment or ends with one.
+fn has_wide_comment(line: &str) -> bool {
+    let mut outside_strings = line.split('"').step_by(2);
+    let has_comment = line.starts_with("//") || outside_strings.any(|code| code.contains(" //"));
+    has_comment && line.chars().count() > MAX_COLUMNS
+}
+
+#[test]
+fn all_comments_fit_into_100_columns() -> std::io::Result<()> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let mut names = files::below(&root)?;
+    names.retain(|name| name.ends_with(".rs") && !name.starts_with("tests/released/"));
+    assert!(!names.is_empty());
+
+    let mut wide = Vec::new();
+    for name in names {
+        let text = fs::read_to_string(root.join(&name))?;
+        let lines = text.lines().zip(1..).filter(|it| has_wide_comment(it.0));
+        wide.extend(lines.map(|(_, number)| format!("{name}:{number}")));
+    }
+    assert_eq!(wide, [""; 0], "wrap these comments");
+    Ok(())
+}
+
+#[test]
+fn only_comments_count_and_each_character_is_one_column() {
+    for (start, is_comment) in [("//! ", true), ("a(); // ", true), ("a(\" // ", false)] {
+        assert!(!has_wide_comment(&format!("{start:µ<100}")));
+        assert_eq!(has_wide_comment(&format!("{start:µ<101}")), is_comment);
+    }
+}
