@@ -2,7 +2,7 @@
 //!
 //! | command | what it does |
 //! |---|---|
-//! | `cluster nodes=3 spares=1 SETTING=VALUE...` | starts a new cluster, with settings from `[raft]` |
+//! | `cluster nodes=3 spares=1 SETTING=VALUE...` | starts a cluster, with settings of `[raft]` |
 //! | `disk n1 TERM... vote=n2` | puts a log with these terms on a disk, before the servers start |
 //! | `campaign n1` | its election timer ends |
 //! | `tick 50ms` | time passes; servers handle their deadlines |
@@ -17,7 +17,7 @@
 //! | `partition n1 n2` | cuts the links between these servers and the others |
 //! | `cut n1 n2` / `heal` | cuts the link in this direction; heals all links |
 //! | `slow-disk n1` / `durable n1 [COUNT]` | writes wait; `durable` finishes them |
-//! | `forget n1 [from=3] [unnoticed]` | the disk of a server that is down loses everything, or its log from there |
+//! | `forget n1 [from=3] [unnoticed]` | a stopped server's disk loses all, or its log from there |
 //! | `crash n1` / `restart n1` | the server loses what is not durable, and starts again |
 //! | `jump forward=1s` / `jump back=1s` | the clocks of all servers jump |
 //! | `status` / `log` / `progress n1` / `messages` / `state` / `lease n1` | print the state |

@@ -1,7 +1,8 @@
 //! The clusters that lose disks, and so put votes on hold.
 //!
 //! The way from a lost disk to a restored vote is long. So most models begin at one of its stages,
-//! with one disk already lost.
+//! with one disk already lost. In the stage "restoring", the entry that restores the vote is in
+//! flight.
 //!
 //! Messages are reordered and lost freely, and status messages are always lost. No model combines
 //! all faults.
@@ -12,17 +13,17 @@
 //! | a disk is lost | an entry on two servers | 1 | 1 | a heartbeat | 909,452 |
 //! | two disks are lost | a leader | 2 | 1 |  | 320,860 |
 //! | a voter joins while a disk is lost | two voters | 1 | 0 | a change of members | 4,536 |
-//! | two leaders | leaders of two terms | 1 | 0 | two writes | 20,052 |
-//! | two leaders with slow disks | leaders of two terms | 1 | 0 | a write, a crash, unsynced writes | 99,603 |
+//! | two leaders | two leaders | 1 | 0 | two writes | 20,052 |
+//! | two leaders with slow disks | two leaders | 1 | 0 | a write, a crash, slow syncs | 99,603 |
 //! | elections during a hold | a vote on hold | 1 | 2 |  | 72,751 |
 //! | a message is repeated during a hold | a vote on hold | 2 | 0 | a repeated message | 6,151 |
 //! | a voter leaves after a hold | a vote on hold | 2 | 0 | a change of members | 47,182 |
-//! | a second disk is lost | the restoring entry in flight | 2 | 1 |  | 48,043 |
-//! | a vote is restored on slow disks | the restoring entry in flight | 1 | 1 | a crash, unsynced writes | 54,626 |
-//! | a lost disk is found | the restoring entry in flight | 1 | 1 | a write, the old disk returns | 330,290 |
-//! | a message is repeated in an election | the restoring entry in flight | 1 | 1 | a repeated message | 4,430 |
-//! | a voter leaves during an election | the restoring entry in flight | 1 | 1 | a change of members | 46,879 |
-//! | a second slow disk is lost | the restoring entry in flight | 2 | 1 | unsynced writes | 321,215 |
+//! | a second disk is lost | restoring | 2 | 1 |  | 48,043 |
+//! | a vote is restored on slow disks | restoring | 1 | 1 | a crash, slow syncs | 54,626 |
+//! | a lost disk is found | restoring | 1 | 1 | a write, the old disk returns | 330,290 |
+//! | a message is repeated in an election | restoring | 1 | 1 | a repeated message | 4,430 |
+//! | a voter leaves during an election | restoring | 1 | 1 | a change of members | 46,879 |
+//! | a second slow disk is lost | restoring | 2 | 1 | slow syncs | 321,215 |
 
 use super::cluster::{Budget, Cluster};
 use super::models::{explore, paper};
