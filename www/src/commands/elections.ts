@@ -10,9 +10,7 @@ export const AS_IN_PAPER =
   "Turns off pre-votes, leases, a follower's promise to its leader, and a leader's stepping down without a majority.";
 
 export function isAsInPaper({ shown }: Session): boolean {
-  const all = shown.settings.flatMap(({ settings }) => settings);
-  const added = all.filter(({ path }) => ['raft.pre_vote', 'raft.check_quorum'].includes(path));
-  return added.every(({ given }) => given === 'false');
+  return shown.stage?.isAsInPaper === true;
 }
 
 /**

@@ -14,6 +14,14 @@ const TIMEOUT_ENDS: [&str; 2] = ["election_timeout_min", "election_timeout_max"]
 pub(super) const BEYOND_PAPER: [&str; 2] = ["pre_vote", "check_quorum"];
 const PERCENTAGE: &str = "a percentage, such as \"5%\"";
 
+impl super::Scenario {
+    /// Tells whether all settings that `as_in_paper = true` turns off are off.
+    #[must_use]
+    pub fn is_as_in_paper(&self) -> bool {
+        !self.server.raft.pre_vote && !self.server.raft.check_quorum
+    }
+}
+
 /// Tells whether `given` is another name of a field: `delay` of `latency`, or `loss` of `loss_ppm`.
 fn is_alias(given: &str, field: &str) -> bool {
     (given, field) == ("delay", "latency") || field.strip_suffix("_ppm") == Some(given)

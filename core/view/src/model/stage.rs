@@ -34,6 +34,8 @@ border! {
         pub servers: Vec<StageServer>,
         pub network: StageNetwork,
         pub are_timers_held: bool,
+        /// Whether Flotilla's additions to the paper's elections are turned off.
+        pub is_as_in_paper: bool,
         pub table: Option<StageTable>,
     }
 

@@ -92,6 +92,7 @@ impl Session {
             servers: world.nodes().iter().map(server).collect(),
             network: stage::network::view(world, now),
             are_timers_held: world.are_timers_held(),
+            is_as_in_paper: world.current_scenario().is_as_in_paper(),
             table: stage::elections::table(world, hides_answers),
         }
     }

@@ -153,6 +153,7 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
         snapshots: Vec::new(),
         servers: (1..=run.names().len() as u32).map(server).collect(),
         are_timers_held: false,
+        is_as_in_paper: false,
         table: None,
         network: StageNetwork {
             sites: Vec::new(),
