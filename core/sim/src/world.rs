@@ -402,7 +402,7 @@ impl World {
         }
     }
 
-    /// Calls a client, counts its hits and misses, and carries out its output.
+    /// Calls a client, and carries out its output.
     pub(super) fn with_client(
         &mut self,
         id: ClientId,
@@ -410,20 +410,17 @@ impl World {
     ) {
         let mut out = ClientOutput::default();
         let client = &mut self.clients[id.0 as usize - 1];
-        let (hits, misses) = (client.hits(), client.misses());
         call(client, self.now, &mut out);
-
-        let read = HitCount {
-            hits: client.hits() - hits,
-            misses: client.misses() - misses,
-        };
-        self.hit_history.add(self.now, read);
         self.carry_out_client(id, out);
     }
 
-    /// Records a client's events and sends its requests.
+    /// Records a client's events, counts its hits and misses, and sends its requests.
     pub(super) fn carry_out_client(&mut self, id: ClientId, out: ClientOutput) {
         for event in out.events {
+            if let crate::ClientEvent::Answered(answered) = &event {
+                let (hits, misses) = answered.hits_and_misses();
+                self.hit_history.add(self.now, HitCount { hits, misses });
+            }
             self.record(Place::Client(id), SimEventKind::Client(event));
         }
         for (node, request) in out.requests {
