@@ -60,9 +60,11 @@ pub struct Answer {
     pub change: Change,
     /// The fields that the answer has, even if they are empty.
     pub fields: Fields,
+    /// The state to persist. The server gets it back at its next start.
     pub store: Option<Json>,
     /// When the server wants its next `wake`, by its own clock.
     pub wake: Option<Instant>,
+    /// Whether another `start` resets the process, so that a restart needs no new one.
     pub reusable: Option<bool>,
     pub network: Option<Network>,
     pub advice: Option<Advice>,
@@ -81,6 +83,8 @@ impl Answer {
         match Object::parse(line) {
             Ok(object) => (object.raw("done")?.get() == "true").then(|| Answer::of(&object, nodes)),
             Err(error) => {
+                // Invalid JSON is an error only if `"done":true` shows that it was meant as an
+                // answer.
                 let is_meant = after.trim_start_matches([' ', ':']).starts_with("true");
                 is_meant.then_some(Err(error))
             }

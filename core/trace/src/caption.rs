@@ -11,8 +11,8 @@ use flotilla_types::{Index, Instant};
 /// number of lines can receive one message.
 const MAX_NAMED_BODY: usize = 16 << 10;
 
-/// What a part of a caption is about. A story leaves out the parts that don't matter to its
-/// failure.
+/// What a part of a caption is about. The account of a failure (`story.rs`) leaves out the topics
+/// that don't matter to that failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Topic {
     Input,

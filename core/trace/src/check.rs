@@ -17,6 +17,8 @@ pub enum Field {
 }
 
 impl Field {
+    /// The fields that a server reports in its answer to an input. `Command` is not among them,
+    /// because it is part of the input.
     const OF_ANSWERS: [Field; 7] = [
         Field::Apply,
         Field::Term,
@@ -42,7 +44,7 @@ impl Field {
     }
 }
 
-/// A set of [`Field`]s.
+/// A set of [`Field`]s, with one bit for each.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Fields(u8);
 
@@ -155,7 +157,9 @@ impl Check {
             .filter(move |field| !given.has(*field))
     }
 
-    /// Whether only a runner can decide it, because it knows that no fault is left.
+    /// Tells whether the check needs `test-raft` to run the program. Such a check applies only once
+    /// all faults have ended, which `test-raft` knows because it injects them. A trace alone may
+    /// have faults that it doesn't show.
     #[must_use]
     pub fn needs_runner(self) -> bool {
         matches!(self, Check::Progress | Check::LeaderStays)

@@ -17,7 +17,7 @@ use flotilla_types::Index;
 pub struct Violation {
     pub check: Check,
     pub title: &'static str,
-    /// What is wrong, with its numbers. It continues the check's name.
+    /// What is wrong. It is printed after the check's name, so it begins in lower case.
     pub sentence: String,
     pub rule: Rule,
     /// The entry that it is about.

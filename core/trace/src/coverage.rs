@@ -38,7 +38,8 @@ impl Coverage {
         self.installs_snapshot |= other.installs_snapshot;
     }
 
-    /// A sentence for each thing that never happened. That about snapshots is the last.
+    /// Returns a sentence for each situation that never occurred. The one about snapshots comes
+    /// last, so that a caller can append advice to it.
     #[must_use]
     pub fn gaps(self) -> Vec<String> {
         let snapshots = match self.takes_snapshot {

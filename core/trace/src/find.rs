@@ -120,11 +120,14 @@ fn known_fields() -> impl Iterator<Item = &'static str> {
 /// Tells whether an object looks like a faulty trace line: it names an input, a fault or a time as
 /// a trace does, and in doubt has mostly a trace's fields.
 fn resembles(object: &Object) -> bool {
-    // An input of the protocol, which a harness may log, has `do` too.
+    // A harness may log the inputs of `test-raft`. They have `do` like a trace line, but only they
+    // have `random`.
     if object.has("random") {
         return false;
     }
     let faults = FaultKind::ALL.map(FaultKind::name);
+    // `says_what` is strong evidence: a known fault, or a failure. `hints` is weaker, so it needs
+    // more than half of the fields to be a trace's.
     let (mut hints, mut says_what) = (false, false);
     for (field, raw) in object.iter() {
         let value = raw.get().trim_matches('"');
@@ -153,6 +156,7 @@ fn resembles(object: &Object) -> bool {
 /// an object as Python or JavaScript prints it.
 fn resembles_text(text: &str) -> bool {
     let quotes = ['"', '\'', '“', '”', '‘', '’'];
+    // A trace line says when or on which server (`has_place`), and what happened (`says_what`).
     let (mut has_place, mut says_what) = (false, false);
     let is_step = text.contains("node") && !text.contains("random");
     let parts = || text.split([':', '=']);

@@ -13,8 +13,9 @@ pub struct Header {
     pub name: Option<String>,
     /// Checks that are off.
     pub without: BTreeSet<Check>,
-    /// What `test-raft --again` needs. A trace with a plan has all checks but those of `without`,
-    /// because it may end before a field first appears.
+    /// The planned commands and faults, from which `test-raft --again` repeats the run. With a
+    /// plan, only `without` turns checks off: a missing field does not, because the run may have
+    /// failed before the field first appeared.
     pub plan: Option<Json>,
     /// The command that repeats the run.
     pub repeat: Option<String>,
@@ -152,6 +153,7 @@ impl Applied {
 pub struct Change {
     pub term: Option<Term>,
     pub role: Option<Role>,
+    /// The server voted for. `Some(None)` reports that there is no vote.
     pub vote: Option<Option<usize>>,
     pub commit: Option<Index>,
     pub base: Option<Position>,
@@ -239,7 +241,7 @@ impl FaultKind {
     }
 }
 
-/// A failure that only the trace's writer knows.
+/// A failure that the trace's writer reports because the steps don't show it, such as a hang.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     /// A check's id, or any other name.

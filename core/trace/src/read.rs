@@ -184,6 +184,7 @@ impl Terms {
         if step.change.role == Some(Role::Leader) && !self.given[step.node] {
             self.leader_without = Some(step.node);
         }
+        // A trace without any terms is valid, so wait until some server has given one.
         if let Some(node) = self.leader_without.take_if(|_| self.given.contains(&true)) {
             let name = &trace.header().nodes[node];
             warnings.doubt(format!("{name} leads, but has given no `term`"));

@@ -87,8 +87,8 @@ impl Server {
         self.leads() && !(before.leads() && before.term == self.term)
     }
 
-    /// Whether `node`, which this server is, has started an election. Some programs report only who
-    /// leads.
+    /// Tells whether this server, whose index is `node`, has started an election since `before`. A
+    /// vote for itself counts too, because some programs never report the role of candidate.
     #[must_use]
     pub fn is_candidate_since(&self, before: &Server, node: usize) -> bool {
         self.term > before.term && (self.role == Some(Role::Candidate) || self.vote == Some(node))
@@ -98,8 +98,8 @@ impl Server {
         self.is_down || step.input == Input::Start
     }
 
-    /// Returns the server's state after `step`. A start clears what figure 2 calls volatile, and a
-    /// new term clears the vote.
+    /// Returns the server's state after `step`. A start clears the volatile state (figure 2 of the
+    /// Raft paper), and a new term clears the vote.
     #[must_use]
     pub fn after(&self, step: &Step) -> Server {
         let (mut next, change) = (self.clone(), &step.change);

@@ -155,7 +155,7 @@ impl Trace {
         self.lines.partition_point(|line| line.at <= time)
     }
 
-    /// The server before `line`, which may be the number of lines.
+    /// Returns a server's state before `line`. Pass the number of lines to get its final state.
     #[must_use]
     pub fn before(&self, node: usize, line: usize) -> &Server {
         let states = &self.states[node];

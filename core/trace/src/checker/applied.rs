@@ -22,8 +22,8 @@ struct First {
 pub struct StateMachines {
     proposed: BTreeSet<Command>,
     commands: BTreeMap<Index, First>,
-    /// For each server, the ranges in which it applied no command: by first index, the last and the
-    /// line.
+    /// For each server, the ranges of indexes at which it applied no command. Each maps its first
+    /// index to its last index and the trace line that skipped it.
     gaps: Vec<BTreeMap<Index, (Index, usize)>>,
     /// For each server, the highest index that it has applied in any of its starts.
     highest: Vec<Index>,
@@ -56,6 +56,8 @@ impl StateMachines {
         for applied in &now.step.apply {
             self.order(now, last, applied)?;
             if let Applied::Entry(index, command) = applied {
+                // Find the indexes that this entry skips. After a start, a state machine on disk
+                // may continue from the highest index of earlier runs.
                 let after = if last == Index::ZERO {
                     self.highest[node]
                 } else {
