@@ -38,7 +38,7 @@ pub async fn next(listener: &TcpListener, who: &str) -> (TcpStream, SocketAddr) 
         match listener.accept().await {
             Ok(accepted) => return accepted,
             Err(error) => {
-                // Mostly too many open files in the whole system. Waiting may help.
+                // The usual cause is a lack of open files, so pause until some may be closed.
                 if lock(&WARNED_AT).is_none_or(|at| at.elapsed() >= WARNING_PAUSE) {
                     *lock(&WARNED_AT) = Some(Instant::now());
                     warn!("can't accept a connection of {who}: {error}");

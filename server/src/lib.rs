@@ -7,7 +7,7 @@
 //! | folder | what it does |
 //! |---|---|
 //! | `cli` | the program: its commands, and its settings |
-//! | `host` | starts one server, and runs its main loop, with the disk and the model |
+//! | `host` | the main loop, the disk, and the model that predicts which keys to evict |
 //! | `clients` | Redis clients |
 //! | `cluster` | other servers |
 //! | `operators` | what a server tells about itself, and what it does for an operator |
@@ -19,6 +19,9 @@ mod clients;
 mod cluster;
 mod host;
 mod operators;
+// `released` keeps the interface of earlier releases for other programs. It is deprecated only
+// under Clippy, so that the lint stops this crate from using it, while those programs get no
+// warning.
 #[cfg_attr(
     all(clippy, not(test)),
     deprecated = "working code uses the open types"
@@ -63,8 +66,8 @@ pub fn random() -> u64 {
 fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
-        // Tasks run in the order in which they are woken. The loop must not wait behind a thousand
-        // clients.
+        // Tasks run in the order in which they are woken. Wake only a few sockets at a time, so
+        // that the main loop does not wait behind a thousand clients.
         .max_io_events_per_tick(32)
         .build()
 }

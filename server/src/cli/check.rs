@@ -20,7 +20,7 @@ use std::net::ToSocketAddrs as _;
 use std::path::Path;
 use std::time::Instant;
 
-/// A smaller limit probably lacks its unit.
+/// A cache limit below this many bytes gets a warning, because it probably lacks its unit.
 const SMALL_CACHE: u64 = 1 << 20;
 
 struct Check<'s> {
@@ -135,9 +135,10 @@ impl Check<'_> {
             node: settings.node,
             incarnation: Incarnation(calendar().0 / 1_000),
         };
+        // The entries are not needed, so allow 0 bytes for committed payloads and ask for none.
         let recovered =
             match recover_in_parts(disk, identity, &settings.core.storage, (0, &|_| false)) {
-                // The server has removed a file meanwhile.
+                // A running server may remove a file while it is being read, which is no damage.
                 Err(RecoveryError::Disk(_)) if self.is_running => return Ok(()),
                 recovered => recovered?.0,
             };
@@ -229,7 +230,8 @@ impl Check<'_> {
         let Some(name) = &self.settings.policy_name else {
             return;
         };
-        // A cluster that has data has its own level.
+        // An existing cluster may be at another level than the setting says, so warn for all
+        // levels.
         if folder::has_data(&self.settings.dir) {
             self.warnings.extend(policies::substitutions(name));
         } else {

@@ -81,6 +81,7 @@ struct Viewer {
     /// Time 0 of its recording. `None` before the first answer.
     began: Option<CalendarTime>,
     asked: CalendarTime,
+    /// How many of the `Happenings` were passed to `merger`.
     happenings: usize,
 }
 
@@ -260,7 +261,8 @@ impl Viewer {
 
         self.asked = now;
         let (began, written) = (self.began.unwrap_or(now), now - WRITTEN_WITHIN);
-        // The first answer must have a beginning.
+        // The first answer, which has the header in `out`, must reach past time 0, so that it
+        // includes a server's initial state.
         let least = if out.is_empty() {
             began
         } else {

@@ -46,7 +46,7 @@ pub fn warn(text: &str) {
 }
 
 pub fn error(error: &anyhow::Error) {
-    // The errors of the core and of the server have their causes in their own text.
+    // Append only new causes, because Flotilla's own errors already quote theirs.
     let (mut text, causes) = (
         error.to_string(),
         error.chain().skip(1).map(ToString::to_string),

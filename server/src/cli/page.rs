@@ -80,6 +80,7 @@ pub async fn serve<F: Future<Output = Answer> + Send + 'static>(
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())
             .serve_connection(TokioIo::new(socket), service);
+        // The task holds its permit until the connection ends.
         tokio::spawn(async move { drop((connection.await, place)) });
     }
 }
@@ -92,7 +93,7 @@ async fn respond(
         Ok(body) => (StatusCode::OK, content_type(&path), body),
         Err((status, why)) => (status, "text/plain; charset=utf-8", why.into()),
     };
-    // The files in this folder have a digest of their content in their names.
+    // An asset has a digest of its content in its name, so browsers may cache it for a year.
     let caching = match status == StatusCode::OK && path.starts_with("/assets/") {
         true => "max-age=31536000, immutable",
         false => "no-store",

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 pub struct Progress {
     /// When it next prints.
     due: Instant,
-    /// In a terminal, each line replaces the one before.
+    /// Whether a line of progress is on the terminal, to be erased with `\r\x1b[K`.
     has_open_line: bool,
 }
 

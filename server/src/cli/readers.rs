@@ -27,6 +27,7 @@ pub fn backup(file: &[u8]) -> Result<Saved> {
 /// Returns a backup as an RDB file, and the number of its keys.
 pub fn export(saved: &Saved) -> Result<(Vec<u8>, usize)> {
     let mut file = Vec::new();
+    // Export as of time 0, so that the result does not depend on the clock.
     let keys = export::write(saved, 0, Some(Trailers::Short), &mut file)?;
     Ok((file, keys))
 }

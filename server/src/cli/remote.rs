@@ -18,7 +18,8 @@ use tokio::time::timeout;
 use tokio_rustls::rustls::ClientConfig;
 
 const PATIENCE: Duration = Duration::from_secs(30);
-/// How many passwords are tried. It is too few for the server to close the connection.
+/// How many passwords are tried. It is below the number of failures at which a server closes the
+/// connection.
 const MAX_PASSWORDS: usize = 4;
 /// The longest value of Redis, and a little more.
 const MAX_REPLY_BYTES: usize = 513 << 20;
@@ -106,7 +107,7 @@ impl Target {
         let passwords = self.passwords()?;
         let mut remote =
             Remote::connect(address, self.tls_dir.as_deref().filter(|_| may_use_tls()))?;
-        // While a password changes, the server may know only one of them.
+        // Try each password, because during a rotation the server may know only one of them.
         let mut reply = Ok(Value::OK);
         for password in passwords.iter().take(MAX_PASSWORDS) {
             reply = remote.ask(&["AUTH", password]);
@@ -264,6 +265,7 @@ impl Remote {
             Ok(replies)
         };
 
+        // Read while sending, or a long pipeline could fill the buffers in both directions.
         let both = self
             .runtime
             .block_on(async { tokio::try_join!(send, receive) });

@@ -22,7 +22,7 @@ pub fn stop_on_signal(or_input_closes: bool) -> io::Result<watch::Receiver<bool>
             if signal().await.is_ok() {
                 let _ = stop.send(true);
             }
-            // A second signal ends the process at once.
+            // A second signal ends the process at once, with the shell's exit code for Ctrl-C.
             if signal().await.is_ok() {
                 std::process::exit(130);
             }
@@ -46,14 +46,14 @@ async fn signal() -> io::Result<()> {
     tokio::signal::ctrl_c().await
 }
 
-/// Ignores SIGHUP, which tools send to make a program reload its files, and a closed terminal too.
+/// Ignores SIGHUP, so that neither a request to reload nor a closed terminal ends the server.
 #[cfg(unix)]
 pub fn ignore_hangup() -> io::Result<()> {
     use tokio::signal::unix::{SignalKind, signal};
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_io()
         .build()?;
-    // The handler stays for the life of the process.
+    // Tokio never removes a handler, so registering one and dropping its stream is enough.
     runtime.block_on(async { signal(SignalKind::hangup()).map(drop) })
 }
 

@@ -57,8 +57,8 @@ pub fn with_advice(mut error: Error) -> Error {
     error
 }
 
-/// Returns a warning for each flag that does nothing beside the others. A variable gets none: it is
-/// set for all commands.
+/// Returns a warning for each flag that has no effect in this command line. Environment variables
+/// get no warning, because they may be set for other commands.
 pub fn unused_flags(matches: &ArgMatches) -> Vec<String> {
     let Some((command, flags)) = matches.subcommand() else {
         return Vec::new();

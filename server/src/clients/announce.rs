@@ -12,6 +12,7 @@ use std::net::{IpAddr, SocketAddr};
 pub struct SentinelReport {
     pub host: String,
     pub port: u16,
+    /// Whether clients use this server as a Sentinel.
     pub has_clients: bool,
     /// Where clients reach `sentinel.listen`. Releases before 0.4.0 neither send nor read it.
     pub own_port: Option<(String, u16)>,
@@ -48,6 +49,7 @@ pub fn announcement(report: &Report) -> Option<Announcement> {
     if let Some(sentinel) = &report.sentinel {
         return Some(sentinel.announcement());
     }
+    // The sender is of release 0.2.0: it serves clients, but is no Sentinel.
     let listen: SocketAddr = report.listen.parse().ok()?;
     let mut announcement = Announcement::new(default_host(listen, &report.address), listen.port());
     announcement.is_sentinel = false;

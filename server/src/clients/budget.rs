@@ -97,6 +97,7 @@ impl Budget {
         let spared = lock(&self.spared).clone();
         let bytes_of = |id| self.shares().get(id).map_or(0, |(bytes, _)| *bytes);
         let can_spare = spared.iter().map(bytes_of).sum::<usize>() <= self.limit;
+        // Choose among the unprotected connections if `can_spare`, and else among the protected.
         let largest = self
             .shares()
             .iter()
@@ -104,7 +105,7 @@ impl Budget {
             .max_by_key(|(_, (bytes, _))| *bytes)
             .map(|(id, _)| *id);
         if let Some(socket) = largest.and_then(|id| self.remove(id)) {
-            // Its client may have left.
+            // Sending fails only if the connection has ended already.
             let _ = socket.send(ToSocket::TooLarge);
         }
     }

@@ -100,6 +100,7 @@ pub fn reply(
     registry: &Registry,
     found: Option<(Level, &NamedSettings)>,
 ) -> Value {
+    // `from_redis` only translates the name here. The one name outside `cache.` is `level`.
     let value = |name: &str| match (
         from_redis(name, String::new()).0.strip_prefix(TABLE),
         found?,
@@ -135,6 +136,7 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Ope
             None => return Err(Error::new(why_not(name, registry))),
         }
     }
+    // Try the changes on the defaults, to refuse invalid ones before they reach the log.
     Config::default().with(&changes)?;
     if let Some(text) = substitution {
         info!("CONFIG SET: {text}");

@@ -38,8 +38,8 @@ use tracing::warn;
 /// One more may exceed the bytes.
 const MAX_COMMANDS: usize = 1_024;
 const MAX_COMMAND_BYTES: usize = 32 << 20;
-/// No command begins while replies of this size wait. Many clients send a whole pipeline
-/// before they read, and would never read if it were longer. So they are cut off after a while.
+/// No command begins while this many bytes of replies are unsent. A client that sends its whole
+/// pipeline before it reads would then wait for ever, so it is closed after `UNREAD_TIMEOUT`.
 const MAX_REPLY_BYTES: usize = 256 << 20;
 const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
 /// A timer that fires later than this shows that the server itself was held up.
@@ -103,6 +103,8 @@ pub struct Connection {
     has_input_ended: bool,
     /// When a protocol error occurred. All later input is discarded.
     invalid_since: Option<Instant>,
+    /// Set while the socket is read past the usual limits, to learn whether the client left during
+    /// a pause of the server.
     read_ahead: Option<ReadAhead>,
     closing: Option<Closing>,
     /// The budget has chosen it to be closed.
@@ -156,7 +158,7 @@ impl Connection {
     }
 
     fn tell(&self, news: FromSocket) {
-        // The channel closes with the server.
+        // Sending fails only if the server has stopped, so the result is ignored.
         self.registry
             .inbox
             .send(Event::Socket(self.client.id, news));
@@ -177,7 +179,7 @@ impl Connection {
             drop(self);
             return match has_last_reply {
                 true => last_words::close(socket).await,
-                // A client that only sends must notice soon.
+                // Close without draining the input, so that a client that only sends notices soon.
                 false => timeout(LAST_WORDS, socket.1.shutdown()).await?,
             };
         };
@@ -187,8 +189,8 @@ impl Connection {
         let unsent = self.output.remaining();
         let is_short = unsent <= READ_BYTES && self.replies.is_empty();
         let rest = is_short.then(|| self.output.copy_to_bytes(unsent));
-        // The client takes the error for the reply to its oldest command, which the cluster may
-        // still apply.
+        // The client takes the error for the reply to its oldest command. The cluster may still
+        // apply that command, so the error must say UNCERTAIN.
         let error = match self.unanswered.is_empty() {
             true => Error::new(why),
             false => Error(format!("UNCERTAIN {why}")),
@@ -210,6 +212,7 @@ impl Connection {
         is_buffered: bool,
     ) -> io::Result<Option<String>> {
         let mut must_flush = false;
+        // A stranger's time runs from when it connected, or was last authenticated.
         let mut known_at = Instant::now();
         loop {
             if self.is_too_large {
@@ -243,7 +246,7 @@ impl Connection {
             if self.invalid_since.is_some() {
                 (self.parser, self.input) = Default::default();
             }
-            // A client that leaves while it waits must be noticed.
+            // Read from a blocked client even without room, to notice if it disconnects.
             let reads = !self.has_input_ended
                 && (self
                     .invalid_since
@@ -269,7 +272,8 @@ impl Connection {
                 biased;
                 Some(timer) = expired(first), if first.is_some() => match timer {
                     Timer::Stranger => return Ok(Some(format!("it has given no password within {STRANGER_TIME:?}"))),
-                    // After a long step of this server, input may wait that came in time.
+                    // The server was held up, and may have unread input that came in time. So
+                    // restart the timer.
                     Timer::Idle if first.is_some_and(|(at, _)| at.elapsed() > LATE_TIMER) => self.now = Instant::now(),
                     Timer::Idle => return Ok(None),
                     Timer::ReadAhead => self.look_ahead(input)?,
@@ -305,7 +309,8 @@ impl Connection {
                         read_ahead.must_look = true;
                     }
                 }
-                // This comes after the read, which drains the buffer of TLS.
+                // This branch comes after the read, because it sees only the socket, and would miss
+                // bytes that TLS has buffered.
                 () = ready(()), if self.read_ahead.is_some_and(|it| it.must_look) => self.look_ahead(input)?,
             }
         }

@@ -319,6 +319,7 @@ fn get_with_expiry(words: &[Bytes]) -> Result<Task, Reply> {
         [option] if option.eq_ignore_ascii_case(b"PERSIST") => Operation::Touch { key, ttl: None },
         [option, time] => {
             let kind = Unit::of_option(option).ok_or_else(syntax_error)?;
+            // Only validate the time: unlike EXPIRE, GETEX refuses one that is not positive.
             time_to_live(time, kind.0, b"getex")?;
             set_expiry(&key, time, kind, b"getex")?
         }
@@ -407,7 +408,7 @@ fn command(words: &[Bytes]) -> Result<Task, Reply> {
             Ok(Task::Reply(Reply::Array(all.collect())))
         }
         Some(name) if name == b"COUNT" => Ok(Task::Reply(Reply::Integer(COMMANDS.len() as i64))),
-        // After an error for DOCS, `redis-cli` uses its own help.
+        // DOCS may fail too, because `redis-cli` then uses its own help.
         Some(_) => Err(unknown_subcommand(words)),
     }
 }

@@ -36,7 +36,7 @@ pub async fn accept(
                 Ok(place) if !port.only_sentinel => {
                     let (tls, registry) = (tls.clone(), Arc::clone(&registry));
                     tokio::spawn(async move {
-                        // The client may have left.
+                        // An error concerns only this client, which is refused anyway.
                         let _ = spare::serve(socket, tls.as_deref(), &registry).await;
                         drop(place);
                     });
@@ -65,7 +65,9 @@ pub async fn accept(
             biased;
             Ok(request) = registry.backlogs.acquire() => {
                 request.forget();
-                // Only this port takes writes.
+                // After a standstill, the main loop asks for all waiting connections, to find
+                // writes whose clients have given up. The Sentinel port takes no writes, so it is
+                // left out.
                 accept::backlog(&clients.0).for_each(|accepted| open(accepted, clients.1));
                 registry.inbox.send(Event::BacklogAccepted);
             }
@@ -106,6 +108,7 @@ async fn serve(connection: Connection, socket: TcpStream, tls: Option<&Tls>) -> 
 fn refuse(socket: TcpStream) {
     if let Ok(mut socket) = socket.into_std() {
         let _ = socket.write_all(b"-ERR max number of clients reached\r\n");
+        // Closing with unread input would reset the connection, and could lose the error.
         let _ = socket.read(&mut [0; 16 << 10]);
     }
 }

@@ -82,6 +82,7 @@ impl Parser {
                     return Err(ProtocolError::WordCount);
                 }
                 self.size = 0;
+                // The count is only the client's claim, so reserve little.
                 self.words.reserve_exact(self.missing.min(64));
                 input.advance(end + 1);
                 continue;

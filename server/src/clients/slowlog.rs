@@ -25,6 +25,7 @@ const MAX_WORD_BYTES: usize = 128;
 
 #[derive(Debug)]
 pub struct Slowlog {
+    /// The values of `SETTINGS`: the threshold at index 0, and the most entries at index 1.
     settings: [AtomicI64; 2],
     count: AtomicI64,
     /// The entries, newest first.
@@ -112,8 +113,8 @@ impl Slowlog {
         (0..=took.as_micros() as i64).contains(&self.settings[0].load(Relaxed))
     }
 
-    /// Logs a slow command. Under load every command is slow. So an entry takes over the memory of
-    /// the oldest one.
+    /// Logs a slow command. Under load every command is slow, so a full log reuses the buffers of
+    /// its oldest entry to save allocations.
     pub fn add(&self, words: &[Bytes], took: Duration, address: SocketAddr, name: &str) {
         let most = self.settings[1].load(Relaxed).clamp(0, MAX_ENTRIES) as usize;
         let mut entries = lock(&self.entries);
@@ -126,6 +127,7 @@ impl Slowlog {
         text.clear();
         lengths.clear();
 
+        // The last place is kept for the count of omitted arguments.
         let shown = if words.len() > MAX_WORDS {
             MAX_WORDS - 1
         } else {

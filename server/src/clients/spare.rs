@@ -33,7 +33,7 @@ pub async fn serve(socket: TcpStream, tls: Option<&Tls>, registry: &Registry) ->
 async fn answer((from, to): &mut (Reader, Writer), registry: &Registry) -> Option<()> {
     let (mut parser, mut input) = (Parser::default(), BytesMut::new());
     let mut from = from.take(MAX_INPUT_BYTES);
-    // Every right includes the status.
+    // Any password may ask for the status, so all that matters is whether `right` is `Some`.
     let mut right = registry.passwords.first_right();
     let is = |word: &Bytes, name: &str| word.eq_ignore_ascii_case(name.as_bytes());
 

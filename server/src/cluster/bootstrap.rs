@@ -40,7 +40,7 @@ pub async fn is_new_cluster(
         if let Some(is_new) = bootstrap.is_new_cluster() {
             return is_new;
         }
-        // The loop also wakes for its log, which is often enough to count as alive.
+        // The log's timer wakes this loop often enough that the liveness probe keeps passing.
         if let Some(probes) = &probes {
             probes.publish(|| Some(not_ready));
         }
@@ -54,6 +54,8 @@ pub async fn is_new_cluster(
         };
         for event in arrived {
             match event {
+                // A server of release 0.1.0 sends no reports, so its connection has to stand for
+                // one.
                 Event::Connected { link, .. } if !link.knows_level_two() => {
                     bootstrap.on_first_release()
                 }

@@ -79,6 +79,7 @@ impl Lookup {
             mut found, failure, ..
         } = answers.borrow().clone();
         let refused = lock(&self.refused).clone();
+        // `None` sorts first, so addresses that have never refused are tried first.
         found.sort_by_key(|address| refused.iter().position(|it| it == address));
         connect_to_any(&found).await.map_err(|error| match failure {
             Some(why) => io::Error::other(format!("its name can't be looked up: {why}")),
@@ -136,7 +137,8 @@ pub async fn connect_to_any(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
             None => break,
         }
     }
-    // Name servers rotate their answers, and the same reason should be the same text.
+    // Name servers rotate their answers. Sort, so that a repeated failure has the same text and is
+    // not logged again.
     failures.sort();
     Err(io::Error::other(failures.join(", ")))
 }

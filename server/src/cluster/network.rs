@@ -39,7 +39,8 @@ pub struct Network {
     failures: Mutex<BTreeMap<u32, NoConnection>>,
     /// The version of the protocol that the latest connection to each server has agreed on.
     versions: Mutex<BTreeMap<NodeId, u8>>,
-    /// See [`Connectivity::working`](flotilla_replica::internal::Connectivity::working).
+    /// The servers that have shown since `take_working` that they are busy rather than down: they
+    /// are sending a large message, or running a long command.
     working: Mutex<BTreeSet<NodeId>>,
     /// When each server has last said that it is in a long step.
     long_steps: Mutex<BTreeMap<NodeId, Instant>>,

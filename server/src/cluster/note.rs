@@ -51,9 +51,11 @@ pub struct Report {
     /// How many servers founded its cluster.
     pub founders: u32,
     pub role: String,
+    /// Whether it is a voter, a learner and so on, in the words of `info::standing`.
     pub member_as: String,
     pub term: u64,
     pub leader: Option<u32>,
+    /// The index of its last log entry.
     pub last: u64,
     pub committed: u64,
     pub applied: u64,
@@ -76,6 +78,7 @@ pub struct Report {
     pub unreachable: BTreeMap<u32, String>,
     /// With `bootstrap`: how many servers its settings list.
     pub bootstraps_with: Option<u32>,
+    /// An id in hexadecimal, which tells apart clusters that were founded with the same settings.
     pub founding: Option<String>,
     /// When the oldest known folder of that founding was prepared, in seconds since 1970.
     pub founded_at: Option<u64>,

@@ -71,8 +71,8 @@ const SILENCE_ACCEPTED: u32 = 40;
 const CONGESTED_BYTES: usize = 1 << 20;
 /// The size up to which an answer is small. The replies to a series of ordinary writes fit.
 const SMALL_ANSWER_BYTES: u64 = 16 << 10;
-/// A small answer is still queued behind this many unsent bytes. That is more than large ones can
-/// fill.
+/// A small answer is still queued behind this many unsent bytes. Large answers alone never fill
+/// that much, so they can't crowd out small ones.
 const MAX_BEFORE_SMALL_ANSWER: usize = 2 * MAX_FRAME;
 const READ_BYTES: usize = 64 << 10;
 
@@ -170,6 +170,7 @@ impl Link {
         self.waiting_bytes() > CONGESTED_BYTES
     }
 
+    /// Tells whether the other server is newer than release 0.1.0, and so understands notes.
     pub(crate) fn knows_level_two(&self) -> bool {
         self.version > FIRST_RELEASED
     }
@@ -347,6 +348,7 @@ pub(crate) async fn accept(
     listener: TcpListener,
     inbox: Inbox,
 ) {
+    // The reason for the refusal that was logged last, and when.
     let logged = Arc::new(Mutex::new((String::new(), Instant::now())));
     let places = Arc::new(Semaphore::new(connections));
     for connection in (1..).map(Connection) {
@@ -434,6 +436,7 @@ async fn receive(
     reader.watcher = Some((Arc::clone(network), from));
     reader.silence = (reader.version > FIRST_RELEASED).then_some(SILENCE_ACCEPTED);
     let mut next = reader.next().await?;
+    // Only a sender that begins with an echo gets echoes. Release 0.1.0 and `repeater.rs` don't.
     let echoes = next == Some(Frame::Echo);
     let mut link = start_writer(writer, echoes, &mut reader);
     if echoes {

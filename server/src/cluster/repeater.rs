@@ -113,6 +113,8 @@ impl Latest {
         versions: BTreeMap<NodeId, u8>,
         interval: Duration,
     ) -> (Vec<Repeated>, Duration) {
+        // `busy` is how long the sockets have not run, and `standing` how long no step has begun or
+        // ended either. Heartbeats are repeated once they are half an interval overdue.
         let (busy, late) = (self.turn.elapsed(), interval * 3 / 2);
         let standing = busy.min(self.moved_at.elapsed());
         let may_run = self.is_in_step || standing < Duration::from_micros(PATIENCE.0);
@@ -151,7 +153,7 @@ async fn run(network: Arc<Network>, interval: Duration, latest: Weak<Mutex<Lates
                 tokio::spawn(send_all(Arc::clone(&network), messages));
                 sender
             });
-            // The task may still be busy with an earlier copy.
+            // Drop this copy if an earlier one is still queued.
             let _ = sender.try_send(repeated);
         }
         sleep(pause).await;

@@ -20,7 +20,7 @@ pub struct DiskThreads {
     /// Reads snapshots and old entries for other servers.
     reads: DiskThread,
     segment: u64,
-    /// Bytes of small writes to the log since the last preparation.
+    /// The bytes of small writes to the log since the last `Task::Prepare`.
     logged: u64,
 }
 
@@ -29,7 +29,7 @@ const LARGE_WRITE: u64 = 128 << 10;
 
 enum Task {
     Write(Write),
-    /// The log will soon need a new segment of this length.
+    /// Fill a file of this length with zeros, to become the log's next segment.
     Prepare(u64),
     /// The message needs bytes of a snapshot.
     Read(Envelope),
@@ -62,7 +62,8 @@ impl DiskThreads {
         if write.id.queue == DiskQueue::Log {
             let bytes = write.ops.iter().map(appended).sum::<u64>();
             self.logged += if bytes < LARGE_WRITE { bytes } else { 0 };
-            // A server with little to write needs no segment in advance.
+            // Prepare the next segment only after half a segment of small writes, so that a server
+            // with little to write saves that work.
             if self.logged > self.segment / 2 {
                 self.logged = 0;
                 let _ = self.snapshots.tasks.send(Task::Prepare(self.segment));
@@ -90,6 +91,8 @@ impl DiskThreads {
     /// Runs `work` after the writes so far, and before all later ones. No snapshot may be in
     /// progress.
     pub fn between_writes(&self, work: impl FnOnce(&Directory) + Send + 'static) {
+        // The snapshot thread blocks on `done` until the log thread has run `work` and drops
+        // `running`.
         let (running, done) = mpsc::channel::<()>();
         let _ = self
             .snapshots
@@ -147,7 +150,8 @@ fn work(mut directory: Directory, tasks: &mpsc::Receiver<Task>, inbox: &Inbox) -
         let write = match task {
             Task::Write(write) => write,
             Task::Prepare(segment) => {
-                // The next write reports a failure.
+                // The log works without a prepared segment. If the disk has failed, the next write
+                // reports it.
                 let _ = directory.prepare_segment(segment);
                 continue;
             }

@@ -110,6 +110,7 @@ pub fn set_founders(disk: &mut Directory, count: u32) -> Result<(), DiskError> {
 #[cfg(unix)]
 pub fn make_private(dir: &Path) {
     use std::os::unix::fs::PermissionsExt as _;
+    // `.old` is a removed log segment that awaits reuse, so it holds data too.
     for name in names(dir).filter(|name| Bootstrap::is_data(name) || name == ".old") {
         let _ = fs::set_permissions(dir.join(name), fs::Permissions::from_mode(0o600));
     }

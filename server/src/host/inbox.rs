@@ -173,8 +173,8 @@ pub enum ToSocket {
     },
     /// The clients exceed their budget, and this one needs most.
     TooLarge,
-    /// The process has stood still. The loop must know whether the input ends behind the commands
-    /// that waited.
+    /// The process was paused or blocked. The socket must read past its waiting commands, so that
+    /// the loop learns whether the client has disconnected meanwhile.
     ReadAhead,
     /// The setting `timeout` has changed.
     IdleTimeout(Option<std::time::Duration>),

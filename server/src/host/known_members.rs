@@ -30,6 +30,7 @@ impl KnownMembers {
     }
 
     pub fn on_report(&mut self, from: u32, report: &SentinelReport) {
+        // Leave out `has_clients`, so that only a new address causes a write.
         let report = SentinelReport {
             has_clients: false,
             ..report.clone()
@@ -46,7 +47,8 @@ impl KnownMembers {
             let bytes = serde_json::to_vec(&self.all).expect("it can be encoded");
             self.writing = Some(spawn_blocking(move || {
                 let new = path.with_extension("tmp");
-                // Without the file, the server only names no member.
+                // A failure is ignored: after a restart, the addresses are then unknown until
+                // reports arrive.
                 let _ = fs::write(&new, bytes).and_then(|()| fs::rename(new, path));
             }));
         }

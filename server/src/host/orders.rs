@@ -11,6 +11,7 @@ use flotilla_replica::internal::Input;
 use flotilla_types::{Duration, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 
+/// How long to wait for the leader's answer to a forwarded order.
 const PATIENCE: Duration = Duration::secs(3);
 
 #[derive(Default)]
@@ -127,6 +128,7 @@ impl Host {
         let nodes = |numbers: &[u32]| Vec::from_iter(numbers.iter().copied().map(NodeId));
         let highest_level = |node| {
             let report = self.operations.report_of(node, now)?;
+            // Only release 0.2.0, which has level 2, reports no highest level.
             Some(report.highest_level.unwrap_or(Level::TWO.number()))
         };
         let order = self.core.replica().member_order(
@@ -136,6 +138,8 @@ impl Host {
             &self.operations.monitor.health,
         );
         let planned = self.core.replica().plan_change(now, &order);
+        // A new server with wrong settings or certificates is the most useful error, so it comes
+        // first.
         let failures = self.operations.network.failures();
         let mut of_added = add.iter().filter_map(|node| failures.get(node));
         match of_added.find(|failure| failure.is_refusal) {

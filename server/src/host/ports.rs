@@ -34,7 +34,7 @@ impl Port {
         let listed = settings.servers[settings.node.0 as usize - 1];
         let (setting, address) = match settings.peer_listen {
             Some(address) => ("peer_listen", address),
-            // A host name may resolve to IPv4 or IPv6 addresses.
+            // A host name may resolve to IPv4 or IPv6, so listen on `[::]`, which covers both.
             None if settings.names.contains_key(&settings.node) => {
                 ("servers", (Ipv6Addr::UNSPECIFIED, listed.port()).into())
             }
@@ -112,8 +112,8 @@ fn bind(address: SocketAddr) -> io::Result<TcpSocket> {
     if address.ip() == Ipv6Addr::UNSPECIFIED {
         SockRef::from(&socket).set_only_v6(false)?;
     }
-    // A restart must not wait for the former connections. On Windows, this would allow to take a
-    // port that is in use.
+    // Reuse the address, so that a restart need not wait for old connections to time out. On
+    // Windows the option stays off, because there it lets a socket take a port that is in use.
     socket.set_reuseaddr(cfg!(unix))?;
     socket.bind(address)?;
     Ok(socket)

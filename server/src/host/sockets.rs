@@ -10,6 +10,7 @@ use tracing::warn;
 
 impl Host {
     pub(super) fn on_socket(&mut self, id: ConnectionId, news: FromSocket) {
+        // The flight recorder, if it is on, notes what clients send.
         if let Some(notes) = self.core.client_notes() {
             match (&news, self.connections.host_mut(id)) {
                 (FromSocket::Commands(commands), Some(session)) => {
@@ -38,11 +39,12 @@ impl Host {
                 "this server stood still for {}: it was paused, blocked or in a long step",
                 span(stood)
             );
+            // Ask the listener to accept all connections that arrived meanwhile.
             self.clients.backlogs.add_permits(1);
         }
         for id in self.connections.take_sockets_to_read() {
             if let Some(session) = self.connections.host_mut(id) {
-                // Its client may have left.
+                // Sending fails only if the connection has ended already.
                 let _ = session.client.socket.send(ToSocket::ReadAhead);
             }
         }
@@ -70,7 +72,7 @@ impl Host {
             late_writes += usize::from(output.late_write.is_some());
             session.publish(output.state);
             let is_stranger = session.is_stranger();
-            // Its client may have left.
+            // Sending fails only if the connection has ended already.
             let _ = session.client.socket.send(ToSocket::Output {
                 output,
                 is_stranger,

@@ -12,7 +12,7 @@ use flotilla_storage::Disk;
 use flotilla_types::{CalendarTime, Duration, Instant};
 use std::time;
 
-/// The longest step may seem longer by this much.
+/// How old the cached processor time may be at the start of a step, and so the error in its length.
 const STEP_PRECISION: Duration = Duration::millis(1);
 
 /// A recording notes a step that used this much processor time, unless it lasted `MOSTLY_PAUSED`
@@ -133,15 +133,15 @@ impl TimedReplica {
 
     /// Runs one step of the replica with the queued inputs. Returns the time at which it ended.
     pub fn step(&mut self, inputs: &mut Inputs) -> Instant {
-        // If the thread is interrupted between the two clocks, the calendar seems late, and never
-        // early.
+        // Read the wall clock first. A delay between the two readings then makes it seem behind
+        // rather than ahead, so no key expires early.
         let (calendar, now) = (calendar(), self.now());
         if now.since(self.used.1) > STEP_PRECISION {
             self.used = (processor_time(), now);
         }
         let inputs = inputs.take(&self.replica, now, calendar);
 
-        // Recorders need the effects of this step alone.
+        // Recorders need the effects of this step alone, so set earlier ones aside until after it.
         let records = self.recorder.is_some() || self.flight_recorder.is_some();
         let mut earlier = (records && self.effects != Effects::default())
             .then(|| std::mem::take(&mut self.effects));
@@ -160,6 +160,7 @@ impl TimedReplica {
 
         let ended = self.now();
         let passed = ended.since(now);
+        // Read the processor time only if this step may be the longest, or long enough to record.
         if passed > self.stats.longest_step.min(LONG_STEP) {
             let used =
                 Duration::micros(processor_time().saturating_sub(self.used.0).as_micros() as u64);

@@ -66,6 +66,7 @@ impl CatchUps {
         while self.commits.get(1).filter(is_old).is_some() {
             self.commits.pop_front();
         }
+        // The commit index of `BEHIND` ago, which every follower should have reached.
         let due = self.commits.front().filter(is_old).map(|(_, index)| *index);
         self.current.clear();
         let is_follower = |node: &NodeId| metrics.followers.iter().any(|it| it.node == *node);

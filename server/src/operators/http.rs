@@ -113,7 +113,7 @@ async fn serve(listener: TcpListener, latest: Latest, inbox: Inbox) {
             .serve_connection(TokioIo::new(socket), service);
         open.push_back(tokio::spawn(timeout(LONGEST_STEP, connection)));
 
-        // A request that has arrived is answered before further connections can replace it.
+        // Let the new task run, so that it can answer before a flood of connections aborts it.
         yield_now().await;
     }
 }

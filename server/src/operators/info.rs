@@ -101,6 +101,7 @@ impl Info<'_> {
 
     fn add_bytes(&mut self, name: &str, bytes: u64) {
         self.add(name, bytes);
+        // The power of 1024 that selects the unit.
         let step = (bytes.checked_ilog2().unwrap_or(0) / 10).min(4);
         let (size, unit) = (
             bytes as f64 / 1024_f64.powi(step as i32),
@@ -114,7 +115,7 @@ impl Info<'_> {
 }
 
 fn server(info: &mut Info<'_>) {
-    // Some clients take the first field that ends in `version`.
+    // This field comes first, because some clients take the first one that ends in `version`.
     info.add("redis_version", REDIS_VERSION);
     info.add("flotilla_version", env!("CARGO_PKG_VERSION"));
     info.add("redis_mode", info.port.mode());
@@ -162,8 +163,8 @@ fn memory(info: &mut Info<'_>) {
     info.add("mem_clients_normal", info.clients.budget.used());
 }
 
-/// Writes the section on persistence. The log stands for Redis's append-only file. A server that
-/// can't write it stops.
+/// Writes the section on persistence. The log stands for Redis's append-only file. Its status is
+/// always `ok`, because a server that can't write it stops.
 fn persistence(info: &mut Info<'_>) {
     info.add("loading", 0);
     info.add(
@@ -300,6 +301,7 @@ pub fn standing(standing: Standing) -> &'static str {
         Standing::Voter => "voter",
         Standing::Learner => "learner",
         Standing::NonMember => "non-member",
+        // A voter that may have lost data, and whose vote does not count until it has caught up.
         Standing::VoteOnHold => "vote on hold",
     }
 }

@@ -87,7 +87,7 @@ impl LimitsLog {
     }
 
     pub fn follow(&mut self, replica: &Replica) {
-        // The first entry brings the cluster's settings.
+        // Wait for the first entry, because the cache lacks the cluster's settings until then.
         if replica.applied().index == Index::ZERO {
             return;
         }
@@ -108,8 +108,9 @@ impl LimitsLog {
     }
 }
 
-/// Returns warnings about resource limits under which a script could stop the server. The script
-/// engine reserves its addresses at the first script. By then, threads and data have taken theirs.
+/// Returns warnings about resource limits under which a script could stop the server. Any limit on
+/// the address space gets one, even if the script engine fits now: it reserves its addresses only
+/// at the first script, when threads and data may have used them up.
 pub fn of_process() -> Vec<String> {
     let (is_space_limited, data_bytes) = process_limits();
     let space = |will| {

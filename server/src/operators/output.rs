@@ -22,8 +22,8 @@ impl Write for Output {
         let Some(queue) = QUEUE.get() else {
             return io::stderr().write(line);
         };
-        // A gap lasts until the queue is empty, so that its warning has room and stands in its
-        // place.
+        // Once a line is dropped, keep dropping until the queue is empty. The warning about the
+        // dropped lines then has room, and appears where they are missing.
         if queue.is_full() || (DROPPED.load(Relaxed) > 0 && !queue.is_empty()) {
             DROPPED.fetch_add(1, Relaxed);
         } else {
@@ -42,7 +42,8 @@ impl Write for Output {
 pub fn start_queue() -> io::Result<()> {
     let queue = Queue::start("output", MAX_QUEUED_BYTES, |line: Vec<u8>| print(&line))?;
     let queue = QUEUE.get_or_init(|| queue);
-    // The usual hook would overtake the queue, and wait for a blocked output for ever.
+    // Print panics through the queue too. The default hook would print ahead of queued lines, and
+    // hang if the output is blocked.
     panic::set_hook(Box::new(|panic| {
         let (thread, trace) = (thread::current(), Backtrace::capture());
         let mut text = format!("thread '{}' {panic}\n", thread.name().unwrap_or_default());
@@ -70,7 +71,8 @@ pub fn drain() {
     if let Some(queue) = QUEUE.get()
         && queue.mark().wait()
     {
-        // The last line may have added the warning about a gap.
+        // Wait again, because printing the last line may have queued the warning about dropped
+        // lines.
         queue.mark().wait();
     }
 }

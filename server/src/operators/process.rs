@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 pub static RUN_ID: LazyLock<String> =
     LazyLock::new(|| format!("{:016x}{:016x}{:08x}", random(), random(), random() as u32));
 
-/// Returns the current and the peak resident memory.
+/// Returns the current and the peak resident memory in bytes. Linux reports them in KiB.
 pub fn resident_bytes() -> Option<(u64, u64)> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
     let bytes = |name| {
@@ -28,8 +28,8 @@ pub fn resident_bytes() -> Option<(u64, u64)> {
 
 /// Returns the processor time in user mode and in the kernel.
 pub fn cpu_seconds() -> Option<(f64, f64)> {
-    // Fields 14 and 15 of proc_pid_stat(5), in hundredths of a second. The name before them may
-    // have spaces.
+    // Read fields 14 and 15 of proc_pid_stat(5), in hundredths of a second. Field 2, the name, may
+    // have spaces, so count from its closing parenthesis.
     let stat = fs::read_to_string("/proc/self/stat").ok()?;
     let mut times = stat
         .rsplit_once(')')?

@@ -62,6 +62,7 @@ pub struct Start {
 struct Step<T> {
     at: Instant,
     inputs: T,
+    /// The digest of the step's effects.
     effects: u64,
 }
 
@@ -268,7 +269,7 @@ fn digest(effects: &Effects) -> u64 {
 
 fn write(file: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
     let bytes = postcard::to_allocvec(value).map_err(io::Error::other)?;
-    // The first frame has all files of the server.
+    // The length has 64 bits, because the first frame holds all files of the server.
     let len = bytes.len() as u64;
     file.write_all(&len.to_le_bytes())?;
     file.write_all(&bytes)
@@ -393,6 +394,8 @@ fn next_frame<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
     Some(frame)
 }
 
+/// Decodes the first frame, and returns the release last. In older recordings, the frame ends
+/// before the release or before the settings.
 fn decode_start(frame: &[u8]) -> Option<(Start, CacheOverrides, &str)> {
     let mut overrides = CacheOverrides::default();
     let (mut start, rest) = postcard::take_from_bytes::<Start>(frame).ok()?;

@@ -54,8 +54,8 @@ const PARTS: u64 = 16;
 /// The limit of the writer's queue, unless the recording's size is smaller.
 const MAX_QUEUED_BYTES: u64 = 64 << 20;
 
-/// How long the log waits for the files of a checkpoint to be kept. If it then removes one, that
-/// checkpoint fails.
+/// How long the log's thread pauses while a checkpoint's files are linked. If it resumes earlier
+/// and removes one, that checkpoint fails.
 const KEEP_PATIENCE: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// How long recording pauses after the disk has refused a write.
@@ -74,12 +74,15 @@ const UNKNOWN: u64 = u64::MAX;
 pub struct FlightRecorder {
     keeper: Keeper,
     clock: Clock,
+    /// The number of the current part.
     number: u64,
     queue: Queue<Piece>,
     failures: mpsc::Receiver<io::Error>,
     gap: Option<Gap>,
+    /// The bytes of steps in the current part.
     bytes: u64,
-    /// Bytes of steps, and how many of them the next checkpoint waits for.
+    /// The bytes of steps since the last checkpoint. The next one is due when they reach
+    /// `interval`.
     since_checkpoint: u64,
     interval: Arc<AtomicU64>,
     pub clients: ClientNotes,
@@ -229,7 +232,7 @@ impl FlightRecorder {
             self.keeper.write_begin(self.number, files, step, None);
         }
         self.begin_part(true);
-        // A server that serves has a recording that can be opened.
+        // Wait for the write, so that the recording can be opened as soon as the server serves.
         self.mark().wait();
     }
 
@@ -242,7 +245,8 @@ impl FlightRecorder {
         effects: &mut Effects,
     ) {
         self.frame_notes(at, replica);
-        // The fields of a `Step`, without a copy of the inputs.
+        // Encode a `Step` field by field, so that the replica can consume the inputs without a
+        // copy.
         frame(&mut self.buffer, |out| {
             encode(&(at, &inputs), out);
             replica.take_step(at, inputs, effects);
@@ -305,7 +309,7 @@ impl FlightRecorder {
         } else {
             self.bytes += len as u64;
             self.since_checkpoint += len as u64;
-            // A small buffer is used again.
+            // Hand a large buffer over. Copy a small one, to reuse its allocation.
             let frames = match len > MIN_PART as usize {
                 true => std::mem::take(&mut self.buffer),
                 false => self.buffer.clone(),
@@ -325,7 +329,7 @@ impl FlightRecorder {
             retry_at,
             dropped_bytes: 0,
         });
-        // An empty part shows the gap even if no checkpoint follows.
+        // Skip a number and begin an empty part, which shows the gap even if no checkpoint follows.
         self.number += 2;
         self.begin_part(false);
     }
@@ -413,8 +417,8 @@ impl Keeper {
     /// Links the data files into part `number`, unless they are too large, and returns their list.
     fn keep_files(&self, number: u64, files: Vec<FileInfo>) -> Files {
         if self.fits(files.iter().map(|file| file.len).sum()) {
-            // The log waits for this, so `make_room` usually removes enough. The last eighth is for
-            // the steps until then.
+            // Remove as little as possible here, because the log is paused meanwhile: `make_room`
+            // has usually freed enough. An eighth stays free for the steps until it runs again.
             self.folder.shrink_to(self.size / 8 * 7, &files);
             for file in &files {
                 self.folder
@@ -478,6 +482,7 @@ impl Keeper {
     /// Returns the bytes of steps from a checkpoint to the next one. Two beginnings and their steps
     /// should have room.
     fn interval(&self, files: u64, state: u64) -> u64 {
+        // A beginning and its steps get half of the three quarters that `make_room` allows.
         let room = (self.size / 8 * 3).saturating_sub(files + state);
         let most = room
             .min(MAX_INTERVAL)
@@ -529,6 +534,8 @@ impl Keeper {
             .begin
             .config()
             .map_or(0, |it| it.snapshot.log_bytes.saturating_mul(8));
+        // Double the estimate, since a beginning may take half, and round up to a multiple of 64
+        // MiB.
         let enough = log.saturating_add(2 * bytes).div_ceil(32 << 20) * 64;
         warn!(
             "the recording can't be opened while the server's files and state need more than half of `record_size`: set record_size={enough}mb"

@@ -11,8 +11,9 @@ pub struct Stats {
     pub messages: u64,
     /// Connections with other servers that were closed because their bytes were damaged.
     pub checksum_mismatches: u64,
-    /// Writes to the log, each with its sync.
+    /// The durations of writes to the log, each with its sync, for INFO.
     pub log_writes: Times,
+    /// The same durations for Prometheus, which CONFIG RESETSTAT does not reset.
     pub log_syncs: Histogram,
     /// The processor time of the replica's longest step.
     pub longest_step: Duration,

@@ -43,8 +43,8 @@ impl Status {
         self.servers.iter().find(|server| server.node == self.asked)
     }
 
-    /// Tells whether the asked server knows a leader. Reports don't count, because one may outlive
-    /// the leader that sent it.
+    /// Tells whether the asked server itself knows a leader. Unlike `leader`, this ignores the
+    /// other servers' reports, because a failed leader's last report still says that it leads.
     pub fn has_leader(&self) -> bool {
         self.own().is_some_and(|own| own.leader.is_some())
     }
@@ -128,6 +128,8 @@ impl Status {
                 .or((leader.node == server.node).then_some(&0))
         });
         let disk = (server.disk_used_bytes * 100).checked_div(server.disk_capacity_bytes);
+        // `member_as` is empty if the server has sent no report. Its role is then a placeholder
+        // such as "unreachable", it is not ready, and its lag is not shown.
         let role = match &*server.member_as {
             "" | "voter" => &server.role,
             _ => &server.member_as,

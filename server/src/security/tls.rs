@@ -86,6 +86,7 @@ impl Tls {
             return Ok(());
         }
         let new = Credentials::new(files).map_err(|why| format!("{dir}: {why}"))?;
+        // Refuse a renewal that loses this server's name. A single server may never have had it.
         if self.serves_own_name().is_ok() {
             new.serves(&self.host)
                 .map_err(|why| format!("{dir}: {why}"))?;
@@ -140,6 +141,7 @@ fn halves(stream: impl AsyncRead + AsyncWrite + Send + 'static) -> (Reader, Writ
 
 /// Tells whether the other side has begun a handshake.
 pub async fn is_offered(socket: &TcpStream) -> io::Result<bool> {
+    // A connection that closes without a byte leaves this value, and then fails in the handshake.
     let mut first = [HANDSHAKE];
     socket.peek(&mut first).await?;
     Ok(first == [HANDSHAKE])

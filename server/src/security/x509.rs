@@ -21,6 +21,7 @@ fn parts(value: &TaggedDerValue) -> Option<Vec<TaggedDerValue>> {
     sequence(&construct_der(|out| out.write_tagged_der(value)))
 }
 
+/// Returns the fields of the certificate's signed part, `tbsCertificate`.
 fn fields(certificate: &[u8]) -> Option<Vec<TaggedDerValue>> {
     parts(sequence(certificate)?.first()?)
 }
@@ -54,6 +55,7 @@ pub fn names(certificate: &[u8]) -> Option<Vec<String>> {
                 .first()
                 .is_some_and(|id| id.value() == SUBJECT_ALT_NAME)
         })?;
+    // In a `GeneralName`, tag 2 is a DNS name, and tag 7 an IP address.
     let text = |name: &TaggedDerValue| match (name.tag(), name.value()) {
         (tag, host) if tag == Tag::context(2) => Some(host.escape_ascii().to_string()),
         (tag, address) if tag == Tag::context(7) => {

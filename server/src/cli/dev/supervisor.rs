@@ -27,7 +27,8 @@ pub(super) struct Supervisor {
 pub(super) struct Server {
     process: Child,
     input: Option<ChildStdin>,
-    /// On Windows, a second pause would need a second resume.
+    /// Whether the process is paused. It is never paused twice, because Windows would then need two
+    /// resumes.
     is_paused: bool,
     /// The last line that it logs.
     last: JoinHandle<String>,
@@ -45,7 +46,7 @@ impl Supervisor {
         command.arg("serve").arg("--config").arg(path);
         command.arg("--until-input-closes");
         command.args((0..self.verbose).map(|_| "-v"));
-        // Its settings are those of the file and the options.
+        // Remove inherited `FLOTILLA_*` settings, which would override the server's file.
         for name in variables() {
             command.env_remove(name);
         }
@@ -66,7 +67,8 @@ impl Supervisor {
         }
         let log = process.stderr.take().expect("it is piped");
         let last = tokio::spawn(prefix(log, *node));
-        // Waiting for a process would close its input, and so stop it.
+        // Keep the input apart from `process`: `Child::wait` would close it, and so stop the
+        // server.
         Ok(Server {
             input: process.stdin.take(),
             process,

@@ -33,6 +33,7 @@ pub fn node(entries: &[ItemRef<'_>], trailers: Option<Trailers>) -> Result<Vec<u
         elements: 0,
         trailers,
     };
+    // The node's header has the counts of entries, the first entry's field names, and a final 0.
     let names: Vec<Bytes> = entries[0].fields().into_iter().step_by(2).collect();
     let deleted = 0;
     pack.integers(&[entries.len() as i64, deleted, names.len() as i64]);
@@ -68,6 +69,7 @@ impl Listpack {
         Ok(())
     }
 
+    /// Appends each number in one of the integer encodings of Redis's `listpack.c`.
     fn integers(&mut self, numbers: &[i64]) {
         for number in numbers {
             let (kind, width): (u8, usize) = match number {
@@ -94,6 +96,7 @@ impl Listpack {
         self.bytes.extend(string);
         let len = self.bytes.len() - before;
         let mut width = len.ilog2() / 7 + 1;
+        // The releases disagree about lengths that fill all bits of the trailer, such as 16,383.
         if width > 1 && len + 1 == 1 << (7 * width) {
             let trailers = self.trailers.with_context(|| format!(
                 "it is a stream with a string of exactly {} bytes, which releases store in different ways. Pass `--trailers short` for Redis 8.8, Valkey 9.1 and later, or `--trailers long` for earlier releases",
@@ -118,6 +121,7 @@ impl Listpack {
     fn finish(mut self) -> Result<Vec<u8>> {
         self.bytes.push(END);
         let size = u32::try_from(self.bytes.len()).context("an entry is too large for Redis")?;
+        // `u16::MAX` tells a reader to count the elements itself.
         let elements = u16::try_from(self.elements).unwrap_or(u16::MAX);
         self.bytes[..4].copy_from_slice(&size.to_le_bytes());
         self.bytes[4..HEAD_BYTES].copy_from_slice(&elements.to_le_bytes());

@@ -92,6 +92,7 @@ impl<'a> Writer<'a> {
     fn group(&mut self, group: Group<'_>) -> Result<()> {
         self.string(group.name)?;
         self.id(group.last_delivered)?;
+        // Redis stores an unknown count as -1.
         self.length(group.entries_read.unwrap_or(u64::MAX))?;
         self.counted(group.pending(StreamId::ALL), |writer, pending| {
             writer.bytes(&pending.id.name())?;

@@ -13,10 +13,10 @@ const ASSUMED_VALUE_BYTES: u64 = 16 << 20;
 /// Keys that expire within this time are not verified: by the cluster's clock they may be gone.
 const SOON_MS: i64 = 60_000;
 
-/// How many keys one EXISTS names at most, with how many bytes; and how many keys are asked for
-/// together.
+/// The most keys that one EXISTS names, and the most bytes of their names.
 const EXISTS_KEYS: usize = 100;
 const EXISTS_BYTES: usize = 128 << 10;
+/// How many keys are verified in one pipeline.
 const TOGETHER: usize = 5_000;
 
 pub struct Destination {
@@ -28,6 +28,7 @@ pub struct Destination {
 
 impl Destination {
     pub fn new(mut remote: Remote) -> Result<Destination> {
+        // Fail early if the cluster can't serve a read, or wants a password.
         remote.ask(&["DBSIZE"])?;
         let info = Info::of(&mut remote)?;
         let limit: Option<u64> = match remote.ask(&["CONFIG", "GET", "cache.value_bytes"]) {

@@ -53,7 +53,7 @@ pub fn read(mut redis: Remote, only: Option<u64>, value_bytes: u64, each: Each<'
     let listed = info
         .fields()
         .filter_map(|(name, _)| name.strip_prefix("db")?.parse().ok());
-    // A proxy may list no database.
+    // Always read database 0, because a proxy's INFO may list no database.
     let all: BTreeSet<u64> = listed.chain([0]).collect();
     for number in only.map_or(all, |only| [only].into()) {
         let counts = info.get(&format!("db{number}")).unwrap_or_default();
@@ -98,8 +98,9 @@ fn why_partial(redis: &mut Remote, info: &Info) -> Result<Option<String>> {
         let mut masters: Vec<&str> = Vec::new();
         for line in nodes.lines() {
             match Vec::from_iter(line.split(' '))[..] {
+                // The source has all hash slots, and so all keys.
                 [_, _, flags, .., "0-16383"] if flags.contains("myself") => return Ok(None),
-                // Its slots begin in the ninth column.
+                // Slots begin in the ninth column, so a node with that many columns is a master.
                 [_, address, _, _, _, _, _, _, _, ..] => masters.extend(address.split('@').next()),
                 _ => {}
             }
@@ -153,6 +154,7 @@ impl Database<'_> {
                 database: self.number,
                 name: name.clone(),
                 expires: match left {
+                    // PTTL says that the key has gone since the SCAN.
                     Value::Integer(-2) => continue,
                     Value::Integer(left @ 0..) => Some(now.saturating_add(*left)),
                     _ => None,
@@ -196,6 +198,8 @@ impl Database<'_> {
         Ok(())
     }
 
+    /// Reports `key`, and calls `read` for its value. An unexpected reply makes only this key
+    /// unusable. Any other error ends the import.
     fn read_key(
         &mut self,
         key: Key,

@@ -19,7 +19,7 @@ const MIN_GAP: u16 = SLOTS / 5;
 #[derive(Default)]
 pub struct Slots {
     used: BTreeSet<u16>,
-    /// A shard of those releases has only database 0.
+    /// Whether a key is outside database 0. That rules out a shard, which has no other database.
     has_other_databases: bool,
 }
 

@@ -124,11 +124,13 @@ pub fn connect(
                 None => error.context(advice),
             }
         })?;
-    // A server refuses a client's certificate only after the handshake. Any reply will do.
+    // Send a PING, because a refusal of the client's certificate shows only after the handshake.
+    // Any reply means that it was accepted.
     redis.ask_all(&[vec!["PING".into()]]).context(advice)?;
     if let Ok(given) = std::env::var("REDISCLI_AUTH")
         && let Err(error) = redis.ask(&["AUTH", &given])
     {
+        // A password may contain a colon, so USER:PASSWORD is only the second guess.
         let (user, password) = given.split_once(':').ok_or(error)?;
         redis.ask(&["AUTH", user, password])?;
     }

@@ -107,8 +107,8 @@ impl Builder {
         let placeholders = self.placeholders_up_to(StreamId::MAX);
 
         let first_entry = self.first_entry;
-        // XSETID of Redis 6 and 7.0 could set the last id below a deleted one, which it refuses
-        // today.
+        // Raise the last id to the highest deleted one. Redis 6 and 7.0 allowed a lower one, but
+        // today's XSETID refuses it.
         let deleted = self.placeholders.last().filter(|_| first_entry.is_some());
         let last_id = (self.stream.last_id)
             .max(self.stream.max_deleted_id)
@@ -117,8 +117,8 @@ impl Builder {
             .placeholders
             .into_iter()
             .map(move |id| match id.next() {
-                // Unlike XDEL, this leaves the highest deleted id at 0-0, to which XSETID can't set
-                // it back.
+                // Trim placeholders before the first entry. XDEL would raise the highest deleted
+                // id, which XSETID can't set back to 0-0.
                 Some(next) if first_entry.is_none_or(|first| id < first) => {
                     ("XTRIM", vec![word("MINID"), word(next)])
                 }

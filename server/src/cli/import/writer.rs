@@ -37,6 +37,7 @@ pub struct Writer {
     stream: Option<Builder>,
     waiting: Vec<Whole>,
     waiting_bytes: usize,
+    /// The keys that the cluster has accepted. They are verified at the end.
     taken: Vec<Key>,
     expired: u64,
     left_out: u64,
@@ -205,8 +206,8 @@ impl Writer {
         Builder::without_groups(stream.last_id)
     }
 
-    /// Leaves the open key out if `word` is too long. A server may close the connection at a word
-    /// that is far too long.
+    /// Leaves the open key out if `word` is too long. The check can't be left to the server, which
+    /// may close the connection at a word that is far too long.
     fn check_length(&mut self, word: &Bytes) -> Result<()> {
         let (bytes, limit) = (word.len() as u64, self.destination.value_bytes);
         if bytes > limit {
@@ -269,7 +270,8 @@ impl Writer {
             self.send_piece(vec![rename, open.expiry()])?;
             self.taken.extend(self.open.take().map(|open| open.key));
         }
-        // Without members, its fields have expired, or it has gone from a running Redis meanwhile.
+        // Skip a collection without members: its fields have expired, or it was deleted from a
+        // running Redis meanwhile.
         let Some(mut open) = self.open.take().filter(|open| !open.piece.is_empty()) else {
             return Ok(());
         };

@@ -63,6 +63,7 @@ impl Address {
         Ok(all)
     }
 
+    /// Tells whether the address is local, by trying to bind a socket to it.
     fn is_of_this_machine(&self) -> bool {
         let mut found = self.to_string().to_socket_addrs().into_iter().flatten();
         found.any(|address| UdpSocket::bind((address.ip(), 0)).is_ok())
@@ -131,9 +132,11 @@ pub fn loopback(text: &str) -> Result<SocketAddr, String> {
         })
 }
 
-/// Parses an address to listen on. Unless `is_safe`, only a loopback address is accepted.
+/// Parses an address to listen on. `is_safe` says that other machines may connect. Without it, only
+/// a loopback address is accepted.
 pub(crate) fn listening(text: &str, is_safe: bool) -> Result<SocketAddr, String> {
     if !is_safe {
+        // Report a malformed address first, without the advice about security.
         listening(text, true)?;
         return loopback(text).map_err(|accepted| format!(
             "{accepted}. For other machines, set `tls.dir` (see `flotilla certs`) and `password`, or pass --open-to-anyone"

@@ -16,8 +16,8 @@ impl Given {
         self.texts.get(POLICY).map(|(name, _)| name.clone())
     }
 
-    /// Takes the settings that only level 3 has. The others stay for [`Config::cache`], and replace
-    /// the defaults of a new cluster.
+    /// Removes the cache settings that need level 3 from `self`, and returns them as overrides. The
+    /// others stay for [`Config::cache`], and replace the defaults of a new cluster.
     pub(super) fn cache_overrides(&mut self) -> Result<CacheOverrides, SettingsError> {
         let mut overrides = CacheOverrides::for_servers();
         if self
@@ -34,6 +34,7 @@ impl Given {
             let policy = EvictionPolicy::from_typed(name).map_err(|accepted| {
                 SettingsError::new(&*source, ConfigError::unread(POLICY, name, accepted))
             })?;
+            // `Config` gets the nearest policy of levels 1 to 3. A newer one becomes an override.
             *name = policy.nearest().to_string();
             let later = policy
                 .is_later()

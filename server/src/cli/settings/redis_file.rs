@@ -24,6 +24,7 @@ pub(super) fn explain(text: &str) -> Option<String> {
     let mut directives = directives(text)?;
     let mut carried = Vec::new();
     let port = directives.get("port").copied();
+    // In Redis, port 0 turns the plain TCP port off.
     if port != Some("0") && (port.is_some() || directives.contains_key("bind")) {
         let host = directives.get("bind").copied().unwrap_or("127.0.0.1");
         let listen = address(host, port.unwrap_or("6379"));

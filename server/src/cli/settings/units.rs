@@ -38,8 +38,9 @@ pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
     (own, text)
 }
 
-/// Normalizes a duration. Minutes, hours and days become whole seconds, as in every release:
-/// servers compare their settings.
+/// Normalizes a duration. Minutes, hours and days (the units without an `s`) are cut to whole
+/// seconds. Earlier releases did that, and servers that compare their settings must get the same
+/// value.
 pub(crate) fn duration(text: &str) -> String {
     match time(text) {
         Some(time) if !text.contains(['s', 'S']) => format!("{}s", time.as_micros() / 1_000_000),

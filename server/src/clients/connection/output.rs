@@ -38,6 +38,7 @@ impl Output {
     pub(super) fn extend(&mut self, pieces: impl Iterator<Item = Bytes>, bytes: usize) {
         let mut copied = Vec::new();
         for piece in pieces.filter(|piece| !piece.is_empty()) {
+            // A piece of `bytes` is the only one, so there is nothing to join it with.
             if piece.len() >= SHARED_BYTES || piece.len() == bytes {
                 self.push(std::mem::take(&mut copied));
                 self.0.push_back(piece);

@@ -56,7 +56,7 @@ pub struct ReadAhead {
     pub requests: u32,
     /// From this time on, an empty socket ends the read-ahead, even in the middle of a command.
     pub until: Instant,
-    /// Something has changed since [`ReadAhead::is_done`].
+    /// Whether [`ReadAhead::is_done`] must be called, because of a new request or new input.
     pub must_look: bool,
 }
 

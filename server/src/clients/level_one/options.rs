@@ -116,6 +116,7 @@ impl WriteOptions {
         };
         let mut words = words.iter();
         while let Some(word) = words.next() {
+            // Only one option may set the expiry.
             let free = parsed.expiry == Expiry::Never;
             match &word.to_ascii_uppercase()[..] {
                 b"NX" if parsed.when != Condition::IfPresent => parsed.when = Condition::IfAbsent,

@@ -19,17 +19,17 @@ pub enum Then {
     /// Whether the key had an expiry.
     Persisted,
     Expires(Unit, Clock),
-    /// 1 or 0 where others answer with OK or nothing.
+    /// 1 if the value was written and 0 if not, as for SETNX.
     Written,
     /// The answer to the first operation of a batch.
     First,
     Length,
     Type,
-    /// The connection remembers the versions.
+    /// OK, for WATCH. The connection keeps the keys' versions from the answer.
     Watched,
     Page(Filter),
-    /// For each command of a transaction, how many operations it has if it is a batch itself. First
-    /// come the tests of watched keys.
+    /// The replies for EXEC. The batch has `watched` tests of watched keys, and then the operations
+    /// of `commands`.
     Transaction {
         watched: usize,
         commands: Vec<(Part, Then)>,
@@ -41,7 +41,7 @@ pub enum Then {
 pub enum Part {
     One,
     Batch(usize),
-    /// It has its reply already.
+    /// No operation, because the command's reply is known without the cluster.
     Ready(Reply),
 }
 
@@ -111,6 +111,7 @@ impl Then {
             }
             Found::Counted { keys } => Reply::Integer(keys as i64),
             Found::Described(keys) => self.description(&keys),
+            // As in Redis, -1 means no expiry, and -2 no key.
             Found::Expiry(at) => Reply::Integer(match (self, at) {
                 (Then::Expires(unit, _), Some(Some(at))) => unit.rounded(at.0),
                 (_, Some(_)) => -1,

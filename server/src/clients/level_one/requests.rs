@@ -10,7 +10,8 @@ use flotilla_redis::{Value, find};
 use flotilla_types::Level;
 use std::sync::Arc;
 
-/// Level 1 does not count the keys that were created.
+/// A placeholder for the highest entry id so far, which WATCH notes for an absent key. Level 1 does
+/// not report that id.
 const CREATED_UNKNOWN: EntryId = EntryId(u64::MAX);
 
 /// Translates an operation for level 1. Returns `None` if it needs no translation, or has none. In
@@ -60,6 +61,7 @@ fn translated(operation: &Operation) -> Option<Translation> {
 
 fn command(command: &RedisCommand) -> Option<Translation> {
     let (words, row) = (&command.words, find(&command.words).ok()?);
+    // Release 0.1.0 has the EXPIRE commands, but not their options NX, XX, GT and LT.
     let has_new_options = row.syntax.contains("GT|LT") && words.len() > 3;
     if row.level > Level::ONE || command.database != 0 || has_new_options {
         return None;
@@ -103,7 +105,8 @@ fn transaction(all: &[Operation]) -> Option<Translation> {
             }
             Translation::Reply(reply) => (Part::Ready(reply), Then::Plain),
             Translation::Ask(Question { ask, then }) => match ask.into_operation() {
-                // MSETNX would end the whole batch.
+                // MSETNX has no translation here: if one of its keys existed, its failed `Expect`
+                // would undo the whole transaction.
                 Operation::Batch(inner) if matches!(inner[0], Operation::Expect { .. }) => {
                     return None;
                 }

@@ -91,7 +91,8 @@ pub(super) fn decode_version(input: &mut BytesMut) -> io::Result<Option<u8>> {
     };
     let version = found[8];
 
-    // A right checksum behind other bytes shows damage, and not another version or program.
+    // Compare the greeting and its checksum separately with those of version 4. If just one
+    // matches, the other was damaged. If neither does, this is another version or program.
     let checksummed = magic(CHECKSUMMED);
     let (expected, checksum) = checksummed.split_at(MAGIC.len());
     match (found == expected, rest.starts_with(checksum)) {

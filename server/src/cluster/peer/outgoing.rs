@@ -28,7 +28,8 @@ enum Failure {
     /// Settings or certificates are wrong.
     Refused(String),
     Unreachable(String),
-    /// The next attempt shows whether anything is wrong.
+    /// The connection or the attempt has ended. This is not logged, because the next attempt shows
+    /// whether anything is wrong.
     Interrupted,
     /// A checksum did not match.
     Damaged,
@@ -45,6 +46,7 @@ impl Failure {
 /// Keeps a connection to another server open, and reconnects after every failure.
 pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
     let Hello { to, traffic, .. } = hello;
+    // Only one of the two connections to a server reports failures, so that each appears once.
     let reports = traffic == Traffic::Messages;
     let (mut logged, mut failures, mut since) = (Vec::new(), 0_u64, Instant::now());
     loop {
@@ -138,6 +140,7 @@ async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Rea
     let mut reader = Reader::new(socket, version);
     let mut link = start_writer(writer, version > FIRST_RELEASED, &mut reader);
     link.buffer = greeting(hello, version);
+    // Release 0.1.0 does not confirm a greeting, so there is no answer to wait for.
     if version == FIRST_RELEASED {
         link.flush();
         return Ok((link, reader));
@@ -159,14 +162,15 @@ async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Rea
         Err(error) => Failure::Unreachable(error.to_string()),
     };
 
-    // A server that is too old gets another greeting, at the same address.
+    // Try the host's other addresses first next time, unless this one only needs an older version.
     if !failure.refuses_version(version) {
         network.on_refused(hello.to, address);
     }
     Err(failure)
 }
 
-/// Reads the answer to a greeting. An older server refuses it without checksums.
+/// Reads the answer to a greeting. An older server's refusal has no checksums and so looks damaged.
+/// Such bytes are read again in the old format.
 async fn read_answer(reader: &mut Reader) -> io::Result<Option<Frame>> {
     let answer = reader.next().await;
     if answer.as_ref().is_err_and(Damaged::is_cause_of) {

@@ -37,7 +37,7 @@ impl Freeing {
             op.execute(directory)?;
         }
         if !removed.is_empty() {
-            // After any failure, closing a file frees it.
+            // Errors are ignored, because closing a file frees its blocks anyway.
             let free_all = move || removed.iter().for_each(|file| drop(free(file)));
             let thread = thread::Builder::new().name("freeing".into());
             self.0 = thread.spawn(free_all).ok();
@@ -54,7 +54,8 @@ impl Freeing {
 
 fn free(file: &File) -> io::Result<()> {
     let metadata = file.metadata()?;
-    // A recording keeps the file, or it becomes the next segment.
+    // Don't truncate a file that still has a name: a recording links to it, or it will be reused as
+    // the next segment.
     #[cfg(unix)]
     if std::os::unix::fs::MetadataExt::nlink(&metadata) > 0 {
         return Ok(());

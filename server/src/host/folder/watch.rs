@@ -15,7 +15,7 @@ use std::time::Duration;
 
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// The one file that a server never replaces.
+/// The file that identifies the folder, because it is the only one that a server never replaces.
 const LOCK: &str = "LOCK";
 
 /// A handle to the watching thread, which ends when this is dropped.

@@ -117,7 +117,7 @@ pub async fn serve(listener: TcpListener) {
     let model = Arc::new(Mutex::new(Model::new()));
     loop {
         let (socket, _) = accept::next(&listener, "a server").await;
-        // Without it, answers are only slower.
+        // A failure is ignored, because it only makes answers slower.
         let _ = socket.set_nodelay(true);
         let model = Arc::clone(&model);
         let service = service_fn(move |request| respond(Arc::clone(&model), request));

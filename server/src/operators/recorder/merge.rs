@@ -16,8 +16,9 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 /// Sender, receiver and [`message_key`].
 type Key = (NodeId, NodeId, u32);
 
-/// For this many microseconds after a checkpoint, a message may be a repetition of one from before
-/// it. That excludes messages that follow a request or a disk write, which say something new.
+/// For this many microseconds after a checkpoint, a sent message may repeat an unrecorded one, so
+/// its receiver's record does not wait for it. Messages that follow a request or a disk write are
+/// always new.
 const EARLY: u64 = 200_000;
 
 /// How many microseconds a live recording waits for the step that has sent a message.
@@ -59,12 +60,14 @@ struct Item {
     is_gap: bool,
     received: Vec<Key>,
     sent: Vec<Key>,
+    /// For each of `sent`, the microseconds until it arrived, if it did.
     delays: Vec<Option<u64>>,
 }
 
 #[derive(Clone, Default)]
 struct Message {
-    /// A record that is not in order yet sends it for the first time.
+    /// Whether its receiver's record must wait, because the record that first sends it is not
+    /// ordered yet.
     is_awaited: bool,
     /// Copies in flight: the number of the record, the place among its messages, and its time.
     copies: Vec<(usize, usize, u64)>,
@@ -179,6 +182,8 @@ impl Merger {
         wanted.max(CalendarTime(zero))
     }
 
+    /// Orders all remaining records, and adds the end of the recording, nominally as a record of
+    /// n1.
     pub fn order_to_end(&mut self) {
         self.order(CalendarTime(u64::MAX));
         self.add(Item::new(
@@ -218,7 +223,8 @@ impl Merger {
                 return;
             };
 
-            // Of equal messages, the earlier ones were probably lost.
+            // Match each arrival with the latest copy sent, because earlier ones were probably
+            // lost.
             let copies = Vec::from_iter(
                 item.received
                     .iter()
@@ -282,9 +288,9 @@ impl Merger {
             && let Some(item) = self.ordered.pop_front()
         {
             self.written += 1;
-            // The end leaves time for the last messages.
+            // Put the end 5 ms later, to leave time for the last messages.
             time = Instant(item.time.saturating_sub(began.0) + if item.is_end { 5_000 } else { 0 });
-            // The fields of a `Timed`.
+            // Encode a `Timed` field by field, because its record is encoded already.
             frame(out, |out| {
                 encode(&(time, item.node, &item.delays), out);
                 out.extend_from_slice(&item.record);

@@ -93,7 +93,8 @@ impl Folder {
     pub(super) fn keep(&self, number: u64, path: &Path, file: &str) -> io::Result<()> {
         let kept = self.0.join(name(number, &format!("file.{file}")));
         fs::hard_link(path, &kept).or_else(|_| fs::copy(path, &kept).map(drop))?;
-        // If the log has removed it meanwhile, it may have been emptied or used again.
+        // Fail if the original was removed meanwhile, because its content may then have been
+        // truncated or overwritten.
         fs::metadata(path).map(drop)
     }
 
@@ -107,6 +108,7 @@ impl Folder {
         let mut new = Unfinished::create(&self.0.join(name(number, "begin")))
             .map_err(|error| io::Error::other(error.root_cause().to_string()))?;
         let (mut len, mut checksum) = (0, 0);
+        // Leave room for the length and the checksum, which are known only at the end.
         new.file.seek(SeekFrom::Start(8))?;
         for piece in pieces {
             new.file.write_all(&piece)?;
@@ -119,8 +121,8 @@ impl Folder {
         new.rename()
     }
 
-    /// Removes the oldest parts, but never the newest. A file that several keep counts once, as do
-    /// those that are about to be kept.
+    /// Removes the oldest parts until the rest and `to_keep` fit into `max` bytes, but never the
+    /// newest part. A data file that several parts link to counts once.
     pub(super) fn shrink_to(&self, max: u64, to_keep: &[FileInfo]) {
         let mut files = self.list().unwrap_or_default();
         files.sort_by_key(|(name, _)| split(name).map(|(number, _)| std::cmp::Reverse(number)));

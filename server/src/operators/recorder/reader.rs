@@ -101,6 +101,7 @@ impl Reader {
         let Ok((head, first)) = frame_at(&bytes, 0) else {
             return Ok(None);
         };
+        // The first byte is `Head::format`.
         ensure!(head[0] <= FORMAT, "{file}: {}", RecordingError::Newer);
         Ok(decode(head).map(|head| (head, first as u64)))
     }
@@ -149,13 +150,15 @@ impl Reader {
             return Ok(false);
         };
         let is_last = self.parts.range(number + 1..).next().is_none();
+        // Enter the part, unless an earlier call has already read past its head.
         if self.next != (number, self.next.1.max(part.first)) {
             self.next = (number, part.first);
             self.enter(number, part, merger)?;
         }
 
         if self.run.is_some() {
-            // The listing may have the length from before the next part began.
+            // Read a finished part to its end, because it may have grown after its length was
+            // listed.
             let len = if is_last {
                 part.len.saturating_sub(self.next.1)
             } else {
@@ -170,7 +173,8 @@ impl Reader {
             }
             self.next.1 += offset as u64;
 
-            // After a power failure, the end may be anything.
+            // Bytes that are no frame, as after a power failure, end the run. Only an unfinished
+            // frame in the last part may still be completed.
             if offset < bytes.len()
                 && (!is_last
                     || matches!(

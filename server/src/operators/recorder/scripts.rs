@@ -12,7 +12,9 @@ pub(super) struct WatchedScripts(Mutex<Watched>);
 
 #[derive(Debug, Default)]
 struct Watched {
+    /// The outcome of each script, from which a replay repeats it without Lua.
     runs: Vec<ScriptRun>,
+    /// The encoded `Note::Script` of each execution, with its duration.
     notes: Vec<u8>,
 }
 

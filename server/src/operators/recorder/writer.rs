@@ -16,6 +16,7 @@ pub(super) enum Piece {
 pub(super) struct Writer {
     pub folder: Folder,
     pub failures: mpsc::Sender<io::Error>,
+    /// The channel to the thread that writes checkpoints. `None` asks it to remove old parts.
     pub keeper: mpsc::Sender<Option<Checkpoint>>,
     /// The number of the latest part.
     pub number: Option<u64>,
@@ -36,7 +37,8 @@ impl Writer {
     }
 
     fn begin_part(&mut self, number: u64, head: Head) -> io::Result<()> {
-        // The loop hears of a failure late. A part with the next number would hide the gap.
+        // After a failed write, skip parts until their numbers jump, which is how readers see a
+        // gap. The main loop learns of the failure late, and may still send consecutive numbers.
         if self.number.replace(number) == Some(number - 1) && self.file.is_none() {
             return Ok(());
         }

@@ -28,10 +28,12 @@ pub fn string(reply: &Value) -> Result<Bytes> {
     }
 }
 
+/// Parses a stream id. A missing sequence number counts as 0.
 pub fn id(reply: &Value) -> Result<StreamId> {
     stream_id(&string(reply)?, 0).map_err(|_| unexpected(reply))
 }
 
+/// Looks up `name` in a reply of alternating names and values.
 pub fn field<'a>(reply: &'a Value, name: &str) -> Result<&'a Value> {
     let mut pairs = items(reply)?.as_chunks().0.iter();
     let found = pairs.find(|[known, _]| matches!(known, Value::Bulk(known) if known == name));

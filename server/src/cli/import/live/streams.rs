@@ -12,7 +12,7 @@ use flotilla_redis::Value;
 impl Database<'_> {
     pub(super) fn read_stream(&mut self, key: &Bytes) -> Result<()> {
         let stream = self.has_groups.then(|| self.stream(key)).transpose()?;
-        // Without this end, a fast producer would keep the import going.
+        // Stop at the present last id, or a fast producer would keep the import going for ever.
         let last = stream
             .as_ref()
             .map_or(StreamId::MAX, |stream| stream.last_id);
@@ -25,7 +25,7 @@ impl Database<'_> {
             ))?;
             for entry in items(&page)? {
                 let (id, fields) = headed(entry, id)?;
-                // XRANGE of Redis 6.0 can't exclude the start of its range.
+                // Continue from the next id, because XRANGE of Redis 6.0 has no exclusive start.
                 next = id.next();
                 (self.each)(Found::Entry(id, fields))?;
             }
@@ -83,7 +83,8 @@ impl Database<'_> {
                 all.push(Pending {
                     id: id(entry_id)?,
                     consumer: string(consumer)?,
-                    // After XNACK, it has the idle time -1, and can be claimed at once.
+                    // An entry that XNACK has released has the idle time -1. The delivery time 0
+                    // lets any consumer claim it at once.
                     delivered_at: if *idle < 0 { 0 } else { (now - idle).max(0) },
                     deliveries: *deliveries as u64,
                 });

@@ -43,17 +43,18 @@ impl Packed {
             is_at_value: false,
         };
         if let Form::Zipmap = form {
-            // Its count of fields is right only up to 253.
+            // Skip the count of fields, which is right only up to 253.
             packed.take(1)?;
             return packed.without_end();
         }
+        // An intset begins with the width of its integers, and the other forms with their size.
         let first = packed.unsigned(4)?;
         if let Form::Intset = form {
             (packed.width, packed.left) = (first as usize, Some(packed.unsigned(4)?));
             return matches!(first, 2 | 4 | 8).then_some(packed);
         }
         if let Form::Ziplist = form {
-            // Where its last element begins.
+            // Skip the offset of the last element.
             packed.take(4)?;
         }
         packed.left = Some(packed.unsigned(2)?).filter(|count| *count != MANY);
@@ -86,6 +87,8 @@ impl Packed {
             0xfe => self.unsigned(4)?,
             short => short,
         };
+        // Only a value has a byte that counts the padding after it. For a field, this reads
+        // nothing.
         let unused = self.unsigned(self.is_at_value.into())?;
         self.is_at_value = !self.is_at_value;
         let element = self.take(len)?;
@@ -93,13 +96,14 @@ impl Packed {
     }
 
     fn of_ziplist(&mut self) -> Option<Bytes> {
-        // The length of the element before.
+        // Skip the length of the previous element: one byte, or 0xfe and four more.
         if self.unsigned(1)? == 0xfe {
             self.take(4)?;
         }
         let len = match self.unsigned(1)? {
             short @ 0..0x40 => short,
             high @ 0x40..0x80 => (high & 0x3f) << 8 | self.unsigned(1)?,
+            // This length is big-endian.
             0x80 => self.unsigned(4)?.swap_bytes() >> 32,
             0xfe => return self.signed(1),
             0xc0 => return self.signed(2),
@@ -233,7 +237,7 @@ impl Node {
                 fields.extend([field.clone(), self.packed.element()?]);
             }
         }
-        // The number of its elements, for those who read backwards.
+        // Skip the entry's count of elements, which is only for reading backwards.
         self.packed.integer()?;
         Some(Entry {
             is_deleted: flags & DELETED != 0,

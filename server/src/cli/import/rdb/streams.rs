@@ -51,7 +51,8 @@ impl Reader<'_> {
                 }
             }
         }
-        // Redis 7.0.0 could miscount, and later releases keep the count that they load.
+        // A wrong count is no damage: Redis 7.0.0 could miscount, and later releases keep the count
+        // that they load.
         if let Some(key) = self.key.as_ref().filter(|_| entries != counted) {
             (self.each)(Found::Remark(format!(
                 "the stream {key} counts {counted} entries, but holds {entries}. Its length here is {entries}"
@@ -71,7 +72,8 @@ impl Reader<'_> {
         }
         stream.groups = self.list(|reader| reader.group(format))?;
         if format >= Format::Producers {
-            // Two limits; each producer's name, and its ids with their entries; two counts.
+            // Skip two limits, each producer's name and ids, and two counts. In the layout for
+            // `pass`, `l` is a length, `s` a string, and a digit that many bytes.
             self.pass("ll")?;
             for _ in 0..self.length()? {
                 self.pass("s")?;
@@ -100,6 +102,7 @@ impl Reader<'_> {
 
         let consumers = self.list(|reader| {
             let name = reader.string()?;
+            // Skip when the consumer was last seen and, if stored, last active.
             reader.pass(if format >= Format::ActiveTime {
                 "88"
             } else {
@@ -114,6 +117,7 @@ impl Reader<'_> {
             Ok(name)
         })?;
         if format >= Format::Released {
+            // Skip the 16-byte ids of the entries that XNACK has released.
             self.counted(|reader| reader.pass("88"))?;
         }
 

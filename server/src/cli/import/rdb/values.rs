@@ -49,7 +49,8 @@ impl Reader<'_> {
                 reader.field(pair, (expires != -1).then_some(expires))
             }),
             _ if self.is_valkey => Err(self.unknown(kind)),
-            // The release candidates of Redis 7.4 don't store the earliest expiry.
+            // Types 22 and 23, of the release candidates of Redis 7.4, store absolute expiries. An
+            // `earliest` of 1 leaves those unchanged.
             22 => self.hash_with_expiries(1),
             23 => self.packed_hash_with_expiries(),
             24 => self
@@ -75,7 +76,8 @@ impl Reader<'_> {
         )
     }
 
-    /// Skips the items of `layout`, as `pass` does, and reports the key as unusable.
+    /// Skips the items of `layout`, and reports the key as unusable. In a layout, `l` is a length,
+    /// `s` a string, `m` a module's data, and a digit that many bytes.
     pub(super) fn leave_out(&mut self, layout: &str, why: &str) -> Result<()> {
         self.pass(layout)?;
         (self.each)(Found::Unusable(why.into()))
@@ -173,6 +175,8 @@ impl Reader<'_> {
             .ok_or_else(|| self.damage(UNPACKING))
     }
 
+    /// Reads a hash that stores only values. Its field names are in a template, which hashes share
+    /// from Redis 8.10 on.
     fn hash_of_template(
         &mut self,
         template: u64,

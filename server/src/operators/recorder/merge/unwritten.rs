@@ -12,8 +12,9 @@ const MANY_MESSAGES: usize = 8;
 const LONG_TIME: u64 = 250_000;
 
 impl Merger {
-    /// Marks a gap where a server has run on after its last record. A kill that has lost only a
-    /// moment stays a kill. After [`Merger::align`], and before any record is ordered.
+    /// Marks a gap where a server kept running after its last record. A kill that lost only the
+    /// last few steps is not marked. Call this after [`Merger::align`], and before any record is
+    /// ordered.
     pub fn mark_unwritten(&mut self) {
         let arrivals = self.unsent_arrivals();
         for (node, server) in &mut self.servers {
