@@ -12,10 +12,10 @@ use std::io::Write;
 /// The longest link that the page accepts, in characters.
 const MAX_CHARS: usize = 64 << 10;
 
-/// The link that opens a scenario at `at`.
+/// Returns the link that opens a scenario. `at` is the time and the number of the step to show.
 ///
 /// # Errors
-/// It is too long for a link.
+/// The scenario is too long for a link.
 pub fn link(page: &str, toml: &str, at: Option<(Instant, u64)>) -> Result<String> {
     let mut fragment = format!("#s1={}", packed(toml)?);
     if let Some((time, step)) = at {

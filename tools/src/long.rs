@@ -69,7 +69,7 @@ pub fn run(args: &LongArgs) -> Result<bool> {
     Ok(result.failure.is_none())
 }
 
-/// A memory figure of this process in bytes, on Linux.
+/// Reads a figure in bytes from Linux: `VmRSS:` is the resident memory, and `VmHWM:` its peak.
 fn memory(which: &str) -> Option<u64> {
     figure(&fs::read_to_string("/proc/self/status").ok()?, which)
 }

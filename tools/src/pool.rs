@@ -127,6 +127,7 @@ pub struct Tally {
     /// For each situation that came up: how many runs had it, and one of them.
     pub had: BTreeMap<String, (u64, Job)>,
     pub decisions: Decisions,
+    /// The earliest failed run, beginning with its index in the list of jobs.
     pub first: Option<(u64, Job, Problem, Box<Scenario>)>,
 }
 
@@ -184,6 +185,7 @@ pub fn run(
     let threads = threads.or_else(|| thread::available_parallelism().ok());
     let threads = threads.map_or(1, NonZeroUsize::get);
     let next = AtomicU64::new(0);
+    // The lowest index of a failed job. Earlier jobs still run, because one of them may fail too.
     let stop = AtomicU64::new(u64::MAX);
     let tally = Mutex::new(Tally::default());
 

@@ -39,7 +39,8 @@ fn refusals(file: &ScenarioFile) -> Vec<Warning> {
     refusals
 }
 
-/// The steps of the story whose moment never comes. `file` was read from `text`.
+/// Returns a warning for each step of the scenario's story, its guided tour in the page, that waits
+/// for a moment that never comes. `file` was read from `text`.
 pub fn missed_steps(file: &ScenarioFile, text: &str) -> Vec<Warning> {
     let story = file
         .story

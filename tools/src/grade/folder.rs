@@ -38,7 +38,8 @@ fn walk(folder: &Path, prefix: &str, exercise: Option<&Path>, found: &mut Found)
         let lower = own_name.to_string_lossy().to_lowercase();
         let is_of_system = lower.starts_with('.')
             || ["__macosx", "thumbs.db", "desktop.ini"].contains(&lower.as_str());
-        // A link could lead to the teacher's files or in a circle, and a pipe might never end.
+        // Take only real files and folders: a link could lead to the teacher's files or in a
+        // circle, and a pipe might never end.
         let kind = entry.file_type().ok();
         // Notepad adds `.txt`.
         let is_scenario = lower.trim_end_matches(".txt").ends_with(".toml");

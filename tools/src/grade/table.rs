@@ -88,6 +88,7 @@ fn aligned(table: &[Vec<String>]) -> Vec<String> {
     table.iter().map(line).collect()
 }
 
+/// Replaces tabs, line ends and the characters that control a terminal with spaces.
 fn one_line(text: &str) -> String {
     text.replace(|letter| letter == '\t' || is_command(letter), " ")
 }

@@ -42,7 +42,8 @@ pub fn read(text: &str) -> Result<Content<'_>> {
             continue;
         }
         let (map, after) = edn::read(rest).map_err(|error| {
-            // Where a bracket is missing, the parser notices it only later.
+            // The parser notices a missing bracket only at the end of the file, so point at the
+            // start of the map in that case.
             let ahead = error.ptr.filter(|_| error.code != Code::UnexpectedEOF);
             let place = items.place(ahead.unwrap_or(0));
             anyhow!("{place}: {}, in the map from line {line}", reason(&error))
@@ -80,6 +81,8 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
     let has = |name: &'static str| fields.contains_key(&Edn::Key(name.into()));
 
     let client = needed("process")?;
+    // Collect unknown fields that may be misnamed. The events of the nemesis, Jepsen's fault
+    // injector, are skipped later, so their fields don't matter.
     let mut meant = Vec::new();
     for (key, value) in fields {
         if client == "nemesis" || matches!(key, Edn::Key(key) if FIELDS.contains(&&**key)) {

@@ -65,6 +65,7 @@ impl<'a> Items<'a> {
     pub fn take_line(&mut self) -> &'a str {
         let line = self.rest.split('\n').next().unwrap_or_default();
         self.take(line.len());
+        // The opening bracket may still follow a skipped line.
         self.has_begun = self.closing.is_some();
         line
     }

@@ -85,7 +85,8 @@ pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<
                 answer.map(|answer| (time, answer))
             }
             Some((time, event)) if event.kind == "fail" => {
-                // Old logs have the error in the place of the value.
+                // Only a cas that failed without an error has compared the value. Old logs put the
+                // error in place of the pair of values.
                 let has_error = event.has_error || elements(&event.value).is_none();
                 let compared = pair.function == Function::Cas && !has_error;
                 if !compared || reading.failed_cas == FailedCas::NoEffect {

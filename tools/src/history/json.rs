@@ -101,6 +101,7 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
     let (mut calls, mut why) = (calls.to_vec(), None);
     for ((line, fields), call) in all.iter().zip(&mut calls) {
         let is_outcome = |name: &str| OUTCOMES.contains(&&*name.to_lowercase());
+        // The unknown fields that could stand for a missing `key`, `end` and `result`.
         let [mut keys, ends, mut results] = fields.optional().map(|(known, has)| {
             let together = &together;
             fields.further.0.iter().filter(move |(name, _)| {
@@ -115,7 +116,8 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
             call.key = shown(key);
         }
         let answer = |result: Option<&Value>| answer(&call.operation, result).ok();
-        // Redis counts the keys that it deletes, and some programs write each reply as a text.
+        // Returns the answer that a result stands for, if it says more than "done". It also accepts
+        // Redis's count of deleted keys, and numbers or booleans written as text.
         let telling = |result: &Value| {
             let plain = match (&call.operation, &*shown(result)) {
                 (Operation::Delete, count @ ("0" | "1")) => Value::Bool(count == "1"),

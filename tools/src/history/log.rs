@@ -24,7 +24,7 @@ pub fn has_events(text: &str) -> bool {
 }
 
 pub fn read(text: &str) -> Result<Content<'_>> {
-    // In a log, events without a logger are quotations in the report at its end.
+    // In a log, read only lines with a logger's name, because its final report quotes events again.
     let is_log = has_logged_events(text);
     let (mut events, mut notes) = (Vec::new(), Notes::default());
     for (number, line) in (1..).zip(text.lines()) {

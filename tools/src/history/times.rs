@@ -25,7 +25,8 @@ impl Time {
         let fraction = text.parse::<f64>().ok().filter(|it| it.is_finite());
         let date = |zone: &str| {
             let mut text = text.replace(',', ".") + zone;
-            // `%z` of strftime writes +0100.
+            // Add the colon that RFC 3339 needs to an offset like +0100, which strftime's `%z`
+            // writes.
             if let [.., b'+' | b'-', _, _, b'0'..=b'9', _] = text.as_bytes() {
                 text.insert(text.len() - 2, ':');
             }

@@ -14,8 +14,8 @@ pub struct Values {
     have_keys: bool,
     /// Whether values are texts: the history has appends, which the checker can do only with texts.
     pub are_texts: bool,
-    /// Whether values must be numbers: the history has `add`. Jepsen's tests of sets use that word
-    /// too.
+    /// Whether values must be numbers, because the history has `add`. This rejects Jepsen's tests
+    /// of sets, where `add` means something else.
     are_numbers: bool,
     /// Whether "" means no value. Porcupine's histories say `get` and `put`, and write "" for a key
     /// that is absent.
@@ -114,7 +114,8 @@ impl Values {
                 request.line
             )
         };
-        // A client may leave the request as it is, or put a word like "OK" in its place.
+        // An answer may repeat the request's value, or have a word like "OK". So only a different
+        // value of the same type contradicts the request.
         let is_other =
             mem::discriminant(sent) == mem::discriminant(got) && printed(sent) != printed(got);
         ensure!(
@@ -126,7 +127,8 @@ impl Values {
         Ok(match pair.function {
             Function::Get => {
                 let (other_key, found) = self.split(event)?;
-                // Such a request names keys in a way that is unknown here.
+                // A read whose request has a collection names keys in an unknown way. It is refused
+                // unless the answer has the same value.
                 let is_query = matches!(
                     asked,
                     Edn::Vector(_) | Edn::List(_) | Edn::Map(_) | Edn::Set(_) | Edn::Tagged(..)

@@ -49,6 +49,7 @@ pub struct Calm {
     first_applied: Option<u64>,
     first_elected: Option<u64>,
     leader: Option<Leader>,
+    /// The time until which the leader must stay. It is set once all servers follow that leader.
     watched_until: Option<u64>,
 }
 
@@ -164,6 +165,7 @@ impl Calm {
             return has_progressed.then_some(End::Passed);
         }
         if (has_progressed || !self.awaits_commands) && self.is_settled(servers) {
+            // This run has no unit yet, so the time that it took to settle stands in for one.
             self.watched_until = Some(now + WATCHED_UNITS * now.max(200));
         }
         None

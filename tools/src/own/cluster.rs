@@ -48,8 +48,8 @@ impl<'a> Cluster<'a> {
         }
         for node in 0..servers {
             let slot = &mut self.slots[node];
-            // Windows keeps the files that a reused process has open, so the next folder has
-            // another name.
+            // Replace a used folder by one with a new name, because Windows can't delete files that
+            // a reused process still has open.
             if slot.has_files() {
                 drop(slot.folder.take().map(fs::remove_dir_all));
             }

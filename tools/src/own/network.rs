@@ -33,14 +33,18 @@ pub struct Route {
 
 pub struct Network {
     seed: u64,
+    /// The time that the program needs to apply its first command without faults. Delays scale with
+    /// it.
     unit: u64,
+    /// When all faults end.
     until: u64,
     expected: Expected,
     /// By sender and receiver: the last arrival that later messages stay behind.
     last_arrival: [[u64; MAX_SERVERS]; MAX_SERVERS],
     cut_until: [[u64; MAX_SERVERS]; MAX_SERVERS],
     flaky_until: u64,
-    /// Delays and copies, each for the next message on its link.
+    /// The planned delays and copies, each for the next message on its link, with how late it
+    /// arrives.
     waiting: Vec<(Link, FaultKind, u64)>,
 }
 

@@ -174,6 +174,7 @@ impl Plan {
             let (kind, after) = (draw.one(&faults), is_triggered.then(|| draw.one(&triggers)));
             actions.push(draw.fault(kind, after));
         }
+        // In a quarter of the runs, a minority crashes for good during the second half.
         if choices.faults.contains(&FaultKind::Crash) && draw.rng.below(4) == 0 {
             let (at, on) = (
                 draw.rng.between(draw.until / 2, draw.until - 1),

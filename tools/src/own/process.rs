@@ -222,8 +222,8 @@ impl Process {
                 .min(most - line.len());
             line.extend(&arrived[..count]);
             self.output.consume(count);
-            // A program that tries to answer has started, so it needs no more time than for any
-            // step.
+            // Output that resembles an answer shows that the program has started, so cut the long
+            // timeout for a start down to that of a step.
             let (left, usual) = (&self.watched.ticks_left, ticks(SECONDS_FOR_STEP));
             if left.load(SeqCst) > usual && says_done(&String::from_utf8_lossy(line)) {
                 left.fetch_min(usual, SeqCst);
@@ -251,7 +251,7 @@ impl Process {
         if self.watched.has_hung.load(SeqCst) {
             return Silence::Hung;
         }
-        // The output closes just before the process has ended.
+        // The output closes just before the process ends, so wait about a second for its status.
         for _ in 0..1_000 {
             if let Some(status) = lock(&self.watched.tree).status() {
                 return Silence::Exited(Some(status));

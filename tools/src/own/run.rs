@@ -129,6 +129,7 @@ enum Event {
     Action(Action),
     /// A command is proposed to these servers or, if there are none, to all that may lead.
     Command(Vec<usize>),
+    /// A command is proposed after the faults have ended, to test for progress.
     CalmCommand,
 }
 
@@ -171,6 +172,8 @@ struct Running<'a, 'p> {
     seen: Seen,
 }
 
+/// Plays `plan` until the run passes or fails.
+///
 /// # Errors
 /// The program can't be started, or breaks the protocol.
 pub fn run(cluster: &mut Cluster, setup: &Setup, plan: Plan) -> Result<Run> {
@@ -295,7 +298,8 @@ impl Running<'_, '_> {
     }
 
     fn is_lost(&self, message: &InFlight) -> bool {
-        // A connection does not outlast its receiver.
+        // An ordered network is like TCP: a restart of the receiver loses the messages sent before
+        // it.
         let is_reset = self.setup.network == trace::Network::Ordered
             && message.sent < self.hosts[message.to].started;
         is_reset

@@ -147,6 +147,8 @@ fn with_one_delay(plan: &Plan) -> Vec<Plan> {
     };
     let (at, mut plans) = (plan.actions[place].at, Vec::new());
     for after in [Trigger::Election, Trigger::Append, Trigger::Commit].map(Some) {
+        // Try a short and a long delay, from the triggering server (offset 0) to the next one and
+        // back.
         for (on, span) in [
             ([0, 1], unit / 8),
             ([0, 1], unit),

@@ -59,8 +59,8 @@ impl Survey {
 
     fn of(args: &TestRaftArgs, first: &Run) -> Survey {
         let mut traits = first.traits;
-        // A program may leave out an empty `apply`. If its commit index never rises, it has nothing
-        // to apply.
+        // A program that never commits may omit `apply` only because it is empty. Assume the field,
+        // so that the check of progress runs and reports the problem.
         let never_commits = traits.fields.has(Field::Commit) && !first.seen.coverage.commits;
         if never_commits && first.failed.is_none() && !args.omits_check(Check::Progress) {
             traits.fields = traits.fields.with(Field::Apply);
@@ -134,7 +134,7 @@ fn without_notes(run: &Run) -> impl Iterator<Item = Line> {
         match &mut line.event {
             Event::Step(step) if step.is_idle() => return None,
             Event::Step(step) => step.notes.clear(),
-            // It may quote the server's folder.
+            // Ignore the text, which may quote the server's folder, and that differs between runs.
             Event::Failed(verdict) => verdict.says = None,
             Event::Fault(_) => {}
         }

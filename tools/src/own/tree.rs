@@ -42,7 +42,8 @@ impl Tree {
 
     pub fn kill(&mut self) {
         self.group = None;
-        // The program may have left the group. Both fail only if it has ended already.
+        // Dropping the group has killed its members, but the program may have left it. These two
+        // calls fail only if the program has ended already.
         drop(self.child.kill());
         drop(self.child.wait());
     }
@@ -83,7 +84,7 @@ mod system {
 
     impl Drop for AtEnd {
         fn drop(&mut self) {
-            // `wait` closes the shell's input first.
+            // `wait` closes the shell's input, which ends its `read` and so runs the script.
             drop(self.0.wait());
         }
     }
@@ -109,7 +110,7 @@ mod system {
     impl Folder {
         pub fn new() -> io::Result<Folder> {
             let folder = TempDir::with_prefix("test-raft-")?;
-            // A program may still write to it for a moment.
+            // Try twice, because a program may still write to the folder for a moment.
             let script = r#"rm -rf "$1" || { sleep 1; rm -rf "$1"; }"#;
             let _remover = AtEnd::new(script, folder.path().as_os_str())?;
             Ok(Folder { folder, _remover })
@@ -154,7 +155,8 @@ mod system {
             });
             let job = job()?;
             let child = command.spawn()?;
-            // It fails if the program has exited already, which its reader reports.
+            // This fails if the program has exited already, which is reported when its output is
+            // read.
             drop(job.assign_process(child.as_raw_handle() as isize));
             Ok((Group { _job: job }, child))
         }

@@ -87,7 +87,7 @@ fn jobs_that_fit(jobs: usize) -> usize {
     /// Three pipes for each server, and the folders that a job reads or removes.
     const FILES_PER_JOB: u64 = 3 * MAX_SERVERS as u64 + 5;
 
-    // The tool itself needs no more than another job.
+    // Count one more job for the files of the tool itself.
     let wanted = (jobs as u64)
         .saturating_add(1)
         .saturating_mul(FILES_PER_JOB);

@@ -48,6 +48,7 @@ pub fn summary(on: &[Check], fields: Fields, has_failed: bool) -> Value {
 pub fn not_covered(args: &TestRaftArgs, survey: &Survey, outcome: &Outcome) -> Vec<String> {
     let (seen, fields) = (&outcome.seen, survey.traits.fields);
     let mut gaps = seen.coverage.gaps();
+    // If no server took a snapshot, the last sentence is the one about snapshots.
     if let (Some(gap), Some(advice)) = (gaps.last_mut(), &survey.advice.snapshots)
         && !seen.coverage.takes_snapshot
     {

@@ -114,7 +114,8 @@ impl Running<'_, '_> {
                         .map(|at| at.saturating_sub(span).max(self.now + 1));
                 }
             }
-            // With fewer servers, both ends of a link may be the same.
+            // Skip a fault that lacks its servers. After shrinking, both ends of a link may be the
+            // same.
             _ => return Ok(()),
         }
         self.record_fault(kind, on, Some(span), None)

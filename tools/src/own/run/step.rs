@@ -101,6 +101,7 @@ impl Running<'_, '_> {
             let bytes = |body: &Option<Json>| body.as_ref().map_or(0, |body| body.text().len());
             self.budget.message_bytes += bytes(&body).max(bytes(&sent.body));
             sent.id = Some(self.budget.messages);
+            // The receiver gets the real body. The trace keeps the one for display.
             send.push(Sent { body, ..sent });
             step.send.push(sent);
         }
@@ -202,6 +203,8 @@ impl Running<'_, '_> {
             host.stored.clone_from(&answer.store);
         }
 
+        // A server that asks for no `wake` gets one anyway, a tick, every 5 to 25 ms. The inverted
+        // seed keeps this draw independent of the input's `random`.
         let tick = || self.now + rng_for(!self.plan.seed, &[self.now, node as u64]).between(5, 25);
         host.wake = Some(match (answer.wake, host.wake) {
             (Some(wake), _) => wake
@@ -209,7 +212,7 @@ impl Running<'_, '_> {
                 .div_ceil(1_000)
                 .saturating_sub(host.clock_ahead)
                 .max(self.now + 1),
-            // Messages don't put off a tick.
+            // Keep the pending tick, or a steady flow of messages would postpone it for ever.
             (None, Some(due)) if !host.has_timer && step.input != Input::Wake => due,
             (None, _) => tick(),
         });
