@@ -20,7 +20,8 @@ impl Background {
         let program = env::current_exe()?;
         let path = program.with_file_name(format!("{name}.log"));
         let log = File::create(&path)?;
-        // The `nice` of Git for Windows stays as a process, so `drop` would end only that.
+        // Use `nice` only on Unix. That of Git for Windows runs the command as its child, which
+        // `drop` would not kill.
         let nice = install::on_path(&["nice"]).filter(|_| cfg!(unix));
         let mut command = Command::new(nice.unwrap_or(program.clone()));
         if command.get_program() != program {

@@ -52,9 +52,10 @@ pub(crate) enum Packages {
 
 pub(crate) fn npm_packages(sh: &Shell, packages: Packages) -> Result<()> {
     let _installing = files::lock(sh, "npm")?;
-    // With `--prefix`, some versions of npm on Windows install the current folder instead.
+    // Change the folder, because with `--prefix` some versions of npm on Windows install the
+    // current one.
     let _in_www = sh.push_dir("www");
-    // `--omit` would remove what the tests have installed.
+    // Keep the tests' packages if they are installed, since `--omit` would remove them.
     let all = packages == Packages::All || sh.path_exists("node_modules/@playwright/test");
     let choice = if all { "--include=dev" } else { "--omit=dev" };
     Ok(cmd!(sh, "{NPM} install --no-save --no-audit --no-fund {choice}").run()?)
@@ -147,7 +148,7 @@ fn from_conda_forge(sh: &Shell, package: &str, folder: &str) -> Option<PathBuf> 
     let name = package.split_once('=').map_or(package, |(name, _)| name);
     let folder = sh.current_dir().join(TOOLS).join(folder);
     let program = folder.join("bin").join(name);
-    // The packages for Windows keep their programs in other folders.
+    // Install only on Unix, because the packages for Windows don't keep their programs in `bin`.
     if !program.exists() && cfg!(unix) && on_path(&["micromamba"]).is_some() {
         conda_create(sh, package, &folder).run().ok()?;
     }
@@ -167,7 +168,8 @@ pub(crate) fn windows_python(sh: &Shell) -> Result<PathBuf> {
     let folder = sh.current_dir().join(TOOLS).join("windows-python");
     if !folder.join("python.exe").exists() {
         let create = conda_create(sh, "python=3.12", &folder);
-        // Compiling its modules would run that Python.
+        // Pass `--no-pyc`, because compiling the modules would run a Windows program on this
+        // system.
         create.args(["--platform", "win-64", "--no-pyc"]).run()?;
     }
     Ok(folder)

@@ -66,8 +66,8 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
         let mut broken = Vec::new();
         for package in PACKAGES {
             let file = format!("{}.json", package.replace('-', "_"));
-            // Below 1.0, a higher second number counts as a major release, which may break
-            // anything.
+            // Force the rules of a minor release. Otherwise a step like 0.4 to 0.5 counts as major,
+            // and may break anything.
             let check = cmd!(sh, "{checker} semver-checks --release-type minor");
             let check = check.arg("--baseline-rustdoc").arg(old.join(&file));
             let check = check.arg("--current-rustdoc").arg(new.join(&file));

@@ -323,7 +323,7 @@ fn require_for_server_bench() -> Result<()> {
     if !has("--against") {
         require(&[&ETCD])?;
     }
-    // For the jobs of BullMQ.
+    // One load runs jobs of BullMQ, which is installed with the Redis clients.
     require(&[&NODE, &system::PYTHON])?;
     install::redis_clients(&in_project()?)
 }
@@ -351,7 +351,7 @@ fn delegate(package: &str, profile: &str, command: Option<String>, args: Argumen
         .args(["--package", package, "--"])
         .args(command)
         .args(args.finish())
-        // For the commands that the program tells its user to run next.
+        // This makes the program suggest `cargo xtask` commands, and link to the local page.
         .env("FLOTILLA_XTASK", "1")
         .status()?;
     exit(status.code().unwrap_or(1))

@@ -26,7 +26,8 @@ pub(crate) struct Options {
 
 /// Builds the site and serves it until Ctrl-C.
 pub(crate) fn run(sh: &Shell, options: &Options) -> Result<()> {
-    // Vite would report a port that is taken only after minutes of compiling.
+    // Test the port now, because Vite would report that it is taken only after minutes of
+    // compiling.
     if let Some(port) = options.port {
         let free = TcpListener::bind(("127.0.0.1", port));
         free.with_context(|| format!("can't serve on port {port}"))?;
@@ -50,7 +51,7 @@ pub(crate) fn run(sh: &Shell, options: &Options) -> Result<()> {
         }
     }
 
-    // `wait` would close the server's input.
+    // Hold the server's input open: `wait` would close it, and so stop the server.
     let _input = server.stdin.take();
     ensure!(
         server.wait()?.success(),
@@ -86,7 +87,7 @@ fn switch_to_published(sh: &Shell) -> Result<()> {
 
     let published = sh.current_dir().join(site::PUBLISHED);
     let mut names = files::below(&published)?;
-    // The page and its service worker come after the files that they name.
+    // Copy the assets first, so that a reload never gets a page whose files are still missing.
     names.sort_by_key(|name| !name.starts_with("assets/"));
     for name in names {
         files::update(sh, &published.join(&name), &Path::new(SITE).join(&name))?;

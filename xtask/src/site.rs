@@ -86,8 +86,8 @@ pub(crate) fn build_if_changed(sh: &Shell) -> Result<()> {
     build(sh)
 }
 
-/// Builds a site with the unoptimized core. A browser doesn't keep it for offline use, or the next
-/// load would still get this core.
+/// Builds a site with the unoptimized core. It turns the offline cache off, which would keep
+/// serving this core after the optimized one is ready.
 pub(crate) fn build_unoptimized(sh: &Shell, folder: &str) -> Result<()> {
     build_into(sh, Core::Unoptimized, folder)?;
     Ok(sh.write_file(format!("{folder}/sw.js"), NO_SERVICE_WORKER)?)
@@ -119,7 +119,7 @@ fn source_digest(sh: &Shell) -> Result<String> {
             false => names.push(top.to_owned()),
         }
     }
-    // Editors and file managers leave hidden files.
+    // Leave out the generated bindings, and the hidden files of editors and file managers.
     names.retain(|name| !name.contains("/.") && !Path::new(name).starts_with(BINDINGS));
 
     let mut hash = DefaultHasher::new();
@@ -134,7 +134,7 @@ fn source_digest(sh: &Shell) -> Result<String> {
 pub(crate) fn bindings(sh: &Shell, core: Core) -> Result<File> {
     install::wasm_target(sh)?;
     let (compiled, bindgen) = thread::scope(|scope| {
-        // The core is compiled meanwhile: for much of that time it keeps only one processor busy.
+        // Install the tools while the core compiles, which mostly keeps only one processor busy.
         let own = sh.clone();
         let tools = scope.spawn(move || {
             install::npm_packages(&own, Packages::ForBuilding)?;

@@ -29,7 +29,7 @@ pub(crate) const C_COMPILER: Need = Need {
     packages: &["gcc", "libc6-dev"],
     ubuntu_has_them: true,
     elsewhere: "install GCC or Clang, or set CC",
-    // Rust itself needs Visual Studio's tools on Windows, and they are not on the path.
+    // Assume a compiler on Windows: Rust itself needs Visual Studio's, which is not on the path.
     is_there: |_| cfg!(windows) || find("CC", &["cc"]).is_some(),
 };
 
@@ -53,7 +53,7 @@ pub(crate) const PYTHON: Need = Need {
     ubuntu_has_them: true,
     elsewhere: "get it from python.org",
     is_there: |sh| {
-        // Debian's Python has `venv` without the package, but not `ensurepip`.
+        // Import `ensurepip`, because on Debian `venv` can be imported even without `python3-venv`.
         let script = "import ensurepip, platform; print(platform.python_version())";
         let version = cmd!(sh, "python3 -c {script}").ignore_stderr().read();
         version.is_ok_and(|text| is_at_least(&text, [3, 10]))
@@ -94,7 +94,8 @@ pub(crate) const ETCD: Need = Need {
     is_there: |_| on_path(&["etcd"]).is_some(),
 };
 
-/// raft-rs brings its own `protoc` for all systems but one, and refuses releases after 21.
+/// The compiler for raft-rs's messages. raft-rs brings its own except on macOS with ARM, and
+/// refuses releases after 21.
 pub(crate) const PROTOC: Need = Need {
     name: "protoc 3, for raft-rs",
     packages: &[],

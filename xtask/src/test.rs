@@ -159,7 +159,7 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     system::require(sh, &plan.needs())?;
     install::wasm_target(sh)?;
     let mut background = start_background(plan)?;
-    // These are mostly downloads, while the processors compile.
+    // Installing is mostly downloading, so it overlaps well with the builds in the background.
     install_programs(sh, plan)?;
     let lack_of_browser = match plan.has("page-main").then(|| browser::choose(sh)) {
         Some(Err(error)) if plan.is_default() && env::var_os("CI").is_none() => Some(error),
@@ -267,7 +267,8 @@ fn clippy(sh: &Shell) -> Result<()> {
             "--package=flotilla-tests",
             "--all-targets",
         ],
-        // Without `mutants` and `directory`, which only this crate and `flotilla-types` look at.
+        // Check storage alone, to cover the code without the features `mutants` and `directory`.
+        // Only this crate and `flotilla-types` depend on them.
         &[&wasm, &profile, "--package=flotilla-storage"],
     ] {
         cmd!(sh, "cargo clippy --locked {options...} -- -D warnings").run()?;
@@ -277,7 +278,7 @@ fn clippy(sh: &Shell) -> Result<()> {
 
 /// Runs native tests with nextest, which lists the slowest ones, or else with Cargo.
 fn native_tests(sh: &Shell, targets: &[&str], filters: &[&str]) -> Result<()> {
-    // `.config/nextest.toml` says how many of the threads a test takes.
+    // Allow two threads for each processor. `.config/nextest.toml` says how many a test counts for.
     let threads = (2 * available_parallelism().map_or(1, NonZeroUsize::get)).to_string();
     let runner = match install::nextest(sh) {
         Some(nextest) => cmd!(sh, "{nextest} nextest run --test-threads {threads}"),
@@ -332,7 +333,7 @@ fn wasm_node(sh: &Shell) -> Result<()> {
 /// Runs `wasm-pack test` in the profile `dev`, which optimizes the core. Otherwise random runs take
 /// minutes, and a test can exceed the 30 s that ChromeDriver waits for a page.
 fn optimized_wasm(sh: &Shell, args: &[&str], filter: &[&str]) -> Result<()> {
-    // In the usual folder, Cargo would wait for the native build, which has the same profile.
+    // Use another target folder, or Cargo would wait for the lock of the native build.
     let target = sh.current_dir().join("target/wasm-tests");
     let test = install::wasm_pack(sh)?.env("CARGO_TARGET_DIR", target);
 

@@ -59,7 +59,7 @@ fn build(sh: &Shell, target: &Path) -> Result<PathBuf> {
     if install::on_path(&["rustup"]).is_some() {
         cmd!(sh, "rustup target add {TARGET}").run()?;
     }
-    // Not the profile `dev`, which optimizes the core.
+    // Use `quick` without optimization, because the profile `dev` takes time to optimize the core.
     let flags = ["--locked", "--profile", "quick", "--target", TARGET];
     // One at a time, or the server would get the known bugs, which are a feature that the tools
     // switch on.
@@ -101,8 +101,8 @@ impl Drop for Wine<'_> {
 }
 
 fn dev_command(sh: &Shell, port: u16) -> Result<Cmd<'_>> {
-    // `dev` locks and unlocks these files if they exist, and Wine 8 fails at Rust's way of
-    // unlocking.
+    // Remove the lock files: `dev` would lock and unlock them, and Rust's way of unlocking fails in
+    // Wine 8.
     for node in 1..=3 {
         sh.remove_path(format!("flotilla-data/n{node}/LOCK"))?;
     }
@@ -114,7 +114,7 @@ fn kill_dev(sh: &Shell, dev: Running, port: u16) -> Result<()> {
     let is_closed = |port| TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err();
     let have_ended = || (port..port + 3).all(is_closed);
     wait_until("the servers have ended with `dev`", have_ended)?;
-    // They close their files a moment after their ports.
+    // Wait for the processes too, because they close their files a moment after their ports.
     Ok(cmd!(sh, "wineserver --wait").run()?)
 }
 
@@ -129,7 +129,7 @@ fn wait_for_data(port: u16) -> Result<()> {
 /// trials look for.
 fn try_dev(sh: &Shell) -> Result<()> {
     let port = free_port()?;
-    // With any page, `dev` takes the requests of the page's buttons.
+    // An empty page is enough to make `dev` accept the requests of the page's buttons.
     sh.write_file("page/index.html", "")?;
     let dev = Running::start(dev_command(sh, port)?.args(["--page", "page"]))?;
     let process = dev.wait_for("n2 | is process ")?;
@@ -141,7 +141,7 @@ fn try_dev(sh: &Shell) -> Result<()> {
     let script = "return select(2, pcall(error, 'caught', 0))";
     ask_redis(port, &format!("EVAL \"{script}\" 0"), "$6\r\ncaught")?;
 
-    // Task Manager gives the exit code 1, and Wine's `taskkill` gives 0.
+    // Kill n2 with exit code 1, as Task Manager does. Wine's `taskkill` would give 0.
     let kill = format!(
         "from _winapi import *; TerminateProcess(OpenProcess(PROCESS_ALL_ACCESS, 0, {process}), 1)"
     );
@@ -160,7 +160,7 @@ fn try_pause(page: &str, port: u16) -> Result<()> {
     let click = |button| {
         let request =
             format!("POST /live/{token}/{button}/1 HTTP/1.0\r\nHost: localhost:{page}\r\n\r\n");
-        // A refusal would have a text.
+        // Expect an empty body, which means success.
         ask(page.parse()?, &request, "\r\n\r\n")
     };
     let is_silent = || -> Result<bool> {
