@@ -110,7 +110,7 @@ impl Raft {
     /// handled all the same.
     fn reject_stale(&mut self, from: NodeId, message: &Message, out: &mut Output) -> bool {
         match message {
-            // The vote rule reports these.
+            // The rule for votes refuses these requests itself, and reports why.
             Message::VoteRequest(_) | Message::PreVoteRequest(_) => return false,
             // A voter may be in an older term than the server that asks for its pre-vote.
             Message::PreVoteResponse(_) => return false,

@@ -132,7 +132,8 @@ impl Raft {
             Durability::recovered(log.last().index)
         };
 
-        // The run before may have heard from a leader just before it ended.
+        // The run before may have heard from a leader just before it ended. That leader's lease
+        // relies on this server not voting for an election timeout, so a restart waits as long.
         let wait = if is_new {
             Duration::ZERO
         } else {

@@ -23,7 +23,8 @@ impl ClockRate {
     /// Whether two clocks that both stay within `drift_ppm` of true time can differ this much.
     #[must_use]
     pub fn is_within(self, drift_ppm: u64) -> bool {
-        // No clock runs slower than not at all.
+        // At worst, one clock runs at 1 + drift and the other at 1 - drift. The drift is capped
+        // below 100%, so that the divisor stays positive.
         let drift = drift_ppm.min(999_999).cast_signed();
         let apart = 2 * drift * 1_000_000 / (1_000_000 - drift);
         self.low_ppm <= apart && self.high_ppm >= -apart

@@ -124,7 +124,7 @@ impl Raft {
         };
 
         // At level 1, the answer to a heartbeat waits for the follower's disk, which looks like a
-        // slow link.
+        // slow link. So the window's size in bytes is ignored there.
         match self.level {
             Level::ONE => limits,
             _ => self.flow_policy().limits(limits, window),

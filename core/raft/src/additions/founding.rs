@@ -1,9 +1,11 @@
-//! How a follower replaces entries that stem from another **founding** of its cluster.
+//! How a follower replaces entries that stem from another **founding** of its cluster: another time
+//! at which the same servers began a log from empty disks.
 //!
-//! Log Matching holds within one cluster. If its servers begin anew with empty disks, they use the
-//! same terms and indexes for other entries. So a host may put a unique name into the first entry,
-//! and compare its own with the leader's. If they differ, it marks this server's entries as
-//! **foreign**, and they conflict with the leader's even where the terms are equal.
+//! Raft assumes that entries with the same index and term are equal (Log Matching). But each
+//! founding counts both from 1, and uses them for other entries. So a host may put a unique name
+//! into the first entry, and compare this server's name with the leader's. If they differ, it marks
+//! this server's entries as **foreign**, and they conflict with the leader's even where the terms
+//! are equal.
 
 use crate::rules::Merge;
 use crate::{AppendRefusal, Conflict, Entry, Fit, Payload, Raft};
@@ -17,8 +19,9 @@ impl Raft {
         self.founding_command = Some(command);
     }
 
-    /// Marks the entries from `index` on as foreign: the leader whose message comes next has others
-    /// there, whatever their terms. They must not be committed here.
+    /// Marks this server's entries from `index` on as foreign, or removes the mark with `None`. The
+    /// host calls this before it passes on a leader's message. `index` must be above this server's
+    /// commit index, because committed entries are never replaced.
     pub fn set_foreign_from(&mut self, index: Option<Index>) {
         self.foreign_from = index;
     }
@@ -41,14 +44,17 @@ impl Raft {
     /// it compares only terms.
     pub(crate) fn check_founding(&self, previous: Position) -> Result<(), AppendRefusal> {
         if self.is_foreign(previous.index) {
+            // This refusal is used only if `rules::append` saw no conflict, so it names the
+            // leader's term as the one that this log holds.
             let held = previous.term;
             return Err(AppendRefusal::TermConflict { previous, held });
         }
         Ok(())
     }
 
-    /// Describes a rejection that only a foreign entry has caused. Equal terms would mislead the
-    /// leader, so it is told that the log ends before the foreign entries.
+    /// Describes a rejection that only a foreign entry has caused. The leader searches for a match
+    /// by terms, and would take the foreign entries for its own. So it is told that the log ends
+    /// before them.
     pub(crate) fn foreign_conflict(&self, previous: Position) -> Option<Conflict> {
         let first_foreign = self.foreign_from.filter(|from| *from <= previous.index)?;
         let conflict = Conflict {
@@ -62,6 +68,7 @@ impl Raft {
     /// Corrects the answer of `rules::merge`, which compares only terms, so that foreign entries
     /// are replaced too.
     pub(crate) fn replace_foreign(&self, merge: Merge, entries: &[Entry]) -> Merge {
+        // `merge` keeps the entries before `merge.first()`. Replace from the first foreign one.
         let sent = entries.iter().map(|entry| entry.position);
         let mut kept = sent.take_while(|sent| Some(*sent) != merge.first());
         let foreign = kept.find(|kept| self.is_foreign(kept.index));

@@ -41,7 +41,8 @@ impl Raft {
         let stored = self.durable_last().min(self.commit);
         self.for_each_follower(|raft, follower, link| {
             // Entries from memory follow only once the reads are acknowledged, and meanwhile
-            // further ones leave memory. So the reads go on through what is stored now.
+            // further ones leave memory. To let the follower catch up, the reads therefore continue
+            // up to the last entry that is stored and committed now.
             let is_on_disk = (first..=disk_only).contains(&follower.next);
             if is_on_disk {
                 link.read_until = stored;

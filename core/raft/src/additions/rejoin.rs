@@ -171,8 +171,8 @@ impl Raft {
     pub fn too_many_votes_on_hold_besides(&self, has_vote: &dyn Fn(NodeId) -> bool) -> bool {
         let mut on_hold = self.votes_on_hold();
         if !self.release.has(FormerBehavior::OutdatedVotesOnHold) {
-            // A server that lost its log can't judge others by it. One that has a leader will learn
-            // from that.
+            // Two kinds of servers judge only their own vote: one that lost its log, which then
+            // says nothing about the others, and a follower, whose leader will update its log.
             let follows = self.recent_leader().is_some_and(|leader| leader != self.id);
             let judges_others = !follows && !self.is_vote_on_hold();
             on_hold.retain(|node| *node == self.id || (judges_others && !has_vote(*node)));
@@ -273,7 +273,7 @@ impl Raft {
 
     /// Forgets how far a follower's log matches. What an older incarnation acknowledged says
     /// nothing about the new one, which would never get those entries again. Safety doesn't need
-    /// this: they are committed before the vote is restored.
+    /// this: those entries are committed before the vote is restored.
     fn reset_progress(&mut self, now: Instant, node: NodeId) {
         let next = self.log.last().index.next();
         let Role::Leader(leader) = &mut self.role else {

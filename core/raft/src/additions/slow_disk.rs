@@ -102,8 +102,9 @@ impl Raft {
                 .max(std::mem::take(&mut self.vote_times.late))
                 .0;
             let took = took.min(MAX_TIMEOUTS * self.config.election_timeout_max.0);
-            // A voter may first finish another write. Candidates that begin within one write of
-            // each other split the vote, so the range grows too.
+            // A voter may first finish another write, so wait for at least two. Candidates that
+            // begin within one write of each other split the vote, so the random part spans four
+            // more writes.
             let more = self.rng.between(2 * took, 6 * took);
             candidate.timer.fires_at = candidate.timer.fires_at + Duration(more);
             self.vote_times.asked = Some((self.term, now));

@@ -66,7 +66,7 @@ impl Raft {
         out: &mut Output,
     ) -> (NodeId, Message) {
         let mutant = KnownBug::StaleDiskAcknowledgement;
-        // The entries on disk may be another leader's by now.
+        // This is wrong because the acknowledged entries may differ from the present leader's.
         if self.has_mutant(mutant)
             && let Message::AppendResponse(response) = &mut message
             && let Some(leader) = self.leader()

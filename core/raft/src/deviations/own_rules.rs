@@ -183,7 +183,7 @@ impl Raft {
         let me = self.leading()?;
         let quorum = me.voters;
         let stored = self.counted_copies();
-        // Raft commits an entry by itself if it does so when no later entry is stored anywhere.
+        // Ask Raft's rule about one entry alone, by hiding all copies of later entries.
         let raft_commits = |index: Index| {
             let answer = rules::leader_commit(&me, |node| stored(node).min(index));
             matches!(answer, Commit::UpTo(upto) if upto == index)

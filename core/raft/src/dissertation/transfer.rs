@@ -120,7 +120,8 @@ impl Raft {
             && let Some(hand_over) = &mut leader.hand_over
             && self.commit < self.log.last().index
         {
-            // On a full link, the successor may be some messages behind the majority.
+            // On a full link, the successor may be some messages behind the majority, so it gets
+            // four more round trips.
             let link = self.flow.links.get(hand_over.to);
             let round_trip = link.map_or(Duration::ZERO, |link| link.window.latest());
             let timeout = self.config.transfer_timeout;

@@ -39,7 +39,8 @@ impl Raft {
     /// entries follow it.
     pub(crate) fn first_trailing(&self, covered: Index) -> Index {
         let first = Index(covered.0.saturating_sub(self.config.trailing_entries));
-        // The disk keeps the entries since the snapshot before the newest.
+        // The disk keeps only the entries after the previous snapshot, which is still
+        // `self.snapshot` here. So the trailing entries can't reach back further.
         let newest = self
             .snapshot
             .as_ref()

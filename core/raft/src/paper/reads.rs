@@ -113,7 +113,8 @@ impl Raft {
             return self.answer_reader(reader, self.commit, out);
         }
 
-        // A round that is under way began before this read, and proves nothing about it.
+        // A round that is under way began before this read, and proves nothing about it. So the
+        // read waits for the next round, unless a known bug is on.
         if let Some(readers) = self.bug_joining_round(out) {
             return readers.push(reader);
         }
@@ -290,8 +291,8 @@ impl Raft {
         response: &ReadIndexResponse,
         out: &mut Output,
     ) {
-        // The leader wrote the entries of its term, so the log matches up to there. The read need
-        // not wait for the next heartbeat.
+        // If this log has an entry of the leader's term at the read index, both logs match up to
+        // there. So commit it now, and the read need not wait for the next heartbeat.
         if let Some(commit) = response.index
             && self.level > Level::ONE
             && self.log.term_at(commit) == Some(response.term)

@@ -323,7 +323,8 @@ impl Raft {
                         });
                     }
                 }
-                // Each heartbeat that followed the earlier snapshot gets this answer.
+                // The follower repeats for each heartbeat that it has installed an earlier
+                // snapshot. That must not end the transfer of the newer one, which it needs too.
                 SnapshotOutcome::Installed { matched }
                     if !is_current && matched < base && due.is_some() => {}
                 SnapshotOutcome::Installed { matched } if matched <= last => {
