@@ -1,8 +1,9 @@
 //! Whether a server with an empty folder may found a cluster, and who the first voters are.
 //!
-//! It may once every listed server has said that its log is empty. Whatever an earlier life of this
-//! server helped to commit is also in another log, unless a majority has lost its data. If any
-//! server has entries, this one joins as a server that has lost its data, or as a future member.
+//! It may do so once every server that its settings list has reported an empty log. Whatever an
+//! earlier life of this server helped to commit is also in another log, unless a majority has lost
+//! its data. If any server has entries, this one joins as a server that has lost its data, or as a
+//! future member.
 //!
 //! All of this comes before the first entry. `founding.rs` continues from there.
 
@@ -53,7 +54,8 @@ impl Bootstrap {
         self.missing.remove(&from);
     }
 
-    /// Notes that a server of release 0.1.0 has answered. That release does not bootstrap.
+    /// Notes that a server of release 0.1.0 has answered. That release never waits for reports, so
+    /// its cluster exists already.
     pub fn on_first_release(&mut self) {
         self.cluster_exists = true;
     }

@@ -91,6 +91,8 @@ impl CacheOverrides {
 fn changed(config: &Config, changes: &[(String, String)]) -> ClusterSettings {
     let own = ClusterSettings::from(config.clone());
     let mut changes = changes.to_vec();
+    // A policy of a later level counts only while `config` names its substitute for lower levels,
+    // as `volatile-ttl` is for `volatile-lru`.
     changes.retain(|change| {
         later_policy(slice::from_ref(change)).is_none_or(|policy| policy.nearest() == config.policy)
     });

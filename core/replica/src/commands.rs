@@ -60,7 +60,8 @@ impl Replica {
         expired_by: LogTime,
     ) -> Found {
         let engine = self.scripts.as_deref();
-        // A recording tells the runs of a script apart by their seeds.
+        // A recording tells the runs of a script apart by their seeds, so the seed also depends on
+        // the server and on how far it has applied.
         let seed = match self.level() >= Level::THREE {
             true => StableHash::of(now.0)
                 .number(self.shared.applied.index.0)

@@ -42,7 +42,8 @@ impl DiskStall {
             return false;
         }
         match self.log.number {
-            // On slow disks, storing one probe would otherwise cause the next.
+            // Don't probe if the slow write only stores the previous probe. Otherwise, on slow
+            // disks, each probe would cause the next.
             Some(write) => self.former.probe.is_none_or(|probe| {
                 probe.index < last || probe.during.number.is_none_or(|during| during == write)
             }),
@@ -76,8 +77,8 @@ impl Replica {
         self.judge_probe(out);
         let shared = &mut self.shared;
         if self.disk_stall.former.is_slower {
-            // A transfer that runs out of time is repeated before any write can make it longer. It
-            // is refused while one runs.
+            // Try in every step, so that a transfer that timed out begins again before new writes
+            // are accepted. The refusal while one is in progress is harmless.
             let _ = shared.raft.begin_transfer(now, None, &mut shared.output);
             return;
         }
@@ -99,7 +100,7 @@ impl Replica {
                     mutant,
                     effect: BugEffect::StalledDiskIgnored,
                 });
-                // No commit reaches it, so this is reported once.
+                // Record a probe that is never committed, so that the bug is reported only once.
                 let index = Index(u64::MAX);
                 let is_committed = false;
                 self.disk_stall.former.probe = Some(Probe {

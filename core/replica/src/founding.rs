@@ -114,6 +114,7 @@ pub(super) struct Foundings {
 impl Foundings {
     pub(super) fn new(seed: u64, in_log: Option<FoundingEntry>) -> Foundings {
         Foundings {
+            // The added number only sets this hash apart from others of the same seed.
             drawn: StableHash::of(seed).number(u64::MAX).finish()
                 & !(OF_CLUSTER | IS_FIRST | BINDS),
             in_log,
@@ -143,7 +144,8 @@ fn founding_at(
     founding
 }
 
-/// Makes the founding for a given log. It is the same on all servers of the cluster.
+/// Makes the founding for a log that a scenario prescribes (`given_log.rs`). It is the same on all
+/// servers of the cluster.
 pub(super) fn given_founding(setup: &Setup) -> Founding {
     let cluster = setup.member.cluster;
     let id = part_of(cluster) | Foundings::new(cluster.0, None).drawn | IS_FIRST;
@@ -302,7 +304,8 @@ impl Shared {
             return false;
         }
 
-        // It may only be behind. Then the rules of Raft refuse it, and tell it so.
+        // The sender may only be behind. Pass on its requests only if Raft is sure to refuse them,
+        // for an outdated log or term. Other messages pass.
         let last = self.raft.log().last();
         match message {
             Message::PreVoteRequest(request) => request.last < last,

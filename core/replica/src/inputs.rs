@@ -65,8 +65,9 @@ impl Inputs {
 }
 
 /// Clears the round of a heartbeat that overtakes waiting pieces. If its answer named the round,
-/// the leader would send the pieces again, and the copies would fill the memory. Released leaders
-/// know no answer that says that pieces wait, and round 0 confirms nothing.
+/// the leader would send the pieces again, and the copies would fill the memory. Leaders of earlier
+/// releases have no answer for "the pieces are queued", so the answer names round 0, from which a
+/// leader concludes nothing.
 fn forget_round(input: &mut Input) {
     if let Input::Message(envelope) = input
         && let Message::SnapshotRequest(heartbeat) = &mut envelope.message

@@ -16,7 +16,7 @@ use flotilla_types::{Duration, Index, Instant, Level, Position};
 use serde::{Deserialize, Serialize};
 
 /// From level 3 on, the commit index waits this long for a write that takes it along, and then gets
-/// one of its own. The rest of a second is for the sync.
+/// one of its own. That leaves 250 ms for the sync, so that the index is durable within a second.
 const COMMIT_WAITS: Duration = Duration::millis(750);
 
 /// The most snapshots on the disk: the two that are kept, and two that are to replace them.
@@ -205,7 +205,7 @@ impl Replica {
         }
 
         let queue = &mut self.shared.log_queue;
-        // The clock may have jumped back.
+        // Start the wait. If the clock has jumped back, move its start back to now.
         queue.commit_waits_since = Some(queue.commit_waits_since.map_or(now, |it| it.min(now)));
         if queue.commit_due().is_some_and(|due| due <= now) {
             queue.record_commit(commit);

@@ -24,7 +24,8 @@ pub(super) fn recover(
         incarnation: member.incarnation,
     };
 
-    // A host for level 1 may expect the events of all entries.
+    // Entries that are applied from the disk report no events. A host for level 1 may expect those,
+    // so it loads the whole log.
     let in_parts = config.level > Level::ONE && !member.mutants.any();
     let bytes = if in_parts {
         config.raft.memory_bytes

@@ -134,7 +134,7 @@ impl Replica {
                 && (on_hold.contains(&node) || order.unreachable.contains(&node) || !answers(node))
         };
 
-        // Raft lets new voters catch up first.
+        // Only present voters can count as missing: a new one gets its vote once it has caught up.
         let mut staying = voters.clone();
         staying.retain(|node| self.shared.raft.membership().is_voter(*node));
         let missing = order.impaired.missing(&staying, is_silent);
@@ -159,8 +159,8 @@ impl Replica {
         let wanted = membership.wanted.as_ref().map(|wanted| &wanted.voters);
         let waiting = Vec::from_iter(membership.learners_to_promote());
         if !waiting.is_empty() && !self.shared.release.has(FormerBehavior::OrdersMerge) {
-            // To remove those that an order still waits for cancels all of it, also what it would
-            // remove.
+            // While an earlier order waits for its learners, the only order allowed is to remove
+            // exactly those. That cancels the whole earlier order, including its removals.
             let cancels = order.add.is_empty()
                 && waiting.iter().all(|node| order.remove.contains(node))
                 && order.remove.iter().all(|node| waiting.contains(node));

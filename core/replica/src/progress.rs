@@ -189,6 +189,7 @@ impl Waits {
     fn longest(&self, by: impl Fn(&Wait) -> Duration) -> Option<(Work, Duration)> {
         let waits = OF_LEADER.into_iter().zip(&self.all);
         let waits = waits.filter_map(|(work, wait)| Some((work, by(wait.as_ref()?))));
+        // Reversed, so that the first of equally long waits wins.
         waits.rev().max_by_key(|(_, time)| *time)
     }
 
@@ -245,7 +246,8 @@ impl Replica {
         if matches!(raft.role(), Role::Leader(leader) if leader.progress.iter().any(is_needed))
             && progress.is_working
         {
-            // The follower's answers wait behind a large message, or for a long command.
+            // The follower's answers wait behind a large message, or for a long command. That is no
+            // stall, so it counts as progress of all work that needs those answers.
             for work in [Work::Committing, Work::LearningTime, Work::Reads] {
                 self.waits.on_progress(work);
             }
@@ -254,7 +256,8 @@ impl Replica {
         let peer = self.waits.peers.get_or_default(from);
         peer.on_slow_write(progress.slow_write);
         if progress.stalled_for > Duration::ZERO {
-            // The first report after a link was mended may tell of a stall that is just ending.
+            // The first report after a link was mended may tell of a stall that is just ending. So
+            // it counts as at most `STALL`, and later reports add only the time between them.
             let heard = (peer.present_stall()).map_or(STALL, |it| it.lasting + it.reported_ago);
             let stall = peer.stall.get_or_insert_default();
             stall.lasting = progress.stalled_for.min(peer.able_for).min(heard);
@@ -297,7 +300,7 @@ impl Replica {
         }
         self.waits.looked_at = now;
 
-        // A longer span was a pause, or a long command.
+        // Cap the span, so that a pause or a long command does not count as a stall.
         let span = span.min(LOOK_EVERY + self.shared.config.raft.election_timeout_max);
         let waits = &mut self.waits;
         waits.peers.values_mut().for_each(|it| it.advance(span));
@@ -423,7 +426,8 @@ impl Replica {
 
             wait.age = wait.age + span;
             let has_moved = std::mem::take(&mut wait.has_moved) || wait.mark != mark;
-            // Requests wait for the entries before them, and these are judged themselves.
+            // A request's wait doesn't count while entries ahead of it are unfinished, because
+            // `Storing` and `Committing` measure that time already.
             let is_request = !matches!(work, Work::Storing | Work::Committing);
             if has_moved && is_request {
                 wait.behind = last;
@@ -466,7 +470,7 @@ impl Replica {
 
         let voters = &self.shared.raft.membership().voters;
         let to = able.iter().copied().rfind(|node| voters.contains(node));
-        // If it is refused, the next step ends the leadership.
+        // A refusal needs no handling: with `is_leaving`, the leader steps down in the next step.
         let _ = (self.shared.raft).begin_transfer(now, to, &mut self.shared.output);
     }
 
@@ -492,7 +496,7 @@ impl Replica {
         if stays {
             let effect = BugEffect::StalledDiskIgnored;
             out.events.push(Event::KnownBug { mutant, effect });
-            // The next look would report it again.
+            // Reset the waits, or the next check would report the bug again.
             (self.waits.all.iter_mut().flatten()).for_each(|it| it.counted = Duration::ZERO);
         }
         stays

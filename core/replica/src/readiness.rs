@@ -97,7 +97,7 @@ impl Readiness {
     #[doc(hidden)]
     pub fn on_long_step(&mut self, began: Instant, ended: Instant) {
         self.long_step = Some((began, ended));
-        // The reports that have waited use up one half at once.
+        // Allow twice the missed reports: they are still queued, and each lowers the slack by one.
         let missed_reports = (ended.since(began).0 / PeerReport::PAUSE.0) as usize;
         self.slack = self.slack.max(2 * missed_reports);
     }
@@ -142,7 +142,8 @@ impl Readiness {
             false => metrics.leader.is_none() || metrics.leaderless_for.is_some(),
         };
 
-        // A leader of release 0.1.0 sends no reports.
+        // A leader of release 0.1.0 sends no reports, so at level 1 a follower is ready without
+        // any.
         let without_reports = (replica.level() == Level::ONE).then_some(Index::ZERO);
         let needed = match replica.raft().role() {
             // A leader answers no request before it has applied the first entry of its term.

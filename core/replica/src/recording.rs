@@ -90,6 +90,7 @@ pub fn header(file: &[u8]) -> Result<(Header, usize), RecordingError> {
                 next,
             ))
         }
+        // The signatures of gzip, zstd and zip.
         (_, [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..] | [b'P', b'K', ..]) => {
             Err(RecordingError::Compressed)
         }

@@ -95,7 +95,7 @@ impl Replica {
         let founded = self.shared.founded.as_ref();
 
         // A server that has not reached the cluster's level yet does not know which of its defaults
-        // count.
+        // count, so its settings are left out.
         let has_overrides = self.shared.overrides.apply_at(self.level());
         let said = self.status.settings(self.shared.member.node);
         let expected = (has_overrides, self.level() >= Level::FOUR);
@@ -111,7 +111,7 @@ impl Replica {
     /// each run, when the server has applied all that its leader had committed.
     pub(super) fn report_own_settings(&self, out: &mut Effects) {
         let used = self.shared.cache.settings().named();
-        // A backup may have brought the defaults of a new cluster.
+        // A backup may have brought the defaults of a new cluster, so those are not reported.
         let as_new = self
             .shared
             .overrides

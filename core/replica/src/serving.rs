@@ -38,7 +38,8 @@ impl Replica {
                 }
             }
             RequestBody::Read { query, consistency } => {
-                // Replicated limits may be outdated here until the read is confirmed.
+                // Replicated limits may be outdated here until the read is confirmed. So only level
+                // 1, where limits are local, refuses now. Otherwise `answer_read` checks them.
                 let refusal = self.shared.cache.config().query_refusal(&query);
                 if let Some(refusal) = refusal.filter(|_| self.level() == Level::ONE) {
                     let refused = Outcome::Refused(refusal);
@@ -263,6 +264,8 @@ impl Replica {
     ) {
         let index = self.shared.applied.index;
         let time = self.log_time(now);
+        // A stale read can't wait for the log to expire keys, so from level 2 on it hides those
+        // that have expired by this server's time. `LogTime::ZERO` hides none.
         let is_stale = staleness.is_some() && self.shared.founded.is_some();
         let found = match (self.shared.cache.config().query_refusal(&query), &query) {
             (Some(refusal), _) => Err(refusal),

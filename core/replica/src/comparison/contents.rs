@@ -61,8 +61,8 @@ pub(crate) struct Contents {
 #[derive(Clone, Debug)]
 struct Reading {
     contents: FrozenContents,
-    /// [`AppliedDigest::entries`] at the round's entry. A server with other entries must not be
-    /// repaired.
+    /// [`AppliedDigest::entries`] at the round's entry. It lets the leader tell wrong contents,
+    /// which a snapshot repairs, from a different log, which stops the server.
     entries: u64,
     /// [`Cache::memory_written`] at that entry, and the value at which the server gives up.
     written_before: u64,

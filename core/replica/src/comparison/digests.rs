@@ -35,7 +35,8 @@ pub(crate) enum Verdict {
 
 impl Digests {
     /// Begins with the leader's own digest: a repair copies the leader's data, so without it there
-    /// is no verdict. These digests wait for missing ones without a limit.
+    /// is no verdict. Each call resets `undecided`, so `UNDECIDED_ROUNDS` never ends the wait for
+    /// missing digests.
     pub(super) fn beginning_with(leader: NodeId, own: Option<(Index, AppliedDigest)>) -> Digests {
         let mut digests = Digests::default();
         if let Some((index, digest)) = own {

@@ -5,9 +5,10 @@
 //! data aside and takes that majority's snapshot. In all other cases a person must decide, so the
 //! server stops.
 //!
-//! It doesn't know how digests and verdicts travel (`status/`), and neither proposes an entry nor
-//! takes a snapshot itself. Start with [`Comparison::judge`]. `digests.rs` finds the verdicts.
-//! `contents.rs` adds digests of what the caches contain, which are judged in the same way.
+//! This module doesn't know how digests and verdicts travel (`status/`), and neither proposes an
+//! entry nor takes a snapshot itself. Start with [`Comparison::judge`]. `digests.rs` finds the
+//! verdicts. `contents.rs` adds digests of what the caches contain, which are judged in the same
+//! way.
 
 mod contents;
 mod digests;
@@ -144,6 +145,8 @@ impl Comparison {
         let index = digests.index;
 
         let is_repair = |(_, verdict): &(NodeId, Verdict)| *verdict == Verdict::OtherResults;
+        // If the leader itself differs, tell the servers that are right: one of them will lead
+        // next, and must have a snapshot for the repair.
         if own.is_some() {
             let others = digests.of.keys().filter(|node| **node != id);
             let right = others.filter(|node| verdicts.iter().all(|(odd, _)| odd != *node));

@@ -1,10 +1,10 @@
 //! What a server adds to the cache's policy of eviction: the reads that no entry shows, and what
 //! the leader learns.
 //!
-//! It evicts nothing: the cache does, on all servers alike. It doesn't know how reports travel
-//! (`status/`), and proposes no entry itself. Start with [`Eviction::record_use`]. `read_digest.rs`
-//! gets reads into the log. For the learned policy, the leader chooses parameters in `learning.rs`,
-//! or asks a model in `model_service.rs`.
+//! This module evicts nothing: the cache does, on all servers alike. It doesn't know how reports
+//! travel (`status/`), and proposes no entry itself. Start with [`Eviction::record_use`].
+//! `read_digest.rs` gets reads into the log. For the learned policy, the leader chooses parameters
+//! in `learning.rs`, or asks a model in `model_service.rs`.
 
 mod learning;
 mod model_service;
@@ -94,8 +94,9 @@ impl Eviction {
             && shared.level() >= Level::THREE
             && shared.cache.bytes_to_free(500_000) > 0
         {
-            // The cache is more than half full. With a fixed limit for each entry, the policy would
-            // learn of fewer reads, the more writes share an entry.
+            // The cache is more than half full (500,000 ppm), so scale the limit by the entry's
+            // operations. Otherwise the policy would learn of fewer reads, the more writes share an
+            // entry.
             digest.keys_per_entry = digest
                 .keys_per_entry
                 .saturating_mul(apply.operation.count() as u32);

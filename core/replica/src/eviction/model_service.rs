@@ -421,7 +421,8 @@ fn rank_candidates(
         if !(0.0..=1.0).contains(&score.0) {
             return Err(AnswerFlaw::OutOfRange { entry });
         }
-        // From here on it is an integer. It decides only what this leader proposes.
+        // Scores are sorted as integers. Rounding can't make servers differ, because a score
+        // decides only what this leader proposes.
         let millionths = (score.0 * 1_000_000.0) as u64;
         if ranked.insert(entry, millionths).is_some() {
             return Err(AnswerFlaw::Repeated { entry });

@@ -33,7 +33,8 @@ impl CacheBound {
             return capacity;
         }
         // `maxmemory` counts more for each key, so small keys can reach it first although it is
-        // higher. A nearly empty cache says nothing about the size of its keys.
+        // higher. A nearly empty cache says nothing about the size of its keys, so the shares are
+        // compared only above 50%.
         match memory.bytes <= capacity.bytes || memory.percent() > capacity.percent().max(50) {
             true => memory,
             false => capacity,

@@ -184,7 +184,7 @@ impl Health {
 
     /// Advances all waits, and judges the server anew. It runs after each [`PeerReport::PAUSE`].
     pub(super) fn update(&mut self, replica: &Replica, now: Instant, seen: &Connectivity) {
-        // A longer span was a pause, or a long command.
+        // Cap the span, so that a pause or a long command does not count as a stall.
         let span = now.since(std::mem::replace(&mut self.updated_at, now));
         let span = span.min(RECENT);
         if replica.shared.release.has(FormerBehavior::StallsByCause) {
@@ -217,7 +217,7 @@ impl Health {
         let writes = seen.writes;
         self.stalled_writes.update(replica, span, writes);
         // A queue at the leader explains a wait, but doesn't show that this server's writes reach
-        // it.
+        // it. So the wait neither grows nor is reset.
         let waited = if is_leader_busy { Duration::ZERO } else { span };
         self.writes.advance(
             span,
@@ -313,11 +313,12 @@ impl Health {
             server,
             round_trip,
             timeout,
+            // Twice the round trip, rounded up to a multiple of 100 ms.
             advised: Duration::millis(round_trip.times(2).0.div_ceil(100_000) * 100),
         }));
 
         let has_no_leader = |it: Duration| it >= replica.config().alerts.leaderless;
-        // The alert `no-leader` says more.
+        // Stalls are not reported beside the alert `no-leader`, which names their cause.
         let is_leaderless =
             (replica.metrics(self.updated_at).leaderless_for).is_some_and(has_no_leader);
         if let Some((work, lasting)) = self.stall.filter(|_| !is_leaderless) {
@@ -367,7 +368,8 @@ impl Health {
             |it: &HealthReport| it.longest_write >= STALL || it.stalled_for > self.limit;
         let all = reports.iter().copied().chain([(own, &self.own)]);
 
-        // The others may not have connected yet to a server that has just started.
+        // The others may not have connected yet to a server that has just started, so links to it
+        // don't count as cut.
         let has_run = |node: &&NodeId| {
             (self.peers.get(node)).is_some_and(|it| it.at.since(it.since) >= PeerReport::LIFE)
         };

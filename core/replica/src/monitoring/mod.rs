@@ -1,7 +1,7 @@
 //! What a server reports about itself: metrics and alerts.
 //!
-//! It doesn't know how a host shows them. Start with `observations.rs`, which has what is kept from
-//! step to step. `metrics.rs` and `alerts.rs` derive the present numbers and alerts, and
+//! This module doesn't know how a host shows them. Start with `observations.rs`, which has what is
+//! kept from step to step. `metrics.rs` and `alerts.rs` derive the present numbers and alerts, and
 //! `metric.rs` and `alert.rs` explain each. A host has a [`Monitor`], which adds what only the host
 //! knows, and judges progress in `health.rs`.
 

@@ -105,6 +105,7 @@ impl Monitor {
     /// Works out the alerts anew. The host calls this after each [`PeerReport::PAUSE`].
     pub fn update(&mut self, replica: &Replica, now: Instant, host: &HostFacts) {
         // After a pause, all others seem silent until the replica has handled the inputs that wait.
+        // So skip this update, but never two in a row.
         let late = replica.shared.raft.deadline().map(|due| now.since(due));
         self.has_skipped_update =
             !self.has_skipped_update && late > Some(replica.shared.config.raft.clock_jump_bound);
@@ -230,6 +231,8 @@ impl Monitor {
             };
             let known = self.contacts.entry(progress.node).or_insert(fresh);
             let jump = replica.monitoring.observations.clock_jump;
+            // A new round proves an answer. If only a jump of the clock has changed Raft's time,
+            // move the last real answer by that jump.
             let answered = match jump.filter(|(at, _)| *at == fresh.assumed) {
                 _ if known.round != fresh.round => fresh.answered,
                 _ if known.assumed == fresh.assumed => known.answered,
@@ -254,7 +257,8 @@ impl Monitor {
                 ago,
             } => running < *ago + *late,
             // A follower's clock restarts with it. That spoils the measurement of one window, which
-            // is shown during the next one. Each lasts a little longer than the setting.
+            // is shown during the next one. Each lasts a little longer than the setting, so ignore
+            // the alert for three windows after a new connection.
             Alert::ClockBeyondBound { follower, .. } => {
                 self.connected.get(follower).is_some_and(|at| {
                     self.contacts[follower].answered.since(*at).0 < 3 * config.raft.clock_window.0

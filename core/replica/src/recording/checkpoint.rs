@@ -23,8 +23,8 @@ use flotilla_types::{Level, Mutants};
 use std::iter;
 use std::sync::Arc;
 
-/// The mark before [`format::LevelThree`]. It can't be taken for the cache's snapshot, which begins
-/// with its format, because none has this one.
+/// The mark before [`format::LevelThree`]. The cache's snapshot may stand at the same place, but it
+/// begins with the number of its format, and no format has these bytes.
 const LEVEL_THREE: &[u8] = &[0, 0];
 
 /// The mark before [`format::ReleaseFour`]. No snapshot has this format either.

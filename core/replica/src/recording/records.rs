@@ -129,6 +129,7 @@ impl Begin {
         let mut before = Vec::new();
         let mut rest = Vec::new();
         let mut after = Vec::new();
+        // Encode everything, and cut off the last three fields to keep those before the checkpoint.
         encode(self, &mut before);
         encode(&(&self.checkpoint, &self.step, &self.files), &mut rest);
         before.truncate(before.len() - rest.len());

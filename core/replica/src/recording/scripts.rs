@@ -154,7 +154,7 @@ impl RecordedScripts {
             return Ok(Value::Error("ERR scripts need the real server".into()));
         };
 
-        // If the work was used up, the recorded reply says so.
+        // Errors are ignored: if the script exceeded its limit of work, the recorded reply says so.
         for (work, words, is_resp3) in run.calls.iter().filter(|(_, words, _)| !words.is_empty()) {
             let _ = context.charge(*work);
             let _ = context.call(

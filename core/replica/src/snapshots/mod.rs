@@ -1,9 +1,9 @@
 //! Takes, stores and installs snapshots of the cache, and slows writers when they fall behind.
 //!
-//! It doesn't know what other parts keep about the cache, and proposes no entry itself. Start with
-//! [`Snapshots::take_if_due`]. `queue.rs` writes the files, `restoration.rs` reads them, and
-//! `receiving.rs` handles those of a leader. `pacing.rs` has the limits, and `damaged.rs` replaces
-//! a snapshot that followers can't use.
+//! This module doesn't know what other parts keep about the cache, and proposes no entry itself.
+//! Start with [`Snapshots::take_if_due`]. `queue.rs` writes the files, `restoration.rs` reads them,
+//! and `receiving.rs` handles those of a leader. `pacing.rs` has the limits, and `damaged.rs`
+//! replaces a snapshot that followers can't use.
 
 mod damaged;
 mod pacing;
@@ -109,9 +109,12 @@ impl Snapshots {
             .as_ref()
             .is_some_and(|it| it.entry.index > self.taken_at.max(Index(1)))
         {
+            // The cluster has left level 1 since the last snapshot. A founding at index 1 doesn't
+            // count, because no entry of level 1 precedes it.
             SnapshotReason::LevelRaised
         } else if self.applied_work >= work_interval(shared) {
-            // These entries have reached the threshold, by their cost.
+            // `SnapshotReason` has no variant for work, so report the entries so far as the
+            // threshold.
             let threshold = entries;
             SnapshotReason::Threshold { entries, threshold }
         } else if entries >= threshold && !shared.raft.is_follower_in_need(shared.applied.index) {
@@ -152,8 +155,9 @@ impl Snapshots {
         if shared.applied.index <= self.taken_at || self.queue.is_busy() || early {
             return;
         }
-        // Followers commit without a leader whose log is slow, and only the log removes old
-        // snapshots.
+        // Old snapshots are removed only once the log has stored the record of a newer one. A
+        // leader with a slow log still applies entries, so it must wait, or the files would pile
+        // up.
         if shared.log_queue.has_too_many_snapshots() && !piles_up(shared, &why) {
             return;
         }

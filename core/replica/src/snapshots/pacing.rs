@@ -80,6 +80,7 @@ pub(super) fn snapshot_interval(shared: &Shared) -> u64 {
         .map(|mark| mark.len)
         .max()
         .filter(|_| shared.founded.is_some());
+    // `log_allowance` is 9/8 of this, so 4/9 lets the log grow by half of the largest snapshot.
     shared.config.snapshot.log_bytes + largest.unwrap_or(0) / 9 * 4
 }
 
@@ -137,9 +138,9 @@ impl Snapshots {
                 || self.is_behind(shared))
     }
 
-    /// Whether consensus would refuse this large command as too much. Its client would send it
-    /// again and again, and each time the leader would encode it. Small ones would always take its
-    /// place.
+    /// Whether consensus would refuse this large command as too much. If so, the leader queues it.
+    /// After a refusal, its client would resend it again and again, while small commands took all
+    /// room that became free.
     fn must_wait_for_room(shared: &Shared, command: &Command) -> bool {
         let config = &shared.config.raft;
         let bytes = command_size(command);
@@ -219,8 +220,8 @@ impl Snapshots {
         self.next_to_release(shared).is_some()
     }
 
-    /// Returns the place in the queue of the next command that may continue. Small ones go first,
-    /// unless they are all that a large one waits for.
+    /// Returns the place in the queue of the next command that may continue. Small commands may
+    /// overtake a large one, as long as they can't starve it.
     fn next_to_release(&self, shared: &Shared) -> Option<usize> {
         let (_, oldest) = self.pacing.held.front()?;
         let (Role::Leader(leader), None) = (shared.raft.role(), &shared.shutdown) else {
@@ -236,6 +237,7 @@ impl Snapshots {
         let room = config
             .uncommitted_bytes
             .saturating_sub(leader.uncommitted_bytes);
+        // While much is uncommitted, the oldest command waits anyway. Otherwise reserve its room.
         let waits_for_large = leader.uncommitted_bytes > 2 * config.append_bytes;
         let reserved = if waits_for_large {
             0

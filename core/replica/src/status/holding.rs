@@ -55,7 +55,8 @@ impl Replica {
                 consistency: Consistency::Stale,
                 ..
             } => self.time.was_known(),
-            // A change of members in this step may have made another majority necessary.
+            // A change of members in this step may have made another majority necessary, so check
+            // again that a majority has answered.
             _ if leads
                 && !(self.shared.release.has(FormerBehavior::WritesDuringChange)
                     && self.level() < Level::THREE)

@@ -51,7 +51,8 @@ impl Replica {
         let until = now + self.raise_timeout();
         let (_, waiting) = self.status.raising.get_or_insert((until, Vec::new()));
         waiting.push(request);
-        // At level 1, rounds follow each other quickly, and only for this.
+        // Ask now, because the next round of statuses may be a second away. At level 1, rounds run
+        // only for a raise, and as often as heartbeats, so there is no need.
         if self.level() > Level::ONE {
             for member in self.members_below(level, until) {
                 self.ask_status(now, member, None);
@@ -111,7 +112,8 @@ impl Replica {
     }
 
     fn raise_level(&mut self, now: Instant, level: Level) {
-        // Log time and the level are those of the newest entries only when they are applied.
+        // Wait until all entries of earlier terms are applied: they may change log time or the
+        // level.
         if !matches!(self.shared.raft.role(), Role::Leader(it) if self.shared.applied.index >= it.first_of_term)
         {
             return;

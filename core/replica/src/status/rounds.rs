@@ -70,6 +70,7 @@ impl Replica {
 
     /// Does the leader's part at the end of a step.
     pub(super) fn lead_status(&mut self, now: Instant, out: &mut Effects) {
+        // Called to fill `status.own_settings`, which the steps below read.
         self.own_settings();
         self.advance_raise(now, out);
 

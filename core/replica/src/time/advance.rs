@@ -65,7 +65,7 @@ impl Time {
             return None;
         }
 
-        // For keys that have expired already, any entry is enough.
+        // If a key is overdue by the log's own time, or a read waits, propose as soon as allowed.
         let due = earlier(
             shared.cache.next_expiry(),
             shared.cache.next_session_expiry(),
@@ -107,7 +107,7 @@ impl Time {
     ) -> Option<Query> {
         let mut until = self.stamp_time(shared, now);
         if shared.leads_in().is_none() && self.follows_calendar(shared) {
-            // A follower's estimate is late.
+            // A follower's estimate lags behind the leader's time, so add the greatest likely lag.
             let mut lag = shared.config.raft.election_timeout_min;
             if self.measures_time(shared) {
                 let Some(measured) = self.time_lag(shared, now) else {

@@ -5,10 +5,10 @@
 //! leader knows a range for each clock. If its own clock lies within the range of the majority, it
 //! is the most precise one. Otherwise the earliest time of that range counts.
 //!
-//! If a majority was ahead and has been corrected, log time stays ahead, and downtime still counts,
-//! less up to 2 s. But if the clocks have reached log time again during a stop, they may have been
-//! behind and corrected, which must expire no key. That stop counts only as far as they have passed
-//! log time.
+//! Log time never goes back. So if the clocks of a majority were ahead and are corrected, log time
+//! stays ahead of them. Downtime of the cluster is then still added to it, less up to 2 s. But if
+//! the clocks have caught up with log time during the downtime, they may just have been set
+//! forward, which must expire no key. Log time then advances only to what they show.
 
 use super::Time;
 use crate::event::Event;
@@ -172,7 +172,8 @@ impl Time {
             && self.majority_shows(shared, now, time)
             && !shared.release.has(FormerBehavior::DowntimeLostWhileAhead)
         {
-            // The log says only to within `NOTABLE` how far it is ahead.
+            // The log says only to within `NOTABLE` how far it is ahead. Subtract that much, so
+            // that no key expires early.
             let earliest = (time + known.ahead).since(known.epoch + NOTABLE);
             self.log_clock.set(own.max(LogTime(earliest.0)), now);
         }

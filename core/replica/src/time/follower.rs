@@ -92,7 +92,8 @@ impl Time {
     pub(super) fn time_lag(&self, shared: &Shared, now: Instant) -> Option<Duration> {
         let (asked, answered) = self.follower.measured?;
         let age = now.since(asked);
-        // Its clock may be slow, and the estimate takes it to be fast.
+        // The drift counts twice: this clock may be slow, while the estimate assumes that it is
+        // fast.
         let drift = 2 * age.0 * shared.config.raft.clock_drift_ppm / 1_000_000;
         (age <= ANSWER_LASTS).then(|| answered.since(asked) + Duration(drift))
     }
@@ -111,6 +112,7 @@ impl Time {
             return;
         };
 
+        // First set the clock to the best estimate at the last step, then let it run for the pause.
         let last = shared.called_at;
         let known = self.follower.estimate(last);
         self.set_follower_clock(shared, known.max(self.log_clock.estimate(last)), last);

@@ -1,10 +1,10 @@
 //! *Log time* is the cluster's clock, by which keys and sessions expire. The leader adds it to each
 //! entry, and every server estimates it to answer reads.
 //!
-//! It doesn't know how readings of other clocks travel (`status/`), and proposes no entry itself.
-//! Start with [`Time::log_time`]. It takes the latest of three sources: `log_clock.rs` at every
-//! level, `calendar.rs` from level 2 on, and `follower.rs` from level 3 on. `advance.rs` lets keys
-//! expire while no client writes.
+//! This module doesn't know how readings of other clocks travel (`status/`), and proposes no entry
+//! itself. Start with [`Time::log_time`]. It takes the latest of three sources: `log_clock.rs` at
+//! every level, `calendar.rs` from level 2 on, and `follower.rs` from level 3 on. `advance.rs` lets
+//! keys expire while no client writes.
 
 mod advance;
 mod calendar;
@@ -116,7 +116,7 @@ impl Time {
     ) {
         if let LogCommand::Found(_) = stamped.command {
             // A founding has no time. From here on, an estimate from level 1 could only be ahead of
-            // the calendar.
+            // the calendar, so fall back to the time of the last applied entry.
             if self.calendar.is_some() && shared.founded.is_none() {
                 self.log_clock.set(shared.cache.time(), now);
             }
