@@ -408,8 +408,8 @@ fn private() -> OpenOptions {
 }
 
 /// Drops the synced bytes of a file from the page cache. They are seldom read, and the next ones
-/// are written up to three times as fast into memory that was just in use. The last page stays, for
-/// the next write.
+/// are written up to three times as fast into memory that was just in use. The length is rounded
+/// down to a multiple of 64 KiB, so that the last page stays for the next write.
 #[cfg(target_os = "linux")]
 fn free_cached(file: &mut File) {
     if let Ok(Some(len)) = file

@@ -63,8 +63,11 @@ pub fn recover_in_parts(
             is_needed,
             upto: Index::ZERO,
         };
+        // The 0 sets no minimum for the number of the next segment.
         let recovered = recover_in_place(disk, identity, config, 0, Some(&mut unloading))?;
 
+        // Dropped payloads can be read later only if the log stays as it is. Otherwise recover
+        // again, with all payloads.
         let is_kept =
             recovered.completeness == Completeness::Complete && unloading.upto <= recovered.commit;
         if is_kept || unloading.upto == Index::ZERO {

@@ -26,6 +26,7 @@ impl Quarantined {
     #[must_use]
     pub fn of(info: &FileInfo) -> Option<Quarantined> {
         let (was, number) = info.name.rsplit_once(MARK)?;
+        // The mark ends the name, or is followed by `-` and digits.
         let digits = number.strip_prefix('-').unwrap_or("0");
         let numbered = number.is_empty() || number.starts_with('-');
         let named = numbered && !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit());

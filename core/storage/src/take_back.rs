@@ -132,7 +132,8 @@ impl<'a> TakeBack<'a> {
             return Ok(None);
         };
 
-        // A crash may have come before that start set anything aside. Then its log is still empty.
+        // If that start set nothing aside, only a crash during its recovery explains it, and its
+        // log must be empty. A log that was used has another origin, so take nothing back.
         if !newest.is_aside() && !first.is_aside() && first.is_used && !has_aside(&segments, header)
         {
             return Ok(None);

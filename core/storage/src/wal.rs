@@ -200,8 +200,8 @@ impl Wal {
     }
 
     /// Writes records, to a new segment if the last one is full. The last operations make them
-    /// durable. The host must execute a write only once the one before is durable, because
-    /// [`WriteMark`]s say so.
+    /// durable. The host must execute a write only once the one before is durable, because recovery
+    /// takes each [`WriteMark`] as proof of that.
     pub fn append(&mut self, records: &[Record]) -> Vec<DiskOp> {
         let payloads = records.iter().map(|record| match record {
             Record::Entry(entry) => entry.payload.len(),
@@ -235,7 +235,7 @@ impl Wal {
         segment.len += bytes.len() as u64;
 
         let file = segment.file();
-        // A simulated disk keeps this buffer, with any spare capacity.
+        // A simulated disk keeps this buffer, so free its spare capacity.
         bytes.shrink_to_fit();
         let bytes = bytes.into();
         let append = DiskOp::Append {
