@@ -1,7 +1,7 @@
 //! The write window's limit on operations of [unknown cost](super::cost), such as pops and scripts.
 //!
-//! It starts at one, and falls back to that when it is not used, as TCP's window does (RFC 5681,
-//! section 4.1).
+//! The write window bounds the writes that a server has in flight. This limit starts at one, and
+//! falls back to that when it is not used, as TCP's window does (RFC 5681, section 4.1).
 
 use super::recent::RecentPeak;
 use flotilla_cache::Answer;
@@ -17,7 +17,7 @@ const SMALL_REPLIES: u64 = 8 << 10;
 pub(super) struct OperationLimit {
     limit: RecentPeak<u64>,
     executed: Executed,
-    /// The most operations in one answer that came in good time.
+    /// The most operations in one answer that came within 1.5 times the allowed delay.
     longest_series: RecentPeak<u64>,
     largest_reply_bytes: RecentPeak<u64>,
 }
@@ -35,6 +35,7 @@ pub(super) struct RoundTrip {
     pub(super) executed_before: Executed,
     pub(super) delay: Duration,
     pub(super) allowed_delay: Duration,
+    /// The longest recent delay, with single stalls discounted.
     pub(super) lasting_delay: Duration,
     pub(super) is_overloaded: bool,
 }
@@ -67,12 +68,13 @@ impl OperationLimit {
         self.largest_reply_bytes.advance(now, period);
     }
 
-    /// Scales what was executed during the round trip to the allowed delay.
+    /// Adapts the limit to how many operations fit into the allowed delay, at this round trip's
+    /// rate.
     pub(super) fn adapt(&mut self, trip: &RoundTrip, answer: &Answer) {
         self.count(trip, answer);
 
-        // Cheap operations between costly ones must not open the window for those. So it expects
-        // the lasting delay, and under overload the largest reply.
+        // Cheap operations between costly ones must not raise the limit for the costly ones. So
+        // assume at least the lasting delay, and under overload the largest reply.
         let expected = trip.delay.max(trip.lasting_delay);
         let largest = self.largest_reply_bytes.get();
         let mut executed = self.executed.operations - trip.executed_before.operations;
@@ -98,7 +100,7 @@ impl OperationLimit {
             self.largest_reply_bytes.add(bytes);
         }
 
-        // A series may end early.
+        // A series may end early, so count only the operations that were answered.
         let operations = trip.operations.min(answers.len() as u64);
         self.executed.operations += operations;
         if trip.delay.times(2) < trip.allowed_delay.times(3) {

@@ -1,5 +1,5 @@
 //! Combines the queued reads of a server's connections into one read of many keys, and divides its
-//! result among them.
+//! result among them. A *question* is what one connection, its *waiter*, asks for at once.
 
 use super::{Calls, InFlight, Question, answers};
 use crate::{Call, CallError, CallResult, Reply};
@@ -123,7 +123,8 @@ impl<W> Calls<W> {
         let (found, index) = match result {
             Ok(Reply::Found { found, index, .. }) => (found, index),
             Err(CallError::Refused(_)) if parts > 1 => {
-                // Each waiter asks alone, and for half of it.
+                // The combined read may have exceeded a limit. Send each question again by itself,
+                // with the first half of its queries. Its waiter asks for the rest later.
                 for question in &mut questions {
                     question.parts.truncate(question.parts.len().div_ceil(2));
                 }

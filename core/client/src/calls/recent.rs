@@ -29,6 +29,7 @@ impl<T: Copy + Default + Ord> RecentPeak<T> {
     /// Forgets the values that are too old, if a period has this length.
     pub(super) fn advance(&mut self, now: Instant, length: Duration) {
         let period = now.0 / length.0.max(1);
+        // Shift once for each period that has passed. Two shifts clear both values.
         for _ in (self.period..period).take(2) {
             self.before = std::mem::take(&mut self.present);
         }

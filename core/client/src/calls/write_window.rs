@@ -58,15 +58,16 @@ pub(super) struct Load {
 pub(super) struct WriteWindow {
     release: Release,
     request_timeout: Duration,
-    /// A write is sent only while its remaining time is this many times the lasting delay. Under
-    /// overload every write is sent at that last moment, so answers may suddenly take this many
-    /// times as long before one is uncertain.
+    /// A write is sent only while the time until its timeout is at least this many times
+    /// `lasting_delay`. So answers may become slower by this factor before a sent write times out
+    /// with an unknown outcome.
     safety_factor: u64,
     /// How long a write may wait for room, however slow the answers are.
     least_wait: Duration,
     /// The period after which measurements begin to be forgotten.
     period: Duration,
-    /// The most slow writes in flight. The client's other requests are for small writes and reads.
+    /// The limit on requests of size `Large`, or `Unknown`, in flight. The client's other requests
+    /// are for small writes and reads.
     most_slow: usize,
     /// The limit on the bytes in flight.
     bytes: u64,
@@ -170,8 +171,8 @@ impl WriteWindow {
         free.max(self.operations.lone_series(in_flight))
     }
 
-    /// The load at which a series takes no further connection's writes. So one series travels while
-    /// the one before it is stored.
+    /// The load at which a series takes no further connection's writes. It is only a part of the
+    /// window, so that one series travels while the one before it is stored.
     pub(super) fn series_limit(&self) -> Load {
         let limit = self.limit();
         let lone_series = self.operations.lone_series(self.load().operations);
@@ -181,7 +182,8 @@ impl WriteWindow {
         }
     }
 
-    /// How long a write may wait for room. Then it would hardly get its answer in time.
+    /// How long a write may wait for room. If it were sent later, it would hardly get its answer in
+    /// time.
     pub(super) fn longest_wait(&self) -> Duration {
         let timeout = self.request_timeout.0;
         let spare = timeout.saturating_sub(self.safety_factor * self.lasting_delay.get().0);
@@ -220,7 +222,8 @@ impl WriteWindow {
     }
 
     /// Restarts the measured time of writes that have waited for a leader or a session, because
-    /// that says nothing about the load. A wait for large answers to be acknowledged does.
+    /// that says nothing about the load. A wait for large answers to be acknowledged is caused by
+    /// load, so it stays in the measurement.
     pub(super) fn on_held_up(&mut self, now: Instant, event: &Event) {
         match *event {
             _ if self.counts_only_bytes() => self.on_held_up_as_formerly(now, event),
@@ -271,7 +274,8 @@ impl WriteWindow {
 
     fn note_delay(&mut self, write: &Write, delay: Duration) {
         let lasting = delay.min(write.delay_before.times(4));
-        // Without an earlier delay, only a large write explains its own.
+        // Without an earlier delay, `lasting` is zero. A large write then counts in full, because
+        // its size explains the delay. That of a small one may be a single stall.
         let is_first = write.delay_before == Duration::ZERO && write.size == Size::Large;
         self.longest_delay.add(delay);
         self.lasting_delay
@@ -296,7 +300,8 @@ impl WriteWindow {
         let committed = write.ahead.bytes + write.load.bytes;
         let allowed = self.allowed_delay(self.shortest_delay);
         let fitting = committed.saturating_mul(allowed.0) / delay.0.max(1);
-        // Other servers see the same spare time, and may use it at the same moment.
+        // Other servers see the same spare time, and may use it at the same moment. So take only
+        // half of what fits, or twice what was committed if that is more.
         let cautious = (fitting / 2).max(2 * committed);
         fitting.min(cautious)
     }

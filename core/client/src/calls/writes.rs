@@ -47,7 +47,9 @@ impl<W> Calls<W> {
             return self.answer(question.waiter, self.own_settings(), Index::ZERO);
         }
 
-        // The cluster may have higher limits, or a higher level, than this server knows.
+        // The cluster may have higher limits, or a higher level, than this server knows. So from
+        // level 2 on, a write that seems to exceed them waits in `too_large` until they were read
+        // anew.
         let lacks_policy = |one: &Operation| {
             matches!(one, Operation::Configure(changes)
                 if later_policy(changes).is_some_and(|policy| policy.at(self.level) != policy))
@@ -218,6 +220,7 @@ impl<W> Calls<W> {
         }
     }
 
+    /// Refuses a question's only write if it exceeds the limits, and otherwise queues it first.
     fn refuse_or_write(&mut self, mut question: Question<Operation, W>, level: Level) {
         if let Operation::Configure(changes) = &mut question.parts[0] {
             *changes = with_policy_of(level, core::mem::take(changes));
