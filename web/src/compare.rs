@@ -27,6 +27,7 @@ impl Experiment {
         to_js(self.0.setup())
     }
 
+    /// Plays one run. `side` is the index of the set of settings.
     #[wasm_bindgen(unchecked_return_type = "RunOutcome")]
     pub fn run(&self, side: usize, seed: u32) -> Result<JsValue, JsError> {
         memory::make_room();
@@ -52,6 +53,7 @@ pub fn compare_report(
 
 #[wasm_bindgen]
 impl Playground {
+    /// Returns what to compare. For a recording, `incident` is an index into the latest summary.
     #[wasm_bindgen(js_name = compareSubject, unchecked_return_type = "CompareSubject")]
     pub fn compare_subject(&self, incident: usize) -> Result<JsValue, JsError> {
         to_js(&self.0.compare_subject(incident)?)

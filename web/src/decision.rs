@@ -12,6 +12,7 @@ impl Playground {
         to_js(&self.0.decision(event as u64))
     }
 
+    /// Returns the values that the server compared for the event with this ID.
     #[wasm_bindgen(unchecked_return_type = "Evidence | undefined")]
     pub fn evidence(&self, event: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.evidence(event as u64))
@@ -22,11 +23,14 @@ impl Playground {
         Ok(self.0.branch_with_bug(bug)?)
     }
 
+    /// Finds the last event so far in which this known bug ignored a rule.
     #[wasm_bindgen(js_name = lastIgnored, unchecked_return_type = "EventView | undefined")]
     pub fn last_ignored(&self, bug: &str) -> Result<JsValue, JsError> {
         to_js(&self.0.last_ignored(bug))
     }
 
+    /// Finds the event, nearest to `index`, in which a known bug applied `command` before its
+    /// commit.
     #[wasm_bindgen(js_name = appliedEarly, unchecked_return_type = "EventView | undefined")]
     pub fn applied_early(&self, index: f64, command: &str) -> Result<JsValue, JsError> {
         to_js(&self.0.applied_early(index as u64, command))

@@ -18,6 +18,7 @@ pub fn check_text(text: &str) -> Result<JsValue, JsError> {
     to_js(&view::check_text(text))
 }
 
+/// Lists the completions at the UTF-16 offset `at`.
 #[wasm_bindgen(js_name = completeText, unchecked_return_type = "CompletionView[]")]
 pub fn complete_text(text: &str, at: usize) -> Result<JsValue, JsError> {
     to_js(&view::complete_text(text, at))

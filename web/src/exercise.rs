@@ -1,4 +1,5 @@
-//! Bindings for exercises: showing and answering that of the current run, and making one of a run.
+//! Bindings for exercises: showing and answering the current run's exercise, and turning a run into
+//! one. A `solution` lists the IDs of the run's actions that solve it.
 
 use crate::playground::Playground;
 use crate::to_js;

@@ -35,7 +35,8 @@ pub(crate) fn make_room() {
     }
 
     let size = memory_size::<0>() * PAGE;
-    // The allocator keeps what is freed here.
+    // Allocating a block grows the memory, and freeing it leaves the space to the allocator.
+    // `black_box` keeps the compiler from removing both.
     let room = MIN.max(size.min(LIMIT.saturating_sub(size)) / 8);
     drop(black_box(Vec::<u8>::with_capacity(room)));
     PAGES.store(memory_size::<0>(), Ordering::Relaxed);

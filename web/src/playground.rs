@@ -48,7 +48,7 @@ pub fn with_action(
     Ok(scenario.with_action(instant(time), action)?.to_toml())
 }
 
-/// A random seed, below 2^53.
+/// A random seed, below 2^53 so that a JavaScript number holds it exactly.
 #[wasm_bindgen(js_name = freshSeed)]
 pub fn fresh_seed() -> Result<f64, JsValue> {
     let global = js_sys::global();
@@ -130,6 +130,7 @@ impl Playground {
             .transpose()?)
     }
 
+    /// Returns a counter that rises whenever the run's scenario file may have changed.
     #[must_use]
     pub fn changes(&self) -> f64 {
         self.0.changes() as f64
@@ -230,6 +231,7 @@ impl Playground {
         to_js(&self.0.switch_branch(id)?)
     }
 
+    /// Tells whether switching to this branch restarts the session.
     #[wasm_bindgen(js_name = beginsAgainFor)]
     #[must_use]
     pub fn begins_again_for(&self, id: u32) -> bool {

@@ -10,11 +10,13 @@ impl Playground {
         self.0.follow_actions(ids, are_own);
     }
 
+    /// Simulates what follows from the actions of `followActions`. Returns whether it is done.
     #[wasm_bindgen(js_name = lookAhead)]
     pub fn look_ahead(&mut self, max_steps: u32) -> bool {
         self.0.look_ahead(u64::from(max_steps))
     }
 
+    /// Returns the steps that `lookAhead` has found, once it is done.
     #[wasm_bindgen(unchecked_return_type = "SequelView | undefined")]
     pub fn sequel(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.sequel())
@@ -30,6 +32,7 @@ impl Playground {
         Ok(())
     }
 
+    /// Continues the search of `beginStepSearch`. Returns whether it is done.
     #[wasm_bindgen(js_name = seekStep)]
     pub fn seek_step(&mut self, max_steps: u32) -> bool {
         self.make_room();

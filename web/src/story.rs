@@ -10,6 +10,7 @@ impl Playground {
         to_js(&self.0.story())
     }
 
+    /// Switches to the "What if" branch. Returns whether the session had to restart for that.
     #[wasm_bindgen(js_name = openWhatIf)]
     pub fn open_what_if(&mut self) -> bool {
         self.0.open_what_if()

@@ -6,6 +6,7 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]
 impl Playground {
+    /// Prepares `summary` and `sent`, for at most `max_steps` steps. Returns whether it is done.
     pub fn summarize(&mut self, max_steps: u32) -> bool {
         self.0.summarize(max_steps.into())
     }

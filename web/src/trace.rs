@@ -7,7 +7,8 @@ use serde_wasm_bindgen::from_value;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 /// A trace with the methods of `Playground`, so that the page calls both alike. Each method
-/// finishes in one call, so none needs a limit of steps.
+/// finishes in one call, so none needs a limit of steps, and those that tell whether they are done
+/// always return true.
 #[wasm_bindgen]
 pub struct TracePlayground(TraceSession);
 
@@ -29,6 +30,7 @@ impl TracePlayground {
         self.0.text()
     }
 
+    /// Returns the notes that the user's program printed in a step.
     #[wasm_bindgen(unchecked_return_type = "PrintedView | undefined")]
     pub fn printed(&self, step: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.printed(step as u64))
