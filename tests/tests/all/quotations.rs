@@ -7,6 +7,8 @@ use std::path::Path;
 
 /// A file and the first words of an item follow, and below that line stands a block of code.
 const MARK: &str = "<!-- Quoted from ";
+/// The overview and the second page of the last chapter quote nothing.
+const WITHOUT_CODE: [&str; 2] = ["README.md", "yourself-more.md"];
 
 /// The item that begins with `start`, and its documentation.
 fn item(source: &str, start: &str) -> Option<String> {
@@ -30,7 +32,8 @@ fn every_chapter_quotes_the_code_as_it_is() -> std::io::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     for file in fs::read_dir(root.join("docs/how"))? {
         let path = file?.path();
-        if path.extension().is_none_or(|ending| ending != "md") || path.ends_with("README.md") {
+        let has_no_code = WITHOUT_CODE.iter().any(|name| path.ends_with(name));
+        if path.extension().is_none_or(|ending| ending != "md") || has_no_code {
             continue;
         }
         let text = fs::read_to_string(&path)?;
