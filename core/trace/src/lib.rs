@@ -13,6 +13,7 @@
 
 mod answer;
 mod caption;
+mod cause;
 mod check;
 mod checker;
 mod coverage;

@@ -99,13 +99,23 @@ impl Trace {
             }
         }
 
+        let mut rule = violation.rule;
+        if [rules::KEEP_AFTER_SNAPSHOT, rules::APPLY_IN_ORDER].contains(&rule)
+            && let Some((fall, text)) = self.fall_of_commit(line)
+        {
+            story.insert(fall, text);
+            rule = rules::COMMIT_GROWS;
+        } else if rule == rules::MATCH && self.counts_whole_log(line) {
+            rule = rules::ACKNOWLEDGE;
+        }
+
         Failure {
             id: check.id().into(),
             check: Some(check),
             title: violation.title.into(),
             sentence: format!("{}: {}", check.name(), violation.sentence),
             headline: format!("{}: {}", violation.title, violation.sentence),
-            rule: Some(violation.rule),
+            rule: Some(rule),
             line,
             step: Some(line),
             entry,
@@ -117,7 +127,10 @@ impl Trace {
     fn judged(&self, verdict: &Verdict, line: usize) -> Failure {
         let check = Check::with_id(&verdict.failed);
         let (title, rule) = match (check, verdict.failed.as_str()) {
-            (Some(Check::Progress), _) => ("The cluster makes no progress", Some(rules::PROGRESS)),
+            (Some(Check::Progress), _) => (
+                "The cluster makes no progress",
+                Some(self.rule_of_stall(line)),
+            ),
             (Some(Check::LeaderStays), _) => (
                 "A leader is replaced without a fault",
                 Some(rules::HEARTBEATS),

@@ -2,6 +2,7 @@
 //! time.
 
 mod checks;
+mod passages;
 mod reading;
 mod slips;
 

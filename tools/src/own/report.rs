@@ -209,7 +209,7 @@ impl<'a> Report<'a> {
         self.say(&format!(
             "{}\n\n{}{advice}\n",
             shrinking(shrunk),
-            failure::text(&trace, &failure)
+            failure::text(&trace, &failure, &args.page)
         ));
 
         let text = trace.to_string();
@@ -230,7 +230,7 @@ impl<'a> Report<'a> {
         };
         self.say(&format!("Repeat: {}\n{watch}", printable(&repeat)));
 
-        let mut json = failure::json(&trace, &failure, link);
+        let mut json = failure::json(&trace, &failure, &args.page, link);
         json["file"] = json!(path.to_string_lossy());
         json["run"] = json!(plan.unit.map(|_| plan.run));
         json["actions_before"] = json!(shrunk.actions_before);
@@ -284,7 +284,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
         json["failure"] = json!(
             failure
                 .as_ref()
-                .map(|failure| failure::json(&trace, failure, link))
+                .map(|failure| failure::json(&trace, failure, &args.page, link))
         );
         println!("{json}");
     } else {
@@ -292,7 +292,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
             count_in_digits(trace.lines().len() as u64, "line"),
             count_in_digits(trace.header().nodes.len() as u64, "server"),
         );
-        let tell = |failure: &Failure| failure::text(&trace, failure);
+        let tell = |failure: &Failure| failure::text(&trace, failure, &args.page);
         let verdict = failure
             .as_ref()
             .map_or_else(|| format!("No check fails.{}", coverage::text(&gaps)), tell);

@@ -1,8 +1,8 @@
 //! Checks logs, commit indexes and match indexes.
 //!
 //! By Log Matching, a log that has an entry has all before it. So most checks look only for the
-//! last committed entry. A commit index may fall, as figure 2 allows: what was committed once stays
-//! so.
+//! last committed entry. A commit index that falls is no failure by itself: what was committed once
+//! stays so.
 
 use super::{Moment, Violation};
 use crate::caption::command;

@@ -5,6 +5,8 @@ use crate::internal::{Check, Field, Rule, Trace};
 use crate::rules;
 
 const LEADS: &str = "n1 'term':1,'role':'leader','log':[[1,'a']],'commit':0";
+const ASKS: &str = "n1 'term':1,'role':'pre-candidate'";
+const WAITS: &str = "n3 'role':'follower'";
 const FOLLOWS: &str = "n2 'term':1,'role':'follower','log':[[1,'a']]";
 const COMMITS: &str = "n1 'commit':1";
 const VOTES: &str = "n2 'term':1,'role':'follower','vote':'n1','send':[{'to':'n1'}]";
@@ -405,4 +407,43 @@ fn a_story_names_the_votes_of_an_earlier_term() {
             ]
         );
     }
+}
+
+/// Returns the rule that is named if the cluster makes no progress after these lines. Terms count
+/// as lasting if the first two lines set them.
+fn rule_of_stall([first, second, third]: [&str; 3]) -> Rule {
+    let failure = trace(&[first, second, third, "'failed':'progress'"]).failure();
+    failure.and_then(|it| it.rule).expect("it names a rule")
+}
+
+#[test]
+fn a_server_that_stays_in_an_old_term_was_not_told_the_new_one() {
+    let newer = "n2 'term':2,'role':'pre-candidate'";
+    assert_eq!(
+        rule_of_stall([LEADS, newer, WAITS]),
+        rules::REJECT_WITH_TERM
+    );
+    assert_eq!(rule_of_stall([ASKS, newer, WAITS]), rules::REJECT_WITH_TERM);
+    assert_eq!(rule_of_stall([LEADS, WAITS, newer]), rules::PROGRESS);
+    assert_eq!(rule_of_stall([LEADS, newer, CRASHES]), rules::PROGRESS);
+}
+
+#[test]
+fn pre_votes_are_blamed_if_no_election_begins() {
+    assert_eq!(rule_of_stall([ASKS, FOLLOWS, WAITS]), rules::PRE_VOTE);
+    assert_eq!(
+        rule_of_stall([ASKS, FOLLOWS, "n1 'term':2"]),
+        rules::ELECTION
+    );
+}
+
+#[test]
+fn a_commit_index_that_falls_is_not_blamed_on_the_rule_for_snapshots() {
+    let sentence =
+        "Applied in order: n2 applies a snapshot up to entry 1, but has already applied entry 2.";
+    let applies = "n2 'commit':2,'apply':[[1,'a'],[2,'b']]";
+    let falls = "n2 'commit':0";
+    let installs = "n2 'commit':1,'apply':[[1]]";
+    fails(&[applies, falls, installs], sentence, rules::COMMIT_GROWS);
+    fails(&[applies, installs], sentence, rules::KEEP_AFTER_SNAPSHOT);
 }

@@ -65,6 +65,7 @@ fn a_failure_is_told_in_a_few_lines_and_passes_after_a_mend() {
           266 ms  n2 restarts, and has no vote
         Check: vote-is-kept
         Rule: A server stores its term, its vote and its log before it answers, and reads them at its start. (Raft paper, figure 2: persistent state)
+        Read: http://localhost:7878/docs/how/yourself.html#stage-3-restarts
 
     "#]].assert_eq(story);
     let again = "--again failures/raft-1.jsonl --runs 2";
@@ -77,15 +78,17 @@ fn a_failure_is_told_in_a_few_lines_and_passes_after_a_mend() {
 }
 
 /// Each test begins at the first run that finds its mistake. If the runs change, search again
-/// from 1.
+/// from 1. Where a check has several causes, a row may name the passage that the report links to.
 macro_rules! mistakes {
-    ($($mistake:ident: $run:literal, $check:literal;)+) => {
+    ($($mistake:ident: $run:literal, $check:literal $(, $passage:literal)?;)+) => {
         $(#[test]
         fn $mistake() {
             let mistake = stringify!($mistake).replace('_', "-");
             let json = Folder::new().json(concat!("--runs 1 --seed ", $run), &[SERVER, &mistake]);
             assert_eq!(json["failure"]["check"], $check, "{json:#}");
             assert_eq!(json["failure"]["repeats"], 3);
+            $(let passage = json["failure"]["passage"].as_str().expect("it has a link");
+            assert!(passage.ends_with($passage), "{json:#}");)?
         })+
     };
 }
@@ -105,11 +108,12 @@ mistakes! {
     ignores_previous_term: 17, "matched-is-stored";
     always_removes: 7, "matched-is-stored";
     keeps_after_conflict: 12, "log-matching";
-    commits_beyond_append: 62, "state-machine-safety";
+    commits_beyond_append: 62, "state-machine-safety", "#the-follower-commits";
     commits_older_term: 166, "committed-is-safe";
     commits_with_minority: 1, "committed-is-durable";
     match_from_own_log: 1, "committed-is-durable";
-    match_not_reset: 104, "matched-is-stored";
-    never_goes_back: 1, "progress";
-    installs_old_snapshot: 165, "applied-in-order";
+    match_not_reset: 104, "matched-is-stored", "#stage-2-the-log";
+    never_goes_back: 1, "progress", "#stage-2-the-log";
+    installs_old_snapshot: 165, "applied-in-order", "#install-a-snapshot";
+    acknowledges_own_log: 12, "matched-is-stored", "#the-follower-answers";
 }

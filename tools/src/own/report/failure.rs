@@ -2,7 +2,7 @@
 
 use super::printable;
 use crate::own::process::LEFT_OUT;
-use flotilla_core::trace::internal::{Check, Failure, Json, Trace, shorten, time};
+use flotilla_core::trace::internal::{Check, Failure, Json, Rule, Trace, shorten, time};
 use serde_json::{Value, json};
 
 /// How many lines of the failing step's output are shown.
@@ -11,7 +11,14 @@ const NOTES: usize = 6;
 pub const NOTES_OF_EXIT: usize = 20;
 const MAX_CHARS: usize = 240;
 
-pub fn text(trace: &Trace, failure: &Failure) -> String {
+/// Returns the link to the passage that teaches `rule`, in the manual beside the page at `page`.
+fn passage(rule: Rule, page: &str) -> String {
+    let path = page.split(['?', '#']).next().unwrap_or(page);
+    let site = path.trim_end_matches("index.html").trim_end_matches('/');
+    format!("{site}/docs/how/{}.html#{}", rule.chapter, rule.anchor)
+}
+
+pub fn text(trace: &Trace, failure: &Failure, page: &str) -> String {
     let mut text = printable(&failure.headline);
     let at = |line: usize| time(trace.lines()[line].at);
     let width = failure
@@ -41,6 +48,7 @@ pub fn text(trace: &Trace, failure: &Failure) -> String {
     }
     if let Some(rule) = failure.rule {
         text += &format!("\nRule: {} ({})", rule.says, rule.source);
+        text += &format!("\nRead: {}", passage(rule, page));
     }
     text
 }
@@ -91,7 +99,7 @@ pub fn notes(heading: &str, notes: &[String], most: usize) -> String {
     format!("\n{heading}\n  {}", lines.join("\n  "))
 }
 
-pub fn json(trace: &Trace, failure: &Failure, link: Option<String>) -> Value {
+pub fn json(trace: &Trace, failure: &Failure, page: &str, link: Option<String>) -> Value {
     let story = failure
         .story
         .iter()
@@ -103,6 +111,7 @@ pub fn json(trace: &Trace, failure: &Failure, link: Option<String>) -> Value {
         "sentence": failure.sentence,
         "rule": failure.rule.map(|rule| rule.says),
         "source": failure.rule.map(|rule| rule.source),
+        "passage": failure.rule.map(|rule| passage(rule, page)),
         "story": Vec::from_iter(story),
         "notes": step.map_or(&[][..], |step| &step.notes),
         "link": link,

@@ -104,7 +104,8 @@ impl Raft {
     }
 
     fn majority(&self) -> usize {
-        self.others.len() / 2 + 1
+        let servers = self.others.len() + 1;
+        servers / 2 + 1
     }
 
     fn last(&self) -> usize {
@@ -293,7 +294,11 @@ impl Raft {
         self.commit = self.commit.max(commit.min(limit));
         Body::AppendResponse {
             success: true,
-            index: last_new,
+            index: if self.has(Mistake::AcknowledgesOwnLog) {
+                self.last()
+            } else {
+                last_new
+            },
         }
     }
 
