@@ -6,9 +6,9 @@ import type { DecisionView, EventView } from '../core/core';
 import { REPLACED } from '../session/replaced';
 
 interface Props {
-  /** The core is asked which rule decided it. Without such a rule, there is no button. */
+  /** The event whose rule the button opens. If no rule decided it, there is no button. */
   event?: EventView | undefined;
-  /** In place of an event. */
+  /** A decision that is already known, in place of an event. */
   decision?: DecisionView | undefined;
   look: 'quiet' | 'link';
 }

@@ -33,7 +33,7 @@ async function quote(name: string, reason: string): Promise<QuotedLine[]> {
   return session.queue.library('quoteRule', file.default, name, reason);
 }
 
-/** The button goes away, so the panel keeps the focus. */
+/** Runs again with the known bug. The button goes away, so the panel takes the focus. */
 function skip(button: HTMLElement): void {
   button.closest('aside')?.focus();
   void source.skip();

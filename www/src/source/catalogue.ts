@@ -2,7 +2,7 @@
 import type { RuleName } from '../rules/texts';
 
 interface Rule {
-  /** It follows "The rule for". */
+  /** The words that follow "The rule for" in its title. */
   subject: string;
   /** More words by which Find anything finds it. */
   keywords: string;
@@ -33,7 +33,7 @@ export const RECOVERY = 'recovery';
 export const titleOf = (rule: string): string =>
   `The rule for ${RAFT_RULES[rule]?.subject ?? 'this recovery'}`;
 
-/** The build takes each text from its file, and makes a part of the site of it. */
+/** Returns the path of a rule's Rust file, and a loader of its text, which the build bundles. */
 export const fileOf = (rule: string): { path: string; load: () => Promise<{ default: string }> } =>
   rule === RECOVERY
     ? {

@@ -10,14 +10,14 @@ import type { Session } from '../session/session.svelte';
 
 interface Shown {
   rule: string;
-  /** Undefined if the rule was opened by its name. */
+  /** The decision to mark. Undefined if the rule was opened by its name. */
   decision?: DecisionView;
   event?: EventView | undefined;
 }
 
 export class RuleSource {
   shown: Shown = $state.raw({ rule: 'vote' });
-  /** The run is on its way to the same moment with the known bug. */
+  /** Whether the run is on its way to the same moment with the known bug. */
   isBranching = $state(false);
   /** The scenario file of the run in which the decision was made. */
   #toml = '';
@@ -87,7 +87,7 @@ export class RuleSource {
     return shown.stage?.entries.findLast(({ index }) => index === commit?.index);
   }
 
-  /** Returns false if the bug has ignored nothing lately, or nothing for this entry. */
+  /** Shows where the bug ignored the rule, lately or for this entry. Returns false if nowhere. */
   async #showIgnored(bug: string, entry: StageEntry | undefined): Promise<boolean> {
     const { queue, playback } = this.session;
     const event = entry

@@ -129,7 +129,7 @@ impl Server<'_> {
         }
     }
 
-    /// If the vote has decided the election, the next event says so.
+    /// Explains a counted vote. If it has decided the election, the next event says so.
     fn counted(&self, votes: u64, needed: u64) -> DecisionView {
         let outcome = self.next.filter(|next| {
             matches!(
@@ -279,7 +279,8 @@ impl Server<'_> {
         })
     }
 
-    /// `None` for a follower, and for the stages that a leader takes by itself.
+    /// Explains the beginning of a change of members. Returns `None` for a follower, and for the
+    /// stages that a leader takes by itself.
     fn change_begun(&self, index: Index, next: &Membership) -> Option<DecisionView> {
         let before = self.raft.membership_at(index.prev()?);
         let is_new_wish =
@@ -316,7 +317,8 @@ impl Server<'_> {
         })
     }
 
-    /// What the rule says, and the bug has ignored. `None` for a bug that is about no rule.
+    /// Returns the rule's answer that a known bug has ignored. `None` for a bug that is about no
+    /// rule.
     fn known_bug(&self, bug: KnownBug, effect: &BugEffect) -> Option<DecisionView> {
         let right = match effect {
             BugEffect::PreVoted { candidate, despite } => self
@@ -417,7 +419,7 @@ impl Server<'_> {
         )
     }
 
-    /// `n1 and n2: 2 of 3 voters`.
+    /// Lists servers with their share of the voters: `n1 and n2: 2 of 3 voters`.
     fn among_voters(&self, servers: &[NodeId]) -> String {
         let share = |voters: &[NodeId]| super::share(servers, voters);
         let members = self.raft.membership();

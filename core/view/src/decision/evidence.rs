@@ -17,7 +17,8 @@ use flotilla_types::{Index, NodeId, Position, Term};
 /// How many entries of each log are drawn.
 const COLUMNS: u64 = 3;
 
-/// For event `at` of a step, from the states around that step. `None` if nothing was compared.
+/// Builds the card for event `at` of a step, from the states around that step. `None` if nothing
+/// was compared.
 pub(crate) fn of(before: &World, after: &World, step: &Step, at: usize) -> Option<Evidence> {
     let event = step.events.get(at)?;
     let Place::Node(id) = event.place else {
@@ -35,6 +36,7 @@ pub(crate) fn of(before: &World, after: &World, step: &Step, at: usize) -> Optio
             .raft(),
         new: after.node(id).replica()?.raft(),
     };
+
     match &event.kind {
         SimEventKind::Delivered { .. } => decider.waiting_read(),
         SimEventKind::Replica(ReplicaEvent::Raft(event)) => {
@@ -54,6 +56,7 @@ pub(crate) fn of(before: &World, after: &World, step: &Step, at: usize) -> Optio
     }
 }
 
+/// The server that has decided in a step.
 struct Decider<'a> {
     id: NodeId,
     before: &'a World,
@@ -64,6 +67,7 @@ struct Decider<'a> {
 }
 
 impl Decider<'_> {
+    /// Builds the card for an event that a rule of Raft has decided.
     fn by_rule(&self, event: &Event) -> Option<Evidence> {
         Some(match event {
             Event::VoteGranted {
@@ -134,6 +138,7 @@ impl Decider<'_> {
         })
     }
 
+    /// Builds the card for a comparison whose result a known bug has ignored.
     fn despite_rule(&self, effect: &BugEffect) -> Option<Evidence> {
         let (compared, verdict) = match effect {
             BugEffect::Voted {
@@ -185,7 +190,8 @@ impl Decider<'_> {
         self.logs(&question, leader, previous, own)
     }
 
-    /// `term` is that of the leader's entry in the place of `first`.
+    /// Builds the card for entries that a follower removes. `term` is that of the leader's entry in
+    /// the place of `first`.
     fn removal(&self, first: Position, last: Index, term: Term) -> Option<Evidence> {
         let question = format!("Is my entry {} the leader's?", first.index);
         let theirs = Position::new(term, first.index);
@@ -197,13 +203,14 @@ impl Decider<'_> {
         ))
     }
 
-    /// Two logs, each up to the entry that was compared.
+    /// Builds a card with two logs, each up to the entry that was compared.
     fn logs(&self, question: &str, other: NodeId, theirs: Position, own: Position) -> Evidence {
         let (low, high) = (theirs.index.min(own.index).0, theirs.index.max(own.index).0);
         let mut columns = Vec::from_iter(high.saturating_sub(COLUMNS) + 1..=high);
         if let Some(first) = columns.first_mut().filter(|_| low > 0) {
             *first = low.min(*first);
         }
+
         let row = |name: String, log: Option<&Log>, end: Position| {
             let at = |index: &u64| match log.and_then(|it| position(it, Index(*index))) {
                 _ if *index == end.index.0 => cell(end, EvidenceLook::Compared),
@@ -219,6 +226,7 @@ impl Decider<'_> {
                 },
             }
         };
+
         // The sender may have changed since. But any log with the same entry has the same ones
         // before it.
         let running = self.before.nodes().iter().filter_map(Node::replica);
@@ -269,7 +277,8 @@ impl Decider<'_> {
         )
     }
 
-    /// A read that waits for a majority has no event but its arrival.
+    /// Builds the card for a read that waits for a majority. Such a read has no event but its
+    /// arrival.
     fn waiting_read(&self) -> Option<Evidence> {
         let (Payload::Request(request), Role::Leader(leader)) = (self.message()?, self.new.role())
         else {
@@ -311,7 +320,8 @@ impl Decider<'_> {
         self.card(question, all.into_iter().map(row))
     }
 
-    /// `2 of 3`, and during a change of members `2 of 3 new, 2 of 3 old`.
+    /// Says how many voters agree: `2 of 3`, and during a change of members
+    /// `2 of 3 new, 2 of 3 old`.
     fn share(&self, agreeing: &[NodeId]) -> String {
         let members = self.old.membership();
         let new = super::share(agreeing, &members.voters);
@@ -348,7 +358,7 @@ impl Decider<'_> {
         })
     }
 
-    /// What has arrived in this step.
+    /// Returns the message that has arrived in this step.
     fn message(&self) -> Option<&Payload> {
         self.step.events.iter().find_map(|it| match it.kind {
             SimEventKind::Delivered { message, .. } => {
@@ -369,6 +379,7 @@ impl Decider<'_> {
 }
 
 impl Evidence {
+    /// Adds the verdict.
     fn so(self, tone: Tone, verdict: impl Into<String>) -> Evidence {
         Evidence {
             tone,

@@ -22,10 +22,10 @@ use flotilla_storage::cases::Case;
 use flotilla_types::{KnownBug, NodeId};
 use reasons::Reason;
 
-/// The name of the table of cases, in the place of a function's.
+/// The rule's name for a finding that is shown as its row in the table of recovery's cases.
 const RECOVERY: &str = "recovery";
 
-/// The decision behind event `at` of a step. `world` is the state after that step.
+/// Returns the decision behind event `at` of a step. `world` is the state after that step.
 pub(crate) fn of(world: &World, step: &Step, at: usize) -> Option<DecisionView> {
     let own = of_event(world, step, at)?;
     // A server reports what a known bug or a reader's rule decided, and then goes on as if Raft
@@ -38,7 +38,7 @@ pub(crate) fn of(world: &World, step: &Step, at: usize) -> Option<DecisionView> 
     Some(cause.unwrap_or(own))
 }
 
-/// The same, without a look at the earlier events of the step.
+/// Like `of`, but ignores the earlier events of the step.
 pub(crate) fn of_event(world: &World, step: &Step, at: usize) -> Option<DecisionView> {
     let event = step.events.get(at)?;
     let Place::Node(id) = event.place else {
@@ -57,6 +57,7 @@ pub(crate) fn of_event(world: &World, step: &Step, at: usize) -> Option<Decision
             }),
         })
     };
+
     match &event.kind {
         SimEventKind::Replica(Event::Raft(event)) => server()?.decision(event),
         SimEventKind::Replica(Event::OperatorRefused {
@@ -86,6 +87,7 @@ pub(crate) fn of_event(world: &World, step: &Step, at: usize) -> Option<Decision
     }
 }
 
+/// Returns a decision that points to a row in the table of recovery's cases.
 pub(crate) fn of_case(case: Case, numbers: String) -> DecisionView {
     DecisionView {
         rule: RECOVERY.into(),
@@ -97,7 +99,7 @@ pub(crate) fn of_case(case: Case, numbers: String) -> DecisionView {
     }
 }
 
-/// `2 of 3`
+/// Says how many of the voters agree: `2 of 3`.
 fn share(agreeing: &[NodeId], voters: &[NodeId]) -> String {
     let count = voters.iter().filter(|it| agreeing.contains(it)).count();
     format!("{count} of {}", voters.len())
@@ -117,6 +119,7 @@ impl DecisionView {
         self
     }
 
+    /// Tells whether the rule itself decided, and no known bug or reader's rule.
     fn is_by_raft(&self) -> bool {
         !self.is_ignored && !self.reason.is_empty()
     }

@@ -6,7 +6,7 @@ use super::RECOVERY;
 use crate::model::QuotedLine;
 use core::ops::Range;
 
-/// The lines of `rule`, with those of `reason` marked. Empty if `source` lacks the rule.
+/// Returns the lines of `rule`, with those of `reason` marked. Empty if `source` lacks the rule.
 #[must_use]
 pub fn quote_rule(source: &str, rule: &str, reason: &str) -> Vec<QuotedLine> {
     let lines: Vec<&str> = source.lines().collect();
@@ -17,6 +17,7 @@ pub fn quote_rule(source: &str, rule: &str, reason: &str) -> Vec<QuotedLine> {
             (all, marked.unwrap_or_default())
         }),
     };
+
     let (shown, marked) = found.unwrap_or_default();
     let quoted = shown.map(|at| QuotedLine {
         number: at as u64 + 1,
@@ -26,7 +27,7 @@ pub fn quote_rule(source: &str, rule: &str, reason: &str) -> Vec<QuotedLine> {
     quoted.collect()
 }
 
-/// A row of the table of cases.
+/// Finds the lines of a row in the table of recovery's cases.
 fn case(lines: &[&str], name: &str) -> Option<Range<usize>> {
     let opening = format!("    {name}, \"");
     let first = lines.iter().position(|line| line.starts_with(&opening))?;
@@ -34,7 +35,7 @@ fn case(lines: &[&str], name: &str) -> Option<Range<usize>> {
     Some(first..last + 1)
 }
 
-/// A function with its documentation.
+/// Finds the lines of a function, with its documentation.
 fn function(lines: &[&str], name: &str) -> Option<Range<usize>> {
     let opening = format!("pub fn {name}(");
     let head = lines.iter().position(|line| line.starts_with(&opening))?;
@@ -44,8 +45,8 @@ fn function(lines: &[&str], name: &str) -> Option<Range<usize>> {
     Some(first..last + 1)
 }
 
-/// From the comment above the code that names `reason`, to the next comment or the end of its
-/// block.
+/// Finds the lines to mark: from the comment above the code that names `reason`, to the next
+/// comment or the end of its block.
 fn paragraph(lines: &[&str], function: Range<usize>, reason: &str) -> Option<Range<usize>> {
     let named = function.clone().find(|at| names(lines[*at], reason))?;
     let comment = (function.start..named).rfind(|at| is_comment(lines[*at]))?;
@@ -55,6 +56,7 @@ fn paragraph(lines: &[&str], function: Range<usize>, reason: &str) -> Option<Ran
     Some(before + 1..end)
 }
 
+/// Tells whether a line of code has `reason` as a whole word.
 fn names(line: &str, reason: &str) -> bool {
     let mut words = line.split(|it: char| !it.is_alphanumeric() && it != '_');
     !reason.is_empty() && !is_comment(line) && words.any(|word| word == reason)

@@ -106,6 +106,7 @@ reasons! {
 }
 
 impl Reason {
+    /// Returns the decision for this reason, with the numbers that were compared.
     pub(super) fn with(self, numbers: impl Into<String>) -> DecisionView {
         let row = &ROWS[self as usize];
         DecisionView {
