@@ -19,6 +19,7 @@
 //! - **A restart:** start at [`recover`] in `recover.rs`. `segments.rs` reads the log's files,
 //!   `replay.rs` applies their records, and `recover/` combines them with a snapshot.
 //!   `cases.rs` lists all that recovery can find, with the outcome of each case.
+//! - **Reconciling a snapshot with the log** is three short, pure functions in `rules.rs`.
 //! - **The real disk** is `directory.rs`, behind the feature `directory`.
 //! - **For tools,** `survey.rs` describes every file, and [`inspection`] judges a disk.
 
@@ -37,6 +38,7 @@ mod record;
 mod recover;
 mod replay;
 mod report;
+mod rules;
 mod segments;
 mod snapshot;
 mod survey;

@@ -3,6 +3,7 @@
 //! On disk, a record is the length of its body (u32, little-endian), the CRC-32C of the body (u32,
 //! little-endian), and the body (postcard).
 
+use super::rules::{Owner, file_owner};
 use bytes::Bytes;
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId, Position, Term, crc32c};
 use serde::{Deserialize, Serialize};
@@ -20,7 +21,7 @@ impl Identity {
     /// Compares everything except the incarnation.
     #[must_use]
     pub fn is_same_server(self, other: Identity) -> bool {
-        (self.cluster, self.node) == (other.cluster, other.node)
+        file_owner(self, other) == Owner::Me
     }
 }
 

@@ -21,8 +21,9 @@ use super::notes::{DIVERGED, SUPERSEDED};
 use super::quarantine;
 use super::record::{HardState, Identity, LogEntry, Record};
 use super::report::{AsideReason, Finding, RecoveryError, Report};
+use super::rules::{Naming, Owner, file_owner, snapshot_named};
 use super::segments::{self, Reading, Sorted};
-use super::snapshot::{self, SnapshotError, SnapshotFile};
+use super::snapshot::{SnapshotError, SnapshotFile};
 use super::take_back::TakeBack;
 use super::wal::{LogState, Wal, segment_file};
 use assemble::{Assembled, State, assemble, used};
@@ -158,9 +159,11 @@ fn without_log(
 ) -> Result<(), RecoveryError> {
     let given = snapshots.identity.incarnation;
     let (own, others) = snapshots.owners()?;
-    let of_cluster = |(_, found): &&(String, Identity)| found.cluster == snapshots.identity.cluster;
+    let of_other_server = |(_, found): &&(String, Identity)| {
+        file_owner(*found, snapshots.identity) == Owner::OtherServer
+    };
     if own == 0
-        && let Some((file, found)) = others.iter().find(of_cluster)
+        && let Some((file, found)) = others.iter().find(of_other_server)
     {
         return Err(RecoveryError::OtherServer {
             file: file.clone(),
@@ -403,32 +406,36 @@ impl Recovery<'_> {
         }
 
         for file in self.snapshots.files() {
-            if state.marks.iter().any(|mark| mark.file == file) {
-                continue;
+            if let Some(why) = self.why_unused(&file, state)? {
+                self.set_aside(&file, why);
             }
-            let why = self.why_unused(&file)?;
-            self.set_aside(&file, why);
         }
         Ok(())
     }
 
-    /// Returns why a snapshot file that the state does not use is set aside.
-    fn why_unused(&mut self, file: &str) -> Result<AsideReason, RecoveryError> {
-        if let Some(error) = self.unusable.remove(file) {
-            return Ok(match error {
-                SnapshotError::Foreign { found } => AsideReason::SnapshotForeign { found },
-                error => AsideReason::SnapshotDamaged { error },
-            });
-        }
-
-        if !snapshot::is_finished(file) {
-            return Ok(AsideReason::SnapshotUnfinished);
-        }
-        let owner = self.snapshots.owner(file)?;
-        Ok(match owner {
-            Ok(found) if !self.snapshots.is_own(found) => AsideReason::SnapshotForeign { found },
-            Ok(_) | Err(_) => AsideReason::SnapshotUnnamed,
-        })
+    /// Returns why a snapshot file is set aside, or `None` if the state keeps it.
+    fn why_unused(
+        &mut self,
+        file: &str,
+        state: &State,
+    ) -> Result<Option<AsideReason>, RecoveryError> {
+        let why = match (
+            snapshot_named(file, &state.marks),
+            self.unusable.remove(file),
+        ) {
+            (Naming::Named, _) => return Ok(None),
+            // The log did name these two, until recovery found them unusable.
+            (_, Some(SnapshotError::Foreign { found })) => AsideReason::SnapshotForeign { found },
+            (_, Some(error)) => AsideReason::SnapshotDamaged { error },
+            (Naming::Unfinished, None) => AsideReason::SnapshotUnfinished,
+            (Naming::Unnamed, None) => match self.snapshots.owner(file)? {
+                Ok(found) if !self.snapshots.is_own(found) => {
+                    AsideReason::SnapshotForeign { found }
+                }
+                Ok(_) | Err(_) => AsideReason::SnapshotUnnamed,
+            },
+        };
+        Ok(Some(why))
     }
 
     fn set_aside(&mut self, file: &str, why: AsideReason) {

@@ -9,6 +9,7 @@ use super::record::{
     HardState, Identity, LogEntry, Record, SegmentHeader, SegmentLen, SnapshotMark,
 };
 use super::report::{Fault, Finding};
+use super::rules::{Fit, LogSpan, snapshot_fit};
 use flotilla_types::{Index, Position, Term};
 
 /// The log keeps the files of this many named snapshots.
@@ -160,6 +161,19 @@ impl LogPart {
         entry.map_or(self.base_term, |entry| entry.position.term)
     }
 
+    /// Asks the rule how a snapshot that ends at `covers` fits this log.
+    pub(super) fn fit(&self, covers: Position) -> Fit {
+        let last = self.last();
+        let term = self.term_at(covers.index);
+        let is_known = covers.index <= last.index && term != Term::ZERO;
+        let log = LogSpan {
+            base: self.base,
+            last,
+            term_there: is_known.then_some(term),
+        };
+        snapshot_fit(covers, &log)
+    }
+
     /// Applies a record that names a snapshot. The server writes this record only if its log
     /// contained the last entry of the snapshot.
     fn add_snapshot(&mut self, mark: SnapshotMark) -> Option<Finding> {
@@ -167,17 +181,24 @@ impl LogPart {
         let last = self.last();
         let held = Position::new(self.term_at(covers.index), covers.index);
         self.keep_snapshot(mark);
-        if covers.index > last.index {
-            self.restart_at(covers);
-            if covers.term >= last.term {
+
+        match self.fit(covers) {
+            // A later snapshot may still close a gap, so that is judged after the last record.
+            Fit::Continues | Fit::Gap => {}
+            Fit::Ahead => {
+                self.restart_at(covers);
                 return Some(Finding::SnapshotAhead { covers, last });
             }
-            self.contradictions
-                .push(Finding::SnapshotTermBehind { covers, last });
-        } else if held.term != Term::ZERO && held != covers {
-            self.restart_at(covers);
-            self.contradictions
-                .push(Finding::SnapshotConflict { covers, held });
+            Fit::TermBehind => {
+                self.restart_at(covers);
+                self.contradictions
+                    .push(Finding::SnapshotTermBehind { covers, last });
+            }
+            Fit::Conflict => {
+                self.restart_at(covers);
+                self.contradictions
+                    .push(Finding::SnapshotConflict { covers, held });
+            }
         }
         None
     }

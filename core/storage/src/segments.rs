@@ -17,6 +17,7 @@ use super::record::{
 use super::replay::SNAPSHOTS_KEPT;
 use super::replay::{LogPart, term_of};
 use super::report::{AsideReason, Fault, Finding, RecoveryError};
+use super::rules::{Owner, file_owner};
 use super::survey::Ending;
 use super::wal::{Segment, segment_file, segment_sequence};
 use bytes::Bytes;
@@ -78,8 +79,7 @@ pub(super) fn load(disk: &dyn Disk, expected: Identity) -> Result<Vec<SegmentFil
         };
 
         if let Some(found) = header.as_ref().map(|header| header.identity)
-            && found.cluster == expected.cluster
-            && found.node != expected.node
+            && file_owner(found, expected) == Owner::OtherServer
         {
             return Err(RecoveryError::OtherServer {
                 file,

@@ -4,6 +4,7 @@ use super::snapshots::Snapshots;
 use crate::record::{HardState, Identity, LogEntry, SnapshotMark};
 use crate::replay::LogPart;
 use crate::report::{Finding, RecoveryError};
+use crate::rules::Fit;
 use crate::snapshot::{SnapshotError, SnapshotFile};
 use flotilla_types::{Incarnation, Index, Position};
 
@@ -75,18 +76,19 @@ pub(super) fn assemble(
         state: State {
             hard_state: part.hard_state,
             commit: part.commit,
-            marks: part.snapshots,
-            entries: part.entries,
+            marks: part.snapshots.clone(),
+            entries: Vec::new(),
             snapshot: None,
         },
         findings: vec![Finding::HardStateFound(part.hard_state)],
         unusable: Vec::new(),
     };
-    assembled.findings.extend(part.contradictions);
+    assembled.findings.extend_from_slice(&part.contradictions);
     assembled.choose_snapshot(snapshots, part.identity)?;
 
+    // The replay has settled contradictions, at the record that names the snapshot.
     let covers = assembled.state.covers();
-    if covers.index < part.base {
+    if part.fit(covers) == Fit::Gap {
         assembled.is_whole = false;
         assembled.findings.push(Finding::Gap {
             covered: covers.index,
@@ -96,6 +98,7 @@ pub(super) fn assemble(
     }
 
     let follows = |entry: &LogEntry| entry.position.index > covers.index;
+    assembled.state.entries = part.entries;
     assembled.state.entries.retain(follows);
     assembled.check();
     Ok(assembled)
