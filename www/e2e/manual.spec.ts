@@ -6,7 +6,7 @@ import { ROOT } from '../manual/address';
 import { ENTRIES, PARTS } from '../manual/contents';
 import { CODE_MAP, MANUAL } from '../src/app/outside';
 import { TOPICS } from '../src/learn/topics';
-import { RAFT_RULES, RECOVERY } from '../src/source/catalogue';
+import { RECOVERY, SOURCE_RULES } from '../src/source/catalogue';
 import { chapterOf } from '../src/source/chapters';
 import { alone, command, expect, loud, open } from './cluster';
 
@@ -56,7 +56,7 @@ loud('the contents list every page, and every rule and topic has a chapter', () 
     .map((name) => `docs/${name.replaceAll('\\', '/')}`)
     .filter((name) => name.endsWith('.md') && !ENTRIES.some(({ file }) => file === name));
   expect(unlisted).toEqual(['docs/SUMMARY.md']);
-  const rules = [...Object.keys(RAFT_RULES), RECOVERY];
+  const rules = [...Object.keys(SOURCE_RULES), RECOVERY];
   const chapters = TOPICS.map(({ chapter }) => `docs/how/${chapter}.html`);
   const links = [MANUAL, CODE_MAP, ...rules.map(chapterOf), ...chapters];
   expect(links.filter((link) => !exists(new URL(link, SITE)))).toEqual([]);

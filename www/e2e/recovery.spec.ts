@@ -47,7 +47,8 @@ test('a recovery has four steps, and each changes the picture', async ({ page })
   await expect(panel(page).locator('tr.differs')).toContainText('cluster');
   await accessible(page, 'the comparison');
   await button(page, 'Show the rule').click();
-  await expect(page.locator('[data-source] .marked')).toContainText('"other-cluster", VoteOnHold');
+  await expect(page.locator('[data-source] .answer')).toHaveText('return Owner::OtherCluster;');
+  await expect(page.locator('[data-numbers]')).toContainText('snapshot to 1119 is from n3');
   await panel(page).getByRole('button', { name: 'Back' }).click();
 
   await button(page, 'Next').click();

@@ -20,7 +20,7 @@ import { TOPICS } from '../learn/topics';
 import { TURNS } from '../lessons/catalogue';
 import { withRedisCommand } from '../prompt/search';
 import { openExample } from '../share/recordings';
-import { RAFT_RULES, titleOf } from '../source/catalogue';
+import { SOURCE_RULES, titleOf } from '../source/catalogue';
 import type { Icon } from '../ui/icon';
 import { clusterResults } from './cluster';
 import { COMMANDS, command, hasKey, isOffered, takeBackName } from './commands';
@@ -128,7 +128,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
 /** Returns a result for each of Raft's rules, except in a trace, which runs none, or an exercise, which may ask for one. */
 function ruleResults({ session, source }: Page): SearchResult[] {
   if (session.shown.trace || session.shown.exercise) return [];
-  return Object.entries(RAFT_RULES).map(([rule, { keywords }]) => ({
+  return Object.entries(SOURCE_RULES).map(([rule, { keywords }]) => ({
     name: titleOf(rule),
     icon: Code,
     keywords: `${keywords} show raft's rules source rust`,

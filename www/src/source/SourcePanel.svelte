@@ -7,7 +7,7 @@ import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import Words from '../ui/Words.svelte';
 import BugOutcome from './BugOutcome.svelte';
-import { fileOf, RAFT_RULES, RECOVERY, titleOf } from './catalogue';
+import { fileOf, RECOVERY, SOURCE_RULES, titleOf } from './catalogue';
 import { chapterOf } from './chapters';
 import Listing from './Listing.svelte';
 
@@ -20,8 +20,9 @@ const quoted = $derived(quote(rule, decision?.reason ?? ''));
 const canChange = $derived(!shown.recording && !shown.exercise);
 const bug = $derived(catalogue.mutants.find(({ name }) => name === decision?.bug));
 const isBugOn = $derived(bug !== undefined && shown.scenario?.mutants.includes(bug.name));
-const own = $derived(RAFT_RULES[rule]?.own);
+const own = $derived(SOURCE_RULES[rule]?.own);
 const origin = $derived.by(() => {
+  if (rule === RECOVERY) return 'Recovery has a table of all that it can find. This row applies.';
   if (!decision?.reason) return 'This Rust runs in your browser, and on real servers.';
   return shown.isReplay
     ? 'Your browser has repeated the decision of a real server, with this Rust.'
@@ -74,10 +75,12 @@ function write(name: RuleName): void {
           rel="noopener"
           >{fileOf(rule).path}:{lines[0]?.number}</a
         >
-        ·
-        {rule === RECOVERY
-          ? 'A row has a case and its outcome, what was found, why that outcome is right, and a source.'
-          : '§ is a section of the Raft paper.'}
+        {#if rule === RECOVERY}
+          · A row has a case and its outcome, what was found, why that outcome is right, and a
+          source.
+        {:else if lines.some(({ text }) => text.includes('§'))}
+          · § is a section of the Raft paper.
+        {/if}
       </p>
     {:catch}
       <p role="alert">The source didn't load. Reload the page.</p>

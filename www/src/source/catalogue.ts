@@ -10,7 +10,7 @@ interface Rule {
   own?: RuleName;
 }
 
-export const RAFT_RULES: Readonly<Record<string, Rule>> = {
+const RAFT_RULES: Readonly<Record<string, Rule>> = {
   message_term: { subject: "a message's term", keywords: 'currentTerm stale newer' },
   vote: { subject: 'a vote', keywords: 'RequestVote election restriction', own: 'vote' },
   election: { subject: 'winning an election', keywords: 'counting majority votes' },
@@ -27,17 +27,34 @@ export const RAFT_RULES: Readonly<Record<string, Rule>> = {
   break_tie: { subject: 'breaking a tie', keywords: 'split pre-vote' },
 };
 
-/** The table of cases. Only one of its rows is shown at a time. */
+const SNAPSHOT_RULES: Readonly<Record<string, Rule>> = {
+  file_owner: { subject: "a file's owner", keywords: 'reconcile recovery snapshot cluster ID' },
+  snapshot_named: { subject: 'keeping a snapshot', keywords: 'reconcile recovery unfinished' },
+  snapshot_fit: { subject: 'a snapshot and a log', keywords: 'reconcile recovery gap' },
+};
+
+export const SOURCE_RULES: Readonly<Record<string, Rule>> = { ...RAFT_RULES, ...SNAPSHOT_RULES };
+
+/** The table of recovery's cases. A finding that none of the rules decides shows its row there. */
 export const RECOVERY = 'recovery';
 
 export const titleOf = (rule: string): string =>
-  `The rule for ${RAFT_RULES[rule]?.subject ?? 'this recovery'}`;
+  rule === RECOVERY ? 'This case of recovery' : `The rule for ${SOURCE_RULES[rule]?.subject}`;
 
 /** Returns the path of a rule's Rust file, and a loader of its text, which the build bundles. */
-export const fileOf = (rule: string): { path: string; load: () => Promise<{ default: string }> } =>
-  rule === RECOVERY
-    ? {
-        path: 'core/storage/src/cases.rs',
-        load: () => import('../../../core/storage/src/cases.rs?raw'),
-      }
-    : { path: 'core/raft/src/rules.rs', load: () => import('../../../core/raft/src/rules.rs?raw') };
+export function fileOf(rule: string): { path: string; load: () => Promise<{ default: string }> } {
+  if (rule === RECOVERY)
+    return {
+      path: 'core/storage/src/cases.rs',
+      load: () => import('../../../core/storage/src/cases.rs?raw'),
+    };
+  if (rule in SNAPSHOT_RULES)
+    return {
+      path: 'core/storage/src/rules.rs',
+      load: () => import('../../../core/storage/src/rules.rs?raw'),
+    };
+  return {
+    path: 'core/raft/src/rules.rs',
+    load: () => import('../../../core/raft/src/rules.rs?raw'),
+  };
+}

@@ -14,6 +14,9 @@ const SECTIONS: Readonly<Record<string, string>> = {
   stick_to_leader: 'partition.html#a-server-that-cant-win',
   hold_vote: 'snapshots.html#a-server-that-forgot-must-not-vote',
   break_tie: 'election.html#timers-and-terms',
+  file_owner: 'snapshots.html#a-snapshot-of-another-cluster',
+  snapshot_named: 'snapshots.html#does-the-snapshot-fit-the-log',
+  snapshot_fit: 'snapshots.html#does-the-snapshot-fit-the-log',
   recovery: 'snapshots.html#what-a-restart-finds',
 };
 

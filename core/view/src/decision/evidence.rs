@@ -20,6 +20,10 @@ const COLUMNS: u64 = 3;
 /// Builds the card for event `at` of a step, from the states around that step. `None` if nothing
 /// was compared.
 pub(crate) fn of(before: &World, after: &World, step: &Step, at: usize) -> Option<Evidence> {
+    if let Some(compared) = super::reconciling::of_event(after, step, at) {
+        return Some(compared.card);
+    }
+
     let event = step.events.get(at)?;
     let Place::Node(id) = event.place else {
         return None;
@@ -342,13 +346,7 @@ impl Decider<'_> {
     }
 
     fn card(&self, question: &str, rows: impl IntoIterator<Item = EvidenceRow>) -> Evidence {
-        Evidence {
-            server: self.id.0,
-            question: question.into(),
-            rows: rows.into_iter().collect(),
-            verdict: String::new(),
-            tone: Tone::Plain,
-        }
+        Evidence::asking(self.id, question.into(), rows)
     }
 
     fn events(&self) -> impl Iterator<Item = &Event> {
@@ -379,8 +377,23 @@ impl Decider<'_> {
 }
 
 impl Evidence {
+    /// Returns a card that has no verdict yet.
+    pub(super) fn asking(
+        server: NodeId,
+        question: String,
+        rows: impl IntoIterator<Item = EvidenceRow>,
+    ) -> Evidence {
+        Evidence {
+            server: server.0,
+            question,
+            rows: rows.into_iter().collect(),
+            verdict: String::new(),
+            tone: Tone::Plain,
+        }
+    }
+
     /// Adds the verdict.
-    fn so(self, tone: Tone, verdict: impl Into<String>) -> Evidence {
+    pub(super) fn so(self, tone: Tone, verdict: impl Into<String>) -> Evidence {
         Evidence {
             tone,
             verdict: verdict.into(),

@@ -2,11 +2,13 @@
 //!
 //! `reasons.rs` lists the reasons of each rule, `events.rs` finds the one behind an event of Raft,
 //! and `quote.rs` finds its lines in the source. `evidence.rs` has what the server compared.
+//! `reconciling.rs` has the reason and the comparison for the rules of recovery.
 
 mod events;
 pub(crate) mod evidence;
 mod quote;
 mod reasons;
+pub(crate) mod reconciling;
 #[cfg(test)]
 mod tests;
 
@@ -40,6 +42,10 @@ pub(crate) fn of(world: &World, step: &Step, at: usize) -> Option<DecisionView> 
 
 /// Like `of`, but ignores the earlier events of the step.
 pub(crate) fn of_event(world: &World, step: &Step, at: usize) -> Option<DecisionView> {
+    if let Some(compared) = reconciling::of_event(world, step, at) {
+        return Some(compared.decision);
+    }
+
     let event = step.events.get(at)?;
     let Place::Node(id) = event.place else {
         return None;

@@ -1,10 +1,10 @@
-//! The reasons of Raft's rules.
+//! The reasons of the rules of Raft and of recovery.
 
 use crate::model::DecisionView;
 use flotilla_types::KnownBug;
 
-/// For each function of `core/raft/src/rules.rs`, its reasons in their order. Each has the name
-/// that its lines have in the code, and the known bug that does without them.
+/// Declares the reasons of each function in the `rules.rs` of `raft` and `storage`, in order. Each
+/// has the name that its lines have in the code, and the known bug that does without them.
 macro_rules! reasons {
     ($($rule:ident { $($reason:ident: $name:literal $(, $bug:ident)?;)+ })+) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,6 +102,23 @@ reasons! {
         ImpossibleChange: "begin";
         Joint: "Joint", SingleStepChange;
         Learners: "Learners", SingleStepChange;
+    }
+    file_owner {
+        OtherCluster: "OtherCluster", RecoveryIgnoresIdentity;
+        OtherServer: "OtherServer";
+        OwnFile: "Me";
+    }
+    snapshot_named {
+        Named: "Named";
+        Unfinished: "Unfinished";
+        Unnamed: "Unnamed";
+    }
+    snapshot_fit {
+        Gap: "Gap";
+        SnapshotTermBehind: "TermBehind";
+        SnapshotAhead: "Ahead";
+        SnapshotConflict: "Conflict";
+        LogContinues: "Continues";
     }
 }
 

@@ -8,7 +8,11 @@ use flotilla_types::Instant;
 use flotilla_types::internal::with_header;
 use std::collections::BTreeMap;
 
-const RULES: &str = include_str!("../../../raft/src/rules.rs");
+const RULES: &str = concat!(
+    include_str!("../../../raft/src/rules.rs"),
+    include_str!("../../../storage/src/rules.rs")
+);
+const RECONCILE: &str = include_str!("../../../../tests/scenarios/story-reconcile.toml");
 const CATCH_UP: &str = include_str!("../../../../tests/scenarios/story-catch-up.toml");
 const FIGURE_8: &str = include_str!("../../../../www/src/lessons/stages/figure-8.toml");
 const READS_AND_MEMBERS: &str = with_header!(
@@ -198,6 +202,7 @@ fn a_branch_with_the_matching_bug_ignores_the_same_lines() {
         (FIGURE_8, 1_800, "OlderTerm"),
         (FIGURE_8, 6_100, "TermConflict"),
         (READS_AND_MEMBERS, 800, "Joint"),
+        (RECONCILE, 2_100, "OtherCluster"),
     ] {
         let mut session = played(text, millis);
         let mut all = decisions(&session).into_iter();
@@ -286,4 +291,21 @@ fn a_skipped_commit_is_found_by_its_command() {
     assert_eq!(decision.numbers, "entry 4 is not committed");
     assert_ne!(session.last_ignored("answers-before-commit"), Some(early));
     assert_eq!(session.applied_early(4, "SET pet cat"), None);
+}
+
+#[test]
+fn an_ordinary_restart_shows_that_the_log_continues_the_snapshot() {
+    let same_cluster = RECONCILE.replace(
+        r#""recreate_cluster", except = [3]"#,
+        r#""take_snapshot", node = 1"#,
+    );
+    let session = played(&same_cluster, 2_100);
+    let mut all = decisions(&session).into_iter();
+    let (event, it) = all.find(|(event, _)| event.kind == "restarted").unwrap();
+    assert_eq!((&*it.rule, &*it.reason), ("snapshot_fit", "Continues"));
+    assert_eq!(
+        it.numbers,
+        "the snapshot ends at 19 of term 1, the log ends there too"
+    );
+    assert_eq!(session.evidence(event.id).unwrap().tone, Tone::Plain);
 }

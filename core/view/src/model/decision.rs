@@ -6,7 +6,8 @@ use serde::Serialize;
 border! {
     #[non_exhaustive]
     pub struct DecisionView {
-        /// A function in `core/raft/src/rules.rs`, or `recovery` for `core/storage/src/cases.rs`.
+        /// A function in the `rules.rs` of `raft` or `storage`, or `recovery` for
+        /// `core/storage/src/cases.rs`.
         pub rule: String,
         /// The name that the deciding lines have in their code. Empty if no lines decided.
         pub reason: String,

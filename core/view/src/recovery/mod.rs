@@ -12,6 +12,8 @@ mod differences;
 #[cfg(test)]
 mod tests;
 
+use super::decision::of_case;
+use super::decision::reconciling::Start;
 use super::explain::{count, list};
 use super::logs::files::Files;
 use super::logs::short_name;
@@ -190,7 +192,7 @@ impl Found {
         };
 
         let can_trust = result.is_ok() && files.snapshots.iter().any(|one| one.content.is_ok());
-        let case = crate::decision::of_case(gravest.case, gravest.phrase.clone());
+        let case = deciding_rule(identity, &result, gravest);
         Some(Found {
             case: match trusted {
                 Some(_) => case.ignored_by(KnownBug::RecoveryIgnoresIdentity),
@@ -332,5 +334,27 @@ fn compare(
             .collect(),
         text: vec![why],
         rows,
+    }
+}
+
+/// Returns the rule behind the gravest difference, or else its row in the table of cases.
+fn deciding_rule(
+    me: Identity,
+    result: &Result<Recovered, RecoveryError>,
+    gravest: &Difference,
+) -> DecisionView {
+    let findings = result.iter().flat_map(|it| &it.report.steps).collect();
+    let start = Start { me, findings };
+    let compared = match result {
+        Ok(_) => start.case(gravest.case),
+        Err(error) => start.refusal(error),
+    };
+    match compared {
+        // The steps of a recovery offer the known bug themselves.
+        Some(it) => DecisionView {
+            bug: None,
+            ..it.decision
+        },
+        None => of_case(gravest.case, gravest.phrase.clone()),
     }
 }

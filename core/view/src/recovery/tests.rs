@@ -58,6 +58,10 @@ fn every_case_has_its_steps_with_its_own_numbers() {
             );
             all += &told(phase);
         }
+        let decided = &found.case;
+        if decided.rule != "recovery" {
+            all += &format!("{} {}: {}\n", decided.rule, decided.reason, decided.numbers);
+        }
         all += "\n";
     }
     expect_file!["tests/cases.txt"].assert_eq(&all);
