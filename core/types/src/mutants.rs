@@ -199,7 +199,7 @@ known_bugs! {
         "Flotilla 0.3.0; Jacobson, Congestion Avoidance and Control, 1988";
     LateTimerRestarts: Elections, "late-timer-restarts",
         "A server restarts its election timer whenever it wakes up late, so throttled servers never elect a leader.",
-        "Flotilla 0.3.0; docs/how/reads.md: clocks";
+        "Flotilla 0.3.0; docs/operate/troubleshooting.md: leaders change often";
     HangingLeaderStays: Replication, "hanging-leader-stays",
         "A leader whose disk hangs keeps its leadership, so writes stop although the other servers are healthy.",
         "Flotilla 0.3.0; docs/how/partition.md: a leader without progress";

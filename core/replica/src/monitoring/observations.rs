@@ -1,5 +1,4 @@
-//! Counts and start times that a server keeps for metrics and alerts. They never change what it
-//! does.
+//! Counts and start times that a server keeps for metrics and alerts.
 
 use super::config::AlertsConfig;
 use flotilla_raft::internal::Event;

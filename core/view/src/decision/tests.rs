@@ -189,7 +189,7 @@ fn every_vote_append_and_commit_has_evidence_with_the_same_outcome() {
 }
 
 #[test]
-fn only_the_first_stage_of_a_change_is_decided_by_its_rule() {
+fn only_the_first_stage_of_a_change_shows_its_rule() {
     let all = decisions(&played(READS_AND_MEMBERS, 1_300));
     let changes = all.iter().filter(|(_, it)| it.rule == "change");
     let reasons = Vec::from_iter(changes.map(|(_, it)| it.reason.as_str()));

@@ -9,7 +9,8 @@ border! {
         /// A function in the `rules.rs` of `raft` or `storage`, or `recovery` for
         /// `core/storage/src/cases.rs`.
         pub rule: String,
-        /// The name that the deciding lines have in their code. Empty if no lines decided.
+        /// The identifier by which the page finds the deciding lines in the rule's source, such as
+        /// `OtherCluster`. It is empty if none of its lines decided.
         pub reason: String,
         /// The deciding numbers, in a few words.
         pub numbers: String,
@@ -17,7 +18,8 @@ border! {
         pub bug: Option<String>,
         /// Whether that bug has skipped them here.
         pub is_ignored: bool,
-        /// What else had a part, such as a reader's rule or a former behavior.
+        /// A sentence about anything else that affected the decision, such as a reader's rule or a
+        /// former behavior.
         pub remark: Option<String>,
     }
 
@@ -30,7 +32,7 @@ border! {
         pub rows: Vec<EvidenceRow>,
         /// `Mine is. So n3 gets no vote.`
         pub verdict: String,
-        /// Plain if the server agrees.
+        /// The verdict's color, which is plain if the server accepts the request or the file.
         pub tone: Tone,
     }
 
