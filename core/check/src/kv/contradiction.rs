@@ -4,6 +4,7 @@
 use super::search::{Event, Search, TooManyOrders};
 use super::values::Values;
 use super::{Call, Operation};
+use std::collections::BTreeMap;
 
 /// All calls on one key.
 pub(super) struct Timeline<'a> {
@@ -25,6 +26,10 @@ pub(super) struct Timeline<'a> {
 const MAX_STEPS: usize = 1_000_000_000;
 /// The least budget for making a contradiction smaller: some hundredths of a second.
 const MIN_STEPS_TO_EXPLAIN: usize = 5_000_000;
+/// What each call adds to that budget, so that a long history can be halved often enough.
+const STEPS_TO_EXPLAIN_CALL: usize = 10_000;
+/// Preparing a search takes as long as this many steps for each call.
+const STEPS_TO_PREPARE_CALL: usize = 40;
 
 impl<'a> Timeline<'a> {
     pub(super) fn new(history: &'a [Call], places: Vec<usize>) -> Timeline<'a> {
@@ -73,7 +78,8 @@ impl<'a> Timeline<'a> {
     /// The fewest answers that contradict each other, up to this last one: their calls' places in
     /// the history.
     pub(super) fn explain(&mut self, last: usize) -> Vec<usize> {
-        self.left = (MIN_STEPS_TO_EXPLAIN + 16 * self.taken).min(MAX_STEPS / 10);
+        let budget = (MIN_STEPS_TO_EXPLAIN + 16 * self.taken).min(MAX_STEPS / 10);
+        self.left = budget + STEPS_TO_EXPLAIN_CALL * self.calls.len();
         let mut kept: Vec<usize> = (0..=last).collect();
         // Reads go first: a write without an answer may take effect at any later time, which makes
         // the search longer.
@@ -83,20 +89,26 @@ impl<'a> Timeline<'a> {
         });
         self.leave_out(reads, &mut kept);
         self.leave_out(writes, &mut kept);
+
+        self.left = self.left.min(budget);
         let fewest = self.fewest(kept).into_iter();
         fewest
             .map(|place| self.places[self.answered[place] as usize])
             .collect()
     }
 
-    /// Leaves out all of these answers that the contradiction can do without.
+    /// Leaves out all of these answers that the contradiction can do without, until the budget is
+    /// spent. Both lists are sorted.
     fn leave_out(&mut self, mut candidates: Vec<usize>, kept: &mut Vec<usize>) {
         let mut size = candidates.len();
         while size > 0 {
             let mut needed = Vec::new();
             for some in candidates.chunks(size) {
+                if self.left == 0 {
+                    return;
+                }
                 let mut fewer = kept.clone();
-                fewer.retain(|place| !some.contains(place));
+                fewer.retain(|place| some.binary_search(place).is_err());
                 match self.contradict(&fewer) {
                     true => *kept = fewer,
                     false => needed.extend(some),
@@ -141,7 +153,7 @@ impl<'a> Timeline<'a> {
         while let Some(first) = self.first_to_explain(&all) {
             let latest = all[..=first]
                 .iter()
-                .rposition(|place| !kept.contains(place));
+                .rposition(|place| kept.binary_search(place).is_err());
             let Some(latest) = latest else { break };
             left_out.push(all.remove(latest));
         }
@@ -165,10 +177,11 @@ impl<'a> Timeline<'a> {
     /// too long.
     fn first_to_explain(&mut self, places: &[usize]) -> Option<usize> {
         // Spend only an eighth, so that one long search leaves enough for the others.
-        let limit = self.left / 8;
+        let limit = (self.left / 8).min(MAX_STEPS);
         let mut left = limit;
         let found = self.first_wrong(places, &mut left);
-        self.left -= limit - left;
+        let spent = limit - left + STEPS_TO_PREPARE_CALL * self.calls.len();
+        self.left = self.left.saturating_sub(spent);
         found.unwrap_or(None)
     }
 
@@ -189,9 +202,23 @@ impl<'a> Timeline<'a> {
         let is_last = |event: &Event| event.is_answer && event.call == last;
         let end = self.events.iter().position(is_last).map_or(0, |at| at + 1);
         let mut events = self.events[..end].to_vec();
-        events.retain(|event| {
-            let call = event.call as usize;
-            is_answered[call] || !event.is_answer && steps[call].may_change()
+
+        // A call without an answer stays open, and slows every later step. So keep only those that
+        // an order can use. Each answer that depends on the value needs at most one overwrite.
+        let answered_steps = places
+            .iter()
+            .map(|place| steps[self.answered[*place] as usize]);
+        let dependent_answers = answered_steps.filter(|step| !step.overwrites()).count();
+        let mut copies = BTreeMap::new();
+        events.retain(|event| match steps[event.call as usize] {
+            _ if is_answered[event.call as usize] => true,
+            step if event.is_answer || !values.may_ever_matter(step) => false,
+            step if step.overwrites() => {
+                let count = copies.entry(step).or_insert(0);
+                *count += 1;
+                *count <= dependent_answers
+            }
+            _ => true,
         });
         Search::new(&mut values, &steps, &events, left).run()
     }

@@ -168,3 +168,26 @@ fn a_contradiction_is_the_smallest_with_its_last_answer() {
     }
     assert!(sizes[1..6].iter().all(|count| *count > 0), "{sizes:?}");
 }
+
+#[test]
+fn a_stale_read_in_a_long_history_is_explained_by_three_answers() {
+    let mut value = None;
+    let mut calls = Vec::from_iter((0..10_000).map(|time| {
+        let operation = match time % 2 {
+            0 => Operation::Put(time.to_string()),
+            _ => Operation::Get,
+        };
+        let (after, answer) = apply(&value, &operation);
+        value = after;
+        Call {
+            key: "k".into(),
+            operation,
+            began: time,
+            ended: Some((time, answer)),
+        }
+    }));
+    calls[9_999].ended = Some((9_999, Answer::Found(Some("9996".into()))));
+
+    let found = check(&calls).expect("no calls overlap");
+    assert_eq!(found.map(|it| it.calls), Some(vec![9_996, 9_998, 9_999]));
+}

@@ -65,7 +65,7 @@ impl Step {
     }
 
     /// Whether it can change the key at all.
-    pub(super) fn may_change(self) -> bool {
+    fn may_change(self) -> bool {
         match self {
             Step::CompareAndSet { from, to, .. } => from != to,
             _ => !self.only_reads(),
@@ -121,6 +121,15 @@ impl<'a> Values<'a> {
     /// answer names explains only that the key did not have another value.
     pub(super) fn may_matter(&self, from: State, to: State) -> bool {
         to != UNSEEN || self.denied.contains(&from)
+    }
+
+    /// Tells whether a step without an answer could explain an answer, from any value.
+    pub(super) fn may_ever_matter(&self, step: Step) -> bool {
+        match step {
+            Step::Put(UNSEEN) => !self.denied.is_empty(),
+            Step::CompareAndSet { from, to, .. } if !self.may_matter(from, to) => false,
+            _ => step.may_change(),
+        }
     }
 
     fn number(&mut self, text: Cow<'a, str>) -> State {
@@ -261,6 +270,8 @@ fn named<'a>(
         }
     }
 
+    // A cause usually comes before its effect, so one pass backwards follows a whole chain.
+    causes.reverse();
     loop {
         let before = named.len();
         causes.retain(|(from, to)| {
