@@ -1,6 +1,7 @@
 //! `cargo xtask package`: packages the server with the built page, installs it from the packages,
 //! and tries it. Publishes nothing.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -37,10 +38,15 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
         folder.display()
     );
     println!(
-        "To upload them to crates.io:\n\n    cargo publish --allow-dirty --manifest-path \"{}\" -p {}",
-        copy.join("Cargo.toml").display(),
-        names.join(" -p ")
+        "To upload them to crates.io, run these in order. If one is refused, continue with it later:\n"
     );
+    let manifest = copy.join("Cargo.toml");
+    for name in names {
+        println!(
+            "    cargo publish --allow-dirty --manifest-path \"{}\" -p {name}",
+            manifest.display()
+        );
+    }
     Ok(())
 }
 
@@ -111,16 +117,33 @@ fn replace_table(manifest: &str, header: &str, with: &str) -> Result<String> {
     Ok(format!("{before}{with}{after}"))
 }
 
-/// The server and the crates of the workspace that it needs.
+/// Lists the server and the crates of the workspace that it needs, each after its dependencies.
 fn needed(sh: &Shell) -> Result<Vec<String>> {
-    let flags = ["--edges", "normal,build", "--prefix", "none"];
+    let flags = [
+        "--edges",
+        "normal,build",
+        "--prefix",
+        "depth",
+        "--no-dedupe",
+    ];
     let tree = cmd!(sh, "cargo tree --locked --package {PUBLISHED} {flags...}").read()?;
-    let names = tree.lines().filter_map(|line| line.split(' ').next());
-    let own = names.filter(|name| name.starts_with(SERVER));
-    let mut own: Vec<String> = own.map(str::to_owned).collect();
-    own.sort();
-    own.dedup();
-    Ok(own)
+    Ok(deepest_first(&tree))
+}
+
+/// Orders the workspace's packages in the output of `cargo tree` by their greatest depth.
+fn deepest_first(tree: &str) -> Vec<String> {
+    let mut found = Vec::from_iter(tree.lines().filter_map(|line| {
+        let (depth, package) = line.split_at(line.find(SERVER)?);
+        Some((depth.parse::<u32>().ok()?, package.split(' ').next()?))
+    }));
+    found.sort_unstable();
+
+    let mut seen = BTreeSet::new();
+    let names = found.into_iter().rev().map(|(_, name)| name);
+    names
+        .filter(|name| seen.insert(*name))
+        .map(String::from)
+        .collect()
 }
 
 /// Unpacks the packages into the current folder, where they stand in for those of crates.io.
@@ -172,4 +195,16 @@ fn try_play(program: &Path, index: &str) -> Result<()> {
     play.wait_for("The page is at")?;
     ask(port, "GET /docs/ HTTP/1.0\r\n\r\n", "</html>\n")?;
     ask(port, "GET / HTTP/1.0\r\n\r\n", index)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_package_is_uploaded_after_its_dependencies() {
+        let tree = "0flotilla v1\n1flotilla-a v1\n1flotilla-b v1\n2flotilla-a v1\n3bytes v1";
+        assert_eq!(
+            super::deepest_first(tree),
+            ["flotilla-a", "flotilla-b", "flotilla"]
+        );
+    }
 }
