@@ -82,6 +82,38 @@ pub fn did_you_mean<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -
     }
 }
 
+/// Explains an unknown `path` if its field belongs in another table, or if it names a whole table.
+/// A path is like `seed` or `raft.pre_vote`.
+#[must_use]
+pub fn misplaced(path: &str, known: &[String]) -> Option<String> {
+    let is_known = |path: &str| known.iter().any(|it| it == path);
+    if is_known(path) {
+        return None;
+    }
+    let (table, field) = path.split_once('.').unwrap_or(("", path));
+    if is_known(field) {
+        return Some(format!(
+            "`{field}` belongs above the first table, and not in `[{table}]`"
+        ));
+    }
+
+    let mut in_tables = known.iter().filter_map(|it| it.split_once('.'));
+    // If only the table's name is mistyped, this names the right one too.
+    let homes = in_tables.clone().filter(|(_, name)| *name == field);
+    let homes = Vec::from_iter(homes.map(|(table, _)| table));
+    let is_meant = |table: &str| table.trim_end_matches('s') == path.trim_end_matches('s');
+    match in_tables.find(|(table, _)| is_meant(table)) {
+        Some((table, first)) => Some(format!(
+            "`{path}` takes no value: set a field of the table `[{table}]`, such as `{table}.{first}`"
+        )),
+        None if homes.is_empty() => None,
+        None => Some(format!(
+            "`{field}` belongs in `[{}]`",
+            homes.join("]` or `[")
+        )),
+    }
+}
+
 /// Rejects a value outside `low..=high`.
 pub fn check_range<T: PartialOrd + Display>(
     field: &str,

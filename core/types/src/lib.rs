@@ -10,11 +10,13 @@
 //! - Compatibility: `level.rs` says which features a cluster may use, `release.rs` keeps the
 //!   behavior of old scenarios, and `open.rs` lets released types grow.
 //! - Teaching: `mutants.rs` switches known bugs on, and `rules.rs` replaces rules of Raft.
+//! - Files: `files.rs` recognizes the kinds of files that commands read and write.
 //! - Output: `words.rs` formats parts of sentences, and `terminal.rs` escapes untrusted text.
 
 mod collections;
 pub mod crc32c;
 mod error;
+mod files;
 mod fingerprint;
 mod ids;
 mod level;
@@ -58,12 +60,16 @@ pub use time::{CalendarTime, Duration, DurationError, Instant, LogTime, earlier}
 #[doc(hidden)]
 pub mod internal {
     pub use crate::collections::remove_and_shrink;
-    pub use crate::error::{did_you_mean, similar};
+    pub use crate::error::{did_you_mean, misplaced, similar};
     pub use crate::fingerprint::StableHash;
     pub use crate::open::{Convert, Convertible, convert_all, field};
     pub use crate::pasted::cause_of_syntax_error;
     pub use crate::release::{FormerBehavior, HEADER, Release};
     pub use crate::with_header;
+
+    pub mod files {
+        pub use crate::files::*;
+    }
 
     pub mod units {
         pub use crate::units::*;

@@ -66,6 +66,14 @@ pub fn size(text: &str) -> Option<u64> {
     })
 }
 
+/// Returns a warning, to follow a setting's name, if `text` is a size between 0 and 1 byte.
+#[must_use]
+pub fn rounded_to_zero(text: &str) -> Option<&'static str> {
+    let warning =
+        "is less than a byte, so it counts as 0, which turns it off. Add a unit, as in \"0.5gb\"";
+    (size(text)? == 0 && Amount::read(text)?.digits > 0).then_some(warning)
+}
+
 /// Parses a duration, which needs a unit. `m` is a minute.
 #[must_use]
 pub fn time(text: &str) -> Option<Duration> {
