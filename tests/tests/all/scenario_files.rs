@@ -5,7 +5,7 @@ use flotilla_core::sim::ScenarioFile;
 use flotilla_core::sim::internal::Action;
 use flotilla_core::types::{Level, Rng};
 use flotilla_core::view::Session;
-use flotilla_core::view::internal::check_text;
+use flotilla_core::view::internal::{check_text, text_with_step};
 use std::fs;
 use std::path::Path;
 use toml::de::{DeTable, DeValue};
@@ -111,6 +111,54 @@ fn what_the_page_can_write_is_only_a_warning() {
     ));
     expect!["Line 5: work_units needs a higher level than flotilla = 2. Line 6 has a warning too."]
         .assert_eq(&session.expect("it opens").scenario().notice);
+}
+
+#[test]
+fn a_command_of_several_lines_gets_a_warning() {
+    for (fields, warnings) in [
+        (r#"do = 'redis', command = "DEL a\nDEL b""#, 1),
+        (r#"do = 'send', lines = ["SET a 'b\nc'\r\nGET a"]"#, 1),
+        (r#"do = 'redis', command = "\nSET a 'b\nc'\n""#, 0),
+    ] {
+        let file = open(&text(NEWEST, &format!("{{ client = 1, {fields} }}")));
+        assert_eq!(file.warnings().len(), warnings, "{fields}");
+    }
+}
+
+#[test]
+fn the_error_for_a_misplaced_field_names_its_place() {
+    for (rest, advice) in [
+        (
+            "[raft]\nseed = 1",
+            "line 6, column 1: `seed` belongs above the first table",
+        ),
+        ("[expect]\nactions = []", "`actions` belongs above"),
+        ("pre_vote = false", "belongs in `[raft]`"),
+        (
+            "[network]\ndelay = '1ms'\npre_vote = false",
+            "belongs in `[raft]`",
+        ),
+        ("client = 2", "`[clients]`, such as `clients.count`"),
+    ] {
+        let error = ScenarioFile::parse(&text(NEWEST, rest)).expect_err(rest);
+        assert!(error.to_string().contains(advice), "{error}");
+    }
+}
+
+#[test]
+fn a_step_is_added_to_steps_that_are_written_inline() {
+    let mut text = text(
+        NEWEST,
+        "steps = [{ title = 'a', text = 'b', at = '2ms' }, # Last\n]",
+    );
+    for (time, says) in [(3_000, "c"), (1_000, "a\n")] {
+        text = text_with_step(&text, time, says)
+            .expect("no step is there")
+            .text;
+    }
+    let steps = open(&text).story.expect("it has steps").steps;
+    let times = Vec::from_iter(steps.iter().filter_map(|it| Some(it.at?.as_micros())));
+    assert_eq!(times, [1_000, 2_000, 3_000]);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::action::{Action, TimedAction};
 use super::described::{FieldError, FieldKind, Row, shorten};
 use super::model::{Expect, Scenario, bounds};
-use super::spelling::{BEYOND_PAPER, given_twice, known_settings, plain_settings};
+use super::spelling::{BEYOND_PAPER, given_twice, known_settings, misplaced_field, plain_settings};
 use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};
@@ -87,7 +87,10 @@ impl Scenario {
         let release = read_release(Row::table(&file), level).map_err(wrong_in(""))?;
 
         let notices = replace_removed_policies(&mut file);
-        let mut scenario = Scenario::read_outside(Row::table(&file)).map_err(wrong_in(""))?;
+        // A misplaced field is missing in one table and unknown in another, so name it instead.
+        let cause = |error| misplaced_field(text, &file).map_or(error, ScenarioError::Syntax);
+        let scenario = Scenario::read_outside(Row::table(&file));
+        let mut scenario = scenario.map_err(wrong_in("")).map_err(cause)?;
         (scenario.server.level, scenario.release) = (level, release);
         for (name, value) in &file {
             let Value::Table(table) = value else {
@@ -102,7 +105,7 @@ impl Scenario {
             } else {
                 scenario.read_table(name, table)
             };
-            read.map_err(wrong_in(name))?;
+            read.map_err(wrong_in(name)).map_err(cause)?;
         }
 
         scenario

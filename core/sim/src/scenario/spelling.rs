@@ -1,11 +1,14 @@
 //! Translates names and values as people type them into those that are declared.
 
 use super::described::{FieldError, Row};
+use super::model::{Expect, Scenario};
+use super::parse::OUTSIDE;
+use super::syntax::SyntaxError;
 use super::value::{Table, Value};
 use crate::latency::Latency;
 use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{AddedConfig, ClusterSettings};
-use flotilla_types::internal::{FormerBehavior, Release, units};
+use flotilla_types::internal::{FormerBehavior, Release, misplaced, units};
 use flotilla_types::{ConfigError, Level, Setting, SettingKind, SettingValue, Settings};
 
 const TIMEOUT_ENDS: [&str; 2] = ["election_timeout_min", "election_timeout_max"];
@@ -43,6 +46,42 @@ pub(super) fn known_settings(name: &str, table: &dyn Settings) -> Vec<Setting> {
         known.extend(AddedConfig::default().settings());
     }
     known
+}
+
+/// Returns the error for the first field of `file` that belongs in another table.
+pub(super) fn misplaced_field(text: &str, file: &Table) -> Option<SyntaxError> {
+    let mut tables = vec![(
+        "expect",
+        Vec::from_iter(Expect::FIELDS.iter().map(|it| it.0)),
+    )];
+    for (name, table) in Scenario::new("", 0, 1).tables() {
+        tables.push((
+            name,
+            known_settings(name, table)
+                .iter()
+                .map(|it| it.name)
+                .collect(),
+        ));
+    }
+    let mut known = Vec::from(OUTSIDE.map(|it| it.0.to_owned()));
+    for (table, fields) in &tables {
+        known.extend(fields.iter().map(|field| format!("{table}.{field}")));
+    }
+
+    let error = |table: &str, field: &str, path: &str| {
+        let error = FieldError::new(field, misplaced(path, &known)?);
+        Some(SyntaxError::in_table(text, table, &error))
+    };
+    file.into_iter().find_map(|(name, value)| {
+        let Some(given) = value.as_table() else {
+            return error("", name, name);
+        };
+        let (_, fields) = tables.iter().find(|(table, _)| table == name)?;
+        given
+            .keys()
+            .filter(|given| !fields.iter().any(|field| is_alias(given, field)))
+            .find_map(|given| error(name, given, &format!("{name}.{given}")))
+    })
 }
 
 /// Returns the settings that one name and value stand for, as [`Settings::set`] reads them.

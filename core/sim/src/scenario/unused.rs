@@ -13,6 +13,7 @@ use super::{
 use flotilla_cache::internal::{EvictionPolicy, known_at};
 use flotilla_cache::{ClusterSettings, PolicyKind};
 use flotilla_redis::internal::is_config_set;
+use flotilla_redis::split_line;
 use flotilla_replica::internal::AlertKind;
 use flotilla_types::internal::did_you_mean;
 use flotilla_types::{Instant, Level, Settings, SmallSet};
@@ -294,6 +295,11 @@ impl Findings {
             match &timed.action {
                 Action::Workload(workload) => self.in_workload(&row, workload),
                 Action::Ask { operation, .. } => self.in_request(&row, operation, scenario),
+                Action::Send { .. } => row
+                    .get("lines")
+                    .rows()
+                    .iter()
+                    .for_each(|it| self.joined_lines(it)),
                 Action::EditSetting { .. } => self.substitution(&row.get("value")),
                 Action::Partition { groups }
                     if groups.iter().filter(|it| !it.is_empty()).count() < 2 =>
@@ -354,7 +360,20 @@ impl Findings {
         }
     }
 
+    /// Warns of a Redis command with a line end outside of quotes, which only separates words.
+    fn joined_lines(&mut self, command: &Part<'_>) {
+        let text = command.text();
+        let count_words = |text: &str| split_line(text.as_bytes()).map(|words| words.len());
+        // Within quotes, an added word becomes part of the quoted one.
+        if count_words(&text.trim().replace('\n', " word ")) != count_words(&text) {
+            let message =
+                "the lines of this text become one command: give each command its own text";
+            self.add(command, message.into(), false);
+        }
+    }
+
     fn in_request(&mut self, row: &Part<'_>, request: &Operation, scenario: &Scenario) {
+        self.joined_lines(&row.get("command"));
         match request {
             Operation::Batch { operations } => {
                 for (row, request) in row.get("operations").rows().iter().zip(operations) {

@@ -102,23 +102,43 @@ pub fn with_step(
         let end = span_of(&items(&text), "end");
         text.replace_range(end, &format!("end = \"{at}\""));
     }
-    let mut table = String::new();
-    add_table(&mut table, "[steps]", lines(|to| step.write_fields(to)));
-    let (items, next) = (items(&text), format!("steps.{before}"));
-    if let Some(next) = items.iter().find(|it| it.path == next) {
-        let mut place = line_start(&text, next.span.start);
-        // The comments above a step are about it.
-        while let Some(above) = place.checked_sub(1).map(|end| line_start(&text, end))
-            && text[above..place].trim_start().starts_with('#')
-        {
-            place = above;
+
+    let items = items(&text);
+    let start_of = |path: &str| Some(items.iter().find(|it| it.path == path)?.span.start);
+    let next = start_of(&format!("steps.{before}"));
+    let fields = lines(|to| step.write_fields(to));
+    if start_of("steps.0").is_some_and(|first| text[first..].starts_with('{')) {
+        // TOML allows no `[[steps]]` after `steps = [{ … }]`.
+        let row = format!("{{ {} }}", Vec::from_iter(fields).join(", "));
+        match next {
+            Some(next) => text.insert_str(next, &format!("{row},\n  ")),
+            None => {
+                let last = span_of(&items, &format!("steps.{}", before - 1));
+                text.insert_str(last.end, &format!(",\n  {row}"));
+            }
         }
-        text.insert_str(place, &format!("{}\n", table.trim_start()));
     } else {
-        text = format!("{}\n{table}", text.trim_end());
+        let mut table = String::new();
+        add_table(&mut table, "[steps]", fields);
+        match next.map(|next| start_of_comments(&text, next)) {
+            Some(place) => text.insert_str(place, &format!("{}\n", table.trim_start())),
+            None => text = format!("{}\n{table}", text.trim_end()),
+        }
     }
+
     let field = span_of(&items::items(&text), &format!("steps.{before}.title"));
     let quote = text[field.clone()].find(['"', '\'']);
     let title = quote.map_or(0..0, |quote| field.start + quote + 1..field.end - 1);
     (text, title)
+}
+
+/// Returns where the line of `at` begins, together with the comments directly above it.
+fn start_of_comments(text: &str, at: usize) -> usize {
+    let mut place = line_start(text, at);
+    while let Some(above) = place.checked_sub(1).map(|end| line_start(text, end))
+        && text[above..place].trim_start().starts_with('#')
+    {
+        place = above;
+    }
+    place
 }
