@@ -1,8 +1,9 @@
 //! `check-history`: says whether a history is linearizable, or which answers contradict each other.
 
 use crate::cli::{CheckHistoryArgs, Flags};
-use crate::file;
+use crate::file::{self, Input};
 use crate::history::{Content, FailedCas, History, NilRead, Reading};
+use crate::output::warn;
 use anyhow::{Context, Result, bail};
 use console::style;
 use flotilla_core::check::kv::{
@@ -14,7 +15,7 @@ use std::collections::BTreeSet;
 /// Checks the history and prints the verdict. Returns false if the history is not linearizable.
 pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
     let name = args.file.display();
-    let text = file::read(&args.file)?;
+    let text = file::read(&args.file, Input::History)?;
     let unreadable = || format!("can't read {name}");
     let content = Content::parse(&text).with_context(unreadable)?;
     let history = content.history(&args.reading).with_context(unreadable)?;
@@ -23,6 +24,12 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
             &["failed_cas", "nil_read"],
             "it is only for Jepsen's events",
         );
+        if let Some([line, next]) = history.overlap_of_one_client() {
+            warn(&format!(
+                "{name}: the client of line {next} starts before its operation in line {line} ends. \
+                 Unless it pipelines, check that `start` and `end` have the same unit"
+            ));
+        }
     }
 
     let found = match kv::check(&history.calls) {

@@ -2,8 +2,9 @@
 //! result.
 
 use crate::cli::CompareArgs;
+use crate::file::{Input, Opened};
 use crate::output::{println, warn};
-use crate::{file, link, pool, scenario, summary};
+use crate::{link, pool, scenario, summary};
 use anyhow::{Context, Result, ensure};
 use flotilla_core::types::Instant;
 use flotilla_core::view::{
@@ -53,7 +54,7 @@ fn changes(args: &CompareArgs) -> Result<Vec<SettingChange>> {
     let mut changes = Vec::from_iter(shared.chain(args.set.iter().cloned()));
     if let Some(path) = &args.with {
         let read = || -> Result<String> {
-            let text = file::text(file::bytes(path)?)?;
+            let text = Opened::new(path)?.text(Input::Scenario)?;
             scenario::check(path, &text)?;
             Ok(text)
         };

@@ -1,33 +1,121 @@
-//! Reads text files that people name on the command line.
+//! Reads and writes the files that people name on the command line, within the limits of
+//! `docs/reference/limits.md`.
 
 use anyhow::{Context, Result, anyhow, ensure};
-use std::fs;
+use flotilla_core::replica::recording::MAX_PAGE_BYTES;
+use flotilla_core::sim::bounds;
+use flotilla_core::sim::internal::LogTable;
+use flotilla_core::trace::internal::MAX_BYTES as MAX_TRACE_BYTES;
+use flotilla_core::types::internal::files::{self, FileKind};
+use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::Path;
 
-/// Reads a text file, removes byte order marks, and turns all line ends into `\n`. `-` stands for
-/// standard input.
-pub fn read(file: &Path) -> Result<String> {
-    let text = bytes(file).map_err(Into::into).and_then(text);
-    text.with_context(|| format!("can't read {}", file.display()))
+/// What a command expects to read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Input {
+    Scenario,
+    Recording,
+    Trace,
+    /// A trace of which only the first line is parsed.
+    TraceHeader,
+    History,
+    Logs,
+    Runs,
 }
 
-/// Decodes the bytes of a file, and normalizes the text as `read` does.
-pub fn text(bytes: Vec<u8>) -> Result<String> {
-    let text = decode(bytes)?.replace("\r\n", "\n").replace('\r', "\n");
-    // Concatenated files have a byte order mark at the start of each part.
-    Ok(text
-        .trim_start_matches('\u{feff}')
-        .replace("\n\u{feff}", "\n"))
-}
-
-pub fn bytes(file: &Path) -> io::Result<Vec<u8>> {
-    if file.as_os_str() != "-" {
-        return fs::read(file);
+impl Input {
+    /// Returns the input's name, its kind if that can be recognized, and its limit in bytes.
+    fn row(self) -> (&'static str, Option<FileKind>, u64) {
+        match self {
+            Input::Scenario => ("a scenario", Some(FileKind::Scenario), bounds::TEXT as u64),
+            Input::Recording => ("a recording", Some(FileKind::Recording), MAX_PAGE_BYTES),
+            Input::Trace => ("a trace", Some(FileKind::Trace), MAX_TRACE_BYTES as u64),
+            Input::TraceHeader => ("a trace", Some(FileKind::Trace), 1 << 30),
+            Input::History => ("a history", Some(FileKind::History), 1 << 30),
+            Input::Logs => ("a table of logs", None, LogTable::MAX_TEXT as u64),
+            Input::Runs => ("a list of runs", None, 32 << 20),
+        }
     }
-    let mut bytes = Vec::new();
-    io::stdin().read_to_end(&mut bytes)?;
-    Ok(bytes)
+}
+
+/// A file of which only the beginning has been read.
+pub struct Opened {
+    head: Vec<u8>,
+    rest: Box<dyn Read>,
+    /// The size in bytes, or 0 for a pipe.
+    len: u64,
+}
+
+impl Opened {
+    /// Opens a file. `-` stands for standard input.
+    pub fn new(path: &Path) -> io::Result<Opened> {
+        let (mut rest, len): (Box<dyn Read>, u64) = match path.as_os_str() == "-" {
+            true => (Box::new(io::stdin()), 0),
+            false => (Box::new(File::open(path)?), path.metadata()?.len()),
+        };
+        let head = files::head(&mut rest)?;
+        Ok(Opened { head, rest, len })
+    }
+
+    pub fn kind(&self) -> Option<FileKind> {
+        FileKind::of(&self.head)
+    }
+
+    /// Reads the whole file, unless it is of another kind or too large.
+    pub fn bytes(self, input: Input) -> Result<Vec<u8>> {
+        let (name, kind, limit) = input.row();
+        let Opened {
+            head: mut bytes,
+            rest,
+            len,
+        } = self;
+        files::check_input(&bytes, kind.as_slice())?;
+
+        // The parsers of these texts check their limits after decoding. UTF-16 and Windows' line
+        // ends make a file up to four times as large.
+        let most = match input {
+            Input::Scenario | Input::Trace | Input::Logs => 4 * limit,
+            _ => limit,
+        };
+        ensure!(
+            len <= most,
+            "it has {len} bytes, but {name} has at most {limit}"
+        );
+        rest.take(most).read_to_end(&mut bytes)?;
+        ensure!(
+            bytes.len() as u64 <= most,
+            "it is too long: {name} has at most {limit} bytes"
+        );
+        Ok(bytes)
+    }
+
+    /// Reads the file as text, removes byte order marks, and turns all line ends into `\n`.
+    pub fn text(self, input: Input) -> Result<String> {
+        let text = decode(self.bytes(input)?)?
+            .replace("\r\n", "\n")
+            .replace('\r', "\n");
+        // Concatenated files have a byte order mark at the start of each part.
+        Ok(text
+            .trim_start_matches('\u{feff}')
+            .replace("\n\u{feff}", "\n"))
+    }
+}
+
+/// Reads a text file. An error names the file.
+pub fn read(path: &Path, input: Input) -> Result<String> {
+    let read = || Opened::new(path)?.text(input);
+    read().with_context(|| format!("can't read {}", path.display()))
+}
+
+/// Writes a file of `kind`, unless that would replace one of another kind. `path` may be a pipe.
+pub fn write(path: &Path, kind: FileKind, content: impl AsRef<[u8]>) -> io::Result<()> {
+    let head = match path.is_file() {
+        true => files::head(File::open(path)?)?,
+        false => Vec::new(),
+    };
+    files::check_output(path, &head, kind)?;
+    fs::write(path, content)
 }
 
 fn decode(bytes: Vec<u8>) -> Result<String> {

@@ -7,10 +7,11 @@ mod marks;
 mod table;
 
 use crate::cli::{Flags, GradeArgs};
+use crate::file;
 use crate::pool;
 use anyhow::{Context, Result, ensure};
+use flotilla_core::types::internal::files::FileKind;
 use marks::Teacher;
-use std::fs;
 use std::io::{self, Write};
 
 /// Grades all files and prints the table. Returns false if a file could not be graded.
@@ -34,7 +35,7 @@ pub fn run(args: &GradeArgs, flags: &Flags) -> Result<bool> {
     let text = table::text(&teacher, &rows, &found.others);
     io::stdout().write_all(text.as_bytes()).ok();
     if let Some(path) = &args.csv {
-        let written = fs::write(path, table::csv(&teacher, &rows));
+        let written = file::write(path, FileKind::Grades, table::csv(&teacher, &rows));
         written.with_context(|| format!("can't write {}", path.display()))?;
     }
     Ok(rows.iter().all(|row| row.marks.is_some()))

@@ -37,6 +37,8 @@ mod sweep;
 use anyhow::Context as _;
 use clap::{CommandFactory as _, FromArgMatches as _};
 use cli::{Cli, Command, Flags};
+use flotilla_core::types::internal::files::FileKind;
+use std::path::Path;
 use std::process::ExitCode;
 
 /// The exit code for a wrong command line.
@@ -74,10 +76,11 @@ pub fn main() -> ExitCode {
             output::print_lines(&script.replace("flotilla__subcmd__tools", "flotilla__tools"));
             Ok(true)
         }
-        Command::Man { dir } => std::fs::create_dir_all(&dir)
-            .and_then(|()| clap_mangen::generate_to(Cli::command(), &dir))
-            .with_context(|| format!("can't write to {}", dir.display()))
-            .map(|()| true),
+        Command::Man { dir } => {
+            let mut command = Cli::command().disable_help_subcommand(true);
+            command.build();
+            man(&command, &dir).map(|()| true)
+        }
     };
     match done {
         Ok(true) => ExitCode::SUCCESS,
@@ -87,4 +90,17 @@ pub fn main() -> ExitCode {
             ExitCode::from(UNUSABLE)
         }
     }
+}
+
+/// Writes the man pages of `command` and of its inner commands.
+fn man(command: &clap::Command, dir: &Path) -> anyhow::Result<()> {
+    let page = clap_mangen::Man::new(command.clone());
+    let path = dir.join(page.get_filename());
+    let mut text = Vec::new();
+    page.render(&mut text)?;
+    std::fs::create_dir_all(dir)
+        .and_then(|()| file::write(&path, FileKind::ManPage, text))
+        .with_context(|| format!("can't write {}", path.display()))?;
+    let mut inner = command.get_subcommands().filter(|it| !it.is_hide_set());
+    inner.try_for_each(|command| man(command, dir))
 }

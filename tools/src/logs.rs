@@ -1,7 +1,7 @@
 //! `logs`: says whether Raft can produce some logs, who can win, and which entries are safe.
 
 use crate::cli::LogsArgs;
-use crate::file;
+use crate::file::{self, Input};
 use crate::output::{print_lines, println};
 use anyhow::{Context, Result};
 use flotilla_core::sim::internal::LogTable;
@@ -9,7 +9,7 @@ use flotilla_core::view::internal::table_answers;
 use serde_json::json;
 
 pub fn run(args: &LogsArgs) -> Result<bool> {
-    let table: LogTable = file::read(&args.file)?
+    let table: LogTable = file::read(&args.file, Input::Logs)?
         .parse()
         .with_context(|| format!("can't read {}", args.file.display()))?;
     let answers = table_answers(&table, &|node| table.row(node).name.clone());

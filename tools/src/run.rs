@@ -1,7 +1,7 @@
 //! `run`: prints the events of one scenario.
 
 use crate::cli::{RunArgs, Tell};
-use crate::file;
+use crate::file::{self, Input};
 use crate::output::println;
 use crate::scenario::{missed_steps, warn};
 use anyhow::{Context, Result};
@@ -16,7 +16,7 @@ use flotilla_core::view::internal::explain;
 /// failed.
 pub fn run(args: &RunArgs) -> Result<bool> {
     let name = args.file.display();
-    let text = file::read(&args.file)?;
+    let text = file::read(&args.file, Input::Scenario)?;
     let file = ScenarioFile::parse_to_run(&text).with_context(|| name.to_string())?;
     let scenario = file.scenario.clone();
     let mut warnings = file.warnings().to_vec();

@@ -1,12 +1,13 @@
 //! `summary`: prints the incidents of a recording or a scenario.
 
 use crate::cli::SummaryArgs;
-use crate::file;
+use crate::file::{Input, Opened};
 use crate::output::println;
 use crate::scenario;
 use anyhow::{Context, Result};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::Instant;
+use flotilla_core::types::internal::files::FileKind;
 use flotilla_core::view::{Affected, Phrase, SentQuery, Session};
 use std::path::Path;
 
@@ -15,17 +16,23 @@ const MAX_COMMANDS: usize = 50;
 /// The most failed commands that are printed for an incident. Its errors are mostly alike.
 const MAX_ERRORS: usize = 3;
 
-/// Opens a recording or a scenario, which it tells apart by the first bytes and the extension.
+/// Opens a recording or a scenario, which it tells apart by the first bytes, or else by the
+/// extension.
 pub fn open(path: &Path) -> Result<Session> {
-    let bytes = file::bytes(path)?;
-    if bytes.starts_with(b"FLOT")
-        || path
+    let file = Opened::new(path)?;
+    let is_recording = match file.kind() {
+        Some(kind) => kind == FileKind::Recording,
+        None => path
             .extension()
-            .is_some_and(|it| it != "toml" && it != "txt")
-    {
+            .map(|it| it.to_ascii_lowercase())
+            .is_some_and(|it| it != "toml" && it != "txt"),
+    };
+    if is_recording {
+        let bytes = file.bytes(Input::Recording)?;
         return Ok(Session::recorded(Recording::open(&bytes.into())?));
     }
-    let text = file::text(bytes)?;
+
+    let text = file.text(Input::Scenario)?;
     scenario::check(path, &text)?;
     Ok(Session::parse(&text)?)
 }

@@ -1,7 +1,7 @@
 //! `sweep`: tries seeds until one fails, then shrinks that run.
 
 use crate::cli::SweepArgs;
-use crate::file;
+use crate::file::{self, Input};
 use crate::link;
 use crate::pool::{self, Job, Problem, Tally};
 use crate::report;
@@ -11,6 +11,7 @@ use flotilla_core::check::failure_search::{CheckedRun, Counts};
 use flotilla_core::check::internal::failure_search::Shrinking;
 use flotilla_core::sim::RunMode;
 use flotilla_core::sim::internal::Scenario;
+use flotilla_core::types::internal::files::FileKind;
 use flotilla_core::types::{Instant, Mutants};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -83,7 +84,7 @@ fn jobs(args: &SweepArgs) -> Result<Vec<Job>> {
 /// Reads a file with one run in each line; `#` begins a comment.
 fn listed_jobs(path: &Path) -> Result<Vec<Job>> {
     let mut jobs = Vec::new();
-    for (line, number) in file::read(path)?.lines().zip(1..) {
+    for (line, number) in file::read(path, Input::Runs)?.lines().zip(1..) {
         let run = line.split_once('#').map_or(line, |(run, _)| run).trim();
         if !run.is_empty() {
             let place = || format!("{}, line {number}", path.display());
@@ -165,6 +166,7 @@ fn at(outcome: &pool::Outcome) -> Option<(Instant, u64)> {
 fn write(folder: &Path, (job, which): (&Job, &str), toml: &str) -> Result<PathBuf> {
     fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
     let file = folder.join(format!("{}-{}{which}.toml", job.mode.name(), job.seed));
-    fs::write(&file, toml).with_context(|| format!("writing {}", file.display()))?;
+    file::write(&file, FileKind::Scenario, toml)
+        .with_context(|| format!("writing {}", file.display()))?;
     Ok(file)
 }

@@ -57,6 +57,13 @@ fn a_stale_read_contradicts_two_writes() {
 }
 
 #[test]
+fn a_client_that_overlaps_itself_gets_a_warning() {
+    let warning = "line 4 starts before its operation in line 2 ends";
+    check(STALE.replace('}', "000}"), OK, &[warning]);
+    assert!(!check(STALE.replace("11", "10"), OK, &[]).contains("warning"));
+}
+
+#[test]
 fn one_answer_alone_can_be_wrong() {
     let unwritten = r#"{"key": "x", "op": "get", "result": "a", "start": 0, "end": 1}"#;
     check(

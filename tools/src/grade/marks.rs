@@ -2,23 +2,19 @@
 
 use super::folder::File;
 use crate::cli::GradeArgs;
-use crate::file;
+use crate::file::{self, Input};
 use crate::scenario::warn;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use flotilla_core::check::Checker;
 use flotilla_core::check::internal::{RuleFailure, RuleVerdict, test_rules};
 use flotilla_core::sim::internal::{Observer, Scenario, own_actions};
-use flotilla_core::sim::{Exercise, ScenarioFile, Warning, World, bounds};
+use flotilla_core::sim::{Exercise, ScenarioFile, Warning, World};
 use flotilla_core::types::{Mutants, RuleKind, Rules};
 use flotilla_core::view::goals;
-use std::fs;
 use std::panic::{self, AssertUnwindSafe};
 use std::path::Path;
 use std::sync::Arc;
 
-/// The largest file that is graded, in bytes: UTF-16 and Windows' line ends make a file up to four
-/// times as large as its text.
-const MAX_FILE: u64 = 4 * bounds::TEXT as u64;
 /// The most warnings from one source that a row's notes list.
 const MAX_WARNINGS: usize = 3;
 
@@ -56,7 +52,7 @@ pub struct Row {
 
 impl Teacher {
     pub fn read(args: &GradeArgs) -> Result<Teacher> {
-        let (file, exercise) = parse(&file::read(&args.exercise)?)?;
+        let (file, exercise) = parse(&file::read(&args.exercise, Input::Scenario)?)?;
         warn(&args.exercise, file.warnings());
         let scenario = file.scenario.clone();
         ensure!(
@@ -128,12 +124,7 @@ impl Teacher {
     }
 
     fn marks(&self, path: &Path, row: &mut Row) -> Result<Vec<bool>> {
-        let (size, max) = (fs::metadata(path)?.len(), bounds::TEXT);
-        ensure!(
-            size <= MAX_FILE,
-            "it has {size} bytes, but a scenario has at most {max}"
-        );
-        let (file, Exercise { answer, .. }) = parse(&file::read(path)?)?;
+        let (file, Exercise { answer, .. }) = parse(&file::read(path, Input::Scenario)?)?;
         let theirs = &file.scenario;
         row.student = answer.student.trim().into();
         ensure!(

@@ -60,6 +60,21 @@ impl History {
         self.sources.push(Source { client, lines });
     }
 
+    /// Returns the lines of two answered operations of one client that overlap in time.
+    pub fn overlap_of_one_client(&self) -> Option<[usize; 2]> {
+        let all = self.calls.iter().zip(&self.sources);
+        let mut spans = Vec::from_iter(all.filter_map(|(call, source)| {
+            let client = Some(&source.client).filter(|it| !it.is_empty())?;
+            Some((client, call.began, call.ended.as_ref()?.0, source.lines?.0))
+        }));
+        spans.sort_unstable();
+        spans.windows(2).find_map(|pair| {
+            let (client, _, ended, line) = pair[0];
+            let (next_client, next_began, _, next_line) = pair[1];
+            (client == next_client && next_began < ended).then_some([line, next_line])
+        })
+    }
+
     fn note_missing_keys(&mut self) {
         let has_keys = self.calls.iter().any(|call| !call.key.is_empty());
         for (call, source) in self.calls.iter().zip(&self.sources) {

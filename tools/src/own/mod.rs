@@ -22,10 +22,9 @@ mod workers;
 
 pub use args::TestRaftArgs;
 
-use crate::file;
-use anyhow::{Context, Result, ensure};
-use flotilla_core::trace::internal::{MAX_BYTES, ReadError, Trace};
-use std::fs;
+use crate::file::{self, Input};
+use anyhow::{Context, Result};
+use flotilla_core::trace::internal::Trace;
 use std::path::Path;
 
 /// Runs the command. Returns false if a run or the trace fails.
@@ -43,8 +42,5 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
 
 fn read_trace(path: &Path) -> Result<Trace> {
     let context = || format!("can't read the trace in {}", path.display());
-    // In UTF-16, a trace takes twice its bytes.
-    let fits = fs::metadata(path).map_or(true, |file| file.len() <= 2 * MAX_BYTES as u64);
-    ensure!(fits, "{}: {}", context(), ReadError::TooLarge);
-    Trace::read(&file::read(path)?).with_context(context)
+    Trace::read(&file::read(path, Input::Trace)?).with_context(context)
 }

@@ -7,11 +7,13 @@ use super::args::{TestRaftArgs, own_name, quoted};
 use super::run::{Run, Seen};
 use super::search::REPEATS;
 use super::survey::Survey;
+use crate::file;
 use crate::link;
 use crate::output::{self, println};
 use anyhow::{Context, Result, bail, ensure};
 use coverage::{checks, summary};
 use flotilla_core::trace::internal::{Check, Event, Failure, Header, MAX_BYTES, Trace, shorten};
+use flotilla_core::types::internal::files::FileKind;
 use flotilla_core::types::terminal;
 use flotilla_core::types::words::count_in_digits;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
@@ -213,7 +215,8 @@ impl<'a> Report<'a> {
         ));
 
         let text = trace.to_string();
-        let written = fs::create_dir_all(&args.out).and_then(|()| fs::write(&path, &text));
+        let written =
+            fs::create_dir_all(&args.out).and_then(|()| file::write(&path, FileKind::Trace, &text));
         written.with_context(|| {
             format!(
                 "can't write {}. Choose another folder with --out",

@@ -10,7 +10,7 @@ use super::shrink::shrink;
 use super::survey::{self, Survey};
 use super::tree::Folder;
 use super::workers::Workers;
-use crate::file;
+use crate::file::{self, Input};
 use anyhow::{Context, Result, bail};
 use flotilla_core::trace::internal::{HANGS, Trace};
 use std::path::Path;
@@ -74,7 +74,7 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
 
 fn plan_in(path: &Path, args: &TestRaftArgs, outcome: &mut Outcome) -> Result<Plan> {
     let context = || format!("can't repeat the run in {}", path.display());
-    let trace = Trace::read_header(&file::read(path)?).with_context(context)?;
+    let trace = Trace::read_header(&file::read(path, Input::TraceHeader)?).with_context(context)?;
     if let Some(doubt) = trace.warnings().first_doubt() {
         bail!("{}: {doubt}", context());
     }

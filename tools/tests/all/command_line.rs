@@ -2,14 +2,19 @@
 
 use flotilla_core::types::internal::with_header;
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 /// Both outputs of a command line, in a folder where `a.toml` has this text.
 pub fn said(line: &str, text: &str) -> String {
     let folder = tempfile::tempdir().expect("a temporary folder");
     fs::write(folder.path().join("a.toml"), text).expect("writable");
+    said_in(folder.path(), line)
+}
+
+fn said_in(folder: &Path, line: &str) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_flotilla-tools"))
-        .current_dir(&folder)
+        .current_dir(folder)
         // Otherwise escape codes are removed on their way into a pipe.
         .env("CLICOLOR_FORCE", "1")
         .args(line.split(' '))
@@ -73,4 +78,27 @@ fn the_script_for_bash_has_a_case_for_each_command_that_it_recognizes() {
             "{command}"
         );
     }
+}
+
+#[test]
+fn a_file_is_judged_by_its_kind_and_size_before_it_is_read_or_replaced() -> std::io::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let scenario = with_header!("name = 'Short'\nnodes = 1\nend = '1ms'");
+    for name in ["A.TOML", "flotilla-tools.1"] {
+        fs::write(folder.path().join(name), scenario)?;
+    }
+    fs::File::create(folder.path().join("large"))?.set_len(2 << 30)?;
+
+    for (line, part) in [
+        ("summary A.TOML", "quiet in 1 ms"),
+        ("check-history A.TOML", "use `flotilla-tools run`"),
+        ("man .", "it is a scenario, and not a man page"),
+        ("run large", "a scenario has at most"),
+        ("logs large", "a table of logs has at most"),
+        ("check-history large", "a history has at most"),
+    ] {
+        let said = said_in(folder.path(), line);
+        assert!(said.contains(part), "{line}: {said}");
+    }
+    Ok(())
 }
