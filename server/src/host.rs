@@ -33,7 +33,7 @@ use crate::host::timed::{Clock, TimedReplica, calendar};
 use flotilla_client::Connections;
 use flotilla_client::internal::fit_response;
 use flotilla_raft::{AppendOutcome, Message};
-use flotilla_replica::internal::{Effects, Input, Inputs};
+use flotilla_replica::internal::{Alert, Effects, Input, Inputs};
 use flotilla_replica::{DiskQueue, Envelope, OperatorCommand, Outcome, Request, Response};
 
 use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
@@ -147,8 +147,9 @@ impl Host {
         }
     }
 
-    /// Runs until the server is shut down or cannot continue. Returns the disk with all writes.
-    pub async fn run(mut self, mut events: Events) -> (End, DiskThreads) {
+    /// Runs until the server is shut down or cannot continue. Returns the disk with all writes, and
+    /// the alerts that have not ended.
+    pub async fn run(mut self, mut events: Events) -> (End, DiskThreads, Vec<Alert>) {
         self.follow_replica(self.core.now());
         let (mut timer, mut timer_due) = (pin!(sleep_until(TimerInstant::now())), Instant::ZERO);
         loop {
@@ -158,7 +159,7 @@ impl Host {
             self.carry_out();
             if let Some(end) = self.end() {
                 sleep(LAST_REPLIES).await;
-                return (end, self.disk);
+                return (end, self.disk, self.operations.logged_alerts);
             }
 
             // The timer may fire early, so it moves only if it would fire late.
@@ -399,6 +400,7 @@ impl Host {
             self.send_reports();
         }
         self.pass_output();
+        // An order arrives between turns, so this turn's first step has taken it.
         self.answer_order();
         self.begin_backups();
         self.connections

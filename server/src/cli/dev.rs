@@ -19,6 +19,7 @@ use crate::host::folder::has_data as is_used;
 use crate::host::serve::{self, ServeError};
 use crate::random;
 use flotilla_storage::{Directory, DirectoryError, DirectoryReader};
+use flotilla_types::internal::files::FileKind;
 use flotilla_types::{ClusterId, Level};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -140,7 +141,7 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
     let write = |settings: &ServerSettings| {
         let path = file_of(dir, settings.node.0 as u16);
         // Replace the file atomically: without the cluster's id, the data would be lost.
-        let written = replace(&path, settings.to_toml().as_bytes())
+        let written = replace(&path, FileKind::Settings, settings.to_toml().as_bytes())
             .map_err(|error| io::Error::other(error.root_cause().to_string()));
         written.map_err(in_file(&path)).map(|()| path)
     };

@@ -6,21 +6,21 @@ mod rdb;
 
 pub use listpack::Trailers;
 
-use super::files::Unfinished;
+use super::files::{Unfinished, check_output};
 use super::import::{Key, now_ms};
 use super::operate::fetch_backup;
 use super::program::print;
 use super::progress::Progress;
 use super::remote::Target;
 use crate::operators::backup::{self, Saved};
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow};
 use bytes::Bytes;
 use clap::Args;
 use flotilla_cache::Config;
+use flotilla_types::internal::files::FileKind;
 use flotilla_types::{Duration, LogTime};
-use std::fs::File;
-use std::io::{Read as _, Write};
-use std::path::{Path, PathBuf};
+use std::io::Write;
+use std::path::PathBuf;
 
 #[derive(Args)]
 pub struct Export {
@@ -39,10 +39,8 @@ pub struct Export {
 impl Export {
     pub fn run(&self) -> Result<()> {
         let name = self.file.display();
-        ensure!(
-            may_replace(&self.file),
-            "{name} exists, and is no RDB file: name the file to write. A backup to read belongs after --backup"
-        );
+        check_output(&self.file, FileKind::Rdb)
+            .map_err(|error| anyhow!("{error:#}. A backup to read belongs after --backup"))?;
         let saved = match &self.backup {
             Some(path) => {
                 let (mut progress, total) = (
@@ -67,15 +65,6 @@ impl Export {
         ));
         Ok(())
     }
-}
-
-/// Tells whether `path` is absent, empty or an RDB file. `flotilla export monday.backup` must not
-/// destroy the backup.
-fn may_replace(path: &Path) -> bool {
-    let mut head = Vec::<u8>::new();
-    let mut read = || File::open(path)?.take(5).read_to_end(&mut head);
-    !path.exists()
-        || (path.is_file() && read().is_ok() && matches!(&head[..], b"" | b"REDIS" | b"VALKE"))
 }
 
 /// Writes the keys that have not expired by `now_ms` as an RDB file, and returns their number.

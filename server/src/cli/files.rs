@@ -1,24 +1,30 @@
 //! Reads small text files that people edit, and replaces files atomically.
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
+use flotilla_types::internal::files::{self, FileKind};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 const MAX_TEXT_BYTES: u64 = 1 << 20;
 
+/// Reads a file with settings, passwords or certificates, and refuses a large one.
+pub fn read_small(path: &Path) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    File::open(path)?
+        .take(MAX_TEXT_BYTES + 1)
+        .read_to_end(&mut bytes)?;
+    match bytes.len() as u64 > MAX_TEXT_BYTES {
+        true => Err(io::Error::other(format!(
+            "it has more than {MAX_TEXT_BYTES} bytes"
+        ))),
+        false => Ok(bytes),
+    }
+}
+
 /// Reads a text file in UTF-8, or with a byte order mark also in UTF-16, as Windows saves it.
 pub fn read_text(path: &Path) -> io::Result<String> {
-    let mut bytes = Vec::new();
-    if File::open(path)?
-        .take(MAX_TEXT_BYTES + 1)
-        .read_to_end(&mut bytes)? as u64
-        > MAX_TEXT_BYTES
-    {
-        return Err(io::Error::other(format!(
-            "it has more than {MAX_TEXT_BYTES} bytes"
-        )));
-    }
+    let bytes = read_small(path)?;
     let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
         String::from_utf16(&Vec::from_iter(
             rest.as_chunks().0.iter().copied().map(unit),
@@ -31,6 +37,34 @@ pub fn read_text(path: &Path) -> io::Result<String> {
         [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.into()).ok(),
     };
     text.ok_or_else(|| io::Error::other("it is not text in UTF-8"))
+}
+
+/// Returns the beginning of a plain file, and nothing for other paths: a pipe can be read only
+/// once.
+fn head(path: &Path) -> io::Result<Vec<u8>> {
+    match path.is_file() {
+        true => files::head(File::open(path)?),
+        false => Ok(Vec::new()),
+    }
+}
+
+/// Refuses to read a file of another kind, and names the right command for it.
+pub fn check_input(path: &Path, wanted: &[FileKind]) -> io::Result<()> {
+    files::check_input(&head(path)?, wanted)
+}
+
+/// Refuses a path to which a command must not write a file of `kind`.
+pub fn check_output(path: &Path, kind: FileKind) -> Result<()> {
+    let context = || format!("can't write {}", path.display());
+    let head = head(path).with_context(context)?;
+    // The final rename would replace a pipe or a device, or a link such as `/dev/stdout`.
+    let is_special = path.symlink_metadata().is_ok_and(|it| !it.is_file()) && head.is_empty();
+    ensure!(
+        !is_special,
+        "{}: it is not a plain file. Choose another path",
+        context()
+    );
+    files::check_output(path, &head, kind).with_context(context)
 }
 
 /// Creates a new file that only its owner can read.
@@ -88,6 +122,7 @@ impl Drop for Unfinished {
     }
 }
 
-pub fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
+pub fn replace(path: &Path, kind: FileKind, bytes: &[u8]) -> Result<()> {
+    check_output(path, kind)?;
     Unfinished::with(path, bytes)?.finish()
 }

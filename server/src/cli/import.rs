@@ -11,6 +11,7 @@ mod source;
 mod stream;
 mod writer;
 
+use super::files::check_input;
 use super::progress::Progress;
 use super::remote::Target;
 use anyhow::{Context, Result, ensure};
@@ -18,6 +19,7 @@ use bytes::Bytes;
 use clap::Args;
 use destination::Destination;
 use flotilla_cache::StreamId;
+use flotilla_types::internal::files::FileKind;
 use slots::Slots;
 use source::Certificates;
 use std::fmt;
@@ -138,6 +140,7 @@ impl Import {
     /// Opens the RDB file and validates all of it, so that nothing is imported from a damaged one.
     fn checked_file(&self) -> Result<File> {
         const PIPE: &str = "it is read twice, so it can't be a pipe: save it as a file";
+        check_input(self.source.as_ref(), &[FileKind::Rdb])?;
         let mut file = File::open(&self.source)?;
         file.rewind().context(PIPE)?;
         let (mut progress, mut keys, mut slots) = (Progress::new(), 0_u64, Slots::default());

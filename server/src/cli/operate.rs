@@ -1,6 +1,6 @@
 //! `status`, `member`, `transfer` and `backup`: what an operator asks of a running cluster.
 
-use super::files::Unfinished;
+use super::files::{Unfinished, check_output};
 use super::program::print;
 use super::progress::Progress;
 use super::remote::{Remote, Target};
@@ -13,6 +13,7 @@ use flotilla_cache::Config;
 use flotilla_redis::Value;
 use flotilla_replica::Bootstrap;
 use flotilla_types::NodeId;
+use flotilla_types::internal::files::FileKind;
 use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::path::Path;
@@ -202,6 +203,7 @@ pub(super) fn fetch_backup(
 }
 
 pub fn backup(target: &Target, path: &Path) -> Result<()> {
+    check_output(path, FileKind::Backup)?;
     let (new, saved, bytes) = fetch_backup(target, path)?;
     new.finish()?;
     print(&format!(

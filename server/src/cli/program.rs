@@ -2,6 +2,7 @@
 
 use super::check::check;
 use super::dev::{self, Options};
+use super::files::{check_input, check_output};
 use super::messages::{self, start_log, warn};
 use super::page::Page;
 use super::remote::Target;
@@ -17,6 +18,7 @@ use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use clap_complete::Shell;
 use flotilla_replica::recording::{RecordingError, header};
 use flotilla_storage::inspection::InspectError;
+use flotilla_types::internal::files::FileKind;
 use flotilla_types::{Duration, terminal};
 use std::error::Error;
 use std::fs;
@@ -396,6 +398,9 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             until_input_closes,
         } => {
             let settings = from.settings()?;
+            if let Some(file) = &record {
+                check_output(file, FileKind::ServerRecording)?;
+            }
             output::start_queue()?;
             start_log(verbose, settings.logs_json);
             ignore_hangup()?;
@@ -458,9 +463,11 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             clap_complete::generate(shell, &mut Cli::command(), "flotilla", &mut script);
             print(&String::from_utf8_lossy(&script));
         }
-        Command::Man { dir } => fs::create_dir_all(&dir)
-            .and_then(|()| clap_mangen::generate_to(Cli::command(), &dir))
-            .with_context(|| format!("can't write to {}", dir.display()))?,
+        Command::Man { dir } => {
+            let mut command = Cli::command().disable_help_subcommand(true);
+            command.build();
+            man(&command, &dir)?;
+        }
     }
     Ok(())
 }
@@ -469,6 +476,17 @@ fn run(command: Command, verbose: u8) -> Result<()> {
 /// Errors are ignored: a program that closes the output, like `head`, has read enough.
 pub(super) fn print(text: &str) {
     let _ = io::stdout().write_all(terminal::lines(text).as_bytes());
+}
+
+/// Writes the man pages of `command` and of its inner commands.
+fn man(command: &clap::Command, dir: &Path) -> Result<()> {
+    let page = clap_mangen::Man::new(command.clone());
+    check_output(&dir.join(page.get_filename()), FileKind::ManPage)?;
+    fs::create_dir_all(dir)
+        .and_then(|()| page.generate_to(dir))
+        .with_context(|| format!("can't write to {}", dir.display()))?;
+    let mut inner = command.get_subcommands().filter(|it| !it.is_hide_set());
+    inner.try_for_each(|command| man(command, dir))
 }
 
 fn model(address: SocketAddr) -> Result<()> {
@@ -488,7 +506,9 @@ fn model(address: SocketAddr) -> Result<()> {
 
 fn replay(file: &Path) -> Result<()> {
     let in_file = |error: &dyn Error| anyhow!("{}: {error}", file.display());
-    let bytes = fs::read(file).map_err(|error| in_file(&error))?;
+    let bytes = check_input(file, &[FileKind::Recording, FileKind::ServerRecording])
+        .and_then(|()| fs::read(file))
+        .map_err(|error| in_file(&error))?;
     if !matches!(
         header(&bytes),
         Err(RecordingError::NoRecording | RecordingError::OneServer)

@@ -1,6 +1,6 @@
 //! `record save` merges the recordings of all servers into one file, and `replay` repeats it.
 
-use super::files::Unfinished;
+use super::files::{Unfinished, check_output};
 use super::operate::fetch;
 use super::program::print;
 use super::progress::Progress;
@@ -24,6 +24,7 @@ use flotilla_replica::recording::{
 };
 use flotilla_replica::{Config, Replica};
 use flotilla_storage::DirectoryReader;
+use flotilla_types::internal::files::FileKind;
 use flotilla_types::terminal::one_line;
 use flotilla_types::{CalendarTime, Duration, NodeId};
 use std::collections::BTreeMap;
@@ -154,6 +155,7 @@ fn find_servers(target: &Target, folders: &[PathBuf]) -> Result<Servers> {
 }
 
 pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -> Result<()> {
+    check_output(path, FileKind::Recording)?;
     let (mut servers, mut new) = (find_servers(target, folders)?, Unfinished::create(path)?);
     let found = || servers.values().flatten();
     let mut heads = found().filter_map(|server| Some((server.reader.newest()?, &server.from)));

@@ -1,6 +1,6 @@
 //! `restore` and `rescue`: a new cluster with the data of a former one.
 
-use super::files::Unfinished;
+use super::files::{Unfinished, check_output};
 use super::inspect::{damage, owner};
 use super::program::print;
 use super::progress::Progress;
@@ -14,6 +14,7 @@ use flotilla_cache::Cache;
 use flotilla_replica::internal::{Effects, Event};
 use flotilla_replica::restore_disk;
 use flotilla_storage::DirectoryReader;
+use flotilla_types::internal::files::FileKind;
 use flotilla_types::terminal::one_line;
 use flotilla_types::{ClusterId, Index};
 use std::io::Write as _;
@@ -71,15 +72,20 @@ fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
     .with_context(context)?;
     drop(progress);
 
-    let others = if count > 1 {
-        " Restore the other servers from the same file, then start all."
-    } else {
-        ""
-    };
+    let voters = settings
+        .nodes()
+        .map(|node| format!("  {node} at {}\n", one_line(&settings.address_of(node))));
     print(&format!(
-        "{dir} has {} keys, and is ready for its first start.{others}\n",
-        cache.len()
+        "{dir} has {} keys, and is ready for its first start. The new cluster's voters are:\n{}",
+        cache.len(),
+        String::from_iter(voters)
     ));
+    if count > 1 {
+        print(
+            "If one of them will not run, remove it from `servers`, and restore into an empty `dir` again.\n\
+             Restore the other servers from the same file, then start all.\n",
+        );
+    }
     Ok(())
 }
 
@@ -148,6 +154,8 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
              term, run this again with --yes"
         );
     };
+    check_output(file, FileKind::Backup)?;
+    // An earlier backup may have writes that this folder lacks.
     ensure!(
         !file.exists(),
         "{} exists already: choose another --backup",

@@ -7,7 +7,7 @@ use super::timeouts::Timeouts;
 use crate::host::timed::calendar;
 use crate::host::{Event, Inbox, ToSocket};
 use crate::operators::stats::Histogram;
-use crate::security::passwords::{Passwords, Right};
+use crate::security::passwords::{Passwords, Right, public_words};
 use bytes::Bytes;
 use flotilla_cache::RedisCommand;
 use flotilla_client::{ConnectionId, ConnectionState};
@@ -249,7 +249,7 @@ impl Registry {
     }
 
     /// Shows a command to the clients that have sent MONITOR.
-    pub fn begun(&self, client: &Client, row: &Command, command: &RedisCommand) {
+    pub fn begun(&self, client: &Client, command: &RedisCommand) {
         if !self.has_monitors.load(Relaxed) {
             return;
         }
@@ -261,7 +261,7 @@ impl Registry {
             command.database,
             client.address
         );
-        for word in without_secrets(row, &command.words) {
+        for word in shown_words(&command.words) {
             line += &format!(
                 " \"{}\"",
                 word.escape_ascii().to_string().replace("\\'", "'")
@@ -290,7 +290,7 @@ impl Registry {
         }
         if self.slowlog.is_slow(took) {
             self.slowlog.add(
-                without_secrets(row, words),
+                shown_words(words),
                 took,
                 client.address,
                 &client.details().name,
@@ -457,10 +457,9 @@ fn keep_type(clients: &mut Vec<Arc<Client>>, kind: &[u8]) -> Result<(), Error> {
     Ok(())
 }
 
-fn without_secrets<'a>(row: &Command, words: &'a [Bytes]) -> &'a [Bytes] {
-    if row.syntax.contains("password") {
-        &words[..1]
-    } else {
-        words
-    }
+/// Returns the words that MONITOR and SLOWLOG may show.
+fn shown_words(words: &[Bytes]) -> &[Bytes] {
+    public_words(words)
+        .and_then(|count| words.get(..count))
+        .unwrap_or(words)
 }

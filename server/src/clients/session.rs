@@ -86,7 +86,7 @@ impl ConnectionHost for Session {
     fn admit(&mut self, row: &'static Command, command: &RedisCommand) -> Result<(), Error> {
         self.latest = row.name;
         self.check_right(row, &command.words)?;
-        self.registry.begun(&self.client, row, command);
+        self.registry.begun(&self.client, command);
         Ok(())
     }
 

@@ -19,7 +19,7 @@ use crate::operators::{advice, alerts, info, metrics};
 use crate::security::renewal::Renewal;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::internal::{Duplicates, Event, Monitor, RoundTrips};
+use flotilla_replica::internal::{Alert, Duplicates, Event, Monitor, RoundTrips};
 use flotilla_replica::{Founders, HostFacts, NotReady, PeerReport, Readiness, Replica, StopError};
 use flotilla_types::{Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
@@ -41,6 +41,8 @@ pub struct Operations {
     next_report: Instant,
     facts: HostFacts,
     pub(super) monitor: Monitor,
+    /// The alerts whose beginning is in the log, and whose end is not.
+    pub(super) logged_alerts: Vec<Alert>,
     round_trips: RoundTrips,
     duplicates: Duplicates,
     pub(super) known_members: KnownMembers,
@@ -71,6 +73,7 @@ impl Operations {
             inbox,
             facts,
             monitor,
+            logged_alerts: Vec::new(),
             round_trips: RoundTrips::default(),
             duplicates: Duplicates::default(),
             known_members: KnownMembers::read(&settings.dir),
@@ -93,7 +96,7 @@ impl Operations {
 
     /// Updates the alerts, and logs what has changed.
     pub fn observe(&mut self, replica: &Replica, now: Instant) {
-        let (facts, before) = (&mut self.facts, self.monitor.alerts().to_vec());
+        let facts = &mut self.facts;
         facts.calendar = calendar();
         facts.disk = self.folder.seen().usage;
         facts.certificate_end = self.network.tls.as_ref().map(|tls| tls.credentials().end);
@@ -110,7 +113,8 @@ impl Operations {
         if replica.level() >= Level::FIVE {
             self.known_members.store_if_changed();
         }
-        alerts::log_changes(&before, self.monitor.alerts());
+        alerts::log_changes(&self.logged_alerts, self.monitor.alerts());
+        self.logged_alerts = self.monitor.alerts().to_vec();
         self.limits.follow(replica);
         self.catch_ups.follow(now, &replica.metrics(now));
     }

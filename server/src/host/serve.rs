@@ -27,7 +27,7 @@ use crate::security::tls::Tls;
 use flotilla_cache::HashSecret;
 use flotilla_client::{Connections, ConnectionsConfig};
 use flotilla_raft::EventLevel;
-use flotilla_replica::internal::Monitor;
+use flotilla_replica::internal::{Alert, Monitor};
 use flotilla_replica::{Config, Founders, Replica, StartError};
 use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
 use flotilla_types::{Incarnation, Level, Rng};
@@ -167,6 +167,8 @@ fn serve_in_folder(
         }
     }
 
+    // An alert may end because the replica starts again.
+    let mut logged_alerts = Vec::new();
     loop {
         let founders = folder::founders(settings, &mut disk)?;
         let end;
@@ -176,6 +178,7 @@ fn serve_in_folder(
             tls.clone(),
             renewal.clone(),
             record.take(),
+            &mut logged_alerts,
             stop.clone(),
         ))?;
         match end {
@@ -238,6 +241,7 @@ async fn run(
     tls: Option<Arc<Tls>>,
     renewal: Renewal,
     record: Option<&Path>,
+    logged_alerts: &mut Vec<Alert>,
     mut stop: watch::Receiver<bool>,
 ) -> Result<(End, Directory), ServeError> {
     let (inbox, events) = host::inbox();
@@ -306,6 +310,7 @@ async fn run(
     let monitor = Monitor::new(replica.replica(), clock.now());
     let mut operations =
         Operations::new(settings, network, inbox.clone(), founders, monitor, renewal)?;
+    operations.logged_alerts.append(logged_alerts);
     operations.observe(replica.replica(), clock.now());
     tokio::spawn(async move {
         // An error means that no request to stop can come any more.
@@ -332,7 +337,8 @@ async fn run(
     // Run the loop as a task, which runs right after the task that wakes it. The runtime's own
     // future would wait until the sockets are polled again.
     let ended = tokio::spawn(host.run(events)).await;
-    let (end, disk) = ended.unwrap_or_else(|failed| resume_unwind(failed.into_panic()));
+    let (end, disk, alerts) = ended.unwrap_or_else(|failed| resume_unwind(failed.into_panic()));
+    *logged_alerts = alerts;
     Ok((end, disk.close()))
 }
 

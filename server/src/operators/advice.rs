@@ -15,7 +15,8 @@ pub const NO_MAJORITY: &str = "It is not known whether other servers are down, c
     shows which are missing. Start them or repair the network first, and keep every folder. `flotilla rescue` can \
     lose writes, and is only for a majority of disks that is lost for good";
 
-pub const EMPTY_FOLDER: &str = "the folder is empty. If it should have data, stop this server, and check `dir` and \
+pub const EMPTY_FOLDER: &str = "the folder is empty, which is normal for a new server. \
+    If it should have data, stop this server, and check `dir` and \
     the mount of its disk. Otherwise its vote counts once it has the cluster's data. Never use `init` to \
     replace a lost disk. Only for a cluster that has never run, pass --bootstrap or run `flotilla init` for each server";
 

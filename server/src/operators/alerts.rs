@@ -55,7 +55,7 @@ pub fn text(alert: &Alert) -> String {
         ),
         Alert::ClockJumped { .. } => "the clock has jumped, or the server was paused".into(),
         Alert::VoteOnHold { .. } => {
-            "this server may have lost data, so it does not vote until it has caught up".into()
+            "this server does not vote until it has caught up. That is normal for a new server, and any other may have lost data".into()
         }
         Alert::TooManyVotesOnHold { on_hold, .. } => format!(
             "{} may have lost data, and the others are no majority. Keep every folder: one may be the last copy",

@@ -3,12 +3,14 @@
 //! The file is [`MAGIC`]; the cluster's id, the entry and the calendar time in microseconds, each
 //! as eight little-endian bytes; a snapshot of the cache; and the CRC-32C of all that.
 
+use crate::cli::files::check_input;
 use crate::host::timed::calendar;
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
 use flotilla_cache::{
     Cache, Collection, Config, Group, Kind, SnapshotReader, SnapshotWriter, StreamId,
 };
+use flotilla_types::internal::files::FileKind;
 use flotilla_types::{CalendarTime, ClusterId, Index};
 use std::fs::File;
 use std::io::Read;
@@ -74,6 +76,7 @@ pub struct Saved {
 /// gets the bytes read so far.
 pub fn read(path: &Path, config: Config, progress: impl FnMut(u64)) -> Result<Saved> {
     let read = || {
+        check_input(path, &[FileKind::Backup])?;
         let file = File::open(path)?;
         decode(&file, file.metadata()?.len(), config, progress)
     };
@@ -91,11 +94,11 @@ pub fn decode(
     file.by_ref()
         .take(HEAD_BYTES as u64)
         .read_to_end(&mut head)?;
-    let numbers = match (head.strip_prefix(&MAGIC[..8]), &head[..]) {
-        (Some([version, ..]), _) if *version > MAGIC[8] => {
+    let numbers = match head.strip_prefix(&MAGIC[..8]) {
+        Some([version, ..]) if *version > MAGIC[8] => {
             bail!("a newer release wrote it: use that release or a later one")
         }
-        (Some([_, numbers @ ..]), _) => Vec::from_iter(
+        Some([_, numbers @ ..]) => Vec::from_iter(
             numbers
                 .as_chunks()
                 .0
@@ -103,12 +106,6 @@ pub fn decode(
                 .copied()
                 .map(u64::from_le_bytes),
         ),
-        (_, [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..] | [b'P', b'K', ..]) => {
-            bail!("it is compressed: unpack it first")
-        }
-        (_, [b'R', b'E', b'D', b'I', b'S', ..]) => {
-            bail!("it is a file of Redis: use `flotilla import`")
-        }
         _ => bail!("it is no file of `flotilla backup`"),
     };
     let (&[cluster, entry @ (1..), time], Some(mut left)) =

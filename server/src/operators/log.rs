@@ -148,7 +148,7 @@ fn recovery(finding: &Finding, own: ClusterId) {
             );
         }
         Finding::NewIncarnation { incarnation, .. } => {
-            warn!("data may be missing, so incarnation {incarnation} begins");
+            warn!("incarnation {incarnation} begins: this server is new, or data may be missing");
         }
         Finding::SetAside {
             file, quarantine, ..

@@ -2,10 +2,11 @@
 
 use super::credentials::{AUTHORITY, CERTIFICATE, Credentials, Files, KEY, certificates, read};
 use super::x509;
-use crate::cli::files::Unfinished;
+use crate::cli::files::{Unfinished, check_output};
 use crate::host::timed::calendar;
 use crate::operators::words::date;
 use anyhow::{Context, Error, Result, anyhow, ensure};
+use flotilla_types::internal::files::FileKind;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, date_time_ymd,
@@ -130,6 +131,9 @@ pub fn write(dir: &Path, hosts: &[String], days: u32) -> Result<String> {
             (AUTHORITY_KEY, key.as_bytes()),
             (AUTHORITY, &authority.certificate),
         ]);
+    }
+    for (name, _) in &files {
+        check_output(&dir.join(name), FileKind::Pem)?;
     }
     fs::create_dir_all(dir).with_context(|| dir.display().to_string())?;
     // All are on the disk before the first replaces a file.

@@ -2,9 +2,9 @@
 
 use super::tls::{Failure, client, provider};
 use super::x509;
+use crate::cli::files::read_small;
 use crate::operators::words::date;
 use flotilla_types::CalendarTime;
-use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 use tokio_rustls::rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
@@ -30,7 +30,7 @@ pub struct Files {
 pub fn read(dir: &Path, name: &str) -> Result<Vec<u8>, String> {
     let path = dir.join(name);
     let bytes =
-        fs::read(&path).map_err(|error| format!("can't read {}: {error}", path.display()))?;
+        read_small(&path).map_err(|error| format!("can't read {}: {error}", path.display()))?;
     Ok(bytes
         .strip_prefix("\u{feff}".as_bytes())
         .unwrap_or(&bytes)

@@ -3,7 +3,7 @@
 use crate::cli::files::read_text;
 use crate::clients::registry::lock;
 use bytes::Bytes;
-use flotilla_redis::{Command, Run, ServerCommand};
+use flotilla_redis::{Command, Family, Run, ServerCommand, find};
 use ring::digest::{SHA256, digest};
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -69,6 +69,25 @@ impl Right {
             Right::Write => "write",
             Right::Operate => "operate",
         }
+    }
+}
+
+/// Returns how many words to show of a private command: one whose other words, or whose reply,
+/// may have a password. Returns `None` for other commands.
+pub(crate) fn public_words(words: &[Bytes]) -> Option<usize> {
+    let Ok(row) = find(words) else {
+        return Some(1);
+    };
+    match (row.family, row.name) {
+        (
+            _,
+            "ping" | "echo" | "select" | "dbsize" | "flushall" | "flushdb" | "swapdb" | "time"
+            | "wait" | "waitaof",
+        ) => None,
+        (_, "auth" | "hello") => Some(1),
+        (_, "config" | "client") => Some(3),
+        (Family::Connection | Family::Server, _) => Some(2),
+        _ => None,
     }
 }
 
@@ -200,13 +219,30 @@ impl Passwords {
     }
 
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let wrapped = self.in_files().filter(|(source, _)| source.had_line_end);
-        Vec::from_iter(wrapped.map(|(_, file)| {
-            format!(
-                "{} has a password of several lines. If they are several passwords, put a line `or` between them",
-                file.display()
-            )
-        }))
+        let mut all = Vec::new();
+        for (source, file) in self.in_files() {
+            let name = file.display();
+            if source.had_line_end {
+                all.push(format!("{name} has a password of several lines. If they are several passwords, put a line `or` between them"));
+            }
+            #[cfg(unix)]
+            if file
+                .metadata()
+                .is_ok_and(|it| std::os::unix::fs::MetadataExt::mode(&it) & 0o004 != 0)
+            {
+                all.push(format!(
+                    "all users may read the password in {name}: run `chmod o-r` on it"
+                ));
+            }
+        }
+        all
+    }
+
+    /// Returns the highest right that any of the passwords for `right` really gives.
+    pub(crate) fn granted_by(&self, right: Right) -> Option<Right> {
+        let sources = self.0.iter().filter(|source| source.right == right);
+        let digests = sources.flat_map(|source| lock(&source.digests).clone());
+        digests.filter_map(|it| self.right_of_digest(&it)).max()
     }
 
     pub(crate) fn are_set(&self) -> bool {
@@ -219,10 +255,13 @@ impl Passwords {
     }
 
     pub(crate) fn right_of(&self, password: &[u8]) -> Option<Right> {
-        let given = digest_of(password);
+        self.right_of_digest(&digest_of(password))
+    }
+
+    fn right_of_digest(&self, given: &[u8]) -> Option<Right> {
         self.0
             .iter()
-            .filter(|source| lock(&source.digests).contains(&given))
+            .filter(|source| lock(&source.digests).iter().any(|it| it == given))
             .map(|source| source.right)
             .max()
     }

@@ -53,7 +53,11 @@ fn a_backup_founds_a_new_cluster_that_the_former_servers_cannot_join() -> Result
         refused(output(cluster.command("restore", 1).arg(&damaged)), words);
     }
     for node in [1, 2] {
-        output(cluster.command("restore", node).arg(&file))?;
+        let said = output(cluster.command("restore", node).arg(&file))?;
+        ensure!(
+            said.contains(&format!("n3 at 127.0.0.1:{}", cluster.peer_port(3))),
+            "{said}"
+        );
         cluster.start(node)?;
     }
     let mut former = former.stderr(std::process::Stdio::null()).spawn()?;

@@ -33,10 +33,52 @@ fn a_wrong_command_or_an_unused_flag_gets_advice() -> Result<()> {
 }
 
 #[test]
+fn a_file_of_another_kind_is_neither_replaced_nor_read() -> Result<()> {
+    let (cluster, place) = unstarted(1, &[])?;
+    let files = [
+        ("monday.backup", "FLOTBAK\0\x01"),
+        ("flotilla.toml", "cluster = 'a'\nservers = []"),
+        ("flotilla.1", "My notes"),
+    ];
+    for (name, text) in files {
+        std::fs::write(place.path().join(name), text)?;
+    }
+
+    for (line, why) in [
+        (
+            "record save monday.backup",
+            "it is a backup, and not a recording",
+        ),
+        ("backup flotilla.toml", "settings, and not a backup"),
+        ("export monday.backup", "after --backup"),
+        ("man .", "is not a man page"),
+        ("backup -", "standard output"),
+        ("backup .", "not a plain file"),
+        ("replay monday.backup", "`flotilla restore`"),
+        ("check --config monday.backup", "`flotilla restore`"),
+        ("inspect flotilla.toml", "`flotilla serve --config`"),
+    ] {
+        let mut command = program();
+        command.env("FLOTILLA_ADDRESS", format!("127.0.0.1:{}", cluster.port(1)));
+        refused(
+            output(command.current_dir(&place).args(line.split(' '))),
+            why,
+        );
+    }
+    for (name, text) in files {
+        assert_eq!(std::fs::read_to_string(place.path().join(name))?, text);
+    }
+    Ok(())
+}
+
+#[test]
 fn completions_and_man_pages_have_the_flags_of_inner_commands() -> Result<()> {
     let place = tempfile::tempdir()?;
     ensure!(output(program().args(["completions", "zsh"]))?.contains("--last"));
-    output(program().arg("man").arg(place.path()))?;
+    // The second run replaces the pages of the first.
+    for _ in 0..2 {
+        output(program().arg("man").arg(place.path()))?;
+    }
     let page = std::fs::read_to_string(place.path().join("flotilla-record-save.1"))?;
     ensure!(page.contains(r"\-\-last"));
     Ok(())

@@ -65,6 +65,10 @@ fn members_change_from_one_to_five_and_back_under_load() -> Result<()> {
         );
         ask(&cluster, asked, "INCR changes")?.parse::<u8>()?;
     }
+    cluster.wait_for_log(
+        4,
+        "this is over: this server does not vote until it has caught up. That is normal",
+    )?;
     refused(
         operate(&cluster, 3, "member add 1"),
         "a new server needs a new id",

@@ -79,13 +79,13 @@ fn an_earlier_recording_is_kept() -> Result<()> {
     let place = tempfile::tempdir()?;
     let cluster = Cluster::new(Path::new(PROGRAM), place.path(), 1, &[])?;
     let file = place.path().join("n1.recording");
-    fs::write(&file, "kept")?;
+    fs::write(&file, "FLOTREC kept")?;
     let mut serve = cluster.command("serve", 1);
     serve.arg("--until-input-closes").arg("--record").arg(&file);
     let refused = serve.output()?;
     let error = String::from_utf8(refused.stderr)?;
     ensure!(error.contains("exists already: remove it"), "{error}");
-    assert_eq!(fs::read(&file)?, b"kept");
+    assert_eq!(fs::read(&file)?, b"FLOTREC kept");
     Ok(())
 }
 

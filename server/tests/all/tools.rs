@@ -34,6 +34,14 @@ fn connections_are_listed_monitored_and_killed() -> Result<()> {
         slow.contains("[\"SET\" \"k\" ") && slow.ends_with("\"worker\"]]"),
         "{slow}"
     );
+    worker.ask("CONFIG SET requirepass secret")?;
+    let shown = String::from_iter((0..2).filter_map(|_| monitor.text("").ok()));
+    for text in [shown, operator.text("SLOWLOG GET 1")?] {
+        ensure!(
+            text.contains("requirepass") && !text.contains("secret"),
+            "{text}"
+        );
+    }
     let id = worker.text("CLIENT ID")?;
     let line = operator.text(&format!("CLIENT LIST ID {id}"))?;
     ensure!(

@@ -117,7 +117,7 @@ fn a_backup_of_each_level_is_exported_without_a_server() -> Result<()> {
         operate(&cluster, 1, &format!("backup {}", backup.display()))?;
         refused(
             operate(&cluster, 1, &format!("export {}", backup.display())),
-            "is no RDB file",
+            "not an RDB file",
         );
         cluster.stop(1)?;
         let export = || {

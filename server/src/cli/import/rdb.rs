@@ -111,14 +111,8 @@ impl Reader<'_> {
         let digits = match &head {
             [b'R', b'E', b'D', b'I', b'S', digits @ ..] => &digits[..],
             _ if self.is_valkey => &head[6..],
-            [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..] | [b'P', b'K', ..] => {
-                bail!("it is compressed: unpack it first")
-            }
             [b'*', ..] => {
                 bail!("it is an append-only file: load it into Redis, and import from there")
-            }
-            _ if head.starts_with(b"FLOTBAK") => {
-                bail!("it is a backup of Flotilla: use `flotilla restore`")
             }
             _ => bail!("it is no RDB file, which begins with REDIS"),
         };

@@ -2,12 +2,12 @@
 
 use super::addresses::{Address, listening, own_place};
 use super::values::{self, path};
-use super::{Given, OWN, ServerSettings, SettingsError, redis_names};
+use super::{Given, OWN, ServerSettings, SettingsError, names, redis_names};
 use crate::clients::timeouts::Timeouts;
 use crate::host::folder;
 use crate::security::passwords::{Accepted, Passwords, Right};
 use flotilla_replica::Config;
-use flotilla_types::internal::units;
+use flotilla_types::internal::{misplaced, units};
 use flotilla_types::{ConfigError, Level, NodeId};
 use std::fs;
 use std::path::PathBuf;
@@ -17,8 +17,9 @@ impl Given {
         let whole = self.clone();
         let policy_name = self.policy_name();
         let cache = self.cache_overrides()?;
+        let known = names();
         for (name, (_, source)) in &self.texts {
-            if let Some(advice) = redis_names::advice(name) {
+            if let Some(advice) = redis_names::advice(name).or_else(|| misplaced(name, &known)) {
                 return Err(SettingsError::new(source, advice));
             }
         }

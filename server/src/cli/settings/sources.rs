@@ -1,9 +1,11 @@
 //! Reads settings as texts from a file, from the environment and from flags.
 
-use super::{OWN, SettingsError, described_tables, from_redis, redis_file, redis_names};
+use super::{OWN, SettingsError, described_tables, from_redis, redis_file, redis_names, values};
 use crate::cli::files;
 use flotilla_types::ConfigError;
 use flotilla_types::internal::cause_of_syntax_error;
+use flotilla_types::internal::files::FileKind;
+use flotilla_types::internal::units::rounded_to_zero;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -65,7 +67,9 @@ impl Given {
     /// Adds the settings of a file.
     pub fn read(&mut self, path: &Path) -> Result<(), SettingsError> {
         let name = path.display().to_string();
-        let text = files::read_text(path).map_err(|error| SettingsError::new(&name, error))?;
+        let text = files::check_input(path, &[FileKind::Settings])
+            .and_then(|()| files::read_text(path))
+            .map_err(|error| SettingsError::new(&name, error))?;
         self.file_folder = path.parent().map(|folder| (name.clone(), folder.into()));
         self.parse(&name, &text)
     }
@@ -150,6 +154,9 @@ impl Given {
             true => (source, "the environment"),
             false => (name, source),
         };
+        if let Some(doubt) = other_meaning(name, &text) {
+            self.warnings.push(format!("{place}: `{written}` {doubt}"));
+        }
         let (name, text) = from_redis(name, text);
 
         // A password replaces its file from an earlier source, and the other way round.
@@ -183,11 +190,49 @@ impl Given {
     }
 }
 
+fn is_password(name: &str) -> bool {
+    name.starts_with("password") && !name.ends_with("_file")
+}
+
+/// Returns a warning if a text from any source has another meaning than it seems to have.
+fn other_meaning(name: &str, text: &str) -> Option<String> {
+    if !is_password(name) {
+        return rounded_to_zero(text).map(String::from);
+    }
+
+    let is_name = |name: &str| {
+        name.chars()
+            .all(|it| matches!(it, 'A'..='Z' | '0'..='9' | '_'))
+    };
+    let is_variable = text
+        .strip_prefix('$')
+        .is_some_and(|rest| rest.starts_with(['{', '(']) || is_name(rest));
+    // A password in Base64 may have slashes too, so a part of the path must exist.
+    let is_path = values::path(text).is_ok_and(|path| {
+        path.is_file()
+            || path
+                .ancestors()
+                .skip(1)
+                .any(|it| it.parent().is_some() && it.is_dir())
+    });
+    let (looks_like, instead) = match (is_variable, is_path) {
+        (true, _) => (
+            "a variable",
+            format!("Put the password into {}", variable(name)),
+        ),
+        (_, true) => ("a path", format!("Use `{name}_file`")),
+        _ => return None,
+    };
+    Some(format!(
+        "looks like {looks_like}, but this text itself is the password. {instead}"
+    ))
+}
+
 /// Returns a warning if a value is valid TOML, but probably not what was meant. It quotes no value,
 /// which may be a password.
 fn doubt(name: &str, value: &toml::Value) -> Option<&'static str> {
     use toml::Value::{Array, Float, Integer, String, Table};
-    let is_password = name.starts_with("password") && !name.ends_with("_file");
+    let is_password = is_password(name);
     let is_table = || names().iter().any(|it| it.starts_with(&format!("{name}.")));
     match value {
         Table(table) if table.is_empty() && !is_table() => {

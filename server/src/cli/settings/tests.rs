@@ -107,6 +107,14 @@ fn an_error_names_the_setting_its_source_and_what_is_right() {
             "x",
             "lisen is no setting, but must be a known name, perhaps listen",
         ),
+        (
+            "raft.listen",
+            ":1",
+            "`listen` belongs above the first table",
+        ),
+        ("raft.tls.dir", "a", "`tls.dir` belongs above"),
+        ("pre_vote", "true", "belongs in `[raft]`"),
+        ("tls", "true", "such as `tls.dir`"),
         ("maxmemory", "1xb", "cache.maxmemory"),
         ("maxmemory", "lots", "or a size with kb"),
         ("alerts.disk_percent", "0.9", "number between 1 and 100"),
@@ -331,6 +339,12 @@ fn what_has_no_effect_is_named() {
         ),
         ("[rafft]", "`rafft` is no table"),
         ("password = ['secret', 'new']", "`password` takes one value"),
+        ("password = '${secret}'", "`password` looks like a variable"),
+        (
+            "password_read = 'src/secret'",
+            "`password_read` looks like a path",
+        ),
+        ("maxmemory = 0.5", "`maxmemory` is less than a byte"),
         ("password = 1.50", "`password` is a number"),
         (
             "password = 'secret'\npassword_read = 'secret'",
@@ -371,6 +385,33 @@ fn what_has_no_effect_is_named() {
         ""
     );
     assert_eq!(warnings(&super::described_defaults(), &[]), "");
+    assert_eq!(warnings("password = '/Qx/9z='\nmaxmemory = 0.0", &[]), "");
+}
+
+#[cfg(unix)]
+#[test]
+fn a_password_file_that_protects_nothing_is_named() -> std::io::Result<()> {
+    use std::os::unix::fs::PermissionsExt as _;
+    let place = tempfile::tempdir()?;
+    let mut text = REQUIRED.to_owned();
+    for (name, passwords, mode) in [
+        ("password", "a\nor\nb", 0o640),
+        ("password_write", "b\n", 0o644),
+    ] {
+        let file = place.path().join(name);
+        std::fs::write(&file, passwords)?;
+        std::fs::set_permissions(&file, std::fs::Permissions::from_mode(mode))?;
+        text += &format!("{name}_file = {file:?}\n");
+    }
+
+    let settings = parsed(&text, &[]).expect("a release started with it");
+    assert_eq!(
+        settings.warnings,
+        ["n2.toml: `password_write_file` has no effect while it is the same as `password_file`"]
+    );
+    let of_files = settings.passwords.warnings();
+    assert!(matches!(&of_files[..], [one] if one.contains("password_write: run `chmod")));
+    Ok(())
 }
 
 #[test]

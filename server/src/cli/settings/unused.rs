@@ -54,11 +54,20 @@ impl Given {
             }
         }
 
-        let text = |name: &str| self.texts.get(name).map(|(text, _)| text);
+        let as_given = |name: &str| match self.texts.contains_key(name) {
+            true => name.into(),
+            false => format!("{name}_file"),
+        };
         for (right, name) in Right::ALL {
-            let mut higher = Right::ALL.iter().filter(|(other, _)| *other > right);
-            if let Some((_, other)) = higher.find(|(_, other)| text(other) == text(name)) {
-                unused(name, &format!("while it is the same as `{other}`"));
+            let granted = settings
+                .passwords
+                .granted_by(right)
+                .filter(|it| *it > right);
+            if let Some((_, other)) = Right::ALL.iter().find(|(it, _)| Some(*it) == granted) {
+                unused(
+                    &as_given(name),
+                    &format!("while it is the same as `{}`", as_given(other)),
+                );
             }
         }
         all

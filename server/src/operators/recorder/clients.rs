@@ -1,9 +1,9 @@
 //! Adds the commands of clients and their replies to the flight recording, without credentials.
 
 use crate::clients::registry::Client;
+use crate::security::passwords::public_words;
 use bytes::Bytes;
 use flotilla_client::{ConnectionId, Sent};
-use flotilla_redis::{Family, find};
 use flotilla_replica::recording::{Note, encode};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
@@ -32,25 +32,6 @@ struct Connection {
     had_private: bool,
     /// The first pieces of the next reply or message.
     pieces: Vec<u8>,
-}
-
-/// Returns how many words to record of a private command: one whose other words, or whose reply,
-/// may have a password. Returns `None` for other commands.
-fn public_words(words: &[Bytes]) -> Option<usize> {
-    let Ok(row) = find(words) else {
-        return Some(1);
-    };
-    match (row.family, row.name) {
-        (
-            _,
-            "ping" | "echo" | "select" | "dbsize" | "flushall" | "flushdb" | "swapdb" | "time"
-            | "wait" | "waitaof",
-        ) => None,
-        (_, "auth" | "hello") => Some(1),
-        (_, "config" | "client") => Some(3),
-        (Family::Connection | Family::Server, _) => Some(2),
-        _ => None,
-    }
 }
 
 fn cut(words: &[Bytes], most: usize) -> Cow<'_, [Bytes]> {
