@@ -3,7 +3,7 @@
 
 use super::search::{Event, Search, TooManyOrders};
 use super::values::Values;
-use super::{Call, Operation};
+use super::{Answer, Call, Operation};
 use std::collections::BTreeMap;
 
 /// All calls on one key.
@@ -53,6 +53,11 @@ impl<'a> Timeline<'a> {
         }
     }
 
+    /// Returns the call of the answer at this place.
+    fn call(&self, place: usize) -> &'a Call {
+        self.calls[self.answered[place] as usize]
+    }
+
     /// The first answer that contradicts earlier ones, and its time; `None` if an order explains
     /// all answers.
     pub(super) fn first_contradiction(&mut self) -> Result<Option<(i128, usize)>, TooManyOrders> {
@@ -71,7 +76,7 @@ impl<'a> Timeline<'a> {
         {
             last += 1;
         }
-        let ended = &self.calls[self.answered[last] as usize].ended;
+        let ended = &self.call(last).ended;
         Ok(ended.as_ref().map(|(time, _)| (*time, last)))
     }
 
@@ -83,12 +88,17 @@ impl<'a> Timeline<'a> {
         let mut kept: Vec<usize> = (0..=last).collect();
         // Reads go first: a write without an answer may take effect at any later time, which makes
         // the search longer.
-        let (reads, writes) = (0..last).partition(|place| {
-            let call = self.answered[*place] as usize;
-            self.calls[call].operation == Operation::Get
-        });
+        let (reads, writes): (_, Vec<_>) =
+            (0..last).partition(|place| self.call(*place).operation == Operation::Get);
         self.leave_out(reads, &mut kept);
-        self.leave_out(writes, &mut kept);
+
+        // Writes of a value that was read wrongly go last. All of them may be needed, and to find
+        // that out can take the whole budget.
+        let (sources, others) = writes
+            .into_iter()
+            .partition(|place| writes_value_read(self.call(*place), self.call(last)));
+        self.leave_out(others, &mut kept);
+        self.leave_out(sources, &mut kept);
 
         self.left = self.left.min(budget);
         let fewest = self.fewest(kept).into_iter();
@@ -221,6 +231,18 @@ impl<'a> Timeline<'a> {
             _ => true,
         });
         Search::new(&mut values, &steps, &events, left).run()
+    }
+}
+
+/// Tells whether `write` stores the value that `read` has found.
+fn writes_value_read(write: &Call, read: &Call) -> bool {
+    let Some((_, Answer::Found(found))) = &read.ended else {
+        return false;
+    };
+    match &write.operation {
+        Operation::Put(to) | Operation::CompareAndSet { to, .. } => found.as_ref() == Some(to),
+        Operation::Delete => found.is_none(),
+        Operation::Get | Operation::Append(_) | Operation::Add(_) => false,
     }
 }
 

@@ -169,12 +169,13 @@ fn a_contradiction_is_the_smallest_with_its_last_answer() {
     assert!(sizes[1..6].iter().all(|count| *count > 0), "{sizes:?}");
 }
 
-#[test]
-fn a_stale_read_in_a_long_history_is_explained_by_three_answers() {
+/// Returns the calls that explain a stale read at the end of 10,000 writes and reads. The values
+/// repeat with this period.
+fn explain_stale_read(period: i128) -> Vec<usize> {
     let mut value = None;
     let mut calls = Vec::from_iter((0..10_000).map(|time| {
         let operation = match time % 2 {
-            0 => Operation::Put(time.to_string()),
+            0 => Operation::Put((time % period).to_string()),
             _ => Operation::Get,
         };
         let (after, answer) = apply(&value, &operation);
@@ -186,8 +187,15 @@ fn a_stale_read_in_a_long_history_is_explained_by_three_answers() {
             ended: Some((time, answer)),
         }
     }));
-    calls[9_999].ended = Some((9_999, Answer::Found(Some("9996".into()))));
+    calls[9_999].ended = Some((9_999, Answer::Found(Some((9_996 % period).to_string()))));
 
     let found = check(&calls).expect("no calls overlap");
-    assert_eq!(found.map(|it| it.calls), Some(vec![9_996, 9_998, 9_999]));
+    found.expect("the read is stale").calls
+}
+
+#[test]
+fn a_stale_read_is_explained_by_the_writes_of_its_value_and_one_later_write() {
+    assert_eq!(explain_stale_read(10_000), [9_996, 9_998, 9_999]);
+    let needed = (96..10_000).step_by(100).chain([9_998, 9_999]);
+    assert_eq!(explain_stale_read(100), Vec::from_iter(needed));
 }
