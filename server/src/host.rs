@@ -82,6 +82,7 @@ const LAST_REPLIES: time::Duration = time::Duration::from_millis(10);
 /// The threads beside those for the disk.
 pub struct Threads {
     pub model: ModelThread,
+    /// Repeats the latest heartbeats while the loop is busy.
     pub repeater: Repeater,
     pub probes: Option<Probes>,
 }
@@ -162,7 +163,8 @@ impl Host {
                 return (end, self.disk, self.operations.logged_alerts);
             }
 
-            // The timer may fire early, so it moves only if it would fire late.
+            // Waking too early does no harm, so a running timer is reset only if it would fire
+            // late.
             let replica_due = self.core.replica().deadline();
             let due = self.deadline(replica_due);
             if timer.is_elapsed() || due < timer_due {
@@ -392,7 +394,7 @@ impl Host {
                 let discarded = std::mem::take(&mut effects.discarded);
                 std::thread::spawn(move || drop(discarded));
             }
-            // Keeps the buffers.
+            // Put the emptied lists back, to reuse their memory.
             self.core.effects = effects;
         }
         if self.connections.has_sentinel_clients() && !self.sentinel.has_clients {
@@ -400,7 +402,8 @@ impl Host {
             self.send_reports();
         }
         self.pass_output();
-        // An order arrives between turns, so this turn's first step has taken it.
+        // An operator's order, such as a change of members, arrives between calls of this function.
+        // So the first step above has handled it, and it can be answered.
         self.answer_order();
         self.begin_backups();
         self.connections

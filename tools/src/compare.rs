@@ -76,6 +76,7 @@ fn outcomes(experiment: &Experiment, threads: Option<NonZeroUsize>) -> Vec<RunOu
     let work = || {
         let places = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
         let own = places.take_while(|place| *place < runs);
+        // The runs alternate between the two variants, and seeds count from 1.
         let done = own.map(|place| experiment.run(place as usize % 2, place / 2 + 1));
         Vec::from_iter(done.inspect(|_| bar.inc(1)))
     };

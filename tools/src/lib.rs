@@ -67,7 +67,7 @@ pub fn main() -> ExitCode {
         Command::Grade(args) => grade::run(&args, &flags),
         Command::TestRaft(args) => own::run(&args),
         Command::Completions { shell } => {
-            // The generator panics if a write fails.
+            // Generate into a buffer, because the generator panics if a write fails.
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Cli::command(), "flotilla-tools", &mut script);
             // For Bash, clap_complete 4.6 spells a program's hyphen in two ways, so that no command

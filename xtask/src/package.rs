@@ -67,8 +67,8 @@ fn pack(sh: &Shell, copy: &Path, target: &Path) -> Result<Vec<String>> {
     let members = "[workspace]\nresolver = \"3\"\nmembers = [\"server\"]\n";
     let workspace = replace_table(&sh.read_file("Cargo.toml")?, "[workspace]", members)?;
     sh.write_file("Cargo.toml", workspace)?;
-    // The server's tests need the rest of the workspace. Its program would be named after the
-    // package.
+    // Drop the dev-dependencies, which need the rest of the workspace. In their place, name the
+    // program, which would otherwise be named after the renamed package.
     let program = format!("[[bin]]\nname = \"{SERVER}\"\npath = \"src/main.rs\"\n");
     let server = sh.read_file("server/Cargo.toml")?;
     let server = replace_table(&server, "[dev-dependencies]", &program)?;

@@ -45,7 +45,8 @@ impl Bounds {
     }
 
     pub(super) fn after_step(&mut self, world: &World) {
-        // Otherwise each step has one input, and the state after it suffices.
+        // A step has several inputs only if servers gather them. With one input, the state after
+        // the step suffices, so nothing is remembered.
         if world.current_scenario().network.gather.0 > 0 {
             for node in world.nodes() {
                 match node.replica().and_then(lowest_match) {

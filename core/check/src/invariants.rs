@@ -98,7 +98,7 @@ pub struct Checker {
     comparisons: [u64; CHECKS],
 }
 
-/// What the first server had at an index.
+/// What the first server to reach an index had there. Later servers are compared with it.
 #[derive(Clone, Copy, Debug, Default)]
 struct Facts {
     committed: Option<Committed>,

@@ -3,6 +3,9 @@
 //!
 //! The log remembers what each server was last started with. So a restart with unchanged settings
 //! does not undo what a client has set meanwhile.
+//!
+//! *Overrides* (`cache_overrides.rs`) are values that count only from level 3 on. Some are higher
+//! default limits for new clusters only, because an upgraded cluster keeps its limits.
 
 use super::cache_overrides::are_overridden;
 use super::event::Event;
@@ -13,9 +16,9 @@ use flotilla_cache::internal::{LogCommand, known_at, with_policy_of};
 use flotilla_cache::{AddedConfig, NamedSettings, Restarted};
 use flotilla_types::{Instant, Level, NodeId};
 
-/// The pair with which a server's list of settings begins from level 4 on. Lower levels have
-/// `volatile-ttl` in the place of `volatile-lru`, so only this mark tells an edited file from a
-/// raised level.
+/// The pair with which a server's list of settings begins from level 4 on. Below that level, a
+/// server reports the policy `volatile-lru` as `volatile-ttl`. Without the mark, raising the level
+/// would look as if the operator had changed the policy.
 const MARK: (&str, &str) = ("level", "4");
 
 /// Puts [`MARK`] before the settings if the level needs it.
@@ -64,7 +67,8 @@ impl Founded {
 
         let mut agreed = NamedSettings::new();
         for (node, settings) in &servers {
-            // Make the two lists comparable, because the earlier one may be from a lower level.
+            // The earlier list may be from a lower level, which must not count as an edit. So add
+            // the defaults of the settings that it lacks, and spell the new policy as it would.
             let mut before = self.settings_of(*node).clone();
             if !are_overridden(&before) {
                 before.extend(AddedConfig::default().named());
@@ -74,6 +78,7 @@ impl Founded {
                 false => with_policy_of(Level::THREE, settings.clone()),
             };
 
+            // Compare each setting but the mark.
             let both = settings.iter().zip(as_before);
             for (setting, as_before) in both.skip(is_marked(settings).into()) {
                 let is_new = !before.contains(&as_before) && !agreed.contains(setting);
@@ -94,8 +99,8 @@ impl Replica {
         let voters = self.shared.raft.membership().all_voters();
         let founded = self.shared.founded.as_ref();
 
-        // A server that has not reached the cluster's level yet does not know which of its defaults
-        // count, so its settings are left out.
+        // Leave out the lists that were made for a lower level than the cluster's: they lack the
+        // overrides or the mark, so their values would look like edits.
         let has_overrides = self.shared.overrides.apply_at(self.level());
         let said = self.status.settings(self.shared.member.node);
         let expected = (has_overrides, self.level() >= Level::FOUR);
@@ -111,7 +116,8 @@ impl Replica {
     /// each run, when the server has applied all that its leader had committed.
     pub(super) fn report_own_settings(&self, out: &mut Effects) {
         let used = self.shared.cache.settings().named();
-        // A backup may have brought the defaults of a new cluster, so those are not reported.
+        // A restored cluster counts as an upgraded one, but its backup may have a new cluster's
+        // higher defaults. The operator did not cause that difference, so it is not reported.
         let as_new = self
             .shared
             .overrides
@@ -134,6 +140,7 @@ impl Replica {
         let own = &self.shared.config.cache;
         let all = match &self.shared.founded {
             _ if !overrides.apply_at(self.level()) => own.named(),
+            // The founding settings have overrides, so the cluster began at level 3 or later.
             Some(it) if are_overridden(&it.settings) => overrides.of_new_cluster(own).named(),
             _ => overrides.of_older_cluster(own).named(),
         };

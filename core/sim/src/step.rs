@@ -469,7 +469,7 @@ open! {
 }
 
 impl SimEventKind {
-    /// Tells whether a release after this one has added the event.
+    /// Tells whether the event was added after `release`.
     fn is_newer_than(&self, release: Release) -> bool {
         let since = match self {
             SimEventKind::Replica(ReplicaEvent::Raft(event)) => event.since(),

@@ -219,7 +219,8 @@ struct Recovery<'a> {
 }
 
 impl Recovery<'_> {
-    /// Looks for notes that the log's incarnation is superseded, or has diverged.
+    /// Looks for notes: files in which an earlier run recorded that the cluster has replaced this
+    /// incarnation, or that its state differed from the majority's.
     fn find_notes(&mut self) {
         let disk = self.snapshots.disk;
         let steps = &mut self.report.steps;
@@ -248,7 +249,7 @@ impl Recovery<'_> {
         let found = self.reading.identity;
         let identity = found.unwrap_or(self.snapshots.identity);
 
-        // What recovery has read may be in the page cache only.
+        // Sync the newest segments, because what recovery has read may be in the page cache only.
         let unsynced = self.reading.unsynced_from;
         let segments = std::mem::take(&mut self.reading.segments);
         for segment in segments.iter().filter(|one| one.sequence >= unsynced) {
@@ -288,7 +289,8 @@ impl Recovery<'_> {
             ..self.snapshots.identity
         };
 
-        // The new incarnation may use another state, so these findings follow below.
+        // Drop the findings about the old state, because the new incarnation may use another one.
+        // The state that it uses is reported below.
         let is_repeated = |step: &Finding| {
             matches!(
                 step,
@@ -344,7 +346,7 @@ impl Recovery<'_> {
             best.replace_beginning(newest);
         }
 
-        // Older snapshots need the log after them, which is not written again.
+        // Keep only the snapshot in use. An older one needs entries that the new log won't have.
         best.marks = best
             .snapshot
             .iter()

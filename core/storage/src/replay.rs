@@ -140,6 +140,8 @@ impl LogPart {
             return Err(Fault::TermWentDown { after, found });
         }
 
+        // The entry replaces one from before this part. So the part now begins earlier, after an
+        // entry whose term is unknown, which zero stands for.
         if before < self.base {
             self.base = before;
             self.base_term = Term::ZERO;

@@ -390,6 +390,7 @@ impl Reading {
             return matches!(record, Record::Write(_)) && is_older(record);
         }
 
+        // The record goes back in the log. It is left over if it or a later one is provably old.
         while let Ok((later, len)) = Record::decode(rest) {
             if is_older(&later) {
                 return true;

@@ -35,8 +35,8 @@ impl Trace {
         }
     }
 
-    /// Finds the step in which a server's commit index fell below what it applies at `end`, so that
-    /// it took that for new. Returns the step's line, and its text for the story.
+    /// Finds the step in which a server's commit index fell below the entry that it applies at line
+    /// `end`, which made that entry seem new. Returns the step's line, and its text for the report.
     pub(crate) fn fall_of_commit(&self, end: usize) -> Option<(usize, String)> {
         let step = self.lines()[end].step()?;
         let index = step.apply.first()?.index();
@@ -60,7 +60,8 @@ impl Trace {
         Some((line, text))
     }
 
-    /// Tells whether the answer that a leader gets at `end` makes it count its sender's whole log.
+    /// Tells whether a leader, after the answer that it gets at line `end`, has the sender's last
+    /// index as that server's match index.
     pub(crate) fn counts_whole_log(&self, end: usize) -> bool {
         self.received_in(end).is_some_and(|answer| {
             let last = self.after(answer.from, answer.sent).log.last();

@@ -99,6 +99,7 @@ impl Trace {
             }
         }
 
+        // Name a more specific rule if earlier lines show the cause.
         let mut rule = violation.rule;
         if [rules::KEEP_AFTER_SNAPSHOT, rules::APPLY_IN_ORDER].contains(&rule)
             && let Some((fall, text)) = self.fall_of_commit(line)
@@ -155,7 +156,8 @@ impl Trace {
             Some(says) => format!("{name}: {}", shorten(says, 400)),
             None => format!("{name}."),
         };
-        // Any other name could read like a good verdict.
+        // Only the titles above are sure to sound like failures. Any other name could read like a
+        // success, so its headline first says that it is a failure.
         let has_own_title =
             rule.is_some() || [EXITS, HANGS, NEVER_STOPS].contains(&&*verdict.failed);
 

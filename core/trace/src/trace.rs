@@ -205,6 +205,8 @@ impl Trace {
     #[must_use]
     pub fn checks(&self) -> Vec<Check> {
         let can_run = |check: Check| !check.needs_runner() && check.lacks(self.fields).count() == 0;
+        // A trace with a plan is from `test-raft`, which lists in `without` all checks that were
+        // off. For any other trace, the fields that occur decide which checks can run.
         let is_on = |check: &Check| {
             !self.header.without.contains(check) && (self.header.plan.is_some() || can_run(*check))
         };

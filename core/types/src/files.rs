@@ -70,9 +70,11 @@ impl FileKind {
             (b"FLOTREC", FileKind::ServerRecording),
             (b"REDIS0", FileKind::Rdb),
             (b"VALKEY0", FileKind::Rdb),
+            // gzip, Zstandard and zip.
             (b"\x1f\x8b", FileKind::Compressed),
             (b"\x28\xb5\x2f\xfd", FileKind::Compressed),
             (b"PK\x03\x04", FileKind::Compressed),
+            // The preamble of the pages that `clap_mangen` writes.
             (b".ie \\n(.g", FileKind::ManPage),
         ];
         match MAGIC.iter().find(|(magic, _)| head.starts_with(magic)) {

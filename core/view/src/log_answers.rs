@@ -1,4 +1,5 @@
-//! Puts the answers about a [`LogTable`] into words, for the page and for `flotilla-tools logs`.
+//! Says in words whether Raft can produce the logs that a person has typed (a [`LogTable`]), who
+//! can win an election, and which entries are safe. The page and `flotilla-tools logs` show it.
 
 #[cfg(test)]
 mod tests;
@@ -167,7 +168,8 @@ impl Words<'_> {
         }
     }
 
-    /// Says what can become of each entry. If a majority has `lost`, that gets its own sentence.
+    /// Says what can become of each entry. `lost` is the entry chosen as the example of a loss. If
+    /// a majority stores it, its loss is surprising, so it gets a sentence of its own.
     fn fates(&self, lost: Option<Position>) -> Vec<LogClaim> {
         let entries = self.table.entries();
         if entries.is_empty() {

@@ -2,7 +2,7 @@
 //!
 //! Each server is a process of its own, so it can be killed like any other.
 
-/// Prints a line. A closed terminal ends the cluster in another way.
+/// Prints a line. Unlike `println!`, it does not panic if the terminal is closed.
 macro_rules! say {
     ($($text:tt)*) => {
         $crate::cli::program::print(&(format!($($text)*) + "\n"))
@@ -219,7 +219,7 @@ pub(super) async fn run_with_page(
     let (failed, mut failures) = mpsc::unbounded_channel();
     let (mut stops, mut servers, happenings) = (Vec::new(), Vec::new(), Happenings::default());
     for ((path, sentinel), node) in files.into_iter().zip(&sentinels).zip(1..) {
-        // These stay out of the file, which earlier releases read too.
+        // Pass these settings outside the file, which must stay readable for earlier releases.
         let mut set: Vec<(String, String)> = vec![("record_size".into(), RECORD_SIZE.into())];
         set.extend(sentinel.map(|address| ("sentinel.listen".into(), address.to_string())));
         set.retain(|(name, _)| options.set.iter().all(|(given, _)| given != name));

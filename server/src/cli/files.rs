@@ -79,6 +79,7 @@ pub fn create_private(path: &Path) -> io::Result<File> {
 pub struct Unfinished {
     pub file: File,
     pub path: PathBuf,
+    /// The final path, to which the temporary `path` is renamed.
     name: PathBuf,
 }
 

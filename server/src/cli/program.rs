@@ -458,7 +458,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         Command::Model { listen } => model(listen)?,
         Command::Settings => print(&described_defaults()),
         Command::Completions { shell } => {
-            // The generator panics if a write fails.
+            // Generate into a buffer, because the generator panics if a write fails.
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Cli::command(), "flotilla", &mut script);
             print(&String::from_utf8_lossy(&script));

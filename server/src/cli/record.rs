@@ -173,6 +173,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
         );
     }
 
+    // If no server runs, `last` counts back from the newest recording instead of the present.
     let newest = found()
         .filter_map(|server| server.reader.newest())
         .map(|head| head.calendar)
@@ -291,7 +292,7 @@ fn collect(
     Ok((said, has_older))
 }
 
-/// The last line of a replay. A wrong reply is repeated like a right one.
+/// The last line that `replay` prints. A replay repeats a wrong reply just like a right one.
 pub(super) const NOT_CHECKED: &str =
     "Not checked: whether the replies of Redis commands were right.\n";
 

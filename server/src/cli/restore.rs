@@ -155,7 +155,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
         );
     };
     check_output(file, FileKind::Backup)?;
-    // An earlier backup may have writes that this folder lacks.
+    // Don't even replace a backup, because it may have writes that this folder lacks.
     ensure!(
         !file.exists(),
         "{} exists already: choose another --backup",

@@ -108,6 +108,7 @@ pub struct Client {
 #[derive(Debug)]
 pub struct Details {
     pub name: String,
+    /// The name and the version of the client's library.
     pub library: [String; 2],
     /// What its password allows. `None` until it has given one.
     pub right: Option<Right>,
@@ -228,7 +229,7 @@ impl Registry {
     pub fn set_timeouts(&self, timeouts: Timeouts) {
         *lock(&self.timeouts) = timeouts;
         for client in self.all() {
-            // It may have left.
+            // Sending fails only if the client has left.
             let _ = client.socket.send(ToSocket::IdleTimeout(timeouts.idle()));
         }
     }
@@ -382,7 +383,7 @@ impl Registry {
         ))
     }
 
-    /// Runs cLIENT KILL with an address alone, or with filters.
+    /// Runs CLIENT KILL with an address alone, or with filters.
     pub fn kill(&self, asker: &Client, args: &[Bytes]) -> Outcome {
         let (mut clients, mut spares_asker) = (self.all(), args.len() > 1);
         let is_at = |address: SocketAddr, given: &Bytes| address.to_string() == *given;

@@ -248,7 +248,7 @@ impl Session {
         };
 
         let mut options = args.get(1..).unwrap_or_default();
-        // A HELLO that fails changes nothing.
+        // Read all options before applying any, so that a HELLO that fails changes nothing.
         let (mut credentials, mut new_name) = (None, None);
         while let Some(option) = options.split_off_first() {
             match &option.to_ascii_uppercase()[..] {
@@ -274,7 +274,7 @@ impl Session {
         }
         caller.version = version;
 
-        // Every server accepts writes.
+        // Even a follower calls itself master, because every server accepts writes.
         let role = match self.is_only_sentinel() {
             true => "sentinel",
             false => "master",

@@ -2,8 +2,8 @@
 //!
 //! Each server has two connections to each other one. Over the first it sends the messages of its
 //! replica, which never wait behind a large request. Over the second it passes on the requests of
-//! its clients, and their answers come back the same way. So when it ends, the server knows that
-//! these will not come.
+//! its clients, and their answers come back the same way. So when the second connection ends, the
+//! server knows that the outstanding answers will not come.
 //!
 //! A connection begins with a version and a [`Frame::Hello`]. If the other server is too old for
 //! that version, the next connection offers the one before. `framing.rs` has the bytes. A checksum
@@ -11,8 +11,8 @@
 //!
 //! Since version 3, both sides send [`Frame::Echo`] four times a second. After a partition, TCP
 //! would wait for up to two minutes before it tries again, so a server replaces a connection that
-//! stays silent for a second. A server in a long step sends no echoes. Its repeater says so, and
-//! its connections stay.
+//! stays silent for a second. A server in a long step sends no echoes. But another thread
+//! (`repeater.rs`) tells the other servers of that step, so they keep the connections.
 
 mod framing;
 mod outgoing;
@@ -45,12 +45,14 @@ use tokio::task::AbortHandle;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, timeout};
 use tracing::warn;
 
-/// Begins a connection whose frames are those of [`encode`]. The last byte is their version.
+/// Begins a connection whose frames are those of [`encode`]. The last byte is their version. A
+/// server itself first offers the highest version in `READABLE`.
 pub const MAGIC: &[u8; 9] = b"FLOTILLA\x03";
 /// The versions that this server reads. Servers are upgraded one at a time, so every released
 /// version stays here.
 ///
-/// Version 1 is not: its servers skip commands that they don't know, and their data would differ.
+/// Version 1 is refused: its servers skip commands that they don't know, and their data would
+/// differ.
 pub const READABLE: RangeInclusive<u8> = 2..=4;
 
 /// The version of release 0.1.0, which has level 1 only and refuses every other greeting.
@@ -375,7 +377,8 @@ pub(crate) async fn accept(
     }
 }
 
-/// Waits until the other server has introduced itself. `own` has this server in `to`.
+/// Waits for the other server's greeting, and refuses it unless it has the same `cluster` and `to`
+/// as `own`, which is a greeting addressed to this server.
 async fn greet(own: Hello, reader: &mut Reader) -> io::Result<Hello> {
     let first = async {
         reader.read_version(own.to).await?;

@@ -175,7 +175,8 @@ impl Host {
                 };
                 let folder = Folder::of(&self.operations.dir);
                 tokio::task::spawn_blocking(move || {
-                    // The list of files decides how much is read, so it must have all steps so far.
+                    // Without arguments, the reply lists the files and their sizes. The client
+                    // reads only that much, so first wait until all steps so far are written.
                     let reply = match args.is_empty() && !mark.wait() {
                         true => Err(Error::new("the disk of its recording is blocked")),
                         false => folder.command(&args),

@@ -167,7 +167,7 @@ fn serve_in_folder(
         }
     }
 
-    // An alert may end because the replica starts again.
+    // The alerts outlive each replica, so that the end of one is logged even if a restart ends it.
     let mut logged_alerts = Vec::new();
     loop {
         let founders = folder::founders(settings, &mut disk)?;

@@ -152,7 +152,7 @@ pub fn report(alert: &Alert) -> AlertReport {
 pub fn log_changes(before: &[Alert], after: &[Alert]) {
     let lacks = |all: &[Alert], alert: &Alert| all.iter().all(|it| it.key() != alert.key());
     let is_new = |alert: &&Alert| match alert {
-        // Each further attempt of the operator gets its reason.
+        // Log this alert again when its reason changes, so the operator sees why a repair failed.
         Alert::RenewalFailed { .. } => !before.contains(alert),
         _ => lacks(before, alert),
     };

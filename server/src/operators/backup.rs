@@ -23,7 +23,8 @@ const HEAD_BYTES: usize = MAGIC.len() + 24;
 /// How many bytes a server encodes at a time, between two steps.
 const PIECE_BYTES: usize = 256 << 10;
 
-/// Encodes the file piece by piece. Meanwhile it keeps former values from being freed.
+/// Encodes the file piece by piece. It holds the cache's state from its start, so values that are
+/// overwritten meanwhile stay in memory.
 #[derive(Debug)]
 pub struct Backup {
     head: Option<Bytes>,

@@ -170,6 +170,7 @@ pub struct Credentials {
     pub to_servers: Arc<ClientConfig>,
     pub end: CalendarTime,
     own: CertificateDer<'static>,
+    /// The result of verifying the chain for use by a server, apart from its host names.
     as_server: Result<(), Error>,
 }
 

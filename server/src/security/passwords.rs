@@ -180,7 +180,7 @@ impl Passwords {
     pub(crate) fn add(&mut self, right: Right, accepted: &Accepted, file: Option<PathBuf>) {
         self.0.push(Arc::new(Source {
             right,
-            // A pipe can be read only once.
+            // Only a plain file is reloaded later, because a pipe can be read only once.
             file: file.filter(|file| file.is_file()),
             had_line_end: accepted
                 .texts

@@ -97,7 +97,7 @@ impl Teacher {
                     goal.line
                 );
             }
-            // With a rule to write, the goals can be missed.
+            // Don't warn if students write a rule, because a wrong one can still miss the goals.
             if teacher.scenario.expect != Default::default() && task.rule.is_none() {
                 warn(&args.exercise, &[file.warning("expect", problem.into())]);
             }
@@ -167,6 +167,7 @@ impl Teacher {
         let ours = &self.scenario;
         let own = own_actions(&ours.actions, &theirs.actions).len();
         let kept = theirs.actions.len() - own;
+        // Take all but the settings from the teacher, so that only those can differ.
         let settings = Scenario {
             about: ours.about.clone(),
             notice: ours.notice.clone(),

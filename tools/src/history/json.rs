@@ -90,6 +90,7 @@ pub fn read(text: &str) -> Result<Content<'static>> {
 /// Returns a second reading of the operations, if they are ambiguous. An unknown field may stand
 /// for a missing one if its value fits, and no operation has both.
 fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
+    // The pairs of a known and an unknown field that some operation has both of.
     let mut together = BTreeSet::new();
     for (_, fields) in all {
         for (known, _) in fields.optional().into_iter().filter(|(_, has)| *has) {
@@ -97,6 +98,7 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
         }
     }
 
+    // Rewrite a copy of each call to its second meaning. `why` describes the first such change.
     let has_keys = calls.iter().any(|call| !call.key.is_empty());
     let (mut calls, mut why) = (calls.to_vec(), None);
     for ((line, fields), call) in all.iter().zip(&mut calls) {
@@ -126,6 +128,7 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
             };
             answer(Some(&plain)).filter(|it| *it != Answer::Done)
         };
+        // The answer according to `result`, and according to an unknown field in its place.
         let told = fields.result.as_ref().and_then(telling);
         let renamed = results.find_map(|(name, result)| Some((name, telling(result)?)));
         // Rank the candidates for `end`: a time, then a smaller number as a duration, then an
@@ -142,10 +145,12 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
         let has_outcome = fields.further.0.iter().any(|(name, _)| is_outcome(name));
         let has_result = fields.result.as_ref().is_some_and(|it| !it.is_null());
         match (&mut call.ended, ends.min(), told, renamed) {
+            // An unknown field may be the missing `end`.
             (None, Some((_, end, name)), told, _) => {
                 doubt(misnamed(name, "end"));
                 call.ended = told.or(answer(None)).map(|answer| (end, answer));
             }
+            // A result suggests an answer. Its time is unknown, so take the latest possible.
             (None, None, Some(told), _) if fields.end.is_none() && has_result && !has_outcome => {
                 doubt(
                     "it has a `result` but no `end`; add its end, or null if it got no answer"
@@ -153,6 +158,7 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
                 );
                 call.ended = Some((i128::MAX, told));
             }
+            // The first reading ignored a `result` of the wrong type.
             (Some((_, answer @ Answer::Done)), _, Some(told), _) => {
                 doubt(
                     "`result` must be true or false for delete, and a number for add and append"
@@ -160,6 +166,7 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
                 );
                 *answer = told;
             }
+            // An unknown field may be the missing `result`.
             (Some((_, answer)), _, _, Some((name, told))) => {
                 doubt(misnamed(name, "result"));
                 *answer = told;
@@ -303,6 +310,8 @@ fn check_further(fields: &Fields, name: &str, value: &Value) -> Result<()> {
             .any(|word| text.starts_with(word)),
         _ => false,
     };
+    // A field that reports a failure may be ignored only if the known fields agree with it: the
+    // operation has no answer, or has changed nothing.
     let tells_outcome = fields.end().is_none() || fields.result == Some(Value::Bool(false));
     ensure!(
         !has_failed || tells_outcome,

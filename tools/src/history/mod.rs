@@ -100,7 +100,8 @@ impl<'a> Content<'a> {
         let first = Items::new(text).next().ok().flatten();
         let is_edn = |text: &str| edn::is_map(text.trim_start().trim_start_matches(['[', '(']));
         let is_json = |text: &str| text.trim_start().starts_with('{') && !is_edn(text);
-        // A log quotes maps, too, and a title may stand above any format.
+        // Test for a log first, because it may quote maps. Test all lines last, because a title may
+        // stand above any format.
         if log::has_logged_events(text) {
             log::read(text)
         } else if first.is_some_and(is_json) {

@@ -36,6 +36,7 @@ pub struct Outcome {
     pub took: Duration,
     /// Whether the run of `--again` passes now.
     pub passes_now: bool,
+    /// The first lines in which two runs with the same seed differ.
     pub difference: Option<[String; 2]>,
     /// Sentences about planned actions that did not happen in the run of `--again`.
     pub missed_actions: Vec<String>,
@@ -48,6 +49,7 @@ pub struct Shrunk {
     pub actions_before: usize,
     /// Whether shrinking finished in time. This and `repeats` are `None` if the run was not shrunk.
     pub is_finished: Option<bool>,
+    /// In how many of `REPEATS` tries with new processes the run failed again.
     pub repeats: Option<usize>,
 }
 
@@ -185,6 +187,7 @@ impl<'a> Report<'a> {
 
     fn failure(&self, survey: &Survey, shrunk: &Shrunk) -> Result<Value> {
         let (args, plan) = (self.args, &shrunk.run.plan);
+        // Only the plan of a run with faults has a unit of time.
         let (run, file) = match plan.unit {
             Some(_) => (
                 format!("run {}", plan.run),

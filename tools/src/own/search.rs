@@ -92,7 +92,7 @@ fn plan_in(path: &Path, args: &TestRaftArgs, outcome: &mut Outcome) -> Result<Pl
 
 impl Search<'_> {
     /// Runs `plan` twice, reports a difference, and returns a run that failed, if any. The second
-    /// has new processes, which also tests `reusable`.
+    /// has new processes, which also shows whether a reused process keeps state between runs.
     fn run_twice(
         &mut self,
         survey: &Survey,

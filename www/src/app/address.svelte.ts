@@ -97,7 +97,7 @@ export class Address {
     this.#arrived = this.#arrived
       .then(async () => {
         await open();
-        // A lesson ends in an effect, after another run has opened.
+        // Wait for Svelte's effects, because one of them ends the lesson after another run has opened.
         await tick();
         if (this.#arriving === 1) this.#adoptEntry();
       })
@@ -178,7 +178,7 @@ export class Address {
       runOfEntry() !== undefined && scenarios.continued && session.origin === named;
     if (!isReloaded && location.hash === '') await this.#openNamed(query);
     if (!query.has(HOME)) return;
-    // A story opens its panel when it has been read.
+    // Wait until any story has loaded, because it then opens its panel, which would replace Home.
     await this.#page.story.isMissing();
     panel.open('home');
   }

@@ -290,6 +290,7 @@ export function search(page: Page, text: string): SearchResult[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   if (words.length === 0) {
     const node = page.session.shown.selectedNode;
+    // Skip the first result, which selects the server, and offer the next three.
     const own = node ? serverResults(page, node).slice(1, 4) : [];
     const again = recentCommands
       .filter((id) => isOffered(page, id))

@@ -91,6 +91,7 @@ export class Lessons implements StepList {
   #done: readonly DoneGoal[] = [];
   /** Where the learner was when the run had other actions: on the branches that were left. */
   #places = new Map<string, { progress: Progress; done: readonly DoneGoal[] }>();
+  /** Whether the learner has switched branches since the last update. */
   #switched = false;
   /** The run's actions at the last update. */
   #actions: readonly string[] = [];

@@ -10,13 +10,13 @@ import { tooLargeToSave } from './size';
 const SAVE_EVERY = 400;
 
 export class Autosave {
-  /** `session.shown.opened` of a changed run that the browser has refused to store. */
+  /** The serial number (`session.shown.opened`) of a changed run that the browser has refused to store. */
   refused: number | undefined = $state();
 
   readonly #database = new RunDatabase();
   /** The time of the last change of each run that can be opened again, by its file. */
   readonly #changedAt = new Map<string, number>();
-  /** The run as it was seen last, and `session.shown.opened` of it. */
+  /** The run as it was seen last, with its serial number. */
   #last: { run: SavedRun; opened: number } | undefined;
   /** The run that was written last, as JSON. */
   #written = '';
@@ -63,12 +63,14 @@ export class Autosave {
 
     // `Address` gives a state to each entry of the history that the page has shown.
     const isReload = history.state !== null;
+    // This tab's run gives way to the newest work on the same exercise, unless it was changed and is reloaded.
     const own = isReload && ofTab?.changed ? ofTab : (workOn(ofTab?.origin, runs) ?? ofTab);
     if (location.hash !== '') return ofTab?.fragment === location.hash ? own : undefined;
     if (isReload && own) return own;
 
     const query = new URLSearchParams(location.search);
     if (RUN_PARAMETERS.some((name) => query.has(name))) return undefined;
+    // Prefer this tab's run if it is changed, then the newest changed run, then this tab's, then the newest.
     return [own, ...runs].find((run) => run?.changed) ?? own ?? runs[0];
   }
 
@@ -106,7 +108,7 @@ export class Autosave {
     this.#last = { run, opened };
     if (run.changed) this.#changedAt.set(run.toml, run.at);
 
-    // A run that has just opened, or is on its way to a moment, would forget where it was left.
+    // While a run opens or seeks, save only edits: its passing moment would replace the one at which it was left.
     const isOnItsWay = before === undefined || this.session.playback.target !== undefined;
     const text = JSON.stringify(run);
     if (text === this.#written || (isOnItsWay && !isEdit)) return;

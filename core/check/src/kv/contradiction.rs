@@ -110,6 +110,7 @@ impl<'a> Timeline<'a> {
     /// Leaves out all of these answers that the contradiction can do without, until the budget is
     /// spent. Both lists are sorted.
     fn leave_out(&mut self, mut candidates: Vec<usize>, kept: &mut Vec<usize>) {
+        // Try to drop all candidates at once, then in chunks of half the size, down to single ones.
         let mut size = candidates.len();
         while size > 0 {
             let mut needed = Vec::new();
@@ -167,6 +168,7 @@ impl<'a> Timeline<'a> {
             let Some(latest) = latest else { break };
             left_out.push(all.remove(latest));
         }
+        // Put back each answer with which the others still have an order.
         left_out.retain(|place| {
             let at = all.partition_point(|other| other < place);
             all.insert(at, *place);
@@ -195,7 +197,8 @@ impl<'a> Timeline<'a> {
         found.unwrap_or(None)
     }
 
-    /// The first of these answers that no order explains, if all other calls have none.
+    /// Returns the index in `places` of the first answer that no order explains, taking all other
+    /// calls as unanswered. The search subtracts its steps from `left`.
     fn first_wrong(
         &self,
         places: &[usize],

@@ -93,6 +93,7 @@ impl<'a> Values<'a> {
             (*call, ended.map(|(_, answer)| answer))
         });
         let mut values = Values {
+            // Placeholders for `ABSENT` and `UNSEEN`.
             texts: vec![Cow::default(); 2],
             numbers: BTreeMap::new(),
             appended: BTreeMap::new(),

@@ -30,6 +30,7 @@ pub(super) struct Unclaimed {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queues {
     all: BTreeMap<Key, Queue>,
+    /// The keys that `next_ready` has yet to examine.
     changed: BTreeSet<Key>,
     /// The keys in `all` that name a group.
     groups: BTreeSet<Key>,
@@ -130,12 +131,14 @@ impl Queues {
         }
     }
 
+    /// Marks the key of a written cache entry as changed, along with its consumer groups.
     pub(super) fn written(&mut self, entry: EntryId, cache: &Cache) {
         if !self.all.is_empty()
             && let Some(entry) = cache.entry(entry)
             && let Some(collection) = entry.collection()
         {
             let key = Key::new(entry.database(), collection.kind(), entry.key(), None);
+            // A key without a group sorts directly before the same key with its groups.
             let groups = self.groups.range(&key..).take_while(|it| {
                 (it.database, it.kind, &it.name) == (key.database, key.kind, &key.name)
             });
@@ -146,6 +149,7 @@ impl Queues {
         }
     }
 
+    /// Marks every key as changed, for when it is not known which ones were written.
     pub(super) fn all_written(&mut self) {
         self.changed.extend(self.all.keys().cloned());
     }
@@ -154,6 +158,7 @@ impl Queues {
         !self.groups.is_empty()
     }
 
+    /// Marks the keys of all consumer groups as changed.
     pub(super) fn look_at_groups(&mut self) {
         self.changed.extend(self.groups.iter().cloned());
     }
@@ -162,6 +167,7 @@ impl Queues {
         self.all.is_empty()
     }
 
+    /// Marks a key as changed, which undoes `skip`.
     pub(super) fn look_again(&mut self, key: Key) {
         self.changed.insert(key);
     }

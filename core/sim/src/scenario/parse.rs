@@ -77,7 +77,8 @@ impl Scenario {
         let file = value::parse(text);
         let mut file = file.map_err(|e| ScenarioError::Syntax(SyntaxError::new(text, &e)))?;
 
-        // Read the version first, because a later one may have other fields.
+        // Read the version first, because a later one may have other fields. The second argument of
+        // `field` is the default, so `Some(None)` makes a field optional.
         let version = Row::table(&file).field("flotilla", Some(None));
         let given: i64 = version
             .map_err(wrong_in(""))?
@@ -87,7 +88,8 @@ impl Scenario {
         let release = read_release(Row::table(&file), level).map_err(wrong_in(""))?;
 
         let notices = replace_removed_policies(&mut file);
-        // A misplaced field is missing in one table and unknown in another, so name it instead.
+        // A field in the wrong table causes an error about a missing or unknown field. Replace that
+        // error with one that says where the field belongs.
         let cause = |error| misplaced_field(text, &file).map_or(error, ScenarioError::Syntax);
         let scenario = Scenario::read_outside(Row::table(&file));
         let mut scenario = scenario.map_err(wrong_in("")).map_err(cause)?;

@@ -32,6 +32,7 @@ fn is_alias(given: &str, field: &str) -> bool {
 
 /// Refuses a share without a unit: `loss = 5` could be percent or millionths.
 fn check_unit(given: &str, field: &str, text: &str) -> Result<(), ConfigError> {
+    // The `m` is the end of `ppm`. Zero needs no unit.
     let is_bare = !text.trim().ends_with(['%', 'm']) && units::share(text) != Some(0);
     match given != field && field.ends_with("_ppm") && is_bare {
         true => Err(ConfigError::unread(given, text, PERCENTAGE)),

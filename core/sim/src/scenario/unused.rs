@@ -364,7 +364,7 @@ impl Findings {
     fn joined_lines(&mut self, command: &Part<'_>) {
         let text = command.text();
         let count_words = |text: &str| split_line(text.as_bytes()).map(|words| words.len());
-        // Within quotes, an added word becomes part of the quoted one.
+        // Put a word in the place of each line end. That changes the count only outside of quotes.
         if count_words(&text.trim().replace('\n', " word ")) != count_words(&text) {
             let message =
                 "the lines of this text become one command: give each command its own text";

@@ -86,7 +86,8 @@ pub(super) fn assemble(
     assembled.findings.extend_from_slice(&part.contradictions);
     assembled.choose_snapshot(snapshots, part.identity)?;
 
-    // The replay has settled contradictions, at the record that names the snapshot.
+    // Only a gap is left to check: `replay.rs` has handled any contradiction between the snapshot
+    // and the log, at the record that names the snapshot.
     let covers = assembled.state.covers();
     if part.fit(covers) == Fit::Gap {
         assembled.is_whole = false;

@@ -84,6 +84,8 @@ impl Logs {
         if !std::mem::replace(&mut self.has_stepped[now.step.node], true) && now.is_start() {
             self.initial = self.initial.max(now.after.commit);
         }
+        // A server's log is unknown until its first step, so it would seem to lack the initial
+        // entries. Wait until all have stepped, or a later entry is committed.
         if self.last_committed() > self.initial || !self.has_stepped.contains(&false) {
             self.durable(now)?;
             self.safe(now)?;
@@ -375,8 +377,8 @@ impl Logs {
                     Some(position) => follower.log.has(position),
                     None => index <= leader.log.base.index.min(follower.log.last().index),
                 };
-                // The leader of a later term may have replaced the entry. Some leaders keep a
-                // number for themselves.
+                // Two cases are no failure: the leader of a later term may have replaced the entry,
+                // and some leaders keep a match index for themselves.
                 if has || follower.term > leader.term || now.names[node] == *name {
                     continue;
                 }

@@ -210,6 +210,8 @@ impl Decider<'_> {
     /// Builds a card with two logs, each up to the entry that was compared.
     fn logs(&self, question: &str, other: NodeId, theirs: Position, own: Position) -> Evidence {
         let (low, high) = (theirs.index.min(own.index).0, theirs.index.max(own.index).0);
+        // Draw the last indexes up to the higher entry. If the lower entry is not among them, it
+        // takes the first column.
         let mut columns = Vec::from_iter(high.saturating_sub(COLUMNS) + 1..=high);
         if let Some(first) = columns.first_mut().filter(|_| low > 0) {
             *first = low.min(*first);
@@ -231,8 +233,8 @@ impl Decider<'_> {
             }
         };
 
-        // The sender may have changed since. But any log with the same entry has the same ones
-        // before it.
+        // The sender's log may have changed since it sent the message. So draw any log with the
+        // compared entry, which by Log Matching has the same entries before it.
         let running = self.before.nodes().iter().filter_map(Node::replica);
         let same = running
             .map(|it| it.raft().log())

@@ -30,8 +30,8 @@ const RECOVERY: &str = "recovery";
 /// Returns the decision behind event `at` of a step. `world` is the state after that step.
 pub(crate) fn of(world: &World, step: &Step, at: usize) -> Option<DecisionView> {
     let own = of_event(world, step, at)?;
-    // A server reports what a known bug or a reader's rule decided, and then goes on as if Raft
-    // had.
+    // After a known bug or a reader's rule has decided, a server emits the usual events, as if
+    // Raft's rule had. So such an earlier decision of the same rule is the real cause.
     let earlier = (0..at).rev().filter_map(|at| of_event(world, step, at));
     let mut same_rule = earlier.filter(|it| it.rule == own.rule);
     let cause = same_rule

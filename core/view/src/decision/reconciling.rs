@@ -1,6 +1,6 @@
 //! What the rules in `core/storage/src/rules.rs` compared when a server started: the IDs of a file,
-//! or the indexes and terms of a snapshot and a log. Show the rule and the card both come from
-//! here.
+//! or the indexes and terms of a snapshot and a log. The page shows this beside the rule's source,
+//! and on a card beside the server.
 
 use super::Reason;
 use crate::disk::snapshot_index;
@@ -56,7 +56,8 @@ pub(super) fn of_event(world: &World, step: &Step, at: usize) -> Option<Compared
     }
 }
 
-/// One start of a server. Its findings complete each other's numbers.
+/// One start of a server, with all findings of its recovery: explaining one may need numbers from
+/// the others.
 pub(crate) struct Start<'a> {
     pub me: Identity,
     pub findings: Vec<&'a Finding>,
@@ -207,7 +208,7 @@ impl Start<'_> {
         let file = snapshot.map_or("log".into(), |last| format!("snapshot to {last}"));
 
         let mut decision = reason.with(format!("the {file} is from {writer}, I am {me}"));
-        // The known bug trusts only snapshots.
+        // Offer no known bug for a log file, because the bug skips this rule only for snapshots.
         decision.bug.take_if(|_| snapshot.is_none());
         self.compared(
             decision,

@@ -48,6 +48,8 @@ struct Found {
     identity: Identity,
     /// The most serious outcome among the findings.
     outcome: Outcome,
+    /// Whether the known bug `RecoveryIgnoresIdentity` has used a snapshot unchecked. `None` if it
+    /// has not, and would make no difference here.
     trusted: Option<bool>,
     case: DecisionView,
     /// The first three phases: read, compare, decide.
@@ -350,7 +352,7 @@ fn deciding_rule(
         Err(error) => start.refusal(error),
     };
     match compared {
-        // The steps of a recovery offer the known bug themselves.
+        // Leave out the known bug, because the page's steps of a recovery already offer it.
         Some(it) => DecisionView {
             bug: None,
             ..it.decision

@@ -5,7 +5,7 @@
 //! of one moment, similar notes and repetitions. The [`Chooser`] does that on a copy of the run, so
 //! looking ahead changes no history.
 //!
-//! Two readers use the same choice. `sequel.rs` lists what follows an action, up to how it ended
+//! Two modules use the chosen steps. `sequel.rs` lists those that follow an action, and its outcome
 //! (`ending.rs`). `session/steps.rs` goes to the next or previous step.
 //!
 //! The simulator also calls the handling of one input a step. Here, that is a [`Moment`].

@@ -107,8 +107,9 @@ impl Summary {
             whereabouts = self.whereabouts(query.text.trim(), &ids);
         }
         if query.slowest_first {
-            // Lower ranks come first. Halving the base puts all other commands before the blocking
-            // ones, whose waits are intended.
+            // Lower ranks come first, so the wait is subtracted from a base. Blocking commands wait
+            // on purpose and belong last: their base is `u64::MAX`, and that of the others is half
+            // of it.
             let rank = |it: &Command| (u64::MAX >> u8::from(!it.blocks)) - it.took(self.now).0;
             (ids, around) = (
                 ranked(ids.iter().map(|id| (rank(&all[*id]), *id)).collect()),
@@ -154,8 +155,9 @@ impl Summary {
         )
     }
 
-    /// Adds the recorded commands' waits to the chart "Time to answer". A recording's events time a
-    /// request only from when a replica gets it, but its notes have the whole wait.
+    /// Raises each point of the chart "Time to answer" to the longest wait of a recorded command,
+    /// in milliseconds. The chart times a request only from when a replica gets it, but a recording
+    /// of clients' commands and replies has the whole wait.
     pub fn add_waits(&self, series: &mut SeriesView) {
         let chart = series.charts.iter_mut().find(|it| it.id == "answer");
         let Some(chart) = chart.filter(|_| !self.commands.noted.is_empty()) else {
@@ -186,8 +188,11 @@ impl Summary {
 
     pub fn row(&self, id: usize) -> SentRow {
         let command = &self.commands.all[id];
+        // A command in a transaction shares the outcome of its EXEC.
         let write = &self.commands.all[command.exec.unwrap_or(id)];
         let reply = match (&command.reply, &command.result, command.ended) {
+            // `result` is kept only until the client gets a reply. So this command was applied, but
+            // its client never learned the result.
             (_, Some(result), Some(_)) => format!("lost: {}", reply_text(result, LETTERS)),
             (Some(reply), ..) => reply_text(reply, LETTERS),
             (None, _, Some(_)) => "no reply".into(),

@@ -3,7 +3,7 @@
 //! It refuses a file only where Redis and Valkey would. They don't look into a listpack while they
 //! load it, so damage in there costs only its key.
 //!
-//! The crate `rdb` would end at the first stream.
+//! The crate `rdb` is not used, because it stops at the first stream.
 
 pub mod packed;
 mod streams;
@@ -315,6 +315,7 @@ impl Reader<'_> {
 
     fn pass_module_data(&mut self) -> Result<()> {
         while let kind @ 1.. = self.length()? {
+            // Kinds 1 to 5 are a signed and an unsigned integer, a float, a double and a string.
             let layout = ["l", "l", "4", "8", "s"].get(kind as usize - 1);
             self.pass(layout.ok_or_else(|| self.damage("a module's data has an unknown type"))?)?;
         }
@@ -342,6 +343,8 @@ fn lzf(mut input: &[u8], whole: usize) -> Option<Vec<u8>> {
             output.extend_from_slice(input.split_off(..=control)?);
             continue;
         }
+        // The top three bits are a copy's length minus 2, and 7 means that the next byte adds to
+        // it. The low five bits and a further byte are its distance minus 1.
         let more = if control >> 5 == 7 {
             usize::from(*input.split_off_first()?)
         } else {

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Default)]
 pub struct Given {
     pub(super) texts: BTreeMap<String, (String, String)>,
-    /// The folder of the file that was read.
+    /// The name of the file that was read, and its folder.
     pub(super) file_folder: Option<(String, PathBuf)>,
     /// The name under which each of `texts` was given.
     written: BTreeMap<String, String>,
@@ -100,7 +100,7 @@ impl Given {
     }
 
     pub fn parse(&mut self, name: &str, text: &str) -> Result<(), SettingsError> {
-        // The parser would quote the line, which may have a password.
+        // Build our own message, because the parser's quotes the line, which may have a password.
         let table: toml::Table = text.parse().map_err(|error: toml::de::Error| {
             if let Some(explanation) = redis_file::explain(text) {
                 return SettingsError::new(name, explanation);

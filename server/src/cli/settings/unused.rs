@@ -37,7 +37,7 @@ impl Given {
             if cache.added.model_scores {
                 unused("cache.model_scores", when);
             }
-            // A file that began as the output of `flotilla settings` has all defaults.
+            // Warn only of changed values: a file made by `flotilla settings` lists all defaults.
             let defaults = Config::for_servers().model.settings();
             for (one, default) in core.model.settings().iter().zip(defaults) {
                 if one.given != default.given {

@@ -16,6 +16,7 @@ const MAX_REPLY_BYTES: usize = 4 << 10;
 #[derive(Default)]
 pub struct ClientNotes {
     connections: BTreeMap<ConnectionId, Connection>,
+    /// Counts the calls of `begin_again`.
     beginning: u64,
     /// The encoded notes that are not in a frame yet.
     pub(super) notes: Vec<u8>,
@@ -25,7 +26,8 @@ pub struct ClientNotes {
 struct Connection {
     /// The value of `ClientNotes::beginning` when a note last described this connection.
     described: Option<u64>,
-    /// For each command without a reply, whether that is private.
+    /// For each command without a reply, whether it is private: it or its reply may have a
+    /// password.
     unanswered: VecDeque<bool>,
     /// Whether a private command has come since the latest MULTI. The reply to EXEC includes those
     /// of its commands.

@@ -19,7 +19,7 @@ const NOTHING: [&[u8]; 4] = [b"$-1\r\n", b"*0\r\n", b":0\r\n", b":-2\r\n"];
 pub(super) struct Expired(Option<Instant>);
 
 impl Expired {
-    /// Returns which read finds a key.
+    /// Describes a read of this step that finds an expired key, if there is one.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         step.events.iter().find_map(|event| match &event.kind {
             SimEventKind::Client(ClientEvent::Invoked(operation)) => {
