@@ -1,34 +1,15 @@
 #!/usr/bin/env bash
 # Checks the chart against a real kube-apiserver, and the Prometheus files against a real server.
 # No kubelet takes part: pods are created and never run. Uses the ports 21000 to 21009 on loopback.
-set -euo pipefail
+source "$(dirname "$0")/common.sh"
+source "$deploy/check/control-plane.sh"
 
-fail() { echo "FAILED: $*" >&2; exit 1; }
 [[ $# == 1 && -x $1 ]] || { echo "Usage: $0 FLOTILLA_BINARY" >&2; exit 2; }
-for tool in helm kubectl kube-apiserver kube-controller-manager etcd promtool openssl curl; do
-  command -v "$tool" >/dev/null || { echo "Not checked: $tool is not on the PATH." >&2; exit 2; }
-done
+need helm kubectl kube-apiserver kube-controller-manager etcd promtool openssl curl
 
 flotilla=$(realpath "$1")
-cd "$(dirname "$0")/.."
-work=$(mktemp -d)
-started=()
-finish() {
-  local status=$?
-  # A gentle stop of kube-apiserver takes long, and its data is of no use.
-  for pid in "${started[@]}"; do kill -KILL "$pid" && wait "$pid" || true; done 2>/dev/null
-  if ((status == 0)); then rm -r "$work"; else echo "The logs are in $work." >&2; fi
-}
-trap finish EXIT
-start() { "$@" >"$work/$(basename "$1").log" 2>&1 & started+=($!); }
-await() {
-  for _ in {1..120}; do "$@" &>/dev/null && return; sleep 1; done
-  fail "no success in two minutes: $*"
-}
-
-# Nothing may lead these tools to a real cluster.
-unset "${!HELM_@}" "${!FLOTILLA_@}" "${!KUBERNETES_@}" "${!ETCD_@}"
-export KUBECONFIG=$work/kubeconfig KUBECACHEDIR=$work/cache
+cd "$deploy"
+begin
 chart=(helm/flotilla --set image.repository=flotilla)
 
 echo "== Values"
@@ -55,37 +36,34 @@ for case in true,1 false,0; do
 done
 
 echo "== Kubernetes"
-token=$(openssl rand -hex 16)
-echo "$token,check,check,system:masters" >"$work/tokens"
-openssl genrsa -out "$work/accounts.key" 2048 2>/dev/null
-start etcd --data-dir "$work/etcd" --listen-peer-urls http://127.0.0.1:21001 \
-  --listen-client-urls http://127.0.0.1:21000 --advertise-client-urls http://127.0.0.1:21000
-start kube-apiserver --etcd-servers http://127.0.0.1:21000 --cert-dir "$work" --token-auth-file "$work/tokens" \
-  --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --secure-port 21002 --endpoint-reconciler-type none \
-  --authorization-mode RBAC --service-cluster-ip-range 10.96.0.0/24 --service-account-issuer check \
-  --service-account-key-file "$work/accounts.key" --service-account-signing-key-file "$work/accounts.key"
-{
-  kubectl config set-cluster check --server https://127.0.0.1:21002 --certificate-authority "$work/apiserver.crt"
-  kubectl config set-credentials check --token "$token"
-  kubectl config set-context check --cluster check --user check --namespace check
-  kubectl config use-context check
-} >/dev/null
-await kubectl get --raw /readyz
 # Only the creation of a pod validates all of the StatefulSet's template.
-start kube-controller-manager --kubeconfig "$KUBECONFIG" --controllers statefulset,serviceaccount \
-  --leader-elect=false --secure-port 0
-kubectl create namespace check
-kubectl label namespace check pod-security.kubernetes.io/enforce=restricted
+start_control_plane 127.0.0.1 statefulset,serviceaccount
 
 identity() {
   kubectl get secret flotilla-passwords flotilla-tls -o jsonpath='{.items[*].data}'
   kubectl get statefulset flotilla -o jsonpath='{..env[?(@.name=="FLOTILLA_CLUSTER")].value}'
 }
+upgrade() { helm upgrade flotilla "${chart[@]}" --reuse-values --set "$1" >/dev/null; }
+set_ready() {
+  kubectl patch pod "${@:2}" --subresource status --patch "status: { conditions: [{ type: Ready, status: '$1' }] }" >/dev/null
+}
+
 helm install flotilla "${chart[@]}" >/dev/null
 await kubectl get pod/flotilla-{0,1,2} pvc/data-flotilla-{0,1,2} pdb/flotilla service/flotilla{,-peers}
 before=$(identity)
-helm upgrade flotilla "${chart[@]}" --set replicas=5 --set maxmemory=512mb >/dev/null
+
+# A pod that is down stops an upgrade. Forcing one doesn't force the next.
+set_ready True flotilla-{1,2}
+set_ready False flotilla-0
+says "flotilla-0 is not ready" upgrade maxmemory=512mb
+upgrade forceRevision=2
+says forceRevision=3 upgrade maxmemory=512mb
+
+# Pods that come or go need not be ready.
+set_ready True flotilla-0
+upgrade replicas=5,maxmemory=512mb
 await kubectl get pod/flotilla-4
+upgrade replicas=3
 [[ $(identity) == "$before" ]] || fail "an upgrade changed a secret or the cluster's id"
 
 helm install other "${chart[@]}" --set replicas=1,clusterId=385ca06da54b0fbe,storage.className=fast \
@@ -103,4 +81,4 @@ start "$flotilla" serve --bootstrap --cluster 385ca06da54b0fbe --servers 127.0.0
 await curl --noproxy '*' --fail http://127.0.0.1:21005/readyz
 curl --noproxy '*' --fail --silent http://127.0.0.1:21005/metrics | promtool check metrics
 
-echo "All checks passed."
+echo "All checks passed in $SECONDS s."

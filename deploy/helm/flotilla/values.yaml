@@ -69,6 +69,10 @@ startupSeconds: 900
 # Pods start without their server, so that `kubectl exec` can run `flotilla restore` on their volumes.
 maintenance: false
 
+# An upgrade is refused while a pod is not ready, unless this is the number of its revision, which the
+# refusal names. So a value that stays behind forces no later upgrade.
+forceRevision: 0
+
 clusterDomain: cluster.local
 podAnnotations:
   prometheus.io/scrape: "true"
