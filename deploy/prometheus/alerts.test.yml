@@ -20,7 +20,7 @@ tests:
       - { series: 'up{job="flotilla", instance="sick"}', values: 0x20 }
       - { series: 'up{job="flotilla", instance="well"}', values: 1x20 }
       - { series: 'flotilla_ready{instance="sick"}', values: 0x20 }
-      - { series: 'flotilla_ready{instance="well"}', values: 1x20 }
+      - { series: 'flotilla_ready{job="flotilla", instance="well"}', values: 1x20 }
       - { series: 'flotilla_term{instance="sick"}', values: 1+1x20 }
       - { series: 'flotilla_term{instance="well"}', values: 1x15 2 3 4 4 4 }
       - { series: 'flotilla_log_sync_duration_seconds_bucket{instance="sick", le="0.1"}', values: 0+50x20 }
@@ -59,3 +59,19 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations: { summary: No Flotilla server answers Prometheus. }
+
+  - name: a cluster that is down or has lost its targets is critical, beside one that still answers
+    interval: 1m
+    input_series:
+      - { series: 'up{job="flotilla-down", instance="a"}', values: 0x10 }
+      - { series: 'flotilla_ready{job="flotilla-gone", instance="b"}', values: 1 1 stale }
+      - { series: 'up{job="flotilla-well", instance="c"}', values: 0x10 }
+      - { series: 'flotilla_ready{job="flotilla-well", instance="d"}', values: 1x10 }
+    alert_rule_test:
+      - alertname: FlotillaNoServer
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: flotilla-down }
+            exp_annotations: { summary: No Flotilla server of the job flotilla-down answers Prometheus. }
+          - exp_labels: { severity: critical, job: flotilla-gone }
+            exp_annotations: { summary: No Flotilla server of the job flotilla-gone answers Prometheus. }

@@ -34,13 +34,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} doesn't answer Prometheus."
 
+      # Each job is a cluster. Deleted pods are no longer targets, so a job also counts for a day after its last answer.
       - alert: FlotillaNoServer
-        expr: absent(flotilla_ready)
+        expr: |
+          group by (job) (up{job=~".*flotilla.*"} == 0 or last_over_time(flotilla_ready[1d]))
+            unless on (job) flotilla_ready
+            or on () absent(flotilla_ready)
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: No Flotilla server answers Prometheus.
+          summary: "No Flotilla server{{ with $labels.job }} of the job {{ . }}{{ end }} answers Prometheus."
 
       - alert: FlotillaNotReady
         expr: flotilla_ready == 0
