@@ -15,6 +15,11 @@ x-server: &server
     FLOTILLA_SENTINEL_LISTEN: 0.0.0.0:26379
     FLOTILLA_TLS_DIR: /tls
     FLOTILLA_MAXMEMORY: 256mb
+  # A server is healthy while it has a leader. `up --wait` waits for that.
+  healthcheck:
+    test: [CMD, flotilla, status, --check]
+    interval: 5s
+    start_period: 1m
   restart: unless-stopped
   read_only: true
   tmpfs: [/tmp]

@@ -258,12 +258,6 @@ def exercise(release: Release, clients: Clients) -> None:
     release.start(killed)
     serving(three)
 
-    print("== The first pod loses its volume")
-    release.stop(three[0], signal.SIGKILL)
-    shutil.rmtree(three[0].folder)
-    release.start(three[0])
-    serving(three)
-
     print("== The passwords change")
     change_passwords(release, clients)
     serving(three)
@@ -272,12 +266,11 @@ def exercise(release: Release, clients: Clients) -> None:
     renew_certificate(release, clients)
     serving(three)
 
-    print("== A rolling restart")
-    roll(three)
-
     print("== From 3 to 5 servers, as the chart's notes say")
     release.render("replicas=5")
     add_pods(2)
+    logs = [release.folder / f"{pod.name}.log" for pod in release.pods[3:]]
+    wait_until("they reach the members", lambda: all(f"connected to n{n}" in log.read_text() for log in logs for n in "123"))
     operate("member", "add", "4", "5")
     serving(release.pods)
     roll(three)
@@ -302,7 +295,7 @@ def main() -> int:
     arguments = parser.parse_args()
     subnet = IPV6 if arguments.ipv6 else IPV4
     try:
-        for tool in "helm", "ip", "unshare", "setpriv", "hostname", "redis-cli", arguments.flotilla, arguments.sweep:
+        for tool in "helm", "ip", "unshare", "hostname", "redis-cli", arguments.flotilla, arguments.sweep:
             if not shutil.which(tool):
                 raise OSError(f"the program {tool} is missing")
         enter_private_network(subnet)
@@ -310,12 +303,9 @@ def main() -> int:
         print(f"Not checked: {error}. This needs Linux, and root for network namespaces.", file=sys.stderr)
         return 2
 
-    # The servers' user must reach the binary, the volumes and the hosts files.
-    os.umask(0o022)
     folder = Path(tempfile.mkdtemp(prefix="flotilla-check-"))
-    folder.chmod(0o755)
     print(f"After a failure, the logs stay in {folder}.")
-    release = Release(Path(shutil.copy(str(shutil.which(arguments.flotilla)), folder / "flotilla")), folder, subnet)
+    release = Release(Path(str(shutil.which(arguments.flotilla))).resolve(), folder, subnet)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
         release.render()

@@ -1,6 +1,6 @@
-"""Runs the chart's containers as processes, each with a network namespace, a host name and a user of its own.
+"""Runs the chart's containers as processes, each with a network namespace and a host name of its own.
 
-This stands in for the kubelet and the cluster's DNS. Volumes are folders, and names are lines in hosts files.
+This serves the faults that vm.sh doesn't try. Volumes are folders, and names are lines in hosts files.
 """
 
 import base64
@@ -116,13 +116,9 @@ class Release:
             Path("/etc/netns", each.namespace, "hosts").write_text(f"127.0.0.1 localhost\n{hosts}")
 
     def mount_volumes(self, pod: Pod) -> None:
-        """As with fsGroup: root owns the volumes, and the server's group may use them."""
-        group = self.spec["securityContext"]["fsGroup"]
-        for volume in self.spec["volumes"] + [{"name": "data"}, {"name": "data/lost+found"}]:
+        for volume in self.spec["volumes"] + [{"name": "data"}]:
             folder = pod.folder / volume["name"]
             folder.mkdir(parents=True, exist_ok=True)
-            os.chown(folder, 0, group)
-            folder.chmod(0o2775)
             if secret := volume.get("secret"):
                 # The kubelet replaces all files at once, by one symbolic link.
                 (version := folder / f"..{time.time_ns()}").mkdir()
@@ -155,11 +151,9 @@ class Release:
             if mount := next(filter(Path(value).is_relative_to, folders), None):
                 value = str(folders[mount] / Path(value).relative_to(mount))
             environment.append(f"{variable['name']}={value}")
-        user = self.spec["securityContext"]
         return [
             *("ip", "netns", "exec", pod.namespace),
             *("unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', pod.name),
-            *("setpriv", f"--reuid={user['runAsUser']}", f"--regid={user['runAsGroup']}", "--clear-groups"),
             *("env", "--ignore-environment", "--chdir=/", *environment, str(self.binary), *arguments),
         ]
 
