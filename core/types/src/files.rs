@@ -108,7 +108,10 @@ impl FileKind {
         } else if columns.take(3).eq(["file", "student", "points"]) {
             Some(FileKind::Grades)
         } else {
-            first.starts_with("-----BEGIN ").then_some(FileKind::Pem)
+            // OpenSSL may describe a certificate or key above it.
+            let starts = ["-----BEGIN ", "Certificate:", "Bag Attributes", "subject="];
+            let is_pem = starts.iter().any(|start| first.starts_with(start));
+            (is_pem && text.contains(starts[0])).then_some(FileKind::Pem)
         }
     }
 
@@ -153,6 +156,7 @@ mod tests {
             (r#"{"raft_trace":1}"#, Some(FileKind::Trace)),
             ("[{:type :invoke}]", Some(FileKind::History)),
             ("\u{feff}\"file\";student;points", Some(FileKind::Grades)),
+            ("Certificate:\n-----BEGIN X", Some(FileKind::Pem)),
             ("REDIS notes\nflotilla = 6", None),
         ];
         for kind in samples.iter().filter_map(|(_, kind)| *kind) {
