@@ -35,11 +35,10 @@ impl CommandKeys {
         let Some(row) = words.first().and_then(|_| find(&words).ok()) else {
             return;
         };
-        // A script can write keys that it doesn't name, in any database.
         if matches!(row.name, "eval" | "evalsha") {
-            self.is_all = true;
-            return;
+            return self.add_script(&String::from_utf8_lossy(&words[1]), database);
         }
+
         // Find out whether the command can change database 0.
         let reaches_first = match row.name {
             "flushall" => true,
@@ -52,7 +51,7 @@ impl CommandKeys {
         }
         let named = row.keys(&words);
         // A write without keys, such as FLUSHDB, may change any key.
-        self.is_all = named.len() == 0 || self.keys.len() + named.len() > MAX_KEYS;
+        self.is_all |= named.len() == 0 || self.keys.len() + named.len() > MAX_KEYS;
         if self.is_all {
             return;
         }
@@ -64,6 +63,19 @@ impl CommandKeys {
         }
     }
 
+    /// Adds the keys of a simulated script, which lists its calls. Any other script can write keys
+    /// that it doesn't name, in any database.
+    fn add_script(&mut self, source: &str, database: u32) {
+        // Quotes mean nothing in that list, unlike in a command line.
+        let is_plain = !source.contains(['"', '\'']) && !source.to_lowercase().contains("select");
+        match source.strip_prefix("calls:").filter(|_| is_plain) {
+            Some(calls) => calls
+                .split(';')
+                .for_each(|call| self.add_command(call, database)),
+            None => self.is_all = true,
+        }
+    }
+
     /// Tells whether `operation` uses one of these keys.
     pub(super) fn meet(&self, operation: &Operation) -> bool {
         if self.keys.is_empty() {
@@ -71,5 +83,23 @@ impl CommandKeys {
         }
         let footprint = Footprint::of(operation);
         self.is_all || self.keys.iter().any(|key| footprint.names(key))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::CommandKeys;
+
+    #[test]
+    fn a_script_changes_every_key_unless_its_calls_tell_otherwise() {
+        let changed = |script: &str| {
+            let mut all = CommandKeys::default();
+            all.add_command(&format!("EVAL '{script}' 0"), 0);
+            (!all.is_all).then(|| all.keys.concat())
+        };
+        assert_eq!(changed("calls: LOOP 5; INCR a; GET b"), Some("a".into()));
+        for script in ["return 1", "calls: FLUSHDB; INCR a", "calls: SELECT 1"] {
+            assert_eq!(changed(script), None, "{script}");
+        }
     }
 }
