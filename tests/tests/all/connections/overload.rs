@@ -62,10 +62,11 @@ fn every_popped_job_reaches_its_worker() {
 
 #[test]
 fn no_pop_is_uncertain_if_a_full_link_falls_to_a_third_of_its_speed() {
-    let mut actions = slow_links();
-    actions.push(application("large_replies", 2, 40, "8s"));
-    actions
-        .push("{ at = '5s', do = 'set_link', from = 1, to = 2, bandwidth = '270 kbit/s' },".into());
+    let actions = [
+        "{ at = '1s', do = 'set_link', from = 1, to = 2, bandwidth = '750 kbit/s' },".into(),
+        application("large_replies", 2, 40, "8s"),
+        "{ at = '7s', do = 'set_link', from = 1, to = 2, bandwidth = '250 kbit/s' },".into(),
+    ];
 
     let run = run(&actions);
     assert!(count(&run, 2, "-CLUSTERDOWN") > 0);
