@@ -126,7 +126,7 @@ pub enum Operation {
         when: Condition,
         expiry: Expiry,
     },
-    /// Only for a batch: nothing changes unless the key has this version.
+    /// A condition in a batch, which then changes nothing unless the key has this version.
     Expect {
         key: Bytes,
         /// `None`: the key must be absent.
@@ -149,8 +149,8 @@ pub enum Operation {
     /// Runs when it is applied. In a batch, a reply that is an error undoes the whole batch.
     /// Level 2.
     Redis(RedisCommand),
-    /// Only for a batch: nothing changes if the key has changed since [`Query::Watch`] saw it.
-    /// Level 2.
+    /// A condition in a batch, which then changes nothing if the key has changed since
+    /// [`Query::Watch`] saw it. Level 2.
     Unchanged {
         database: u8,
         key: Bytes,

@@ -11,8 +11,8 @@ use core::ops::Range;
 use flotilla_cache::{Collection, ItemRef, Keyspace, Kind::Stream, StreamId};
 use flotilla_types::{Duration, Level};
 
-/// With `~`, Redis removes whole blocks of this many entries, and by default at most a hundred
-/// blocks.
+/// The number of entries in a block. Trimming with `~` removes whole blocks, as in Redis, and by
+/// default at most a hundred blocks.
 pub(crate) const BLOCK: usize = 100;
 
 /// An upper bound on the overhead of a word in an entry. It also covers the id and the word count.

@@ -204,8 +204,8 @@ impl State {
             .chain(by_expiry.into_iter().flatten())
     }
 
-    /// Evicts until `more` fits, or the policy allows no more. Expired keys go first. Returns
-    /// whether any key had to go.
+    /// Evicts until `more` fits, or the policy allows no further eviction. Expired keys go first.
+    /// Returns whether any key had to go.
     pub(super) fn make_room(
         &mut self,
         more: Size,

@@ -1,10 +1,10 @@
 //! How many writes a server may have in flight: its *write window*.
 //!
-//! A write that was sent can't be taken back or overtaken, and if its time runs out, nobody knows
-//! its outcome. One that still waits at its server costs the cluster nothing, and can be refused
-//! for certain. So a server sends only as much as the cluster commits in a small part of the
-//! request timeout. Each answer tells how much that is, whether a link, a disk or a processor sets
-//! the limit.
+//! A write that was sent can't be taken back or overtaken, and if its time runs out, its server
+//! doesn't know its outcome. One that still waits at its server costs the cluster nothing, and can
+//! be refused for certain. So a server sends only as much as the cluster commits in a small part of
+//! the request timeout. Each answer tells how much that is, whether a link, a disk or a processor
+//! sets the limit.
 //!
 //! The window limits the bytes of requests, and with `operation_limit.rs` the number of operations.
 

@@ -141,7 +141,7 @@ impl<H: ConnectionHost> Connection<H> {
     pub(super) fn on_delivery(&mut self, delivery: Delivery, shared: &mut Shared) {
         let (version, now) = (self.version, shared.now);
         match delivery {
-            // Drop a delivery that was under way when RESET or a close ended the subscriptions.
+            // Drop a delivery that was in flight when RESET or a close ended the subscriptions.
             _ if self.subscriber.is_none() => {}
             Delivery::Message(_) if self.closing.is_some() || self.has_input_ended => {}
             // As in Redis, a client that publishes to itself gets the reply first.

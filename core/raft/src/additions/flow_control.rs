@@ -89,7 +89,7 @@ impl Links {
         self.0.retain(|link| link.node != node);
     }
 
-    /// Drops the measurements that are under way, after a jump of the clock.
+    /// Drops the unfinished measurements, after a jump of the clock.
     pub(crate) fn forget_times(&mut self, now: Instant) {
         for link in &mut self.0 {
             link.window.forget_heartbeat();

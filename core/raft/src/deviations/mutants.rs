@@ -351,7 +351,7 @@ impl Raft {
         }
     }
 
-    /// The readers of the round under way, if a new read joins them although that round began
+    /// The readers of the round in flight, if a new read joins them although that round began
     /// before it.
     pub(crate) fn bug_joining_round(&mut self, out: &mut Output) -> Option<&mut Vec<Reader>> {
         let bug = KnownBug::ReadJoinsEarlierRound;

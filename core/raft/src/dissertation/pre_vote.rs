@@ -4,7 +4,7 @@
 //! term deposes a working leader. So a server first asks whether the others *would* vote for it,
 //! and raises its term only if a majority says yes.
 //!
-//! A pre-vote is judged and counted by the same rules as a vote, but it binds nobody.
+//! A pre-vote is judged and counted by the same rules as a vote, but it binds no server.
 
 use crate::internal::{Event, Output};
 use crate::paper::durability::After;

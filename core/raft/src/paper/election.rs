@@ -6,8 +6,8 @@
 //! 3. It begins the next term, votes for itself, and asks for votes: `become_candidate`.
 //! 4. `count_vote` asks [`rules::election`] after each answer. With a majority, the server leads.
 //!
-//! A candidate that hears from the leader of its term follows it. If the votes are split, nobody
-//! wins, and the timers run out again.
+//! A candidate that hears from the leader of its term follows it. If the votes are split, no
+//! candidate wins, and the timers run out again.
 
 use crate::internal::{Event, Output};
 use crate::paper::durability::After;

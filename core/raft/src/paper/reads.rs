@@ -37,7 +37,7 @@ pub struct LeaderReads {
     queued: Vec<Reader>,
 }
 
-/// The reads for which a round of heartbeats is under way.
+/// The reads for which a round of heartbeats is in flight.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Confirming {
@@ -113,7 +113,7 @@ impl Raft {
             return self.answer_reader(reader, self.commit, out);
         }
 
-        // A round that is under way began before this read, and proves nothing about it. So the
+        // A round that is in flight began before this read, and proves nothing about it. So the
         // read waits for the next round, unless a known bug is on.
         if let Some(readers) = self.bug_joining_round(out) {
             return readers.push(reader);

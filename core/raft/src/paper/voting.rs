@@ -5,8 +5,8 @@
 //! majority, of which every winner needs a vote, so every leader has all committed entries.
 //!
 //! [`judge`] adds three steps that figure 2 lacks: sticking to a leader, not voting after a loss of
-//! data, and breaking a tie. A pre-vote is judged in the same way, but binds nobody. A vote does,
-//! so its answer leaves only when the disk has stored it.
+//! data, and breaking a tie. A pre-vote is judged in the same way, but binds no server. A vote
+//! does, so its answer leaves only when the disk has stored it.
 //!
 //! A vote request passes two functions. `ignored_vote_request` comes before the server adopts the
 //! request's term, and `on_vote_request` after that.
@@ -68,7 +68,7 @@ impl Raft {
         let ask = self.ask_for_vote(candidate, request);
         let me = self.voter(now, &ask);
 
-        // A request of an older term deposes nobody, and its answer names the newer term.
+        // A request of an older term deposes no leader, and its answer names the newer term.
         if let MessageTerm::Stale = rules::message_term(ask.term, me.term) {
             return None;
         }

@@ -60,8 +60,8 @@ fn appends_stay_within_the_window_except_at_level_one() {
     }
 }
 
-/// Of five servers, N3 has missed the committed entries 2 to 11. N1 has those up to 5 only on its
-/// disk.
+/// Returns five servers, of which N3 has missed the committed entries 2 to 11. N1 has those up to 5
+/// only on its disk.
 fn n3_behind(config: Config) -> Cluster {
     let mut cluster = leading(5, config);
     cluster.isolated = vec![N3];

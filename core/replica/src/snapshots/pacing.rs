@@ -4,7 +4,7 @@
 //! While a server writes a snapshot, its log can't shrink, and values that the snapshot has can't
 //! be freed. So both may grow only in step with the snapshot's progress. A leader holds back
 //! requests, and a follower the writes to its log: then its acknowledgements wait, and the leader
-//! sends no more.
+//! stops sending.
 
 use super::Snapshots;
 use crate::io::{Busy, Effects};
