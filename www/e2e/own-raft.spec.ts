@@ -51,6 +51,8 @@ test("Home's example is a story that ends with the rule, and Back and a reload k
   await expect(currentStep(page)).toContainText('which is delayed');
   await page.keyboard.press('End');
   await expect(currentStep(page)).toContainText('A follower may remove only entries that conflict');
+  const passage = currentStep(page).getByRole('link', { name: 'Read why in the manual.' });
+  await expect(passage).toHaveAttribute('href', 'docs/how/logs.html#the-leaders-log-wins');
   await expect(page.locator('[data-printed="3"]')).toContainText('log ends at 0');
   await expect(page.locator('[data-log="3"]')).toContainText('1 removed');
   await accessible(page);

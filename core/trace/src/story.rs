@@ -137,9 +137,9 @@ impl Trace {
                 Some(rules::HEARTBEATS),
             ),
             (Some(check), _) => (check.name(), None),
-            (None, EXITS) => ("The program exits", None),
-            (None, HANGS) => ("The program hangs", None),
-            (None, NEVER_STOPS) => ("The program never stops", None),
+            (None, EXITS) => ("The program exits", Some(rules::ANSWER)),
+            (None, HANGS) => ("The program hangs", Some(rules::ANSWER)),
+            (None, NEVER_STOPS) => ("The program never stops", Some(rules::LIMITS)),
             (None, other) => (other, None),
         };
         let title = shorten(title, 80);
@@ -158,8 +158,7 @@ impl Trace {
         };
         // Only the titles above are sure to sound like failures. Any other name could read like a
         // success, so its headline first says that it is a failure.
-        let has_own_title =
-            rule.is_some() || [EXITS, HANGS, NEVER_STOPS].contains(&&*verdict.failed);
+        let has_own_title = rule.is_some();
 
         Failure {
             id: verdict.failed.clone(),

@@ -16,7 +16,10 @@ const hasNotes = $derived(phone.current || flat.current || views.shown !== 'clus
   <p>{current.step.text}</p>
   {#if failure.rule}
     <p>{failure.rule}</p>
-    <p class="soft">{failure.source}</p>
+    <p class="soft">
+      {failure.source}.
+      <a href={failure.passage} target="_blank" rel="noopener">Read why in the manual.</a>
+    </p>
   {/if}
 {/if}
 {#if hasNotes && current.event}

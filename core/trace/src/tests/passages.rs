@@ -12,7 +12,7 @@ fn anchor(line: &str) -> Option<String> {
 
 #[test]
 fn each_rule_names_a_heading_of_its_chapter() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/how");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
     for rule in rules::ALL {
         let path = format!("{folder}/{}.md", rule.chapter);
         let text = std::fs::read_to_string(&path).expect(&path);

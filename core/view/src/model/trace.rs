@@ -42,6 +42,8 @@ border! {
         pub sentence: String,
         pub rule: Option<&'static str>,
         pub source: Option<&'static str>,
+        /// The address at which the manual teaches the rule, relative to the page.
+        pub passage: Option<String>,
         /// The command that repeats the run.
         pub repeat: Option<String>,
     }

@@ -54,6 +54,7 @@ pub(super) fn view(run: &Run) -> TraceView {
             sentence: failure.sentence.clone(),
             rule: failure.rule.map(|rule| rule.says),
             source: failure.rule.map(|rule| rule.source),
+            passage: failure.rule.map(|rule| rule.passage()),
             repeat: (run.trace.header().repeat.clone()).filter(|it| is_plain_repeat(it)),
         }),
     }

@@ -168,6 +168,7 @@ mod processes {
             &[
                 "no answer in 5 s. Is the output flushed?",
                 r#"{"do":"propose""#,
+                "/docs/reference/test-raft.html#the-protocol-of-test-raft",
             ],
         );
         assert!(began.elapsed() >= Duration::from_secs(5));

@@ -15,7 +15,7 @@ const MAX_CHARS: usize = 240;
 fn passage(rule: Rule, page: &str) -> String {
     let path = page.split(['?', '#']).next().unwrap_or(page);
     let site = path.trim_end_matches("index.html").trim_end_matches('/');
-    format!("{site}/docs/how/{}.html#{}", rule.chapter, rule.anchor)
+    format!("{site}/{}", rule.passage())
 }
 
 pub fn text(trace: &Trace, failure: &Failure, page: &str) -> String {
