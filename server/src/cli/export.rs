@@ -6,7 +6,7 @@ mod rdb;
 
 pub use listpack::Trailers;
 
-use super::files::{Unfinished, check_output};
+use super::files::{Unfinished, check_output, kind_of};
 use super::import::{Key, now_ms};
 use super::operate::fetch_backup;
 use super::program::print;
@@ -39,8 +39,10 @@ pub struct Export {
 impl Export {
     pub fn run(&self) -> Result<()> {
         let name = self.file.display();
-        check_output(&self.file, FileKind::Rdb)
-            .map_err(|error| anyhow!("{error:#}. A backup to read belongs after --backup"))?;
+        check_output(&self.file, FileKind::Rdb).map_err(|error| match kind_of(&self.file) {
+            Some(FileKind::Backup) => anyhow!("{error:#}. A backup to read belongs after --backup"),
+            _ => error,
+        })?;
         let saved = match &self.backup {
             Some(path) => {
                 let (mut progress, total) = (

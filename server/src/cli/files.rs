@@ -48,6 +48,11 @@ fn head(path: &Path) -> io::Result<Vec<u8>> {
     }
 }
 
+/// Returns the kind of a plain file, if it can be read and recognized.
+pub fn kind_of(path: &Path) -> Option<FileKind> {
+    FileKind::of(&head(path).ok()?)
+}
+
 /// Refuses to read a file of another kind, and names the right command for it.
 pub fn check_input(path: &Path, wanted: &[FileKind]) -> io::Result<()> {
     files::check_input(&head(path)?, wanted)

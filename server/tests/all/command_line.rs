@@ -51,6 +51,7 @@ fn a_file_of_another_kind_is_neither_replaced_nor_read() -> Result<()> {
         ),
         ("backup flotilla.toml", "settings, and not a backup"),
         ("export monday.backup", "after --backup"),
+        ("export -", "Choose another path\n"),
         ("man .", "is not a man page"),
         ("backup -", "standard output"),
         ("backup .", "not a plain file"),
