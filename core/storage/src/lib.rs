@@ -70,5 +70,11 @@ pub use snapshot::{
 pub use survey::{Ending, Survey, SurveyedSegment, SurveyedSnapshot, survey};
 pub use wal::{Segment, Wal, segment_file, segment_sequence};
 
+/// Items for the other crates of this workspace. They are outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::rules::{Owner, file_owner};
+}
+
 #[cfg(all(feature = "directory", target_arch = "wasm32"))]
 compile_error!("the feature `directory` needs a file system, and wasm has none");

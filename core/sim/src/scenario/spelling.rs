@@ -21,7 +21,11 @@ impl super::Scenario {
     /// Tells whether all settings that `as_in_paper = true` turns off are off.
     #[must_use]
     pub fn is_as_in_paper(&self) -> bool {
-        !self.server.raft.pre_vote && !self.server.raft.check_quorum
+        let mut paper = self.server.raft.clone();
+        for name in BEYOND_PAPER {
+            paper.set(name, "false").expect("it is a switch of Raft");
+        }
+        paper == self.server.raft
     }
 }
 

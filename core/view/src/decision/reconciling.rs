@@ -11,6 +11,7 @@ use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Place, World};
 use flotilla_storage::cases::{Case, Outcome};
+use flotilla_storage::internal::{Owner, file_owner};
 use flotilla_storage::{AsideReason, Finding, Identity, RecoveryError};
 use flotilla_types::{ClusterId, KnownBug, Position};
 
@@ -198,10 +199,10 @@ impl Start<'_> {
     /// Compares the writer of a file with this server. `snapshot` is the last index of a snapshot,
     /// and `None` for a log file.
     fn owner(&self, found: Identity, snapshot: Option<u64>) -> Compared {
-        let reason = match found {
-            _ if found.cluster != self.me.cluster => Reason::OtherCluster,
-            _ if found.node != self.me.node => Reason::OtherServer,
-            _ => Reason::OwnFile,
+        let reason = match file_owner(found, self.me) {
+            Owner::OtherCluster => Reason::OtherCluster,
+            Owner::OtherServer => Reason::OtherServer,
+            Owner::Me => Reason::OwnFile,
         };
         let [writer, me] =
             [found, self.me].map(|it| format!("{} of cluster {}", it.node, short_name(it.cluster)));
