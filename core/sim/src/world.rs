@@ -453,7 +453,10 @@ impl World {
                     &self.scenario.logs,
                 )
         {
-            *self = World::of(scenario);
+            *self = World {
+                hides_bugs: self.hides_bugs,
+                ..World::of(scenario)
+            };
         } else {
             *self.scenario = scenario;
         }

@@ -455,3 +455,13 @@ fn a_crash_loses_unsynced_writes() {
         "only the client still runs"
     );
 }
+
+#[test]
+fn bugs_stay_hidden_when_other_settings_need_a_new_world() {
+    let mut scenario = Scenario::new("", 1, 3);
+    let mut world = World::of(Arc::new(scenario.clone()));
+    world.hide_bugs();
+    scenario.server.raft.append_entries = 2;
+    world.set_scenario(Arc::new(scenario));
+    assert!(world.hides_bugs);
+}
