@@ -81,7 +81,7 @@ export class Focus {
     this.#maxRows += 2 * CHAIN_LENGTH;
   }
 
-  /** Keeps the answer up to date until the returned function is called. An answer that nobody watches is not read. */
+  /** Keeps the answer up to date until the returned function is called. An answer that no one watches is not read. */
   watch(): () => void {
     this.#panels += 1;
     this.refresh();

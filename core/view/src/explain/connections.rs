@@ -7,6 +7,13 @@ use flotilla_cache::text;
 use flotilla_client::internal::OVERLOADED;
 use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
 
+pub(super) fn is_overload_refusal(event: &ConnectionEvent) -> bool {
+    let Traffic::Reply(reply) = &event.traffic else {
+        return false;
+    };
+    reply.trim_ascii_end().strip_prefix(b"-") == Some(OVERLOADED.as_bytes())
+}
+
 pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
     let (client, connection) = (event.client, connection_name(event.connection));
     // The caption quotes six words at most. If that cuts the text, the reason has all of it.
@@ -36,9 +43,7 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
             )),
         ),
         Traffic::Sent(words) => told("sends", Vec::from_iter(words.iter().map(text)).join(" ")),
-        Traffic::Reply(reply)
-            if reply.trim_ascii_end().strip_prefix(b"-") == Some(OVERLOADED.as_bytes()) =>
-        {
+        Traffic::Reply(_) if is_overload_refusal(event) => {
             let caption = format!("{client}'s server refuses a write: the cluster is overloaded.");
             let reason = "The write has waited for so long that its answer would come too late. It was never \
                 sent, so it has cost the cluster nothing, and the client can safely send it again.";

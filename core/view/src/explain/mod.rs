@@ -71,6 +71,7 @@ pub fn explain(sim_event: &SimEvent) -> Explanation {
 #[must_use]
 pub(crate) fn weight(event: &SimEvent) -> Weight {
     match &event.kind {
+        SimEventKind::Connection(event) if connections::is_overload_refusal(event) => Weight::Story,
         SimEventKind::Sent { .. }
         | SimEventKind::Delivered { .. }
         | SimEventKind::WriteIssued { .. }

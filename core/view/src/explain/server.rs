@@ -226,7 +226,7 @@ SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. 
             "known-bug",
             format!("{node} trusts the snapshot on its disk. This is the known bug."),
             Some(format!(
-                "The snapshot covers everything up to {}, but in cluster {cluster}.",
+                "The snapshot covers everything up to {}, and is from cluster {cluster}.",
                 entry(*covers)
             )),
         )

@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 use super::{Look, Session};
 use crate::explain::{explain, weight};
 use crate::{MarkerKind, SettingChange, Weight, screen};
-use flotilla_sim::internal::Action;
+use flotilla_client::internal::OVERLOADED;
+use flotilla_replica::ClientId;
+use flotilla_sim::internal::{Action, SimEvent, SimEventKind};
+use flotilla_sim::{ConnectionEvent, Place, Traffic};
 use flotilla_types::{Duration, Instant, NodeId};
 
 const SCENARIO: &str = with_header!(
@@ -282,4 +285,14 @@ fn the_file_and_the_logs_are_sent_only_after_a_change() {
     session.remove_action(1).expect("an action");
     session.reseed(5).expect("a seed");
     assert_eq!(session.changes(), 3);
+}
+
+#[test]
+fn a_refusal_under_overload_is_a_key_event() {
+    let reply = Traffic::Reply(format!("-{OVERLOADED}\r\n").into());
+    let client = ClientId(1);
+    let kind = SimEventKind::Connection(ConnectionEvent::new(client, 1, reply));
+    let place = Place::Client(client);
+    let event = SimEvent { place, kind };
+    assert_eq!([weight(&event), explain(&event).weight], [Weight::Story; 2]);
 }
