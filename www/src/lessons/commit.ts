@@ -51,7 +51,7 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click a follower and choose Crash. Then click a client and send a Set.',
+      hint: 'Click a follower and choose Crash. Then click a client and send a SET.',
       speed: 1 / 20,
     },
     {

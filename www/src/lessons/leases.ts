@@ -84,7 +84,7 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click a client and send a Set, then a Get.',
+      hint: 'Click a client and send a SET, then a GET.',
       speed: 1 / 40,
     },
     {
@@ -103,7 +103,7 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
       ],
-      hint: 'Choose Get, open More options, and pick "by lease" as the kind of read.',
+      hint: 'Choose GET, open More options, and pick "by lease" as the kind of read.',
       speed: 1 / 40,
     },
     {

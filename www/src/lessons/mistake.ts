@@ -45,7 +45,7 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click c1, send a Set, then a Get.',
+      hint: 'Click c1, send a SET, then a GET.',
       speed: 1 / 30,
     },
     {

@@ -69,7 +69,7 @@ export const lesson: Lesson = {
         },
         { says: 'Play until all five servers have it', when: allCaughtUp, highlight: [PLAY] },
       ],
-      hint: 'Click c1 and send a Set.',
+      hint: 'Click c1 and send a SET.',
       speed: 1 / 20,
     },
     {
@@ -147,7 +147,7 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
       ],
-      hint: 'Click c1, choose Get, and pick the old leader as the server to ask.',
+      hint: 'Click c1, choose GET, and pick the old leader as the server to ask.',
       speed: 1 / 10,
     },
     {
