@@ -25,3 +25,10 @@ const hasNotes = $derived(phone.current || flat.current || views.shown !== 'clus
 {#if hasNotes && current.event}
   <Printed step={current.event.step} />
 {/if}
+
+<style>
+a {
+  color: inherit;
+  text-underline-offset: 3px;
+}
+</style>
