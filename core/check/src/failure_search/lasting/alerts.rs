@@ -335,8 +335,12 @@ impl Alerts {
                     .node(*follower)
                     .replica()
                     .map(|it| it.raft().durable_last());
-                let is_near =
-                    stored.is_some_and(|stored| raft.log().last().index.since(stored) < limit / 4);
+                // A follower that still needs a snapshot has not caught up, however few entries it
+                // lacks.
+                let is_near = stored.is_some_and(|stored| {
+                    stored >= raft.log().base().index
+                        && raft.log().last().index.since(stored) < limit / 4
+                });
                 (
                     is_near
                         && health.majority.contains_key(follower)
