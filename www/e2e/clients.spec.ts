@@ -15,6 +15,7 @@ import {
   test,
   time,
 } from './cluster';
+import { boxOf } from './position';
 
 const requests = (page: Page) => page.getByRole('region', { name: 'Requests', exact: true });
 const bars = (page: Page) => page.locator('[data-operation]');
@@ -69,7 +70,7 @@ async function openMany(page: Page): Promise<void> {
 }
 
 const edge = async (bar: ReturnType<typeof bars>, side: 'left' | 'right'): Promise<number> => {
-  const { x, width } = (await bar.boundingBox()) ?? { x: 0, width: 0 };
+  const { x, width } = await boxOf(bar);
   return side === 'left' ? x : x + width;
 };
 
@@ -104,7 +105,7 @@ test('a click between requests goes to that moment', async ({ page }) => {
   await expect(bars(page)).toHaveCount(4);
   const [before, after] = [bars(page).nth(1), bars(page).nth(2)];
   const x = ((await edge(before, 'right')) + (await edge(after, 'left'))) / 2;
-  const { y } = (await before.boundingBox()) ?? { y: 0 };
+  const { y } = await boxOf(before);
   await page.mouse.click(x, y - 60);
   await expect.poll(() => time(page)).toBeGreaterThan(410_000);
   expect(await time(page)).toBeLessThan(630_000);
@@ -115,8 +116,8 @@ test('dragging and keys show earlier requests', async ({ page }) => {
   const drawing = requests(page).locator('[data-from]');
   const from = async (): Promise<number> => Number(await drawing.getAttribute('data-from'));
   const newest = await from();
-  const box = await drawing.boundingBox();
-  const [x, y] = [(box?.x ?? 0) + 300, (box?.y ?? 0) + 40];
+  const box = await boxOf(drawing);
+  const [x, y] = [box.x + 300, box.y + 40];
   const end = await time(page);
   await page.mouse.move(x, y);
   await page.mouse.down();

@@ -23,6 +23,7 @@ import {
   stepUntil,
   test,
 } from './cluster';
+import { boxOf } from './position';
 
 interface Point {
   x: number;
@@ -30,8 +31,7 @@ interface Point {
 }
 
 async function middle(locator: Locator): Promise<Point> {
-  const box = await locator.boundingBox();
-  if (box === null) throw new Error('it is not drawn');
+  const box = await boxOf(locator);
   return { x: box.x + box.width / 2, y: box.y + box.height / 2 };
 }
 /** The middle of a server; the invisible circle for the focus is always there. */
@@ -104,8 +104,7 @@ test.describe('a message', () => {
 
   test('dragged onto the timeline arrives at that moment', async ({ page }) => {
     const { at } = await moving(page);
-    const rail = await page.locator('[data-rail]').boundingBox();
-    if (rail === null) throw new Error('there is no timeline');
+    const rail = await boxOf(page.locator('[data-rail]'));
     const over = { x: rail.x + rail.width / 2, y: rail.y + rail.height / 2 };
     await drag(page, at, over);
     await expect(page.locator('[data-aim]')).toBeVisible();
@@ -172,8 +171,8 @@ test.describe('a message', () => {
     await plays('Play');
     await page.mouse.up();
     await plays('Pause');
-    const { x, y } = await middle(message.locator('.reach'));
-    await page.mouse.click(x, y);
+    // Without `force`, the click would wait for the message to stop.
+    await message.locator('.reach').click({ force: true });
     await plays('Play');
     await page.keyboard.press('Escape');
     await plays('Pause');
@@ -207,8 +206,6 @@ test.describe('a message', () => {
       const at = part(...ends, share);
       await page.mouse.move(at.x, at.y);
     }
-    // The servers then make room for the card at once.
-    await page.emulateMedia({ reducedMotion: 'reduce' });
     const before = await middle(ring);
     await page.mouse.click(before.x, before.y);
     const sentence = page.locator('[data-sentence]');
@@ -301,9 +298,9 @@ test('a link has a button for each direction, a menu and a card', async ({ page 
 
 test('the stage has a menu: partition, heal, election timers, messages', async ({ page }) => {
   await stepUntil(page, '[data-message]');
-  const stage = await page.locator('svg[aria-label="The cluster"]').boundingBox();
+  const stage = await boxOf(page.locator('svg[aria-label="The cluster"]'));
   const pick = async (name: string) => {
-    await page.mouse.click((stage?.x ?? 0) + 30, (stage?.y ?? 0) + 120, { button: 'right' });
+    await page.mouse.click(stage.x + 30, stage.y + 120, { button: 'right' });
     await choose(page, name);
   };
   await pick('Partition');

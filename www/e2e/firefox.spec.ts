@@ -2,6 +2,7 @@
 import { expect, test } from '@playwright/test';
 import puppeteer, { type Browser, type Page } from 'puppeteer-core';
 import { ADDRESS, AS_FILE } from './browser';
+import { stopsMoving } from './position';
 
 /** What the page offers to the console. */
 declare const flotilla: {
@@ -91,13 +92,14 @@ test('a message that is dragged aside is dropped', async () => {
     return id;
   });
   const message = await page.waitForSelector(`[data-message="${id}"] .reach`);
+  await message?.evaluate(stopsMoving);
   const box = await message?.boundingBox();
   if (!box) throw new Error('the message has no place');
   const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
   await page.mouse.move(x, y);
   await page.mouse.down();
   await page.mouse.move(x, y + 100, { steps: 6 });
-  expect(await text('p.told')).toBe('Drop');
+  await expect.poll(() => text('p.told')).toBe('Drop');
   await page.mouse.up();
   await expect.poll(() => page.$(`[data-message="${id}"]`)).toBeNull();
 });

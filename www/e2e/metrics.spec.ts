@@ -14,6 +14,7 @@ import {
   test,
   time,
 } from './cluster';
+import { boxOf } from './position';
 
 const number = (page: Page, chart: string) => page.locator(`[data-number="${chart}"]`);
 const chart = (page: Page, id: string) => page.locator(`[data-chart="${id}"]`);
@@ -63,17 +64,17 @@ test('the line in the charts is the position of the timeline, and can be dragged
   await page.keyboard.press('g');
   const newest = await number(page, 'committed').textContent();
   const line = chart(page, 'requests').locator('.now');
-  const plot = await chart(page, 'requests').locator('.plot').boundingBox();
-  const before = await line.boundingBox();
-  const y = (plot?.y ?? 0) + 30;
-  await page.mouse.move(before?.x ?? 0, y);
+  const plot = await boxOf(chart(page, 'requests').locator('.plot'));
+  const before = await boxOf(line);
+  const y = plot.y + 30;
+  await page.mouse.move(before.x, y);
   await page.mouse.down();
-  await page.mouse.move((plot?.x ?? 0) + 60, y, { steps: 5 });
+  await page.mouse.move(plot.x + 60, y, { steps: 5 });
   await page.mouse.up();
   await expect.poll(() => time(page)).toBeLessThan(2_500_000);
   await settled(page);
   const after = await line.boundingBox();
-  expect(Math.abs((after?.x ?? 0) - (plot?.x ?? 0) - 60)).toBeLessThan(3);
+  expect(Math.abs((after?.x ?? 0) - plot.x - 60)).toBeLessThan(3);
   await expect(number(page, 'committed')).not.toHaveText(newest ?? '');
   // What follows stays visible, so that the line can be dragged back.
   const lines = await chart(page, 'requests').locator('.line').first().boundingBox();

@@ -13,6 +13,7 @@ import {
   test,
   time,
 } from './cluster';
+import { boxOf } from './position';
 
 test.use({ viewport: { width: 1920, height: 1080 } });
 
@@ -48,17 +49,7 @@ test('Present enlarges the run, hides the controls, and turns from step to step'
   await accessible(page, 'presenting');
 
   // A line that is drawn around the first server still finds its links.
-  const {
-    x,
-    y,
-    width,
-    height: tall,
-  } = (await server(page, 1).locator('.focus').boundingBox()) ?? {
-    x: 0,
-    y: 0,
-    width: 0,
-    height: 0,
-  };
+  const { x, y, width, height: tall } = await boxOf(server(page, 1).locator('.focus'));
   await page.mouse.move(x - 2 * width, y + 1.25 * tall);
   await page.mouse.down();
   await page.mouse.move(x + 3 * width, y + 1.25 * tall, { steps: 8 });

@@ -13,6 +13,7 @@ import {
   stepUntil,
   test,
 } from './cluster';
+import { boxOf } from './position';
 
 const field = (page: Page) => page.locator('[data-drawn]');
 const number = async (page: Page, name: string): Promise<number> =>
@@ -89,8 +90,7 @@ test('wheel, keys and a drag on the axis zoom, and Back returns', async ({ page 
   await stepUntil(page, '[data-state="leader"]');
   await openSequence(page);
   const whole = await length(page);
-  const box = await field(page).boundingBox();
-  if (box === null) throw new Error('the view has no size');
+  const box = await boxOf(field(page));
   await page.mouse.move(box.x + box.width / 2, box.y + box.height / 2);
   await page.mouse.wheel(0, -400);
   await expect.poll(() => length(page)).toBeLessThan(whole * 0.7);
@@ -147,8 +147,7 @@ test('a click next to everything goes to that moment', async ({ page }) => {
   await openSequence(page);
   const time = async () => Number(await page.locator('[data-timeline]').inputValue());
   const before = await time();
-  const box = await field(page).boundingBox();
-  if (box === null) throw new Error('the view has no size');
+  const box = await boxOf(field(page));
   await page.mouse.click(box.x + 160, box.y + 76);
   await expect.poll(time).toBeLessThan(before);
   await expect(page.locator('.tip')).toHaveCount(0);

@@ -23,6 +23,7 @@ import {
   test,
   time,
 } from './cluster';
+import { boxOf } from './position';
 
 const current = (page: Page) => page.locator('[aria-current="step"]');
 const figure = (page: Page) => page.locator('[data-figure]');
@@ -40,8 +41,7 @@ async function toLastStep(page: Page): Promise<void> {
 }
 
 async function clickMark(page: Page, name: string): Promise<void> {
-  const mark = await page.locator(`[data-mark="${name}"]`).boundingBox();
-  if (mark === null) throw new Error(`the timeline has no mark "${name}"`);
+  const mark = await boxOf(page.locator(`[data-mark="${name}"]`));
   await page.mouse.click(mark.x + mark.width / 2, mark.y + mark.height / 2);
 }
 

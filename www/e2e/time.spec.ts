@@ -25,6 +25,7 @@ import {
   test,
   time,
 } from './cluster';
+import { boxOf } from './position';
 
 declare const flotilla: {
   goTo: (time: number) => Promise<void>;
@@ -48,8 +49,7 @@ async function begin(page: Page, text = CRASH): Promise<void> {
 
 /** A point on the timeline, as a part of what it shows. */
 async function at(page: Page, part: number): Promise<[number, number]> {
-  const rail = await page.locator('[data-rail]').boundingBox();
-  if (rail === null) throw new Error('there is no timeline');
+  const rail = await boxOf(page.locator('[data-rail]'));
   return [rail.x + rail.width * part, rail.y + rail.height / 2];
 }
 
@@ -244,8 +244,7 @@ test('marks on the timeline say what happened', async ({ page }) => {
   await page.keyboard.press('1');
   await page.keyboard.press('i');
   await expect(page.locator('[data-mark="network cut"]')).toHaveCount(1);
-  const crash = await page.locator('[data-mark="n2 crashed"]').boundingBox();
-  if (crash === null) throw new Error('it is not drawn');
+  const crash = await boxOf(page.locator('[data-mark="n2 crashed"]'));
   await page.mouse.move(crash.x + crash.width / 2, (await at(page, 0))[1]);
   await expect(page.getByText('2.000 s: n2 crashed')).toBeVisible();
 });
@@ -289,8 +288,7 @@ test.describe('an action on the timeline', () => {
 
   /** The middle of a mark, on the line. */
   async function on(page: Page, mark: string): Promise<[number, number]> {
-    const box = await page.locator(mark).boundingBox();
-    if (box === null) throw new Error('it is not drawn');
+    const box = await boxOf(page.locator(mark));
     return [box.x + box.width / 2, (await at(page, 0))[1]];
   }
 

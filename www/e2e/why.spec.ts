@@ -18,6 +18,7 @@ import {
   test,
   time,
 } from './cluster';
+import { boxOf } from './position';
 
 const why = (page: Page) => page.locator('[data-panel="why"]');
 const answer = (page: Page) => why(page).locator('[data-why]');
@@ -121,8 +122,7 @@ test('while time runs, the list of events stands still under the pointer', async
   const rows = panel(page).locator('[data-event]');
   await expect(rows).toHaveCount(30);
   const last = (): Promise<string | null> => rows.last().getAttribute('data-event');
-  const list = await panel(page).getByRole('list', { name: 'Events' }).boundingBox();
-  if (list === null) throw new Error('it is not drawn');
+  const list = await boxOf(panel(page).getByRole('list', { name: 'Events' }));
   await page.mouse.move(list.x + list.width / 2, list.y + list.height / 2);
   const [aimedAt, moment] = [await last(), await time(page)];
   await expect.poll(() => time(page)).toBeGreaterThan(moment + 10_000);
@@ -160,10 +160,10 @@ test('on a phone a sheet is enlarged by a press on its handle, and dragged away'
   await panel(page).getByRole('button', { name: 'Enlarge' }).click();
   await expect.poll(height).toBeGreaterThan(500);
   const drag = async (): Promise<void> => {
-    const box = await panel(page).getByRole('button').first().boundingBox();
-    await page.mouse.move((box?.x ?? 0) + 40, (box?.y ?? 0) + 10);
+    const box = await boxOf(panel(page).getByRole('button').first());
+    await page.mouse.move(box.x + 40, box.y + 10);
     await page.mouse.down();
-    await page.mouse.move((box?.x ?? 0) + 40, (box?.y ?? 0) + 90);
+    await page.mouse.move(box.x + 40, box.y + 90);
     await page.mouse.up();
   };
   await drag();

@@ -1,0 +1,27 @@
+/**
+ * Where to aim a pointer. The stage moves for some frames after a panel opens or closes, or the window changes its
+ * size. A pointer misses if its position was read meanwhile.
+ */
+import type { Locator } from '@playwright/test';
+
+type Box = Pick<DOMRect, 'x' | 'y' | 'width' | 'height'>;
+
+/** Waits until an element has the same position and size in two frames in a row. It runs in the page. */
+export async function stopsMoving(element: Element): Promise<void> {
+  let before = '';
+  for (let frames = 0; frames < 600; frames += 1) {
+    await new Promise(requestAnimationFrame);
+    const now = JSON.stringify(element.getBoundingClientRect());
+    if (now === before) return;
+    before = now;
+  }
+  throw new Error('the element keeps moving');
+}
+
+/** Returns the position and size of an element, once it has stopped moving. */
+export async function boxOf(locator: Locator): Promise<Box> {
+  await locator.evaluate(stopsMoving);
+  const box = await locator.boundingBox();
+  if (box === null) throw new Error(`${locator} is not drawn`);
+  return box;
+}
