@@ -25,7 +25,6 @@ function update(event: Event & { currentTarget: HTMLAnchorElement }): void {
 <style>
 a {
   font-size: 14px;
-  text-underline-offset: 3px;
   white-space: nowrap;
 }
 </style>

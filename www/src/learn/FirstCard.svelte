@@ -132,7 +132,6 @@ nav a {
   gap: 4px;
   min-height: max(var(--target), 38px);
   border-bottom: 1px solid var(--line);
-  color: inherit;
   font-size: clamp(16px, 1.25vw, 20px);
   font-weight: 500;
   line-height: 1.2;
@@ -140,7 +139,6 @@ nav a {
 }
 nav a:is(:hover, .chosen) {
   text-decoration: underline;
-  text-underline-offset: 3px;
 }
 nav :global(svg) {
   width: 16px;
@@ -150,7 +148,6 @@ nav :global(svg) {
   margin-top: -8px;
   font-size: 14px;
   text-decoration-color: var(--wire);
-  text-underline-offset: 3px;
 }
 @media (max-height: 779px) {
   h2.headline {

@@ -123,7 +123,6 @@ h2 {
 }
 a {
   text-decoration-color: var(--wire);
-  text-underline-offset: 3px;
 }
 button {
   height: max(var(--target), 36px);

@@ -103,9 +103,6 @@ li :global(.done) {
 footer {
   font-size: 14px;
 }
-a {
-  color: inherit;
-}
 a:not(:hover) {
   text-decoration: none;
 }

@@ -5,6 +5,7 @@ import type { QuotedLine } from '../core/core';
 import type { RuleName } from '../rules/texts';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
+import ReadWhy from '../ui/ReadWhy.svelte';
 import Words from '../ui/Words.svelte';
 import BugOutcome from './BugOutcome.svelte';
 import { fileOf, RECOVERY, SOURCE_RULES, titleOf } from './catalogue';
@@ -55,7 +56,7 @@ function write(name: RuleName): void {
       {/if}
       <p class="soft small">
         {origin}
-        <a href={chapterOf(rule)} target="_blank" rel="noopener">Read why in the manual.</a>
+        <ReadWhy href={chapterOf(rule)} />
       </p>
     </div>
     {#if decision?.remark}
@@ -120,10 +121,6 @@ function write(name: RuleName): void {
 }
 footer {
   padding: 10px 20px 14px;
-}
-a {
-  color: inherit;
-  text-underline-offset: 3px;
 }
 p {
   max-width: none;

@@ -129,9 +129,6 @@ function done(): void {
 </Steps>
 
 <style>
-a {
-  color: inherit;
-}
 .row {
   flex: none;
 }

@@ -3,6 +3,7 @@
 import { getPage } from '../app/page.svelte';
 import type { StoryStepView } from '../core/core';
 import { flat, phone } from '../ui/phone';
+import ReadWhy from '../ui/ReadWhy.svelte';
 import Printed from './Printed.svelte';
 
 let { current }: { current: StoryStepView } = $props();
@@ -18,17 +19,10 @@ const hasNotes = $derived(phone.current || flat.current || views.shown !== 'clus
     <p>{failure.rule}</p>
     <p class="soft">
       {failure.source}.
-      <a href={failure.passage} target="_blank" rel="noopener">Read why in the manual.</a>
+      <ReadWhy href={failure.passage} />
     </p>
   {/if}
 {/if}
 {#if hasNotes && current.event}
   <Printed step={current.event.step} />
 {/if}
-
-<style>
-a {
-  color: inherit;
-  text-underline-offset: 3px;
-}
-</style>
