@@ -21,11 +21,7 @@ impl super::Scenario {
     /// Tells whether all settings that `as_in_paper = true` turns off are off.
     #[must_use]
     pub fn is_as_in_paper(&self) -> bool {
-        let mut paper = self.server.raft.clone();
-        for name in BEYOND_PAPER {
-            paper.set(name, "false").expect("it is a switch of Raft");
-        }
-        paper == self.server.raft
+        !self.server.raft.pre_vote && !self.server.raft.check_quorum
     }
 }
 
