@@ -36,7 +36,7 @@
 //! | `match-not-reset` | `matched-is-stored` | 104 | 4.5 | 6 | 2 |
 //! | `never-goes-back` | `progress` | 1 | 2.5 | 3 | 2 |
 //! | `installs-old-snapshot` | `applied-in-order` | 165 | 5.3 | 7 | 1 |
-//! | `acknowledges-own-log` | `matched-is-stored` | 12 | 1.2 | 2 | 1 |
+//! | `acknowledges-own-log` | `matched-is-stored` | 12 | 0.6 | 2 | 1 |
 //!
 //! A refusal that restarts the timer only delays elections, and no check measures that. An old
 //! append response does harm only if one server leads twice, and the entry is replaced in between.
