@@ -19,7 +19,9 @@ const hasNotes = $derived(phone.current || flat.current || views.shown !== 'clus
     <p>{failure.rule}</p>
     <p class="soft">
       {failure.source}.
-      <ReadWhy href={failure.passage} />
+      {#if failure.passage}
+        <ReadWhy href={failure.passage} />
+      {/if}
     </p>
   {/if}
 {/if}
