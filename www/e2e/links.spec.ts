@@ -78,6 +78,7 @@ for (const [release, summary] of [
   ['0.3.0', '83 commands from 6 connections'],
   ['0.4.0', '218 commands from 4 connections'],
   ['0.5.0', '271 commands from 6 connections'],
+  ['0.6.0', '210 commands from 9 connections'],
 ] as const) {
   const moments: Moment[] = JSON.parse(await readFile(released(`${release}/links.json`), 'utf8'));
   for (const { what, link, lesson, ...moment } of moments) {
@@ -109,7 +110,7 @@ for (const [release, summary] of [
   });
 }
 
-for (const release of ['0.4.0', '0.5.0']) {
+for (const release of ['0.4.0', '0.5.0', '0.6.0']) {
   test(`a link of ${release} to a comparison has the same runs`, async ({ page }) => {
     const comparison = JSON.parse(await readFile(released(`${release}/comparison.json`), 'utf8'));
     await Tab.show(page, `./${comparison.link}`);

@@ -2,18 +2,17 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { ADDRESS } from './browser';
-import { alone, command, expect, open, step, time } from './cluster';
+import { alone, command, expect, open, openHome, step, time, title } from './cluster';
 
-const FILE = new URL('../../tests/released/0.5.0/browser.json', import.meta.url);
-const { moment, sessionStorage: ofTab, ...ofOrigin } = JSON.parse(await readFile(FILE, 'utf8'));
-
-alone.use({
-  storageState: { cookies: [], origins: [{ origin: new URL(ADDRESS).origin, ...ofOrigin }] },
-});
+interface Moment {
+  time: number;
+  step: number;
+  fingerprint: string;
+}
 
 const draft = (page: Page) => page.getByRole('textbox', { name: 'Scenario' });
 
-async function continuesTheRun(page: Page): Promise<void> {
+async function isAt(page: Page, moment: Moment): Promise<void> {
   await expect.poll(() => time(page)).toBe(moment.time);
   expect(await step(page)).toBe(moment.step);
   await page.getByRole('button', { name: 'Share' }).click();
@@ -21,24 +20,46 @@ async function continuesTheRun(page: Page): Promise<void> {
   await page.keyboard.press('Escape');
 }
 
-alone('a new tab has the run, the settings and the draft of 0.5.0', async ({ page }) => {
-  await open(page);
-  await continuesTheRun(page);
-  await expect(page.locator('html')).toHaveAttribute('data-theme', 'dark');
+for (const release of ['0.5.0', '0.6.0']) {
+  const file = new URL(`../../tests/released/${release}/browser.json`, import.meta.url);
+  const stored = JSON.parse(await readFile(file, 'utf8'));
+  const { moment, recent = [], sessionStorage: ofTab, ...ofOrigin } = stored;
 
-  await command(page, 'Keys and shapes');
-  await expect(page.getByLabel('Use single letters as keys')).not.toBeChecked();
-  await page.keyboard.press('Escape');
+  alone.describe(`the storage of ${release}`, () => {
+    alone.use({
+      storageState: { cookies: [], origins: [{ origin: new URL(ADDRESS).origin, ...ofOrigin }] },
+    });
 
-  await command(page, 'Edit as text');
-  await expect(draft(page)).toContainText('# Not run yet');
-});
+    alone('a new tab has the run, the settings and the draft', async ({ page }) => {
+      await open(page);
+      await isAt(page, moment);
+      await expect(page.locator('html')).toHaveAttribute('data-theme', 'dark');
 
-alone('a tab of 0.5.0 that is reloaded has its run and its draft', async ({ page }) => {
-  await page.addInitScript((items: { name: string; value: string }[]) => {
-    for (const { name, value } of items) sessionStorage.setItem(name, value);
-  }, ofTab);
-  await open(page);
-  await expect(draft(page)).toContainText('# Not run yet');
-  await continuesTheRun(page);
-});
+      await command(page, 'Keys and shapes');
+      await expect(page.getByLabel('Use single letters as keys')).not.toBeChecked();
+      await page.keyboard.press('Escape');
+
+      await command(page, 'Edit as text');
+      await expect(draft(page)).toContainText('# Not run yet');
+    });
+
+    alone('a tab that is reloaded has its run and its draft', async ({ page }) => {
+      await page.addInitScript((items: { name: string; value: string }[]) => {
+        for (const { name, value } of items) sessionStorage.setItem(name, value);
+      }, ofTab);
+      await open(page);
+      await expect(draft(page)).toContainText('# Not run yet');
+      await isAt(page, moment);
+    });
+
+    for (const run of recent as { name: string; moment: Moment }[]) {
+      alone(`Home opens the saved run "${run.name}"`, async ({ page }) => {
+        await open(page);
+        await openHome(page);
+        await page.getByRole('region', { name: 'Your recent runs' }).getByText(run.name).click();
+        await expect(title(page)).toHaveText(run.name);
+        await isAt(page, run.moment);
+      });
+    }
+  });
+}

@@ -2,6 +2,8 @@
 
 use crate::command_line::said;
 use serde_json::{Value, json};
+use std::fs;
+use std::path::Path;
 
 const FIGURE_8: &str = "S1: 1 2 4 down\nS3: 1 2\nS2: 1 2\nS4: 1\nS5: 1 3";
 
@@ -15,6 +17,27 @@ fn json_has_the_three_answers() {
         let expected =
             json!({"possible": possible, "can_win": can_win, "safe_through": safe_through});
         assert_eq!(printed, expected);
+    }
+}
+
+#[test]
+fn the_typed_logs_of_a_release_get_the_same_answers() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released/0.6.0/logs");
+    let read = |file: String| fs::read_to_string(folder.join(&file)).expect(&file);
+    for name in [
+        "named",
+        "letters",
+        "lists",
+        "tabs",
+        "markdown",
+        "impossible",
+    ] {
+        let printed = said("logs a.toml --json", &read(format!("{name}.txt")));
+        let found: Value = printed.parse().expect(&printed);
+        let released: Value = read(format!("{name}.json")).parse().expect(name);
+        for field in ["possible", "can_win", "safe_through"] {
+            assert_eq!(found[field], released[field], "{field} of {name}");
+        }
     }
 }
 

@@ -12,7 +12,7 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-const RELEASES: [&str; 4] = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"];
+const RELEASES: [&str; 5] = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"];
 
 #[test]
 fn every_entry_has_the_same_answer_work_and_digests() -> Result<()> {
@@ -146,6 +146,8 @@ fn the_recordings_have_the_same_effects() -> Result<()> {
         ("0.4.0", "n1.recording", "269 steps"),
         ("0.5.0", "cluster.flotilla", "1898 steps"),
         ("0.5.0", "n1.recording", "134 steps"),
+        ("0.6.0", "cluster.flotilla", "1432 steps"),
+        ("0.6.0", "n1.recording", "840 steps"),
     ] {
         let said = output(program().arg("replay").arg(release(version).join(name)))?;
         ensure!(

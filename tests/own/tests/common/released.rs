@@ -5,14 +5,15 @@ use std::fs;
 use std::mem::discriminant;
 use std::path::{Path, PathBuf};
 
-pub const VERSIONS: [&str; 2] = ["0.4.0", "0.5.0"];
+pub const VERSIONS: [&str; 3] = ["0.4.0", "0.5.0", "0.6.0"];
 
 /// The fields whose values may change: words for people, a time, and the way in which a trace is
 /// packed.
-const FREE: [&str; 8] = [
+const FREE: [&str; 9] = [
     "sentence",
     "rule",
     "source",
+    "passage",
     "story",
     "not_covered",
     "warnings",
