@@ -11,7 +11,7 @@ pub(crate) struct Release {
 }
 
 /// All releases, oldest first.
-pub(crate) const RELEASES: [Release; 5] = [
+pub(crate) const RELEASES: [Release; 6] = [
     Release {
         name: "0.1.0",
         commit: "ef3943701106cf6f17bba79b3d8a5855ace9a0e2",
@@ -36,6 +36,11 @@ pub(crate) const RELEASES: [Release; 5] = [
         name: "0.5.0",
         commit: "7103d35a89684bc6b2b47c6a28f9f797d8f32b95",
         level: 5,
+    },
+    Release {
+        name: "0.6.0",
+        commit: "a0c3c237ccb1f114b8bf04b525d5e0be1ab0d214",
+        level: 6,
     },
 ];
 

@@ -254,6 +254,7 @@ mod tests {
             (Level::FOUR, 8),
             (Level::FIVE, 9),
             (Level::SIX, 10),
+            (Level::SEVEN, 11),
         ] {
             cache.apply_entry(Index(level.number().into()), &founding(level));
             let snapshot = cache.snapshot();
@@ -261,8 +262,8 @@ mod tests {
             let restored = Cache::restore(Config::default(), &snapshot);
             assert_eq!(restored.map(|cache| cache.level()), Ok(level));
         }
-        let newer = [&[11, 0], &cache.snapshot()[2..]].concat();
+        let newer = [&[12, 0], &cache.snapshot()[2..]].concat();
         let restored = Cache::restore(Config::default(), &newer);
-        assert_eq!(restored, Err(RestoreError::Format { given: 11 }));
+        assert_eq!(restored, Err(RestoreError::Format { given: 12 }));
     }
 }

@@ -282,7 +282,7 @@ open! {
             term: Term,
             abstains_for: Duration,
         },
-        [since V0_6]
+        [since V0_7]
     }
 }
 

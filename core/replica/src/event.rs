@@ -256,7 +256,7 @@ open! {
             follower: NodeId,
             waited: Duration,
         },
-        [since V0_6]
+        [since V0_7]
     }
 }
 

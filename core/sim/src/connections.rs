@@ -86,7 +86,7 @@ open! {
         SubstituteNamed {
             member: NodeId,
         },
-        [since V0_6]
+        [since V0_7]
     }
 }
 

@@ -465,6 +465,7 @@ open! {
             waits: Option<Duration>,
             leader: Option<NodeId>,
         },
+        [since V0_7]
     }
 }
 

@@ -19,10 +19,12 @@ impl Level {
     pub const FOUR: Level = Level(4);
     /// Partial writes count as less work. Servers of release 0.4.0 can't be members.
     pub const FIVE: Level = Level(5);
-    /// What release 0.6.0 adds. Servers of release 0.5.0 can't be members.
+    /// `OBJECT`, and times to live above 100 years. Servers of release 0.5.0 can't be members.
     pub const SIX: Level = Level(6);
+    /// What release 0.7.0 adds. Servers of release 0.6.0 can't be members.
+    pub const SEVEN: Level = Level(7);
     /// The highest level that this version supports.
-    pub const NEWEST: Level = Level::SIX;
+    pub const NEWEST: Level = Level::SEVEN;
 
     /// Returns the level with this number, or `None` if this version does not know it.
     #[must_use]

@@ -16,7 +16,7 @@ pub const HEADER: &str = crate::with_header!();
 #[macro_export]
 macro_rules! with_header {
     ($($text:literal)?) => {
-        concat!("flotilla = 6" $(, "\n", $text)?)
+        concat!("flotilla = 7" $(, "\n", $text)?)
     };
 }
 
@@ -27,8 +27,9 @@ pub enum Release {
     V0_3,
     V0_4,
     V0_5,
-    #[default]
     V0_6,
+    #[default]
+    V0_7,
 }
 
 /// A behavior that a later release has changed. Each variant describes the old behavior, and is one
@@ -136,8 +137,14 @@ pub enum FormerBehavior {
 }
 
 impl Release {
-    pub const ALL: [Release; 4] = [Release::V0_3, Release::V0_4, Release::V0_5, Release::V0_6];
-    pub const NEWEST: Release = Release::V0_6;
+    pub const ALL: [Release; 5] = [
+        Release::V0_3,
+        Release::V0_4,
+        Release::V0_5,
+        Release::V0_6,
+        Release::V0_7,
+    ];
+    pub const NEWEST: Release = Release::V0_7;
 
     /// Tells whether this release still has the old behavior.
     #[must_use]
@@ -195,6 +202,7 @@ impl Release {
             Release::V0_4 => "0.4.0",
             Release::V0_5 => "0.5.0",
             Release::V0_6 => "0.6.0",
+            Release::V0_7 => "0.7.0",
         }
     }
 
@@ -206,6 +214,7 @@ impl Release {
             Release::V0_4 => Level::FOUR,
             Release::V0_5 => Level::FIVE,
             Release::V0_6 => Level::SIX,
+            Release::V0_7 => Level::SEVEN,
         }
     }
 
@@ -224,6 +233,7 @@ impl Release {
             (Some(0), Some(..=3)) => Release::V0_3,
             (Some(0), Some(4)) => Release::V0_4,
             (Some(0), Some(5)) => Release::V0_5,
+            (Some(0), Some(6)) => Release::V0_6,
             _ => Release::NEWEST,
         }
     }

@@ -34,6 +34,8 @@ fn the_learned_policy_changes_its_parameters_in_runs_with_and_without_faults() {
 
 #[test]
 fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
+    // Each older level from 2 on gets 20 seeds. Level 1 is drawn among those of level 2.
+    let seeds = 60 * usize::from(Level::NEWEST.number() - 2);
     for &mode in RunMode::ALL {
         let level = |seed| {
             FaultyRun::in_mode(mode, seed, Mutants::default())
@@ -42,13 +44,13 @@ fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
                 .server
                 .level
         };
-        let levels = Vec::from_iter((0..90).map(level));
+        let levels = Vec::from_iter((0..seeds as u64).map(level));
         let newest = levels
             .iter()
             .filter(|level| **level == Level::NEWEST)
             .count();
         assert!(
-            newest == 60 || mode == RunMode::Upgrade,
+            newest == seeds / 3 * 2 || mode == RunMode::Upgrade,
             "{mode:?}: {newest}"
         );
         // Connections and orders need level 2.

@@ -17,22 +17,23 @@ const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
 /// Declares the alerts. For each alert: its numbers, its name, its severity, its title in the page,
 /// its cause, and what an operator does about it. The last two are for `docs/reference/alerts.md`.
 macro_rules! alerts {
-    ($($([$($mark:ident)+])? $alert:ident $({ $($fields:tt)* })? $(($inner:ty))?:
+    ($($alert:ident $({ $($fields:tt)* })? $(($inner:ty))?:
         $name:literal, $severity:ident, $title:literal, $cause:literal, $advice:literal;
+        $([$($mark:ident)+])?
     )+) => {
         open! {
             /// A problem that a person should look at, with the numbers that decided. `limit` is
             /// the configured threshold.
             #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
             pub enum Alert {
-                $($([$($mark)+])? #[doc = $title] $alert $({ $($fields)* })? $(($inner))?,)+
+                $(#[doc = $title] $alert $({ $($fields)* })? $(($inner))?, $([$($mark)+])?)+
             }
         }
 
         open! {
             #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
             pub enum AlertKind {
-                $($([$($mark)+])? $alert,)+
+                $($alert, $([$($mark)+])?)+
             }
         }
 
@@ -218,6 +219,7 @@ alerts! {
             the server may be ready.",
         "Follow any other alert first. Otherwise a link is probably too slow for a large value. If only the leader's links \
             are slow, use `flotilla transfer`.";
+    [since V0_7]
 }
 
 open! {

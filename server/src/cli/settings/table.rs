@@ -106,7 +106,7 @@ server_settings! {
     // The default is below the 5 s after which redis-py gives up, and may send the command again.
     "request_timeout": "How long a request waits for an answer before the client gets CLUSTERDOWN or UNCERTAIN, 4s by default"
         => request_timeout: Duration = ConnectionsConfig::REQUEST_TIMEOUT, values::request_timeout;
-    "level": "The level at which a new cluster starts. Without it, the newest level, 6. Servers of an earlier release need its level, such as 4 for 0.4.0";
+    "level": "The level at which a new cluster starts. Without it, the newest level, 7. Servers of an earlier release need its level, such as 4 for 0.4.0";
     "maxmemory": "Short for cache.maxmemory, with units like 100mb";
     "maxmemory-policy": "Another name for cache.policy. It also accepts the names of Redis's policies";
     "maxmemory-clients": "The memory for the commands and replies of all clients, 512mb by default. Above it, the largest client is closed"
