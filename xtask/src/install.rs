@@ -186,16 +186,21 @@ pub(crate) fn cargo_fuzz(sh: &Shell) -> Result<()> {
 pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
     let (wanted, folder) = ("server/tests/clients", TOOLS);
     let python = format!("{folder}/python");
-    let pip = format!("{python}/bin/pip");
-    if !sh.path_exists(&pip) {
+    if !sh.path_exists(format!("{python}/bin/pip")) {
         cmd!(sh, "python3 -m venv {python}").run()?;
     }
     let install = ["install", "--quiet", "--requirement"];
-    cmd!(sh, "{pip} {install...} {wanted}/requirements.txt").run()?;
+    let requirements = format!("{wanted}/requirements.txt");
+    pip(sh).args(install).arg(requirements).run()?;
     let node = format!("{folder}/node");
     sh.create_dir(&node)?;
     sh.copy_file(format!("{wanted}/package.json"), &node)?;
     Ok(cmd!(sh, "{NPM} install --no-audit --no-fund --prefix {node}").run()?)
+}
+
+/// Returns pip as a module, because the script `bin/pip` has the path at which it was installed.
+fn pip(sh: &Shell) -> Cmd<'_> {
+    cmd!(sh, "{TOOLS}/python/bin/python -m pip")
 }
 
 /// Installs Go and PySyncObj, which `tests/own` runs under `test-raft`. It needs the Python of
@@ -210,11 +215,10 @@ pub(crate) fn other_rafts(sh: &Shell) -> Result<()> {
         let folder = format!("{TOOLS}/pysyncobj-{release}");
         if !sh.path_exists(&folder) {
             let install = ["install", "--quiet", "--target", &folder];
-            cmd!(
-                sh,
-                "{TOOLS}/python/bin/pip {install...} pysyncobj=={release}"
-            )
-            .run()?;
+            pip(sh)
+                .args(install)
+                .arg(format!("pysyncobj=={release}"))
+                .run()?;
         }
     }
     Ok(())

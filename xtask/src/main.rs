@@ -130,6 +130,9 @@ Usage: cargo xtask COMMAND
 `run`, `summary`, `compare`, `sweep`, `mutants`, `long`, `soak`, `inspect`, `check-history`, `logs`, `grade`, `test-raft` and `bench hit-ratio` explain their options with --help.
 ";
 
+// Makes Cargo rebuild this program in a moved or copied clone, because it has the clone's path.
+const _: Option<&str> = option_env!("FLOTILLA_CLONE");
+
 /// The option that adds raft-rs to `tests/bench` and `tests/own`.
 const RAFT_RS: &str = "--features=raft-rs";
 

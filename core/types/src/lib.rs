@@ -56,6 +56,11 @@ pub use settings::prose;
 pub use settings::{Setting, SettingKind, SettingValue, Settings};
 pub use time::{CalendarTime, Duration, DurationError, Instant, LogTime, earlier};
 
+// Cargo doesn't notice that a clone was moved or copied, so tests would keep using the original's
+// files and programs. This variable has the clone's path. When it changes, Cargo rebuilds this
+// crate, and with it all that depend on it.
+const _: Option<&str> = option_env!("FLOTILLA_CLONE");
+
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
