@@ -1,6 +1,6 @@
 //! The addresses of the page and the manual, for the links that the tools print.
 
-/// The address of the published site. It is empty until `cargo xtask address` has set it.
+/// The address of the published site. It is [`LOCAL_PAGE`] until `cargo xtask address` sets it.
 const SITE: &str = env!("CARGO_PKG_HOMEPAGE");
 /// The address at which `flotilla play` and `cargo xtask play` serve the page.
 pub const LOCAL_PAGE: &str = "http://localhost:7878/";
@@ -8,14 +8,17 @@ pub const LOCAL_PAGE: &str = "http://localhost:7878/";
 /// Returns the page that links open by default. Under `cargo xtask` that is the local one: a clone
 /// may have changed the core, and then only its own page repeats its runs.
 pub fn page() -> &'static str {
-    match SITE.is_empty() || std::env::var_os("FLOTILLA_XTASK").is_some() {
-        true => LOCAL_PAGE,
-        false => SITE,
+    if std::env::var_os("FLOTILLA_XTASK").is_some() {
+        LOCAL_PAGE
+    } else {
+        SITE
     }
 }
 
 /// The page of the manual about the protocol of `test-raft`.
 pub fn protocol() -> String {
-    let ending = if SITE.is_empty() { "md" } else { "html" };
-    format!("{SITE}docs/reference/test-raft.{ending}")
+    if SITE == LOCAL_PAGE {
+        return "docs/reference/test-raft.md".into();
+    }
+    format!("{SITE}docs/reference/test-raft.html")
 }

@@ -15,4 +15,4 @@ const setting = (name: string): string =>
 export const REPOSITORY = setting('repository');
 
 /** How links to the page begin in Markdown, where a relative one would lead nowhere on GitHub. */
-export const PLAYGROUND = [setting('homepage'), 'http://localhost:7878/'].filter(Boolean);
+export const PLAYGROUND = [setting('homepage'), 'http://localhost:7878/'];

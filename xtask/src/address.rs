@@ -8,13 +8,11 @@ use xshell::Shell;
 
 use crate::files;
 
-/// Where `cargo xtask play` serves the site.
-const LOCAL_SITE: &str = "http://localhost:7878/";
 /// The placeholder in the README for the links to the site.
 const MARK: &str = "<!-- address -->";
 
-/// The URLs of the repository and the site. Both are empty until they are set.
-#[derive(Default)]
+/// The URLs of the repository and the site. Until they are set, the repository is empty, and the
+/// site is where `cargo xtask play` serves it.
 struct Address {
     repository: String,
     site: String,
@@ -73,7 +71,7 @@ impl Address {
             // The tools come first, because the server's name is a prefix of theirs.
             install("tools", "flotilla-tools"),
             install("server", "flotilla"),
-            format!("]({}", if site.is_empty() { LOCAL_SITE } else { site }),
+            format!("]({site}"),
         ]
     }
 
@@ -140,7 +138,7 @@ mod tests {
     fn a_second_address_replaces_the_first() -> Result<()> {
         let unset = r#"
 repository = ""
-homepage = ""
+homepage = "http://localhost:7878/"
 <!-- address -->
 cargo install --locked --path server --features page
 cargo install --locked --path tools
@@ -154,7 +152,11 @@ cargo install --locked --git https://example.org/b flotilla-tools
 [Home](https://example.com/?home), served at http://localhost:7878/"#;
         let first = Address::parse("https://github.com/a/b", None)?;
         let second = Address::parse("https://example.org/b", Some("https://example.com"))?;
-        let text = first.replace(&Address::default(), unset);
+        let local = Address {
+            repository: String::new(),
+            site: "http://localhost:7878/".into(),
+        };
+        let text = first.replace(&local, unset);
         assert_eq!(second.replace(&first, &text), expected);
         Ok(())
     }
