@@ -267,11 +267,14 @@ impl Connection<'_> {
         while !shared.is_over.load(Relaxed) {
             sleep(PAUSE);
             let take = || {
-                shared
-                    .allowed
-                    .fetch_update(Relaxed, Relaxed, |left| left.checked_sub(1))
+                let allowed = &shared.allowed;
+                let left = allowed.load(Relaxed);
+                left > 0
+                    && allowed
+                        .compare_exchange(left, left - 1, Relaxed, Relaxed)
+                        .is_ok()
             };
-            if self.connected().is_some() && take().is_ok() {
+            if self.connected().is_some() && take() {
                 let job = shared.next_job.fetch_add(1, Relaxed);
                 match self.ask(&["LPUSH", QUEUE, &job.to_string()]) {
                     Some(_) => locked(&shared.acknowledged).push(job),

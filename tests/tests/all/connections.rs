@@ -196,12 +196,8 @@ fn a_worker_that_is_alone_seldom_waits_for_other_servers() {
     let run = run(&[application("workers", 1, 2, "7s")]);
     let replies = run.timed_replies(1);
     // The reply to a push, and then its job.
-    let waits = Vec::from_iter(
-        replies
-            .chunks_exact(2)
-            .skip(2)
-            .map(|pair| pair[1].0.since(pair[0].0)),
-    );
+    let (pairs, _) = replies.as_chunks();
+    let waits = Vec::from_iter(pairs.iter().skip(2).map(|[push, job]| job.0.since(push.0)));
     let longer = |limit| {
         waits
             .iter()

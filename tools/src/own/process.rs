@@ -71,11 +71,16 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl Watched {
     fn tick(&self) {
-        if self
+        let left = self.ticks_left.load(SeqCst);
+        if left == 0 {
+            return;
+        }
+
+        // The exchange fails if an answer has arrived meanwhile, and then this tick doesn't count.
+        let counted = self
             .ticks_left
-            .fetch_update(SeqCst, SeqCst, |left| left.checked_sub(1))
-            == Ok(1)
-        {
+            .compare_exchange(left, left - 1, SeqCst, SeqCst);
+        if counted == Ok(1) {
             self.has_hung.store(true, SeqCst);
             // Killing the process closes its pipes, which wakes the thread that waits for the
             // answer.

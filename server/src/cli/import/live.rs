@@ -294,7 +294,7 @@ impl Kind {
             Kind::Hash | Kind::Set | Kind::SortedSet => headed(page, string)?,
         };
         let members = match self {
-            Kind::Hash => words.chunks_exact(2).map(<[_]>::to_vec).collect(),
+            Kind::Hash => words.as_chunks::<2>().0.iter().map(Vec::from).collect(),
             Kind::SortedSet => (words.as_chunks().0.iter())
                 .map(|[member, score]| vec![score.clone(), member.clone()])
                 .collect(),
