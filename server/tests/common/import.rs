@@ -4,10 +4,12 @@ use super::{Connection, operate};
 use anyhow::{Result, ensure};
 use flotilla_redis::Value;
 use flotilla_soak::cluster::Cluster;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-pub fn dumps() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/dumps")
+/// Returns a path relative to the package, which is the tests' working directory. The clone's path
+/// may have spaces, at which [`operate`] would split it.
+pub fn dumps() -> &'static Path {
+    Path::new("tests/dumps")
 }
 
 pub fn dump(name: &str) -> String {
