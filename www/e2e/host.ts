@@ -75,6 +75,11 @@ export class Host {
     return `http://127.0.0.1:${port}${this.base}`;
   }
 
+  /** The same site under a name that the page treats like a public host's. Chromium resolves it by itself. */
+  get publicAddress(): string {
+    return this.address.replace('127.0.0.1', 'site.localhost');
+  }
+
   /** Publishes another version: all scripts get new names, and the page names its version. */
   publish(version: string): void {
     const assets = join(this.folder, 'assets');

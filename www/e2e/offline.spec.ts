@@ -48,9 +48,9 @@ for (const base of ['/', '/flotilla/', '/some/deep/path/']) {
   test(`it works offline after one visit, from ${base}`, async ({ page, context }) => {
     const host = await Host.open(base);
     try {
-      await visit(page, host.address);
+      await visit(page, host.publicAddress);
       host.asked.length = 0;
-      await worksOffline(context, page, host.address);
+      await worksOffline(context, page, host.publicAddress);
       expect(host.asked.filter((path) => !path.endsWith('sw.js'))).toEqual([]);
     } finally {
       host.close();
@@ -61,7 +61,7 @@ for (const base of ['/', '/flotilla/', '/some/deep/path/']) {
 test('a first visit loads each file once', async ({ page }) => {
   const host = await Host.open('/flotilla/');
   try {
-    await visit(page, host.address);
+    await visit(page, host.publicAddress);
     const files = host.asked.filter((path) => path.includes('/assets/'));
     expect(files.length).toBeGreaterThan(5);
     expect(files.sort()).toEqual([...new Set(files)].sort());
@@ -78,7 +78,7 @@ test('a new version is announced, and replaces the old one at the next load', as
   try {
     // If a tab is opened after the first visit, Chromium takes a minute to look for a new version.
     const other = await context.newPage();
-    await visit(page, host.address);
+    await visit(page, host.publicAddress);
     // While a tab loads its files through the old worker, the new one may have to wait for minutes.
     await other.addInitScript(() => {
       const { register } = ServiceWorkerContainer.prototype;
@@ -86,7 +86,7 @@ test('a new version is announced, and replaces the old one at the next load', as
         return register.apply(this, given).finally(() => Object.assign(window, { loaded: true }));
       };
     });
-    await visit(other, host.address);
+    await visit(other, host.publicAddress);
     await other.waitForFunction(() => 'loaded' in window);
     host.publish('second');
     const notice = page.getByText('New version available');
@@ -107,7 +107,7 @@ test('a new version is announced, and replaces the old one at the next load', as
     await expect(page.locator('html[data-version="second"]')).toBeAttached();
     await expect(page.locator('[data-node="1"]')).toBeVisible();
     await expect(notice).toHaveCount(0);
-    await worksOffline(context, page, host.address);
+    await worksOffline(context, page, host.publicAddress);
     expect(await version(page)).toBe('second');
   } finally {
     host.close();
@@ -117,7 +117,7 @@ test('a new version is announced, and replaces the old one at the next load', as
 test('a version that arrives incomplete is not used', async ({ page, context }) => {
   const host = await Host.open('/flotilla/');
   try {
-    await visit(page, host.address);
+    await visit(page, host.publicAddress);
     host.publish('broken');
     const script = readdirSync(join(host.folder, 'assets')).find((name) => name.endsWith('.js'));
     writeFileSync(join(host.folder, 'assets', script ?? ''), 'half of it');
@@ -131,7 +131,25 @@ test('a version that arrives incomplete is not used', async ({ page, context }) 
     await page.reload();
     await expect(page.locator('[data-node="1"]')).toBeVisible();
     expect(await version(page)).toBeNull();
+    await worksOffline(context, page, host.publicAddress);
+  } finally {
+    host.close();
+  }
+});
+
+test('on loopback, a reload shows what the port serves now', async ({ page, context }) => {
+  const host = await Host.open('/');
+  try {
+    await visit(page, host.address);
     await worksOffline(context, page, host.address);
+
+    host.publish('second');
+    await visit(page, host.address);
+    expect(await version(page)).toBe('second');
+
+    writeFileSync(join(host.folder, 'index.html'), '<title>Another program</title>');
+    await page.reload();
+    await expect(page).toHaveTitle('Another program');
   } finally {
     host.close();
   }

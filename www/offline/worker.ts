@@ -4,6 +4,8 @@
  * A version is cached only if every file has arrived with the digest that the build recorded. Assets have a digest
  * in their names, so an open page goes on with its own version after the next one is installed; the previous
  * version is kept for it. The worker alone decides which version a page gets, when that page loads.
+ *
+ * If the page registers it with `?network-first`, the cache answers only when the server doesn't.
  */
 /// <reference lib="webworker" />
 /** The version, and the SHA-256 of each file by its path. The build writes this in front of the code. */
@@ -15,6 +17,7 @@ const scope = new URL(worker.registration.scope);
 /** Sites under other paths of the same origin have caches of their own. */
 const family = `flotilla ${scope.pathname} `;
 const own = family + SITE.version;
+const isNetworkFirst = new URLSearchParams(worker.location.search).has('network-first');
 
 worker.addEventListener('install', (event) => {
   // Open pages keep their files, so the new version need not wait until they are closed.
@@ -32,13 +35,20 @@ worker.addEventListener('fetch', (event) => {
   if (request.method !== 'GET' || !inside) return;
   const path = url.pathname.slice(scope.pathname.length);
   if (request.mode === 'navigate') {
-    if (path === '' || path === PAGE) event.respondWith(kept(PAGE, request));
+    if (path === '' || path === PAGE) event.respondWith(answer(PAGE, request));
   } else if (path in SITE.files || path.startsWith('assets/')) {
-    event.respondWith(kept(path, request));
+    event.respondWith(answer(path, request));
   }
 });
 
 const address = (path: string): URL => new URL(path === PAGE ? './' : path, scope);
+
+/** Answers a request for a file of the site. An asset's name has a digest, so its cached copy is never stale. */
+function answer(path: string, request: Request): Promise<Response> {
+  if (isNetworkFirst && !path.startsWith('assets/'))
+    return fetch(request).catch(() => kept(path, request));
+  return kept(path, request);
+}
 
 /** Answers from this version's cache, or else from an older one or the network. */
 async function kept(path: string, request: Request): Promise<Response> {

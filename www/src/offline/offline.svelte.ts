@@ -3,6 +3,9 @@
 /** The least time between two checks for a newer version, in milliseconds. */
 const CHECK_EVERY = 3_600_000;
 
+/** On these hosts, the same port may serve a new build or another program at any time. */
+const LOOPBACK = ['localhost', '127.0.0.1', '[::1]'];
+
 export class Offline {
   /** Whether a newer version of the page is available after a reload. */
   newer = $state(false);
@@ -17,9 +20,13 @@ export class Offline {
       this.newer = true;
     });
     if (!import.meta.env.PROD || !('serviceWorker' in navigator)) return;
-    this.#watch(navigator.serviceWorker);
+
+    const isNetworkFirst = LOOPBACK.includes(location.hostname);
+    // A page that came from the network is as new as the worker that follows it.
+    if (!isNetworkFirst) this.#watch(navigator.serviceWorker);
+    const script = isNetworkFirst ? './sw.js?network-first' : './sw.js';
     try {
-      const registration = await navigator.serviceWorker.register('./sw.js', {
+      const registration = await navigator.serviceWorker.register(script, {
         updateViaCache: 'none',
       });
       this.#checkedAt = Date.now();
