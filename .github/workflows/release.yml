@@ -8,7 +8,7 @@ permissions:
   contents: read
 
 env:
-  # Overrides rust-toolchain.toml, so that a release is built with the Rust that tests it.
+  # A release is built with the Rust that tests it.
   RUSTUP_TOOLCHAIN: 1.95.0
 
 jobs:
@@ -55,8 +55,9 @@ jobs:
           # In a container of Ubuntu 22.04, because a binary needs the glibc that it was built with (2.35) or a later one.
           - { runner: ubuntu-24.04, container: "buildpack-deps:jammy", target: x86_64-unknown-linux-gnu }
           - { runner: ubuntu-24.04-arm, container: "buildpack-deps:jammy", target: aarch64-unknown-linux-gnu }
-          - { runner: macos-15-intel, target: x86_64-apple-darwin }
-          - { runner: macos-15, target: aarch64-apple-darwin }
+          # Cross-compiled, because GitHub retires its Intel Macs.
+          - { runner: macos-latest, target: x86_64-apple-darwin }
+          - { runner: macos-latest, target: aarch64-apple-darwin }
     runs-on: ${{ matrix.runner }}
     container: ${{ matrix.container }}
     timeout-minutes: 60
@@ -83,8 +84,11 @@ jobs:
           name="flotilla-$GITHUB_REF_NAME-$TARGET"
           mkdir "$name"
           cp "target/$TARGET/release/flotilla" "target/$TARGET/release/flotilla-tools" LICENSE-APACHE LICENSE-MIT "$name"
-          "$name/flotilla" --version
-          "$name/flotilla-tools" --version
+          # Intel's binaries start on an Arm Mac only if it has Rosetta.
+          if [ "$TARGET" != x86_64-apple-darwin ] || arch -x86_64 /usr/bin/true; then
+            "$name/flotilla" --version
+            "$name/flotilla-tools" --version
+          fi
           tar -czf "$name.tar.gz" "$name"
       - uses: actions/upload-artifact@v7
         with:

@@ -1,4 +1,4 @@
-name: Sweep new seeds
+name: Try new seeds and the latest Rust
 
 on:
   schedule:
@@ -35,3 +35,27 @@ jobs:
         with:
           name: failures-${{ matrix.shard }}
           path: failures
+
+  # README's test command and the lints, as a new user runs them: on the latest Rust, and in a downloaded archive.
+  latest-rust:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    env:
+      RUSTUP_TOOLCHAIN: stable
+      CLONE: Zoë's files/flotilla-main (1)
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          path: ${{ env.CLONE }}
+      - run: rustup toolchain install stable --profile minimal
+      - name: Test in a path with spaces, without .git
+        run: |
+          cd "$CLONE"
+          rm -rf .git
+          cargo xtask test
+          cargo xtask test --only clippy --only doc
+      - name: Test again after a rename
+        run: |
+          mv "$CLONE" renamed
+          cd renamed
+          cargo xtask test

@@ -10,7 +10,7 @@ permissions:
   contents: read
 
 env:
-  # Overrides rust-toolchain.toml, so that a new lint of stable Rust can't fail a run.
+  # Pinned, so that a new lint of stable Rust can't fail a run. `xtask/src/lint.rs` has the same version.
   RUSTUP_TOOLCHAIN: 1.95.0
 
 jobs:
