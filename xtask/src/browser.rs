@@ -10,6 +10,7 @@ use xshell::{Cmd, Shell, cmd};
 use crate::install::{self, Packages, on_path};
 use crate::site::NPM;
 use crate::system::{self, CHROMIUM_PATH};
+use crate::{job, progress};
 
 /// This Chromium opens a page much sooner than the whole browser.
 const HEADLESS_SHELL: &str = "chromium-headless-shell";
@@ -32,7 +33,9 @@ pub(crate) fn choose(sh: &Shell) -> Result<()> {
     if on_path(&[HEADLESS_SHELL]).is_none()
         && let Err(error) = system::install_as_root(sh, &[HEADLESS_SHELL, system::FONTS])
     {
-        eprintln!("note: without {HEADLESS_SHELL}, the page's tests take longer: {error}");
+        progress::say(&format!(
+            "note: without {HEADLESS_SHELL}, the page's tests take longer: {error}"
+        ));
     }
 
     let _in_www = sh.push_dir("www");
@@ -54,7 +57,7 @@ pub(crate) fn choose(sh: &Shell) -> Result<()> {
 fn starts(sh: &Shell, browser: &Path) -> bool {
     let script = "require('@playwright/test').chromium.launch({ executablePath: process.argv[1] })
         .then((it) => it.close(), (error) => { console.error(error.message); process.exit(1); })";
-    eprintln!("Trying the browser {}", browser.display());
+    progress::say(&format!("Trying the browser {}", browser.display()));
     cmd!(sh, "node --eval {script} {browser}")
         .quiet()
         .run()
@@ -66,12 +69,9 @@ fn download(sh: &Shell) -> Result<PathBuf> {
     // Playwright makes five attempts, and would wait 30 s for a silent network in each.
     const TIMEOUT_MS: &str = "PLAYWRIGHT_DOWNLOAD_CONNECTION_TIMEOUT";
     let playwright = "node_modules/@playwright/test/cli.js";
-    cmd!(sh, "node {playwright} install --no-shell chromium")
-        .env(
-            TIMEOUT_MS,
-            env::var_os(TIMEOUT_MS).unwrap_or("10000".into()),
-        )
-        .run()?;
+    let timeout = env::var_os(TIMEOUT_MS).unwrap_or("10000".into());
+    let install = cmd!(sh, "node {playwright} install --no-shell chromium");
+    job::run("Downloading Chromium", install.env(TIMEOUT_MS, timeout))?;
 
     let program = "require('@playwright/test').chromium.executablePath()";
     Ok(cmd!(sh, "node --print {program}").read()?.into())

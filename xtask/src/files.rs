@@ -7,6 +7,8 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use xshell::Shell;
 
+use crate::progress;
+
 /// What builds, tests and tools leave in a clone.
 const NOT_SOURCE: [&str; 6] = [
     ".git",
@@ -51,7 +53,10 @@ pub(crate) fn lock(sh: &Shell, name: &str) -> Result<File> {
     options.write(true).create(true).truncate(false);
     let file = options.open(&path).with_context(failure)?;
     if file.try_lock().is_err() {
-        eprintln!("Waiting for another command, which has {}", path.display());
+        progress::say(&format!(
+            "Waiting for another command, which has {}",
+            path.display()
+        ));
         file.lock().with_context(failure)?;
     }
     Ok(file)

@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 use xshell::{Cmd, Shell, cmd};
 
 use crate::site::NPM;
-use crate::{files, system};
+use crate::{files, job, system};
 
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
@@ -21,11 +21,12 @@ fn compiled_tools(sh: &Shell) -> PathBuf {
     sh.current_dir().join(named.unwrap_or(TOOLS.into()))
 }
 
-/// Adds the target of rust-toolchain.toml: with `RUSTUP_AUTO_INSTALL=0`, rustup does not.
+/// Adds the WebAssembly target to the user's Rust, which keeps its version.
 pub(crate) fn wasm_target(sh: &Shell) -> Result<()> {
     let library = cmd!(sh, "rustc --print target-libdir --target {WASM_TARGET}").read()?;
     if !sh.path_exists(&library) && on_path(&["rustup"]).is_some() {
-        cmd!(sh, "rustup target add {WASM_TARGET}").run()?;
+        let add = cmd!(sh, "rustup target add {WASM_TARGET}");
+        job::run("Adding the WebAssembly target to Rust", add)?;
     }
     ensure!(
         sh.path_exists(&library),
@@ -38,7 +39,8 @@ pub(crate) fn wasm_target(sh: &Shell) -> Result<()> {
 /// Adds a component of Rust if there is rustup. Otherwise Cargo says that it is missing.
 pub(crate) fn component(sh: &Shell, name: &str) -> Result<()> {
     if on_path(&["rustup"]).is_some() {
-        cmd!(sh, "rustup component add {name}").run()?;
+        let add = cmd!(sh, "rustup component add {name}");
+        job::run(&format!("Installing {name}"), add)?;
     }
     Ok(())
 }
@@ -58,7 +60,8 @@ pub(crate) fn npm_packages(sh: &Shell, packages: Packages) -> Result<()> {
     // Keep the tests' packages if they are installed, since `--omit` would remove them.
     let all = packages == Packages::All || sh.path_exists("node_modules/@playwright/test");
     let choice = if all { "--include=dev" } else { "--omit=dev" };
-    Ok(cmd!(sh, "{NPM} install --no-save --no-audit --no-fund {choice}").run()?)
+    let install = cmd!(sh, "{NPM} install --no-save --no-audit --no-fund {choice}");
+    job::run("Installing the npm packages", install).map(drop)
 }
 
 /// Builds the program that writes the page's bindings, and returns it.
@@ -78,22 +81,30 @@ fn bindgen_programs(sh: &Shell, names: &[&str]) -> Result<PathBuf> {
         "--package=wasm-bindgen-cli",
     ];
     let programs = names.iter().flat_map(|name| ["--bin", name]);
-    cmd!(
-        sh,
-        "cargo build --locked {packages...} {programs...} --target-dir {target}"
-    )
-    .run()?;
+    let build = cmd!(sh, "cargo build --locked {packages...} {programs...}");
+    job::run(
+        "Compiling wasm-bindgen",
+        build.arg("--target-dir").arg(&target),
+    )?;
     Ok(target.join("debug"))
 }
 
-/// `wasm-pack test`, which finds the test runner of `wasm-bindgen` on the path.
-pub(crate) fn wasm_pack(sh: &Shell) -> Result<Cmd<'_>> {
+/// Returns `wasm-pack test`, which finds the test runner of `wasm-bindgen` on the path. `args` end
+/// with the package, and further arguments go to Cargo.
+pub(crate) fn wasm_pack<'a>(sh: &'a Shell, args: &[&str]) -> Result<Cmd<'a>> {
     let runner = bindgen_programs(sh, &["wasm-bindgen", "wasm-bindgen-test-runner"])?;
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths([runner].into_iter().chain(env::split_paths(&path)))?;
     let (name, version) = ("wasm-pack", "0.14.0");
     let program = prebuilt(sh, name, version).map_or_else(|| compile(sh, name, version), Ok)?;
-    Ok(cmd!(sh, "{program} test --mode no-install").env("PATH", path))
+
+    // wasm-pack names the runner by its full path, which Cargo would split at spaces.
+    let by_name = format!("--config=target.{WASM_TARGET}.runner='wasm-bindgen-test-runner'");
+    let test = cmd!(
+        sh,
+        "{program} test --mode no-install {args...} --locked {by_name}"
+    );
+    Ok(test.env("PATH", path))
 }
 
 /// Returns nextest if it can be had without compiling it, which takes longer than it saves.
@@ -116,13 +127,13 @@ fn prebuilt(sh: &Shell, name: &str, version: &str) -> Option<PathBuf> {
 /// runs only for seconds.
 fn compile(sh: &Shell, name: &str, version: &str) -> Result<PathBuf> {
     let root = compiled_tools(sh);
-    cmd!(
+    let install = cmd!(
         sh,
         "cargo install --locked --debug --root {root} {name}@{version}"
     )
     .env("CARGO_PROFILE_DEV_DEBUG", "false")
-    .env("CARGO_INCREMENTAL", "0")
-    .run()?;
+    .env("CARGO_INCREMENTAL", "0");
+    job::run(&format!("Installing {name}"), install)?;
     Ok(root.join("bin").join(name))
 }
 
@@ -150,7 +161,8 @@ fn from_conda_forge(sh: &Shell, package: &str, folder: &str) -> Option<PathBuf> 
     let program = folder.join("bin").join(name);
     // Install only on Unix, because the packages for Windows don't keep their programs in `bin`.
     if !program.exists() && cfg!(unix) && on_path(&["micromamba"]).is_some() {
-        conda_create(sh, package, &folder).run().ok()?;
+        let create = conda_create(sh, package, &folder);
+        job::run(&format!("Installing {name}"), create).ok()?;
     }
     program.exists().then_some(program)
 }
@@ -187,15 +199,19 @@ pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
     let (wanted, folder) = ("server/tests/clients", TOOLS);
     let python = format!("{folder}/python");
     if !sh.path_exists(format!("{python}/bin/pip")) {
-        cmd!(sh, "python3 -m venv {python}").run()?;
+        let create = cmd!(sh, "python3 -m venv {python}");
+        job::run("Creating a Python environment", create)?;
     }
     let install = ["install", "--quiet", "--requirement"];
     let requirements = format!("{wanted}/requirements.txt");
-    pip(sh).args(install).arg(requirements).run()?;
+    let install = pip(sh).args(install).arg(requirements);
+    job::run("Installing the Redis clients for Python", install)?;
+
     let node = format!("{folder}/node");
     sh.create_dir(&node)?;
     sh.copy_file(format!("{wanted}/package.json"), &node)?;
-    Ok(cmd!(sh, "{NPM} install --no-audit --no-fund --prefix {node}").run()?)
+    let install = cmd!(sh, "{NPM} install --no-audit --no-fund --prefix {node}");
+    job::run("Installing the Redis clients for Node.js", install).map(drop)
 }
 
 /// Returns pip as a module, because the script `bin/pip` has the path at which it was installed.
@@ -215,10 +231,8 @@ pub(crate) fn other_rafts(sh: &Shell) -> Result<()> {
         let folder = format!("{TOOLS}/pysyncobj-{release}");
         if !sh.path_exists(&folder) {
             let install = ["install", "--quiet", "--target", &folder];
-            pip(sh)
-                .args(install)
-                .arg(format!("pysyncobj=={release}"))
-                .run()?;
+            let install = pip(sh).args(install).arg(format!("pysyncobj=={release}"));
+            job::run(&format!("Installing PySyncObj {release}"), install)?;
         }
     }
     Ok(())

@@ -1,19 +1,22 @@
 //! `cargo xtask COMMAND`: everything that people and continuous integration run.
 
 mod address;
-mod background;
 mod browser;
 #[cfg(test)]
 mod comments;
 mod files;
 mod install;
 mod interface;
+mod job;
+mod lint;
 #[cfg(test)]
 mod names;
 mod package;
 mod plan;
 mod play;
+mod progress;
 mod release;
+mod runner;
 mod running;
 mod seed;
 mod site;
@@ -43,6 +46,7 @@ Usage: cargo xtask COMMAND
     --no-open       Print the address, open no browser
     --fast          Use only the unoptimized core, which checks assertions. Without it, the
                     optimized core follows in the background
+    --verbose       Print all output of the compilers and tools
   test            Run the native tests, WebAssembly in Node.js, and the page's main paths
     --all           Also the lints, other people's programs, long simulations and all tests of
                     the page; `upgrade`, `package`, `windows`, `soak` and `fuzz` are apart
@@ -52,6 +56,7 @@ Usage: cargo xtask COMMAND
                     long, external, sweep, wasm-node, wasm-long, wasm-browser, wasm-size,
                     page-check, page-main, page-e2e
     --shard I/N     All stages, but of page-e2e only part I of N
+    --verbose       Print all output, which otherwise only a failure does
   packages        Print the Debian or Ubuntu packages that `test --all` needs and this machine lacks
   build           Write the page and the manual for publishing to dist/
     --if-changed    Do nothing if dist/ was built from the same source
@@ -143,7 +148,7 @@ fn main() -> ExitCode {
     match run() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("\nerror: {error:#}");
+            progress::say(&format!("\nerror: {error:#}"));
             ExitCode::FAILURE
         }
     }
@@ -222,6 +227,7 @@ fn run() -> Result<()> {
             other => return delegate("flotilla-bench", "release", other, args),
         },
         "play" => {
+            progress::set_verbose(args.contains(["-v", "--verbose"]));
             let options = play::Options {
                 port: args.opt_value_from_str("--port")?,
                 open: !args.contains("--no-open"),
@@ -239,6 +245,7 @@ fn run() -> Result<()> {
             }
         }
         "test" => {
+            progress::set_verbose(args.contains(["-v", "--verbose"]));
             let plan = Plan::parse(&mut args)?;
             Box::new(move |sh| test::run(sh, &plan))
         }

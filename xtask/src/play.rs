@@ -1,17 +1,20 @@
 //! `cargo xtask play`: serves the page as soon as it can, and builds the published one behind it.
 
+use std::io::{self, BufRead, BufReader, Read};
 use std::net::TcpListener;
 #[cfg(unix)]
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::thread;
 
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
-use crate::background::Background;
 use crate::install::{self, Packages};
-use crate::{files, site};
+use crate::job::{self, Job};
+use crate::site::{self, Core};
+use crate::{files, progress};
 
 /// The site that is served while `dist` is not current.
 const SITE: &str = "target/sites/play";
@@ -38,17 +41,25 @@ pub(crate) fn run(sh: &Shell, options: &Options) -> Result<()> {
         install::npm_packages(sh, Packages::ForBuilding)?;
         serve(sh, site::PUBLISHED, options)?
     } else {
-        site::build_unoptimized(sh, SITE)?;
-        eprintln!("\nThis page has an unoptimized core, so long runs are slow.");
+        site::build_into(sh, Core::Unoptimized, SITE)?;
+        progress::say("This core is unoptimized, so long runs are slow.");
         serve(sh, SITE, options)?
     };
+    let address = wait_for_address(&mut server)?;
 
-    if !is_published && !options.fast {
-        eprintln!("The optimized core is now being built in the background.\n");
-        match switch_to_published(sh) {
-            Ok(()) => eprintln!("\nThe optimized core is ready. Reload the page to use it."),
-            Err(error) => eprintln!("\nwarning: the page keeps its unoptimized core: {error:#}"),
-        }
+    let needs_optimizing = !is_published && !options.fast;
+    if needs_optimizing {
+        progress::say("Building the optimized core in the background");
+    }
+    progress::say(&format!(
+        "\nUntil you press Ctrl-C, the playground is at {address}"
+    ));
+
+    if needs_optimizing {
+        progress::say(&match switch_to_published(sh) {
+            Ok(()) => format!("The optimized core is ready. To use it, reload {address}"),
+            Err(error) => format!("warning: {error:#}, so the core stays unoptimized at {address}"),
+        });
     }
 
     // Hold the server's input open: `wait` would close it, and so stop the server.
@@ -77,13 +88,36 @@ fn serve(sh: &Shell, folder: &str, options: &Options) -> Result<Child> {
     ];
     let preview = cmd!(sh, "node {vite...} {port...} {strict...} {open...}");
     let mut preview = Command::from(preview.env(site::FOLDER_VARIABLE, folder));
-    Ok(preview.stdin(Stdio::piped()).spawn()?)
+    // Escape codes would end up inside the address.
+    preview.env("NO_COLOR", "1").env_remove("FORCE_COLOR");
+    Ok(preview
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()?)
+}
+
+/// Returns the address that the web server prints once it listens.
+fn wait_for_address(server: &mut Child) -> Result<String> {
+    let mut output = BufReader::new(server.stdout.take().context("its output is piped")?);
+    let address = output
+        .by_ref()
+        .lines()
+        .map_while(Result::ok)
+        .find_map(|line| {
+            let start = line.find("http://")?;
+            Some(line[start..].trim_end().to_owned())
+        });
+
+    // Its errors go to the other output, and it must not block on this one.
+    thread::spawn(move || io::copy(&mut output, &mut io::sink()));
+    address.context("the web server failed, as it says above")
 }
 
 /// Builds the published site, and adds it to the served one. Scripts and cores have a digest in
 /// their names, so an open tab still finds its own.
 fn switch_to_published(sh: &Shell) -> Result<()> {
-    Background::start("build", &["build"])?.finish_quietly()?;
+    // Show no progress, so that the address stays the last line.
+    Job::in_background(&["build"])?.finish(|_| {})?;
 
     let published = sh.current_dir().join(site::PUBLISHED);
     let mut names = files::below(&published)?;
@@ -99,17 +133,23 @@ fn switch_to_published(sh: &Shell) -> Result<()> {
 /// They read the site only at their start, so it can't be replaced later.
 pub(crate) fn run_real(sh: &Shell, options: &Options) -> Result<()> {
     let folder = if options.fast {
-        site::build_unoptimized(sh, SITE)?;
+        site::build_into(sh, Core::Unoptimized, SITE)?;
         SITE
     } else {
         site::build_if_changed(sh)?;
         site::PUBLISHED
     };
 
+    job::run(
+        "Compiling the server",
+        cmd!(sh, "cargo build --locked -p flotilla"),
+    )?;
+    progress::say("Starting three servers");
+
     let port = options.port.map(|port| format!("--port={port}"));
     let dev = cmd!(
         sh,
-        "cargo run --locked -p flotilla -- dev --page {folder} --dir target/play {port...}"
+        "cargo run --quiet --locked -p flotilla -- dev --page {folder} --dir target/play {port...}"
     );
     // The servers take the place of this program, so that they end when it is ended.
     #[cfg(unix)]

@@ -9,8 +9,8 @@ use std::thread;
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
-use crate::files;
 use crate::install::{self, Packages, WASM_TARGET};
+use crate::{files, job, progress};
 
 /// The command for npm. On Windows, npm is a batch file, and a program is found without its
 /// extension only if that is `.exe`.
@@ -46,10 +46,6 @@ const SOURCE: [&str; 12] = [
     "xtask",
 ];
 
-/// A service worker that replaces the one of an earlier visit, and then removes itself.
-const NO_SERVICE_WORKER: &str =
-    "oninstall = () => skipWaiting();\nonactivate = () => registration.unregister();\n";
-
 /// A way to compile the core.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Core {
@@ -80,23 +76,17 @@ pub(crate) fn build(sh: &Shell) -> Result<()> {
 /// Builds the published site, unless it is current.
 pub(crate) fn build_if_changed(sh: &Shell) -> Result<()> {
     if is_current(sh)? {
-        eprintln!("The site in {PUBLISHED} is current.");
+        progress::say(&format!("The site in {PUBLISHED} is current."));
         return Ok(());
     }
     build(sh)
 }
 
-/// Builds a site with the unoptimized core. It turns the offline cache off, which would keep
-/// serving this core after the optimized one is ready.
-pub(crate) fn build_unoptimized(sh: &Shell, folder: &str) -> Result<()> {
-    build_into(sh, Core::Unoptimized, folder)?;
-    Ok(sh.write_file(format!("{folder}/sw.js"), NO_SERVICE_WORKER)?)
-}
-
-fn build_into(sh: &Shell, core: Core, folder: &str) -> Result<()> {
+/// Builds the site with this core.
+pub(crate) fn build_into(sh: &Shell, core: Core, folder: &str) -> Result<()> {
     let _bindings = bindings(sh, core)?;
-    let build = cmd!(sh, "{NPM} --prefix www run build");
-    Ok(build.env(FOLDER_VARIABLE, folder).run()?)
+    let build = cmd!(sh, "{NPM} --prefix www run build").env(FOLDER_VARIABLE, folder);
+    job::run("Building the playground and the manual", build).map(drop)
 }
 
 /// Returns whether the published site was built from the source as it is now.
@@ -163,7 +153,8 @@ fn compile(sh: &Shell, core: Core) -> Result<PathBuf> {
     };
     let profile = core.profile();
     let options = ["--locked", "--target", WASM_TARGET, "--profile", profile];
-    cmd!(sh, "cargo {command...} -p flotilla-web {options...}").run()?;
+    let build = cmd!(sh, "cargo {command...} -p flotilla-web {options...}");
+    job::run("Compiling the core to WebAssembly", build)?;
 
     // This program is target/debug/xtask, wherever `target` is.
     let program = env::current_exe()?;
@@ -188,7 +179,8 @@ fn bind(sh: &Shell, core: Core, compiled: &Path, bindgen: &Path) -> Result<PathB
     if !is_made_from(sh, &folder, &digest) {
         sh.remove_path(&folder)?;
         let names = (core == Core::Unoptimized).then_some("--keep-names");
-        cmd!(sh, "{bindgen} {compiled} {folder} {names...}").run()?;
+        let generate = cmd!(sh, "{bindgen} {compiled} {folder} {names...}");
+        job::run("Generating the JavaScript bindings", generate)?;
         write_released_names(sh, &folder)?;
         sh.write_file(folder.join(MADE_FROM), digest)?;
     }
@@ -219,7 +211,7 @@ pub(crate) fn print_size(sh: &Shell) -> Result<()> {
         }
     }
     ensure!(size > 0, "dist/assets has no WebAssembly");
-    eprintln!("The WebAssembly has {size} bytes with gzip.");
+    progress::say(&format!("The WebAssembly has {size} bytes with gzip."));
     Ok(())
 }
 

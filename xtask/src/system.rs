@@ -9,6 +9,7 @@ use anyhow::{Context, Result, bail};
 use xshell::{Shell, cmd};
 
 use crate::install::on_path;
+use crate::job;
 use crate::site::NPM;
 
 /// A program that a command needs, with how to find and install it.
@@ -240,10 +241,16 @@ pub(crate) fn install_as_root(sh: &Shell, packages: &[&str]) -> Result<bool> {
     if System::here() == System::Other || cmd!(sh, "id -u").read()? != "0" {
         return Ok(false);
     }
-    cmd!(sh, "apt-get update --quiet").run()?;
+    job::run(
+        "Updating the list of system packages",
+        cmd!(sh, "apt-get update --quiet"),
+    )?;
     let install = cmd!(sh, "apt-get install --quiet --yes --no-install-recommends");
     let install = install.env("DEBIAN_FRONTEND", "noninteractive");
-    install.args(packages).run()?;
+    job::run(
+        &format!("Installing {}", packages.join(", ")),
+        install.args(packages),
+    )?;
     Ok(true)
 }
 

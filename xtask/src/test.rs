@@ -8,12 +8,12 @@ use std::time::Instant;
 use anyhow::{Context, Result};
 use xshell::{Shell, cmd};
 
-use crate::background::Background;
-use crate::install::{self, Packages, WASM_TARGET};
+use crate::install::{self, Packages};
+use crate::job::{self, Job};
 use crate::plan::Plan;
 use crate::site::{self, Core, NPM};
 use crate::system::{self, C_COMPILER, CHROMIUM, FIREFOX, GO, NODE, Need, PROTOC, PYTHON, REDIS};
-use crate::{RAFT_RS, browser, seed};
+use crate::{RAFT_RS, browser, lint, progress, runner, seed};
 
 /// The number of the sweep's fixed seeds, which begin at 0. Each seed runs in every mode.
 const FIXED_SEEDS: u64 = 50;
@@ -39,11 +39,17 @@ const LONG_TESTS: &[&str] = &[
 /// The test that the stage `wasm-long` runs in place of `wasm-node`.
 const LONG_WASM_TEST: &str = "random_runs_pass_in_every_mode";
 
+const COMPILING_AND_RUNNING: &str = "Compiling and running the tests";
+
+/// The line before the closing table, which has a row for each stage.
+const TABLE_HEADING: &str = "== These stages passed\n";
+
 pub(crate) struct Stage {
     pub(crate) name: &'static str,
     about: &'static str,
     pub(crate) needs: &'static [&'static Need],
-    run: fn(&Shell, &Plan) -> Result<()>,
+    /// Returns the number of passed tests, if the stage has a test runner.
+    run: fn(&Shell, &Plan) -> Result<Option<usize>>,
 }
 
 /// All stages, in their order. The native ones use the build of a plain `cargo test`: a choice of
@@ -55,23 +61,21 @@ pub(crate) static STAGES: [Stage; 14] = [
         needs: &[],
         run: |sh, _| {
             install::component(sh, "rustfmt")?;
-            Ok(cmd!(sh, "cargo fmt --all --check").run()?)
+            job::run("Checking the format", cmd!(sh, "cargo fmt --all --check"))?;
+            Ok(None)
         },
     },
     Stage {
         name: "clippy",
         about: "the lints of the Rust code",
         needs: &[&C_COMPILER, &PROTOC],
-        run: |sh, _| clippy(sh),
+        run: |sh, _| lint::clippy(sh).map(|()| None),
     },
     Stage {
         name: "doc",
         about: "the links in the Rust documentation",
         needs: &[&C_COMPILER],
-        run: |sh, _| {
-            let doc = cmd!(sh, "cargo doc --locked --workspace --no-deps");
-            Ok(doc.env("RUSTDOCFLAGS", "-D warnings").run()?)
-        },
+        run: |sh, _| lint::rustdoc(sh).map(|()| None),
     },
     Stage {
         name: "native",
@@ -79,39 +83,40 @@ pub(crate) static STAGES: [Stage; 14] = [
         needs: &[&C_COMPILER],
         run: |sh, _| {
             let others = LONG_TESTS.iter().flat_map(|name| ["--skip", name]);
-            native_tests(sh, &["--tests"], &Vec::from_iter(others))?;
-            Ok(cmd!(sh, "cargo test --locked --doc").run()?)
+            let tests = native_tests(sh, &["--tests"], &Vec::from_iter(others))?;
+            let doc = cmd!(sh, "cargo test --locked --doc");
+            Ok(Some(tests + runner::run("Running the doctests", doc)?))
         },
     },
     Stage {
         name: "long",
         about: "model checking, long simulations, and real servers under heavy load",
         needs: &[&C_COMPILER],
-        run: |sh, _| native_tests(sh, &["--tests"], LONG_TESTS),
+        run: |sh, _| native_tests(sh, &["--tests"], LONG_TESTS).map(Some),
     },
     Stage {
         name: "external",
         about: "Redis, its client libraries, and other people's Rafts",
         needs: &[&C_COMPILER, &NODE, &PYTHON, &GO, &REDIS, &PROTOC],
-        run: |sh, _| native_tests(sh, &["--test=external", RAFT_RS], &[]),
+        run: |sh, _| native_tests(sh, &["--test=external", RAFT_RS], &[]).map(Some),
     },
     Stage {
         name: "sweep",
         about: "random runs with faults",
         needs: &[&C_COMPILER],
-        run: |sh, _| sweep(sh),
+        run: |sh, _| sweep(sh).map(|()| None),
     },
     Stage {
         name: "wasm-node",
         about: "WebAssembly in Node.js",
         needs: &[&NODE],
-        run: |sh, _| wasm_node(sh),
+        run: |sh, _| wasm_node(sh).map(Some),
     },
     Stage {
         name: "wasm-long",
         about: "random runs in WebAssembly",
         needs: &[&NODE],
-        run: |sh, _| optimized_wasm(sh, &["--node", "tests"], &["--", LONG_WASM_TEST]),
+        run: |sh, _| optimized_wasm(sh, &["--node", "tests"], &["--", LONG_WASM_TEST]).map(Some),
     },
     Stage {
         name: "wasm-browser",
@@ -119,7 +124,7 @@ pub(crate) static STAGES: [Stage; 14] = [
         needs: &[&CHROMIUM],
         run: |sh, _| {
             let driver = format!("--chromedriver={}", system::chromedriver()?.display());
-            optimized_wasm(sh, &["--headless", "--chrome", &driver, "web"], &[])
+            optimized_wasm(sh, &["--headless", "--chrome", &driver, "web"], &[]).map(Some)
         },
     },
     Stage {
@@ -128,26 +133,26 @@ pub(crate) static STAGES: [Stage; 14] = [
         needs: &[&NODE],
         run: |sh, _| {
             site::build(sh)?;
-            site::print_size(sh)
+            site::print_size(sh).map(|()| None)
         },
     },
     Stage {
         name: "page-check",
         about: "the types and lints of the page",
         needs: &[&NODE],
-        run: page_check,
+        run: |sh, plan| page_check(sh, plan).map(|()| None),
     },
     Stage {
         name: "page-main",
         about: "the page's main paths in a browser",
         needs: &[&NODE],
-        run: |sh, _| page_main(sh),
+        run: |sh, _| page_main(sh).map(Some),
     },
     Stage {
         name: "page-e2e",
         about: "all tests of the published page, in Chromium and Firefox",
         needs: &[&C_COMPILER, &NODE, &CHROMIUM, &FIREFOX],
-        run: page_e2e,
+        run: |sh, plan| page_e2e(sh, plan).map(Some),
     },
 ];
 
@@ -167,34 +172,30 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
         Some(Ok(())) | None => None,
     };
 
-    let mut times = String::new();
-    for Stage {
-        name, about, run, ..
-    } in plan.stages()
-    {
-        if *name == "page-main" && lack_of_browser.is_some() {
+    let mut table = String::new();
+    for stage in plan.stages() {
+        let name = stage.name;
+        if name == "page-main" && lack_of_browser.is_some() {
             continue;
         }
-        let start = Instant::now();
         match background
             .iter_mut()
-            .find(|(stages, _)| stages.contains(name))
+            .find(|(stages, _)| stages.contains(&name))
         {
-            Some((_, process)) => {
-                eprintln!("\nWaiting for {name}, which runs in the background.");
-                process.finish()?;
+            // A group's first stage takes the job, and reports the others too.
+            Some((_, job)) => {
+                if let Some(job) = job.take() {
+                    progress::say(&format!(
+                        "\nWaiting for {name}, which runs in the background"
+                    ));
+                    table += &finish_background(job)?;
+                }
             }
-            None => {
-                eprintln!("\n== {name}");
-                run(sh, plan).with_context(|| {
-                    format!("stage {name} failed; run it alone: cargo xtask test --only {name}")
-                })?;
-            }
+            None => table += &run_stage(sh, plan, stage)?,
         }
-        times += &format!("{name:<14}{:>6} s  {about}\n", start.elapsed().as_secs());
     }
 
-    eprintln!("\n== These stages passed\n{times}");
+    progress::say(&format!("\n{TABLE_HEADING}{table}"));
     if let Some(error) = lack_of_browser {
         eprintln!("== The page was not tested\nThe reason: {error}.");
         eprintln!("Then run: cargo xtask test --only page-main\n");
@@ -203,8 +204,36 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     Ok(())
 }
 
-/// Starts the plan's [`BACKGROUND_STAGES`], and returns each group with its process.
-fn start_background(plan: &Plan) -> Result<Vec<(Vec<&'static str>, Background)>> {
+/// Runs a stage, and returns its row of the closing table.
+fn run_stage(sh: &Shell, plan: &Plan, stage: &Stage) -> Result<String> {
+    let Stage { name, about, .. } = stage;
+    progress::say(&format!("\n== {name}"));
+    let start = Instant::now();
+    let tests = (stage.run)(sh, plan).with_context(|| {
+        format!("stage {name} failed; run it alone: cargo xtask test --only {name}")
+    })?;
+
+    let seconds = start.elapsed().as_secs();
+    let tests = match tests {
+        None => String::new(),
+        Some(1) => "1 test ".into(),
+        Some(count) => format!("{count} tests"),
+    };
+    Ok(format!("{name:<14}{seconds:>5} s {tests:>11}  {about}\n"))
+}
+
+/// Waits for stages in the background, prints their messages, and returns their rows of the table.
+fn finish_background(job: Job) -> Result<String> {
+    let output = progress::messages(&job.finish(progress::show)?);
+    let (messages, rows) = output
+        .rsplit_once(TABLE_HEADING)
+        .context("its table is missing")?;
+    progress::say_unless_verbose(messages.trim());
+    Ok(format!("{}\n", rows.trim_end()))
+}
+
+/// Starts the plan's [`BACKGROUND_STAGES`], and returns each group with its job.
+fn start_background(plan: &Plan) -> Result<Vec<(Vec<&'static str>, Option<Job>)>> {
     let has_native_stage = plan.has("native") || plan.has("external");
     let mut started = Vec::new();
     for group in BACKGROUND_STAGES {
@@ -212,7 +241,10 @@ fn start_background(plan: &Plan) -> Result<Vec<(Vec<&'static str>, Background)>>
         if has_native_stage && !stages.is_empty() {
             let mut args = vec!["test"];
             args.extend(stages.iter().flat_map(|stage| ["--only", stage]));
-            started.push((stages, Background::start(group[0], &args)?));
+            if progress::is_verbose() {
+                args.push("--verbose");
+            }
+            started.push((stages, Some(Job::in_background(&args)?)));
         }
     }
     Ok(started)
@@ -226,7 +258,9 @@ fn install_programs(sh: &Shell, plan: &Plan) -> Result<()> {
         install::redis_clients(sh)?;
         install::other_rafts(sh)?;
         match install::redis_servers(sh) {
-            Err(error) if !plan.all => eprintln!("note: some comparisons are left out: {error}"),
+            Err(error) if !plan.all => {
+                progress::say(&format!("note: some comparisons are left out: {error}"));
+            }
             installed => installed?,
         }
     }
@@ -250,44 +284,17 @@ fn print_left_out(plan: &Plan) {
     }
 }
 
-/// Runs Clippy. The core is checked twice: natively without the feature `typescript`, and for
-/// WebAssembly with it.
-fn clippy(sh: &Shell) -> Result<()> {
-    install::component(sh, "clippy")?;
-    let wasm = format!("--target={WASM_TARGET}");
-    // In this profile, it shares the compiled macros with the stage `wasm-node`.
-    let profile = format!("--profile={}", Core::Unoptimized.profile());
-    for options in [
-        &["--all-targets", RAFT_RS][..],
-        &["--test=external", RAFT_RS],
-        &[
-            &wasm,
-            &profile,
-            "--package=flotilla-web",
-            "--package=flotilla-tests",
-            "--all-targets",
-        ],
-        // Check storage alone, to cover the code without the features `mutants` and `directory`.
-        // Only this crate and `flotilla-types` depend on them.
-        &[&wasm, &profile, "--package=flotilla-storage"],
-    ] {
-        cmd!(sh, "cargo clippy --locked {options...} -- -D warnings").run()?;
-    }
-    Ok(())
-}
-
 /// Runs native tests with nextest, which lists the slowest ones, or else with Cargo.
-fn native_tests(sh: &Shell, targets: &[&str], filters: &[&str]) -> Result<()> {
+fn native_tests(sh: &Shell, targets: &[&str], filters: &[&str]) -> Result<usize> {
     // Allow two threads for each processor. `.config/nextest.toml` says how many a test counts for.
     let threads = (2 * available_parallelism().map_or(1, NonZeroUsize::get)).to_string();
-    let runner = match install::nextest(sh) {
+    let test = match install::nextest(sh) {
         Some(nextest) => cmd!(sh, "{nextest} nextest run --test-threads {threads}"),
         None => cmd!(sh, "cargo test --no-fail-fast"),
     };
-    let test = runner.arg("--locked").args(targets).arg("--").args(filters);
-    Ok(test
-        .env("PROPTEST_RNG_SEED", new_seed(sh)?.to_string())
-        .run()?)
+    let test = test.arg("--locked").args(targets).arg("--").args(filters);
+    let test = test.env("PROPTEST_RNG_SEED", new_seed(sh)?.to_string());
+    runner::run(COMPILING_AND_RUNNING, test)
 }
 
 fn new_seed(sh: &Shell) -> Result<u64> {
@@ -297,7 +304,8 @@ fn new_seed(sh: &Shell) -> Result<u64> {
 /// Builds the server and the tools, as the native tests use them: with assertions and overflow
 /// checks.
 fn build_programs(sh: &Shell) -> Result<()> {
-    Ok(cmd!(sh, "cargo build --locked --test all").run()?)
+    let build = cmd!(sh, "cargo build --locked --test all");
+    job::run("Compiling the server and the tools", build).map(drop)
 }
 
 fn sweep(sh: &Shell) -> Result<()> {
@@ -306,42 +314,46 @@ fn sweep(sh: &Shell) -> Result<()> {
     let program = env::current_exe()?.with_file_name("flotilla-tools");
     let fixed = format!("0..{FIXED_SEEDS}");
     let also = ["failed", "rare"].map(|name| format!("--also=tests/seeds/{name}.txt"));
-    cmd!(
+    let run = cmd!(
         sh,
         "{program} sweep --seeds {fixed} {also...} --require-coverage"
-    )
-    .run()?;
+    );
+    let report = job::run(&format!("Running the fixed seeds: {fixed}"), run)?;
+    progress::say_unless_verbose(&report);
+
     let first = new_seed(sh)?;
     let new = format!("{first}..{}", first + NEW_SEEDS);
-    eprintln!("\nNew seeds, from the content of core: {new}");
-    let run = cmd!(sh, "{program} sweep --seeds {new}").run();
-    run.with_context(|| {
+    let phase = format!("Running new seeds, from the content of core: {new}");
+    let report = job::run(&phase, cmd!(sh, "{program} sweep --seeds {new}"));
+    let report = report.with_context(|| {
         format!(
             "any change in core gives other seeds, so add the run that failed to tests/seeds/failed.txt; \
              `cargo xtask sweep --seeds {new}` repeats it"
         )
-    })
+    })?;
+    progress::say_unless_verbose(report.trim_end());
+    Ok(())
 }
 
 /// Runs `wasm-pack test` with the build of the core that `cargo xtask play` serves first.
-fn wasm_node(sh: &Shell) -> Result<()> {
-    let test = install::wasm_pack(sh)?.args(["--node", "tests", "--locked"]);
+fn wasm_node(sh: &Shell) -> Result<usize> {
+    let test = install::wasm_pack(sh, &["--node", "tests"])?;
     let test = test.args(["--profile", Core::Unoptimized.profile()]);
-    Ok(test.args(["--", "--skip", LONG_WASM_TEST]).run()?)
+    let test = test.args(["--", "--skip", LONG_WASM_TEST]);
+    runner::run(COMPILING_AND_RUNNING, test)
 }
 
 /// Runs `wasm-pack test` in the profile `dev`, which optimizes the core. Otherwise random runs take
 /// minutes, and a test can exceed the 30 s that ChromeDriver waits for a page.
-fn optimized_wasm(sh: &Shell, args: &[&str], filter: &[&str]) -> Result<()> {
+fn optimized_wasm(sh: &Shell, args: &[&str], filter: &[&str]) -> Result<usize> {
     // Use another target folder, or Cargo would wait for the lock of the native build.
     let target = sh.current_dir().join("target/wasm-tests");
-    let test = install::wasm_pack(sh)?.env("CARGO_TARGET_DIR", target);
+    let test = install::wasm_pack(sh, args)?.env("CARGO_TARGET_DIR", target);
 
     // Optimizing these would take longer than the tests spend in them.
     let unoptimized = ["view", "trace", "tests"]
         .map(|name| format!("--config=profile.dev.package.flotilla-{name}.opt-level=0"));
-    let test = test.args(args).arg("--locked").args(unoptimized);
-    Ok(test.args(filter).run()?)
+    runner::run(COMPILING_AND_RUNNING, test.args(unoptimized).args(filter))
 }
 
 fn page_check(sh: &Shell, plan: &Plan) -> Result<()> {
@@ -351,19 +363,22 @@ fn page_check(sh: &Shell, plan: &Plan) -> Result<()> {
         false => Core::Unoptimized,
     };
     let _bindings = site::bindings(sh, core)?;
-    cmd!(sh, "{NPM} --prefix www run check").run()?;
-    Ok(cmd!(sh, "{NPM} --prefix www run lint").run()?)
+    job::run(
+        "Checking the types",
+        cmd!(sh, "{NPM} --prefix www run check"),
+    )?;
+    job::run("Running Biome", cmd!(sh, "{NPM} --prefix www run lint")).map(drop)
 }
 
 /// Runs the browser tests that have the tag `@main`, with the unoptimized core.
-fn page_main(sh: &Shell) -> Result<()> {
+fn page_main(sh: &Shell) -> Result<usize> {
     let folder = "target/sites/test";
-    site::build_unoptimized(sh, folder)?;
+    site::build_into(sh, Core::Unoptimized, folder)?;
     let test = browser::script(sh, "test:main")?;
-    Ok(test.env(site::FOLDER_VARIABLE, folder).run()?)
+    runner::run("Running the tests", test.env(site::FOLDER_VARIABLE, folder))
 }
 
-fn page_e2e(sh: &Shell, plan: &Plan) -> Result<()> {
+fn page_e2e(sh: &Shell, plan: &Plan) -> Result<usize> {
     site::build_if_changed(sh)?;
     // Some tests record real servers, and some import the bindings.
     build_programs(sh)?;
@@ -371,5 +386,6 @@ fn page_e2e(sh: &Shell, plan: &Plan) -> Result<()> {
 
     let shard = plan.shard.as_ref().map(|shard| format!("--shard={shard}"));
     let test = browser::script(sh, "test:e2e")?.arg("--").args(shard);
-    Ok(test.env("FIREFOX_PATH", system::firefox()?).run()?)
+    let test = test.env("FIREFOX_PATH", system::firefox()?);
+    runner::run("Running the tests", test)
 }
