@@ -115,6 +115,7 @@ export type EventKind =
   | "snapshot-abandoned"
   | "snapshot-continues"
   | "snapshot-damaged"
+  | "snapshot-discarded"
   | "snapshot-done"
   | "snapshot-durable"
   | "snapshot-ignored"

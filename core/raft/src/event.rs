@@ -283,6 +283,11 @@ open! {
             abstains_for: Duration,
         },
         [since V0_7]
+        /// A snapshot contradicts the log by the time it is stored, so the server doesn't use it.
+        /// Only an injected bug or a reader's rule leads to this.
+        SnapshotDiscarded {
+            covers: Position,
+        },
     }
 }
 

@@ -239,6 +239,9 @@ fn rare() -> Vec<SimEvent> {
                 bytes: 16_384,
             },
         )),
+        SimEventKind::Replica(Replica::Raft(raft::internal::Event::SnapshotDiscarded {
+            covers,
+        })),
         SimEventKind::Connection(ConnectionEvent::new(ClientId(1), 1, Traffic::InputEnded)),
         SimEventKind::Connection(ConnectionEvent::new(
             ClientId(1),

@@ -286,6 +286,15 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             }),
         )
         .by("Log compaction", &paper("7")),
+        Event::SnapshotDiscarded { covers } => story(
+            "snapshot-discarded",
+            format!("{node} discards a snapshot: it contradicts the log."),
+            Some(format!(
+                "The snapshot ends with {}. {node} now relies on a log without that entry, which can't happen in Raft.",
+                entry(*covers)
+            )),
+        )
+        .by("Leader Completeness", &paper("5.4")),
         Event::SnapshotDamaged { covers } => story(
             "snapshot-damaged",
             format!("{node} discards the snapshot it received: its checksum is wrong."),

@@ -75,7 +75,9 @@ fn of_raft(event: &Raft) -> Option<String> {
         Raft::SnapshotSendStarted { follower, .. } => format!("send {follower} a snapshot"),
         Raft::SnapshotReceiveStarted { .. } => "receive a snapshot".into(),
         Raft::SnapshotInstalled { .. } => "install the snapshot".into(),
-        Raft::SnapshotDamaged { .. } => "discard the snapshot".into(),
+        Raft::SnapshotDamaged { .. } | Raft::SnapshotDiscarded { .. } => {
+            "discard the snapshot".into()
+        }
         Raft::LogCompacted {
             entries: dropped @ 1..,
             ..
