@@ -69,9 +69,9 @@ impl Output {
 /// The leader's log contradicts an entry that is committed here.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
 #[error(
-    "the leader {leader} has entry {sent}, but entry {held} is committed here, so a majority of the servers \
-     has lost entries from its disks. This disk has everything up to entry {commit}, and may be the only one \
-     that does. Copy the disks of all servers before anything else"
+    "the leader {leader} has entry {sent}, but entry {held} is committed here. Unless a server has a bug, a \
+     majority of the servers has lost entries from its disks. This disk has everything up to entry {commit}, \
+     and may be the only one that does. Copy the disks of all servers before anything else"
 )]
 pub struct CommittedConflict {
     pub leader: NodeId,

@@ -1,3 +1,6 @@
+mod after_failure;
+mod visitor;
+
 use super::{SEEDS, jobs, search};
 use crate::pool::{self, Job, Problem};
 use anyhow::Result;
@@ -15,13 +18,27 @@ const SEEDS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds"
 /// In each line a known bug, and the mode and seed of a run at the newest level that catches it.
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-bugs.txt");
 
-/// Tells whether the bug has a stored scenario that catches it. A run that takes too long to find
-/// again is kept as its shrunk scenario, with the behavior of a release.
-fn is_caught_by_scenario(bug: KnownBug) -> Result<bool> {
+/// Returns the bug's stored scenario, if it has one. A run that takes too long to find again is
+/// kept as its shrunk scenario, with the behavior of a release.
+fn stored_scenario(bug: KnownBug) -> Result<Option<Scenario>> {
     let Ok(text) = fs::read_to_string(format!("{SEEDS_FOLDER}/{}.toml", bug.name())) else {
+        return Ok(None);
+    };
+    Ok(Some(Scenario::parse(&text)?))
+}
+
+/// Returns the bug's run from the text of [`STORED`], if it has one.
+fn stored_job(bug: KnownBug, stored: &str) -> Result<Option<Job>> {
+    let mut lines = stored.lines();
+    let run = lines.find_map(|line| line.strip_prefix(bug.name())?.strip_prefix(' '));
+    run.map(str::parse).transpose()
+}
+
+/// Tells whether the bug has a stored scenario that catches it.
+fn is_caught_by_scenario(bug: KnownBug) -> Result<bool> {
+    let Some(scenario) = stored_scenario(bug)? else {
         return Ok(false);
     };
-    let scenario = Scenario::parse(&text)?;
     assert_eq!(Vec::from_iter(scenario.mutants.bugs()), [bug]);
     let sound = Scenario {
         mutants: Mutants::default(),
@@ -71,11 +88,7 @@ fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
             continue;
         }
         let name = bug.name();
-        let run = stored
-            .lines()
-            .find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
-        let job: Option<Job> = run.map(str::parse).transpose()?;
-        let job = job.filter(|job| job.level == Level::NEWEST);
+        let job = stored_job(bug, &stored)?.filter(|job| job.level == Level::NEWEST);
         let mut caught = catching(bug, job.as_slice())?;
         if caught.is_none() && env::var_os("UPDATE_EXPECT").is_some() {
             caught = catching(bug, &jobs(SEEDS))?;

@@ -17,7 +17,7 @@ impl Raft {
             .snapshot
             .as_ref()
             .map_or(Index::ZERO, |held| held.covers.index);
-        if covers.index <= newest {
+        if covers.index <= newest || self.discards_taken_snapshot(covers, out) {
             return;
         }
         assert!(

@@ -53,7 +53,9 @@ impl Raft {
         let round = request.round;
         let is_heartbeat = request.entries.is_empty();
         let outcome = if verdict.is_yes() {
-            let matched = self.append_entries(leader, request, out);
+            let Some(matched) = self.append_entries(leader, request, out) else {
+                return;
+            };
             AppendOutcome::Accepted { matched }
         } else {
             if let Verdict::No(why) = verdict {
@@ -76,13 +78,13 @@ impl Raft {
     }
 
     /// Carries out an accepted append. Returns the last index up to which the log now matches the
-    /// leader's.
+    /// leader's, or `None` if the server must stop.
     fn append_entries(
         &mut self,
         leader: NodeId,
         request: AppendRequest,
         out: &mut Output,
-    ) -> Index {
+    ) -> Option<Index> {
         // The logs will match up to the last entry sent. What a snapshot covers matches anyway.
         let entries = request.entries;
         let upto = request.previous.index.plus(entries.len() as u64);
@@ -91,6 +93,10 @@ impl Raft {
         // Step 3: remove an entry that conflicts with a new one, and all that follow it.
         let answer = self.replace_foreign(rules::merge(&self.log, &entries), &entries);
         let merge = self.deviate_merge(answer, &entries, out);
+        if let Some(conflict) = self.conflict_with_snapshot(leader, merge) {
+            out.conflict = Some(conflict);
+            return None;
+        }
         if let Merge::ReplaceFrom(first) = merge {
             self.remove_conflicting(first, out);
         }
@@ -112,7 +118,7 @@ impl Raft {
         let answer = self.deviate_follower_commit(answer, request.commit, matched, out);
         self.follow_commit(answer, leader, request.commit, out);
 
-        self.bug_acknowledging_uncompared(matched, out)
+        Some(self.bug_acknowledging_uncompared(matched, out))
     }
 
     /// Appends one of the leader's entries to the log, and asks the host to store it.

@@ -175,6 +175,9 @@ impl Raft {
         let covers = snapshot.covers;
         let leader = self.leader();
         self.incoming = None;
+        if self.discards_received_snapshot(covers, out) {
+            return;
+        }
 
         // Steps 6 and 7 of figure 13: keep the entries after the snapshot, or discard the log.
         let last = self.log.last().index;
