@@ -140,7 +140,7 @@ fn running(world: &World, node: &Node, replica: &Replica) -> NodeView {
             until: shown_at(until),
             length: shown_at(until) - shown_at(until - replica.config().raft.lease()),
         }),
-        stickiness: stickiness(raft).map(|until| StickinessView {
+        stickiness: raft.sticks_until().map(|until| StickinessView {
             until: shown_at(until),
         }),
         handing_over_to: raft.handing_over_to().map(|node| node.0),
@@ -217,16 +217,6 @@ fn membership(raft: &Raft) -> MembershipView {
         next_voters: membership.wanted.as_ref().map(|wanted| ids(&wanted.voters)),
         retired: ids(&membership.retired),
         votes_on_hold: ids(&raft.votes_on_hold()),
-    }
-}
-
-/// Returns until when a server votes for no other leader, by its own clock.
-fn stickiness(raft: &Raft) -> Option<Instant> {
-    match raft.role() {
-        Role::Leader(_) => None,
-        Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
-            Some(raft.stickiness().until)
-        }
     }
 }
 
@@ -357,7 +347,7 @@ fn log(world: &World, replica: &Replica) -> (Vec<EntryView>, u64) {
 
 #[cfg(test)]
 mod tests {
-    use crate::{NodeStatus, NodeView};
+    use crate::{NodeStatus, NodeView, Session};
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
     use flotilla_types::Instant;
@@ -399,6 +389,24 @@ mod tests {
             view.recent_terms.clone(),
         );
         (view, log, terms)
+    }
+
+    #[test]
+    fn a_server_waits_to_vote_only_if_it_would_refuse() {
+        for (more, waits) in [
+            ("", false),
+            ("[raft]\nas_in_paper = false", true),
+            (
+                "mutants = ['no-wait-after-restart']\n[raft]\nas_in_paper = false",
+                false,
+            ),
+        ] {
+            let head = with_header!("name = 'x'\nend = '1s'\nlogs = '1 down / 1 / 1 / 1 / 1'");
+            let mut session = Session::parse(&format!("{head}\n{more}")).expect("a scenario");
+            session.seek(Instant(1_000), u64::MAX);
+            let fourth = &session.frame().nodes[3];
+            assert_eq!(fourth.stickiness.is_some(), waits, "{more}");
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //! So a server that was cut off can't disturb a working leader, and leases have something to rest
 //! on. The rule itself is [`stick_to_leader`](crate::rules::stick_to_leader).
 
-use crate::{Raft, Role};
+use crate::{Raft, Role, VoteRefusal};
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -42,6 +42,22 @@ pub enum Contact {
 }
 
 impl Raft {
+    /// Returns until when this server refuses candidates because it sticks to a leader. Returns
+    /// `None` if it leads, or if the settings or an injected bug turn that rule off.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sticks_until(&self) -> Option<Instant> {
+        let LeaderStickiness { until, why } = self.stickiness;
+        let left = until.since(self.latest);
+        let answer = self.deviate_stick_to_leader(Err(VoteRefusal::SticksToLeader { why, left }));
+
+        let is_on = self.config.pre_vote || self.config.check_quorum;
+        if !is_on || answer.is_ok() || matches!(self.role, Role::Leader(_)) {
+            return None;
+        }
+        Some(until)
+    }
+
     /// Returns when this server last heard from a leader, or led a majority, whichever is later.
     #[must_use]
     pub fn last_contact(&self, now: Instant) -> Contact {

@@ -46,7 +46,7 @@ border! {
         pub votes: Option<VotesView>,
         /// A leader's lease, whether valid or expired.
         pub lease: Option<LeaseView>,
-        /// Until when it elects no other leader; none on a leader.
+        /// Until when it elects no other leader; none on a leader, or if that rule is off.
         pub stickiness: Option<StickinessView>,
         /// The next leader, during a leadership transfer.
         pub handing_over_to: Option<u32>,
