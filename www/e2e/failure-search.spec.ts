@@ -76,11 +76,11 @@ test('a scenario does not trigger a bug, and its prepared run shows the harm', a
 
 test('a search finds a run that shows a known bug, shrinks it and opens it', async ({ page }) => {
   await openBugs(page);
-  await page.getByRole('button', { name: 'Find a run that shows duplicate-applied-twice' }).click();
+  await page.getByRole('button', { name: 'Find a run that shows expiry-on-local-clock' }).click();
   await found(page);
   await expect(panel(page)).toContainText(/Shrunk from \d+ actions? to\s+\d+/);
   await status(page).click();
-  await expect(page.locator('[data-rule="Applied exactly once"]')).toHaveAttribute(
+  await expect(page.locator('[data-rule="Replicas agree"]')).toHaveAttribute(
     'data-standing',
     'brokenHere',
   );

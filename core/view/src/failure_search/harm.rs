@@ -2,6 +2,7 @@
 //! that notices the bug. The run is a prepared one, or a random one that continues after its first
 //! failed check.
 
+mod prepared;
 #[cfg(test)]
 mod tests;
 
@@ -9,6 +10,7 @@ use super::{failure_view, named, shrink, shrink_with, size};
 use crate::explain::harm::protects;
 use crate::model::failure_search::HarmView;
 use crate::model::{FailureView, ShrinkView};
+use flotilla_check::Checker;
 use flotilla_check::failure_search::Counts;
 use flotilla_check::internal::failure_search::{
     Failure, check_to_end, continue_to_harm, first_harm,
@@ -18,28 +20,13 @@ use flotilla_sim::{FaultyRun, ScenarioError};
 use flotilla_types::{Instant, KnownBug};
 use std::collections::BTreeSet;
 
-/// Prepared runs for the textbook bugs whose harm is too unlikely in random runs.
-const PREPARED: [(KnownBug, &str); 3] = [
-    (
-        KnownBug::VoteNotDurable,
-        include_str!("harm/vote-not-durable.toml"),
-    ),
-    (
-        KnownBug::CommitsOlderTerms,
-        include_str!("harm/commits-older-terms.toml"),
-    ),
-    (
-        KnownBug::SingleStepChange,
-        include_str!("harm/single-step-change.toml"),
-    ),
-];
-
 /// Returns the prepared run of the known bug with this name, if it has one.
 #[must_use]
 pub fn prepared_harm(bug: &str) -> Option<HarmView> {
-    let (_, text) = PREPARED.iter().find(|(known, _)| known.name() == bug)?;
-    let scenario = Scenario::parse(text).expect("a test reads each prepared run");
-    let failure = harm(&scenario)?;
+    let mut scenario = prepared::scenario(KnownBug::named(bug)?)?;
+    let checker = check_to_end(&scenario);
+    let failure = Failure::CheckFailed(first_harm(&checker)?.clone());
+    scenario.expect.broken = failed_checks(&checker);
 
     let found = FailureView {
         mode: String::new(),
@@ -114,8 +101,11 @@ fn harm(scenario: &Scenario) -> Option<Failure> {
 /// Makes a scenario expect every check that fails in it, so that it is a test as it is.
 fn expecting_all_failures(toml: &str) -> Result<String, ScenarioError> {
     let mut scenario = Scenario::parse(toml)?;
-    let checker = check_to_end(&scenario);
-    let failed = BTreeSet::from_iter(checker.failed().iter().map(|seen| seen.check));
-    scenario.expect.broken = failed.iter().map(|check| check.name().into()).collect();
+    scenario.expect.broken = failed_checks(&check_to_end(&scenario));
     Ok(scenario.to_toml())
+}
+
+fn failed_checks(checker: &Checker) -> Vec<String> {
+    let failed = BTreeSet::from_iter(checker.failed().iter().map(|seen| seen.check));
+    failed.iter().map(|check| check.name().into()).collect()
 }

@@ -1,7 +1,8 @@
-use super::{PREPARED, check_to_end, harm, prepared_harm, shrink_to_harm};
+use super::prepared::{self, WRITTEN};
+use super::{check_to_end, harm, prepared_harm, shrink_to_harm};
 use crate::{FailureSearch, FailureView, Session, Shard};
 use flotilla_sim::internal::Scenario;
-use flotilla_types::{Instant, Mutants};
+use flotilla_types::{Instant, KnownBug, Mutants};
 use std::collections::BTreeSet;
 
 /// Asserts that the page shows the failure at its step, and that the run expects all its failures.
@@ -28,28 +29,47 @@ fn first_failure(bug: &str, mode: &str, seed: u64) -> FailureView {
     search.work(500_000).found.expect("the bug is caught")
 }
 
-#[test]
-fn a_prepared_run_does_its_harm_with_any_seed_and_only_with_its_bug() {
-    let checks = ["Election Safety", "Leader Completeness", "Election Safety"];
-    for ((bug, text), check) in PREPARED.into_iter().zip(checks) {
-        let found = prepared_harm(bug.name()).expect("it does harm").found;
-        assert_eq!(found.check, check);
-        assert_is_shown(&found);
+/// Returns the first harm of a scenario, after asserting that no check fails without its bug.
+fn harm_of_bug(mut scenario: Scenario) -> Option<&'static str> {
+    let harm = harm(&scenario).map(|failure| failure.name());
+    scenario.mutants = Mutants::default();
+    let sound = check_to_end(&scenario);
+    assert_eq!(sound.failed().front(), None, "{}", scenario.name);
+    harm
+}
 
+#[test]
+fn a_prepared_run_shows_what_its_bug_breaks() {
+    let mut shown = String::new();
+    for &bug in KnownBug::ALL {
+        let Some(scenario) = prepared::scenario(bug) else {
+            continue;
+        };
+        assert_eq!(Vec::from_iter(scenario.mutants.bugs()), [bug]);
+
+        let found = prepared_harm(bug.name()).expect("it does harm").found;
+        assert_eq!(harm_of_bug(scenario), Some(&*found.check));
+        assert_is_shown(&found);
+        shown += &format!("{}: {}\n", bug.name(), found.description);
+    }
+
+    // The descriptions in `prepared.rs` name the same servers and entries.
+    expect_test::expect_file!["prepared.txt"].assert_eq(&shown);
+}
+
+#[test]
+fn a_run_that_was_written_for_a_bug_does_its_harm_with_any_seed() {
+    // The seed decides the numbers of messages, so a run that names one needs its own seed.
+    let names_no_message = |(_, text): &(KnownBug, &str)| !text.contains("message =");
+    for (bug, text) in WRITTEN.into_iter().filter(names_no_message) {
+        let scenario = Scenario::parse(text).expect("it can be read");
+        let check = harm(&scenario).map(|failure| failure.name());
         for seed in 0..20 {
-            let mut scenario = Scenario::parse(text).expect("it can be read");
-            scenario.seed = seed;
-            assert_eq!(
-                harm(&scenario).map(|it| it.name()),
-                Some(check),
-                "{bug:?} {seed}"
-            );
-            scenario.mutants = Mutants::default();
-            assert_eq!(
-                check_to_end(&scenario).failed().front(),
-                None,
-                "{bug:?} {seed}"
-            );
+            let reseeded = Scenario {
+                seed,
+                ..scenario.clone()
+            };
+            assert_eq!(harm_of_bug(reseeded), check, "{bug:?} {seed}");
         }
     }
 }
