@@ -2,19 +2,24 @@
 
 use crate::cli::LogsArgs;
 use crate::file::{self, Input};
-use crate::output::{print_lines, println};
+use crate::output::{print_lines, println, warn};
 use anyhow::{Context, Result};
-use flotilla_core::sim::internal::LogTable;
+use flotilla_core::sim::internal::TypedTable;
 use flotilla_core::view::internal::table_answers;
 use serde_json::json;
 
 pub fn run(args: &LogsArgs) -> Result<bool> {
-    let table: LogTable = file::read(&args.file, Input::Logs)?
+    let typed: TypedTable = file::read(&args.file, Input::Logs)?
         .parse()
         .with_context(|| format!("can't read {}", args.file.display()))?;
-    let answers = table_answers(&table, &|node| table.row(node).name.clone());
+    let table = &typed.table;
+    let answers = table_answers(&typed, &|node| table.row(node).name.clone());
 
     if args.json {
+        for warning in &answers.warnings {
+            warn(warning);
+        }
+
         let winners = answers.rows.iter().filter(|row| row.can_win);
         let object = json!({
             "possible": answers.possible,

@@ -45,6 +45,20 @@ test('typed logs get their answers, and the loss of an entry is played', async (
   await expect(page.locator('[data-log="3"]')).not.toContainText('can win');
 });
 
+test('a button adds the server that two logs need, and a doubtful line gets a warning', async ({
+  page,
+}) => {
+  await open(page, '?logs=leader:+1+2/follower:+1+1');
+  await expect(panel(page)).toContainText('with only these two servers');
+  await press(page, 'Add a third server');
+  await expect(panel(page)).toContainText('Raft can produce these logs.');
+  await expect(page.locator('[data-log]')).toHaveCount(3);
+
+  await panel(page).getByRole('textbox').fill('S1: 1 2\nS2: 1 2\ncommitIndex: 2');
+  await expect(panel(page)).toContainText('Line 3 was read as a server');
+  await accessibleInBothThemes(page, 'a warning about given logs');
+});
+
 test('an address brings its logs, also impossible ones', async ({ page }) => {
   await open(page, '?logs=1+2+3/1+1+3/1+2');
   await expect(panel(page)).toContainText('That breaks Log Matching.');

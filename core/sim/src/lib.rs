@@ -112,7 +112,8 @@ pub mod internal {
     pub use crate::branch::{Branch, branch_point};
     pub use crate::client::shown::{WORD_BYTES, operation as shown_operation};
     pub use crate::log_table::{
-        Fate, Leadership, LogTable, Loss, TableEntry, TableError, TableRow, Unplayable,
+        Assumption, Fate, Leadership, LogTable, Loss, TableEntry, TableError, TableRow, TypedTable,
+        Unplayable,
     };
     pub use crate::nemesis::FaultKind;
     pub use crate::network::{Bandwidth, LinkLimits, LinkUsage, Route, STALL_LASTS, Sites};

@@ -92,7 +92,7 @@ pub mod internal {
     pub use crate::failure_search::harm::{prepared_harm, shrink_to_harm};
     pub use crate::log_answers::{log_answers, table_answers};
     pub use crate::model::failure_search::HarmView;
-    pub use crate::model::log_answers::{LogAnswerRow, LogAnswers, LogClaim, LogLoss};
+    pub use crate::model::log_answers::{LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss};
     pub use crate::session::{StepQuery, sends_command};
     pub use crate::trace::TraceSession;
 }

@@ -4,8 +4,10 @@
 #[cfg(test)]
 mod tests;
 
-use crate::model::log_answers::{LogAnswerRow, LogAnswers, LogClaim, LogLoss};
-use flotilla_sim::internal::{Fate, Leadership, LogTable, TableEntry, TableRow, Unplayable};
+use crate::model::log_answers::{LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss};
+use flotilla_sim::internal::{
+    Assumption, Fate, Leadership, LogTable, TableEntry, TableRow, TypedTable, Unplayable,
+};
 use flotilla_types::words::{self, list, number, sentence};
 use flotilla_types::{Index, NodeId, Position, Term};
 use std::fmt;
@@ -14,7 +16,7 @@ use std::fmt;
 #[must_use]
 pub fn log_answers(text: &str) -> LogAnswers {
     match text.parse() {
-        Ok(table) => table_answers(&table, &|node| node.to_string()),
+        Ok(typed) => table_answers(&typed, &|node| node.to_string()),
         Err(error) => LogAnswers {
             error: Some(sentence(error)),
             ..LogAnswers::default()
@@ -24,7 +26,8 @@ pub fn log_answers(text: &str) -> LogAnswers {
 
 /// Answers the questions about a table, in sentences in which `name` names the servers.
 #[must_use]
-pub fn table_answers(table: &LogTable, name: &dyn Fn(NodeId) -> String) -> LogAnswers {
+pub fn table_answers(typed: &TypedTable, name: &dyn Fn(NodeId) -> String) -> LogAnswers {
+    let table = &typed.table;
     let words = Words { table, name };
     let history = table.history();
     let (possible, claim, reason) = match history {
@@ -37,15 +40,17 @@ pub fn table_answers(table: &LogTable, name: &dyn Fn(NodeId) -> String) -> LogAn
         .as_ref()
         .map(|loss| Position::new(loss.term, loss.index));
 
-    LogAnswers {
+    let mut answers = LogAnswers {
         error: None,
         text: table.to_string(),
+        warnings: typed.assumptions.iter().map(warning).collect(),
         term: table.term.0,
         possible,
         verdict: LogClaim {
             claim: claim.into(),
             reason,
         },
+        larger: None,
         how: history
             .iter()
             .flatten()
@@ -62,6 +67,51 @@ pub fn table_answers(table: &LogTable, name: &dyn Fn(NodeId) -> String) -> LogAn
             term: loss.term.0,
             winner: loss.winner.0,
         }),
+    };
+
+    if let Err(Unplayable::NoWinner { possible_from, .. }) = history
+        && let Some(larger) = table.with_enough_voters()
+    {
+        offer_servers(&mut answers, &larger, possible_from);
+    }
+    answers
+}
+
+/// Adds to the verdict that Raft can produce the `larger` table. `possible_from` is the present
+/// term that would make the logs possible without more servers.
+fn offer_servers(answers: &mut LogAnswers, larger: &LogTable, possible_from: Option<Term>) {
+    let given = answers.rows.len();
+    let (servers, logs) = match larger.rows.len() - given {
+        1 if given == 2 => ("a third server".into(), "log is"),
+        1 => ("one more server".into(), "log is"),
+        added => (format!("{} more servers", number(added as u64)), "logs are"),
+    };
+
+    let verdict = &mut answers.verdict;
+    if possible_from.is_some() {
+        verdict.reason += &format!(" Or add {servers}, whose {logs} empty.");
+    } else {
+        let given = number(given as u64);
+        verdict.claim = format!("Raft can't produce these logs with only these {given} servers.");
+        verdict.reason += &format!(" It could have won with {servers}, whose {logs} empty.");
+    }
+    answers.larger = Some(LargerTable {
+        label: format!("Add {servers}"),
+        text: larger.to_string(),
+    });
+}
+
+fn warning(assumption: &Assumption) -> String {
+    match assumption {
+        Assumption::EarlierEntries { last, term } => format!(
+            "The header begins at index {}. So every log was filled in with {} of term {term}.",
+            last.next(),
+            words::entries(Index(1), *last)
+        ),
+        Assumption::VariableIsServer { line, name } => format!(
+            "Line {line} was read as a server named \"{name}\". A table has only logs and the \
+             present term. If this is no server, remove the line."
+        ),
     }
 }
 
@@ -69,6 +119,10 @@ pub fn table_answers(table: &LogTable, name: &dyn Fn(NodeId) -> String) -> LogAn
 impl fmt::Display for LogAnswers {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let whole = |it: &LogClaim| format!("{} {}", it.claim, it.reason);
+        for warning in &self.warnings {
+            writeln!(f, "{warning}\n")?;
+        }
+
         writeln!(f, "{}", whole(&self.verdict).trim_end())?;
         for line in &self.how {
             writeln!(f, "  {line}")?;

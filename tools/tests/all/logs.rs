@@ -12,6 +12,8 @@ fn json_has_the_three_answers() {
     for (text, possible, can_win, safe_through) in [
         (FIGURE_8, true, &["S3", "S2", "S5"][..], 1),
         ("1 2 / 1 1 2 / 1", false, &["n1", "n2"], 0),
+        // A third server would make these logs possible.
+        ("1 2 / 1 1", false, &["n1"], 1),
     ] {
         let printed: Value = said("logs a.toml --json", text).parse().expect("JSON");
         let expected =

@@ -45,6 +45,9 @@ const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row
   {#if answers?.error}
     <p class="bad" role="status">{answers.error}</p>
   {:else if answers}
+    {#each answers.warnings as warning (warning)}
+      <p class="warning small" role="status">{warning}</p>
+    {/each}
     <div class="ends">
       <p role="status">
         <b class={answers.possible ? 'good' : 'bad'}>{answers.verdict.claim}</b>
@@ -80,7 +83,10 @@ const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row
   {/if}
 </PanelBody>
 <div class="ends buttons">
-  {#if answers?.loss}
+  {#if answers?.larger}
+    {@const { label, text } = answers.larger}
+    <button class="solid" onclick={() => givenLogs.type(text.trim())}>{label}</button>
+  {:else if answers?.loss}
     <button
       class="solid"
       data-tip="Plays the loss of entry {answers.loss.index} of term {answers.loss.term}"
@@ -113,6 +119,9 @@ textarea {
   line-height: 1.25;
   white-space: pre;
   resize: none;
+}
+.warning {
+  color: var(--warn);
 }
 .ends {
   display: flex;

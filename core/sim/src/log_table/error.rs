@@ -57,9 +57,14 @@ pub(super) enum Problem {
     )]
     Title(String),
     #[error(
-        "a header must count the indexes from 1. Write a row for each server, with its whole log"
+        "a header must count the indexes up by one, from 1 or higher. Write a row for each server below it"
     )]
     Header,
+    #[error(
+        "a log ends at index {} at the latest. Begin the header at a lower index",
+        LogTable::MAX_ENTRIES
+    )]
+    HighIndex,
     #[error(
         "this could be a header or a server. Begin a header with \"index\", or put a colon after the name"
     )]

@@ -18,6 +18,7 @@ mod text;
 pub use error::TableError;
 pub use future::{Fate, Loss, TableEntry};
 pub use past::{Leadership, Unplayable};
+pub use text::{Assumption, TypedTable};
 
 use flotilla_raft::internal::{Ask, Election, Voter, election, vote};
 use flotilla_raft::{LeaderStickiness, Membership, StickinessReason};

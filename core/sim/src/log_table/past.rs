@@ -6,7 +6,8 @@
 //! The tests compare this with all runs of small clusters, but there is no proof that it misses no
 //! history.
 
-use super::{LogTable, before, last, nodes, place, voters};
+use super::{LogTable, TableRow, before, last, nodes, place, voters};
+use crate::bounds;
 use flotilla_types::{Index, NodeId, Position, Term};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -118,6 +119,33 @@ impl LogTable {
     /// Finds one history that ends with the table, oldest term first. Other terms had no leader.
     pub fn history(&self) -> Result<Vec<Leadership>, Unplayable> {
         self.history_within(MAX_STATES)
+    }
+
+    /// Adds servers with empty logs until Raft can produce the table. Such servers vote for every
+    /// candidate. Returns `None` if the largest cluster is not enough.
+    #[must_use]
+    pub fn with_enough_voters(&self) -> Option<LogTable> {
+        let mut table = self.clone();
+        while table.rows.len() < bounds::NODES as usize {
+            table.rows.push(TableRow {
+                name: table.next_name()?,
+                terms: Vec::new(),
+                is_down: false,
+            });
+            if table.check_playable().is_ok() {
+                return Some(table);
+            }
+        }
+        None
+    }
+
+    /// Returns an unused name for another server: `S3` after `S2`, and otherwise `n3`.
+    fn next_name(&self) -> Option<String> {
+        let count = self.rows.len();
+        let numbered = self.rows.last()?.name.strip_suffix(&count.to_string());
+        let prefix = numbered.unwrap_or("n");
+        let mut names = (count + 1..).map(|number| format!("{prefix}{number}"));
+        names.find(|name| self.rows.iter().all(|row| row.name != *name))
     }
 
     pub(super) fn history_within(&self, states: usize) -> Result<Vec<Leadership>, Unplayable> {

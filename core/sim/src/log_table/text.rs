@@ -6,8 +6,9 @@ use super::error::{Problem, TableError};
 use super::row::{self, RowText, SEPARATORS, is_number, is_one_of, words};
 use super::{LogTable, TableRow, nodes};
 use crate::bounds;
-use flotilla_types::Term;
+use flotilla_types::{Index, Term};
 use std::fmt;
+use std::iter;
 use std::str::FromStr;
 
 /// The words that begin the line with the present term.
@@ -16,11 +17,37 @@ const TERM_WORDS: [&str; 5] = ["term", "present", "current", "currentTerm", "cur
 const INDEX_WORDS: [&str; 7] = ["index", "indexes", "indices", "idx", "log", "entry", "slot"];
 /// The words that begin a header, and say what the first column is.
 const SERVER_WORDS: [&str; 6] = ["server", "servers", "node", "peer", "name", "id"];
+/// Parts of the names of Raft's variables, such as `commitIndex` and `last_applied`.
+const VARIABLE_WORDS: [&str; 6] = ["commit", "applied", "index", "term", "voted", "snapshot"];
+
+/// A table, with the assumptions that were needed to read it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TypedTable {
+    pub table: LogTable,
+    pub assumptions: Vec<Assumption>,
+}
+
+/// A choice of the parser that the author of a table may not expect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Assumption {
+    /// The header begins after index `last`, so every log got the entries up to there.
+    EarlierEntries { last: Index, term: Term },
+    /// A line whose name looks like a variable of Raft was read as a server.
+    VariableIsServer { line: usize, name: String },
+}
 
 impl FromStr for LogTable {
     type Err = TableError;
 
     fn from_str(text: &str) -> Result<LogTable, TableError> {
+        text.parse().map(|typed: TypedTable| typed.table)
+    }
+}
+
+impl FromStr for TypedTable {
+    type Err = TableError;
+
+    fn from_str(text: &str) -> Result<TypedTable, TableError> {
         if text.len() > LogTable::MAX_TEXT {
             return Err(Problem::LongText.at(1));
         }
@@ -28,8 +55,18 @@ impl FromStr for LogTable {
         let text = plain(text);
         let (term_lines, mut texts): (Vec<_>, Vec<_>) = row_texts(&text).partition(is_present_term);
         refuse_title(&texts)?;
-        remove_header(&mut texts, &text)?;
-        let rows = read_rows(&texts)?;
+        let first_index = remove_header(&mut texts, &text)?;
+        let mut rows = read_rows(&texts)?;
+
+        let mut assumptions = Vec::from_iter(fill_in_before(first_index, &mut rows, &texts)?);
+        for (row, text) in rows.iter().zip(&texts) {
+            if is_like_a_variable(&row.name) {
+                assumptions.push(Assumption::VariableIsServer {
+                    line: text.line,
+                    name: row.name.clone(),
+                });
+            }
+        }
 
         let highest = highest_term(&rows);
         let term = match &term_lines[..] {
@@ -40,7 +77,8 @@ impl FromStr for LogTable {
             [text] => present_term(text, highest).map_err(|problem| problem.at(text.line))?,
             [_, second, ..] => return Err(Problem::PresentTerm.at(second.line)),
         };
-        Ok(LogTable { term, rows })
+        let table = LogTable { term, rows };
+        Ok(TypedTable { table, assumptions })
     }
 }
 
@@ -140,14 +178,22 @@ fn is_like_a_server(name: &str, next: &RowText) -> bool {
     name.len() <= 3 || name.get(..2) == next.whole.get(..2)
 }
 
-/// Removes the first row if it is a header, such as `index 1 2 3` or `| Server | Log |`.
-fn remove_header(texts: &mut Vec<RowText>, source: &str) -> Result<(), TableError> {
+fn is_like_a_variable(name: &str) -> bool {
+    let name = name.to_lowercase();
+    VARIABLE_WORDS.iter().any(|word| name.contains(word))
+}
+
+/// Removes the first row if it is a header, such as `index 10 11 12` or `| Server | Log |`. Returns
+/// the index of the first column.
+fn remove_header(texts: &mut Vec<RowText>, source: &str) -> Result<usize, TableError> {
     let [first, others @ ..] = &mut texts[..] else {
-        return Ok(());
+        return Ok(1);
     };
     let titles = words(first.rest).filter(|word| !is_one_of(word, &INDEX_WORDS));
     let titles: Vec<&str> = titles.collect();
-    let indexes = (1..)
+    let first_title = titles.first().and_then(|title| title.parse::<u32>().ok());
+    let first_index = first_title.unwrap_or(1).max(1);
+    let indexes = (u64::from(first_index)..)
         .zip(&titles)
         .take_while(|(index, title)| title.parse() == Ok(*index))
         .count();
@@ -156,6 +202,9 @@ fn remove_header(texts: &mut Vec<RowText>, source: &str) -> Result<(), TableErro
     let is_underlined = source.lines().nth(first.line).is_some_and(is_rule);
     let is_header = match (first.name, others.first()) {
         (Some(name), _) if is_heading(name) => true,
+        // `3 4 5` is a likely log, so it is a header only where it can't be a server.
+        (None, Some(next)) if first_index > 1 => counts_up && indexes > 1 && next.name.is_some(),
+        (Some(_), _) if first_index > 1 => false,
         (None, Some(next)) => counts_up && (is_underlined || next.name.is_some()),
         (Some(name), Some(next)) if counts_up && !is_like_a_server(name, next) => {
             if !is_underlined && indexes > 2 && !first.whole.contains([':', '=']) {
@@ -166,7 +215,7 @@ fn remove_header(texts: &mut Vec<RowText>, source: &str) -> Result<(), TableErro
         _ => false,
     };
     if !is_header {
-        return Ok(());
+        return Ok(1);
     }
 
     // `Server 1 1 2` is a server's row after all.
@@ -174,15 +223,14 @@ fn remove_header(texts: &mut Vec<RowText>, source: &str) -> Result<(), TableErro
         .name
         .is_some_and(|name| consists_of(name, &SERVER_WORDS));
     let further = &titles[indexes..];
-    if is_over_names && !first.whole.contains(SEPARATORS) && further.iter().copied().any(is_number)
+    let has_other_numbers = further.iter().copied().any(is_number);
+    if is_over_names && !first.whole.contains(SEPARATORS) && (has_other_numbers || first_index > 1)
     {
-        return Ok(());
+        return Ok(1);
     }
-    // Refuse indexes that don't count from 1, and a header such as `index S1 S2`, which has a log
-    // in each column.
-    if further.iter().copied().any(is_number)
-        || (indexes == 0 && !is_over_names && !further.is_empty())
-    {
+    // Refuse indexes that don't count up by one, and a header such as `index S1 S2`, which has a
+    // log in each column.
+    if has_other_numbers || (indexes == 0 && !is_over_names && !further.is_empty()) {
         return Err(Problem::Header.at(first.line));
     }
 
@@ -195,7 +243,30 @@ fn remove_header(texts: &mut Vec<RowText>, source: &str) -> Result<(), TableErro
         others.iter_mut().for_each(RowText::name_by_first_cell);
     }
     texts.remove(0);
-    Ok(())
+    Ok(first_index as usize)
+}
+
+/// Gives every log the same entries before `first_index`. They get the lowest term, which fits
+/// whatever follows, and makes no log newer than another.
+fn fill_in_before(
+    first_index: usize,
+    rows: &mut [TableRow],
+    texts: &[RowText],
+) -> Result<Option<Assumption>, TableError> {
+    let missing = first_index - 1;
+    if missing == 0 {
+        return Ok(None);
+    }
+
+    let term = Term(1);
+    for (row, text) in rows.iter_mut().zip(texts) {
+        if missing > LogTable::MAX_ENTRIES - row.terms.len() {
+            return Err(Problem::HighIndex.at(text.line));
+        }
+        row.terms.splice(..0, iter::repeat_n(term, missing));
+    }
+    let last = Index(missing as u64);
+    Ok(Some(Assumption::EarlierEntries { last, term }))
 }
 
 fn read_rows(texts: &[RowText]) -> Result<Vec<TableRow>, TableError> {

@@ -12,12 +12,16 @@ border! {
         pub error: Option<String>,
         /// The table in the form that a scenario stores.
         pub text: String,
+        /// What was assumed in reading the text, which its author may not expect.
+        pub warnings: Vec<String>,
         /// The present term.
         pub term: u64,
         /// Whether Raft can produce the logs, unless that is undecided.
         pub possible: Option<bool>,
         /// Says `possible` in words.
         pub verdict: LogClaim,
+        /// A table with more servers that Raft can produce, if it can't produce this one.
+        pub larger: Option<LargerTable>,
         /// One history that ends with these logs, with a line for each term that has a leader.
         pub how: Vec<String>,
         pub rows: Vec<LogAnswerRow>,
@@ -36,6 +40,13 @@ border! {
         pub claim: String,
         /// `Every future leader has it.`
         pub reason: String,
+    }
+
+    /// A table with additional servers, whose logs are empty.
+    pub struct LargerTable {
+        /// `Add a third server`
+        pub label: String,
+        pub text: String,
     }
 
     /// One server of the table.
