@@ -247,7 +247,10 @@ impl Raft {
             let bytes: u64 = uncommitted.map(|entry| entry.payload.len()).sum();
             let id = self.id;
             let kept = leader.uncommitted_bytes;
-            assert_eq!(kept, bytes, "{id} counts its uncommitted bytes");
+            // After a deviation, a snapshot can replace the log of a leader.
+            if self.has_no_mutants() {
+                assert_eq!(kept, bytes, "{id} counts its uncommitted bytes");
+            }
             for follower in &leader.progress {
                 follower.check_invariants();
             }

@@ -64,8 +64,9 @@ impl Replica {
         let id = self.shared.raft.id();
         let last = self.shared.raft.log().last().index;
         let waits_for = self.proposals.newest().max(self.time.advance_in_flight());
+        // After an injected bug, a snapshot can replace the log of a leader.
         assert!(
-            waits_for <= Some(last),
+            waits_for <= Some(last) || self.shared.member.mutants.any(),
             "{id} waits for entry {waits_for:?}, and its log ends at {last}"
         );
     }

@@ -49,6 +49,8 @@ fn play(scenario: &Scenario, since: Instant) -> BTreeSet<String> {
             checker.observe(&world, &step);
             if step.time >= since {
                 steps += 1;
+                let replicas = world.nodes().iter().filter_map(|node| node.replica());
+                replicas.for_each(|replica| replica.check_invariants());
                 seen.extend(
                     step.events
                         .iter()
