@@ -257,7 +257,23 @@ open! {
             waited: Duration,
         },
         [since V0_7]
+        /// Follows the `RequestRedirected` of a read, and says why this server can't answer it.
+        ReadDeclined {
+            client: ClientId,
+            why: ReadObstacle,
+        },
     }
+}
+
+/// Why a server that doesn't lead sends a linearizable read to the leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum ReadObstacle {
+    /// No leader has confirmed which entry the read must wait for.
+    NoReadIndex,
+    /// It has no recent measurement of the leader's log time, so it can't tell what has expired.
+    TimeUnknown,
+    /// A key of the read may have expired by the leader's time, and only the log can decide that.
+    KeyMayHaveExpired,
 }
 
 open! {

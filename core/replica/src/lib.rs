@@ -128,7 +128,7 @@ pub use time::LogTimeConfig;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::config::Setup;
-    pub use crate::event::{BugEffect, ComparisonReason, Event};
+    pub use crate::event::{BugEffect, ComparisonReason, Event, ReadObstacle};
     pub use crate::given_log::write_given_log;
     pub use crate::inputs::Inputs;
     pub use crate::io::{Effects, Input};

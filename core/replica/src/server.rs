@@ -8,7 +8,7 @@ use super::codec;
 use super::comparison::Comparison;
 use super::disk_stall::DiskStall;
 use super::error::StopError;
-use super::event::{Event, OperatorRefusal, SnapshotReason};
+use super::event::{Event, OperatorRefusal, ReadObstacle, SnapshotReason};
 use super::eviction::Eviction;
 use super::io::{DiskQueue, Effects, Envelope, Input, ModelResponse, OperatorCommand, WriteId};
 use super::monitoring::Monitoring;
@@ -371,7 +371,8 @@ impl Replica {
                 ReadOutcome::At(index) => self.reads.ready_at(read, index),
                 ReadOutcome::Failed => {
                     if let Some(origin) = self.reads.failed(read) {
-                        self.shared.redirect(origin, out);
+                        let why = ReadObstacle::NoReadIndex;
+                        self.shared.decline_read(origin, why, out);
                     }
                 }
             }

@@ -5,7 +5,7 @@ use super::applied_digest::AppliedDigest;
 use super::cache_overrides::CacheOverrides;
 use super::config::{Config, Member};
 use super::error::StopError;
-use super::event::Event;
+use super::event::{Event, ReadObstacle};
 use super::founding::{Founded, Foundings};
 use super::io::{Busy, Effects, Outcome};
 use super::log_queue::LogQueue;
@@ -92,5 +92,12 @@ impl Shared {
         out.events.push(Event::RequestRedirected { client, leader });
         out.answers
             .push(origin.response(Outcome::NotLeader { leader }));
+    }
+
+    /// Redirects a read, and reports why.
+    pub(super) fn decline_read(&self, origin: RequestOrigin, why: ReadObstacle, out: &mut Effects) {
+        self.redirect(origin, out);
+        let client = origin.client();
+        out.events.push(Event::ReadDeclined { client, why });
     }
 }

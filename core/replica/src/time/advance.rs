@@ -7,7 +7,7 @@
 //! advances time.
 
 use super::Time;
-use crate::event::{BugEffect, Event};
+use crate::event::{BugEffect, Event, ReadObstacle};
 use crate::io::Effects;
 use crate::requests::RequestOrigin;
 use crate::shared::Shared;
@@ -111,7 +111,7 @@ impl Time {
             let mut lag = shared.config.raft.election_timeout_min;
             if self.measures_time(shared) {
                 let Some(measured) = self.time_lag(shared, now) else {
-                    shared.redirect(origin, out);
+                    shared.decline_read(origin, ReadObstacle::TimeUnknown, out);
                     return None;
                 };
                 lag = lag.max(measured);
@@ -134,7 +134,7 @@ impl Time {
             self.advance.waiting.push((until, origin, query));
         } else {
             // Only the leader can advance time.
-            shared.redirect(origin, out);
+            shared.decline_read(origin, ReadObstacle::KeyMayHaveExpired, out);
         }
         None
     }

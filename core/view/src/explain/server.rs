@@ -11,7 +11,7 @@ use super::{
 use flotilla_cache::Execution;
 use flotilla_cache::internal::LogCommand;
 use flotilla_raft::{CommittedConflict, Contact};
-use flotilla_replica::internal::Event;
+use flotilla_replica::internal::{Event, ReadObstacle};
 use flotilla_replica::{Busy, OperatorRefusal, SnapshotReason, Staleness};
 use flotilla_types::{Index, NodeId};
 
@@ -119,6 +119,11 @@ Event::ParametersChanged { parameters } => eviction::new_parameters(node, *param
             None,
         )
         .by("Clients find the leader", &paper("8")),
+        Event::ReadDeclined { client, why } => detail(
+            "read-declined",
+            format!("{node} can't answer {client}'s read itself."),
+            Some(read_obstacle(*why).into()),
+        ),
         Event::RequestsAbandoned { requests } => story(
             "abandoned",
             format!(
@@ -333,4 +338,17 @@ pub(crate) fn staleness_text(staleness: Staleness) -> String {
         Contact::BeforeClockJump => "has not heard from a leader since its clock jumped".into(),
     };
     format!("maybe outdated: the server lacks {missing}, and {heard}")
+}
+
+/// Says why a follower can't answer a read, in whole sentences.
+pub(crate) fn read_obstacle(why: ReadObstacle) -> &'static str {
+    match why {
+        ReadObstacle::NoReadIndex => "No leader has told it how much of the log the read needs.",
+        ReadObstacle::TimeUnknown => {
+            "It has not measured the leader's time lately, so it can't tell which keys have expired."
+        }
+        ReadObstacle::KeyMayHaveExpired => {
+            "A key of the read may have just expired, and only the leader can decide that."
+        }
+    }
 }
