@@ -16,6 +16,12 @@ impl Playground {
         self.0.look_ahead(u64::from(max_steps))
     }
 
+    /// Lets `lookAhead` go on from its bound.
+    #[wasm_bindgen(js_name = continueSequel)]
+    pub fn continue_sequel(&mut self) {
+        self.0.continue_sequel();
+    }
+
     /// Returns the steps that `lookAhead` has found, once it is done.
     #[wasm_bindgen(unchecked_return_type = "SequelView | undefined")]
     pub fn sequel(&self) -> Result<JsValue, JsError> {

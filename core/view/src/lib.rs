@@ -94,5 +94,6 @@ pub mod internal {
     pub use crate::model::failure_search::HarmView;
     pub use crate::model::log_answers::{LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss};
     pub use crate::session::{StepQuery, sends_command};
+    pub use crate::steps::Fact;
     pub use crate::trace::TraceSession;
 }

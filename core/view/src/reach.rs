@@ -47,11 +47,11 @@ pub(crate) fn has_leader(world: &World) -> bool {
 
 /// A state in which no election can succeed: some servers reach a majority, and each of them is
 /// refused by too many voters.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct NoWinner {
-    candidates: Vec<NodeId>,
-    with_newer_logs: SmallSet<NodeId>,
-    on_hold: SmallSet<NodeId>,
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NoWinner {
+    pub candidates: Vec<NodeId>,
+    pub with_newer_logs: SmallSet<NodeId>,
+    pub on_hold: SmallSet<NodeId>,
 }
 
 impl NoWinner {

@@ -9,6 +9,7 @@ use super::link::{Hindrance, Link, Reason, SentMessage};
 use crate::model::MessageKind;
 use crate::series::Series;
 use crate::stage::Recent;
+use crate::steps::OpenRequests;
 use flotilla_raft::{
     AppendOutcome, CampaignReason, CommitReason, FollowReason, Message, Role, Timer,
 };
@@ -26,6 +27,7 @@ pub(crate) struct RunObserver {
     pub series: Series,
     pub recent: Recent,
     pub context: Context,
+    pub open_requests: OpenRequests,
 }
 
 impl Observer for RunObserver {
@@ -34,6 +36,7 @@ impl Observer for RunObserver {
         self.series.observe(world, step);
         self.recent.observe(world, step);
         self.context.observe(world, step);
+        self.open_requests.observe(world, step);
     }
 }
 

@@ -381,7 +381,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
 }
 
 /// Names a sender or receiver for use in a sentence.
-pub(super) fn name(place: Place) -> String {
+pub(crate) fn name(place: Place) -> String {
     match place {
         Place::Model => "the model".into(),
         Place::Node(_) | Place::Client(_) | Place::World => place.to_string(),
@@ -455,7 +455,7 @@ fn lost(
 }
 
 /// Names a kind of message with its article: `a vote request`.
-pub(super) fn a_message(kind: MessageKind) -> &'static str {
+pub(crate) fn a_message(kind: MessageKind) -> &'static str {
     match kind {
         MessageKind::PreVoteRequest => "a pre-vote request",
         MessageKind::PreVoteResponse => "a pre-vote response",

@@ -1,6 +1,6 @@
 //! The page's data for a sequel: the steps that explain what followed from a reader's action.
 
-use super::{StoryStepView, border};
+use super::{KeyName, StoryStepView, border};
 use serde::Serialize;
 
 border! {
@@ -17,5 +17,19 @@ border! {
         pub needs_rescue: bool,
         /// Whether a request of these actions is still followed at the last step.
         pub has_open_request: bool,
+        /// Whether looking ahead has stopped at its bound, while something was still open.
+        pub can_continue: bool,
+    }
+
+    /// What a generated step names, for the drawing to show.
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct StepSubject {
+        pub servers: Vec<u32>,
+        pub clients: Vec<u32>,
+        pub messages: Vec<u64>,
+        /// The indexes of log entries.
+        pub entries: Vec<u64>,
+        pub keys: Vec<KeyName>,
     }
 }

@@ -1,7 +1,7 @@
 //! The story of a scenario: a guided tour in steps, on the branch of the run that is shown. Its
 //! "What if" is an alternative that runs on a branch of its own.
 
-use super::{EventView, Evidence, border};
+use super::{EventView, Evidence, StepSubject, border};
 use flotilla_sim::StoryStep;
 use serde::Serialize;
 
@@ -51,9 +51,14 @@ border! {
         pub step: StoryStep,
         /// When the step happens; none if it never comes in this run.
         pub time: Option<u64>,
+        /// Its place among the steps of that moment, from 0.
+        pub position: u32,
         pub event: Option<EventView>,
         /// What a server compared, if the event is a decision.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub evidence: Option<Evidence>,
+        /// What a generated step is about. A story's step has only its marks.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub subject: Option<StepSubject>,
     }
 }

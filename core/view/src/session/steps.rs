@@ -6,7 +6,7 @@
 
 use super::Session;
 use crate::model::{SequelView, StoryStepView};
-use crate::steps::{Chooser, Followed, Sequel, reaction_time};
+use crate::steps::{Chooser, Followed, Sequel, StepId, reaction_time};
 use flotilla_sim::World;
 use flotilla_types::Instant;
 use serde::Deserialize;
@@ -25,6 +25,11 @@ pub struct StepQuery {
     pub forward: bool,
     /// Whether the stages of ordinary writes count where nothing else happens.
     pub with_writes: bool,
+    /// The position of the step that is shown, among those of its moment. Without one, the search
+    /// passes over all steps of the moment shown.
+    #[serde(default)]
+    #[cfg_attr(feature = "typescript", tsify(optional))]
+    pub position: Option<u32>,
 }
 
 /// The steps of a part of the run. They are kept, so that going back meets the same ones.
@@ -44,12 +49,12 @@ pub(super) struct KnownSteps {
 #[derive(Debug)]
 pub(super) struct StepSearch {
     query: StepQuery,
-    /// The step must come after this time, or before it.
-    beyond: Instant,
+    /// The step must come after this one, or before it.
+    beyond: StepId,
     /// The time of the best candidate so far, and how many simulator steps had been read when it
     /// was found.
     best: Option<(Instant, u64)>,
-    found: Option<Instant>,
+    found: Option<StepId>,
 }
 
 impl Session {
@@ -72,6 +77,7 @@ impl Session {
             let followed = Followed {
                 actions: followed.iter().map(|it| it.1).collect(),
                 are_own,
+                by_hand: self.actions_by_hand(),
                 other_writes: false,
             };
             Sequel::new(self.chooser(before, followed))
@@ -85,6 +91,19 @@ impl Session {
         sequel.is_none_or(|it| it.look_ahead(max_steps))
     }
 
+    /// Lets `look_ahead` go on from where it has stopped at its bound.
+    #[doc(hidden)]
+    pub fn continue_sequel(&mut self) {
+        if let Some(sequel) = &mut self.sequel {
+            sequel.go_on();
+        }
+    }
+
+    #[cfg(test)]
+    pub(crate) fn open_sequel(&self) -> Option<&Sequel> {
+        self.sequel.as_ref()
+    }
+
     /// Returns the steps that follow the actions of `follow_actions`, or `None` until `look_ahead`
     /// is done.
     #[doc(hidden)]
@@ -95,6 +114,12 @@ impl Session {
             step.evidence.take_if(|_| self.hides_rules());
         }
         Some(view)
+    }
+
+    /// Returns the numbers of the actions that the reader has done.
+    fn actions_by_hand(&self) -> Vec<usize> {
+        let count = self.timeline.world().current_scenario().actions.len();
+        Vec::from_iter((1..=count).filter(|number| self.timeline.is_by_hand(*number)))
     }
 
     fn has_open_questions(&self) -> bool {
@@ -119,10 +144,10 @@ impl Session {
 
     /// Begins to read the steps after this step of the simulator.
     fn steps_after(&mut self, from: u64, with_writes: bool) -> KnownSteps {
-        let count = self.timeline.world().current_scenario().actions.len();
         let followed = Followed {
-            actions: Vec::from_iter((1..=count).filter(|it| self.timeline.is_by_hand(*it))),
+            actions: self.actions_by_hand(),
             are_own: true,
+            by_hand: Vec::new(),
             other_writes: with_writes,
         };
         let chooser = self.chooser(from, followed);
@@ -146,9 +171,13 @@ impl Session {
                 known.with_writes == query.with_writes && (known.from..=read).contains(&shown);
             has_grown || !fits || read > known.from + MAX_KEPT
         });
+        let past_all = if query.forward { u32::MAX } else { 0 };
         self.step_search = Some(StepSearch {
             query,
-            beyond: self.timeline.cursor(),
+            beyond: StepId {
+                time: self.timeline.cursor(),
+                position: query.position.unwrap_or(past_all),
+            },
             best: None,
             found: None,
         });
@@ -162,7 +191,7 @@ impl Session {
             return true;
         };
         let is_done = match search.found {
-            Some(time) => self.go_towards(time, max_steps),
+            Some(found) => self.go_towards(found.time, max_steps),
             None => !self.continue_step_search(&mut search, max_steps),
         };
         self.step_search = Some(search);
@@ -174,27 +203,31 @@ impl Session {
         let StepQuery {
             forward,
             with_writes,
+            ..
         } = search.query;
         let mut known = match self.known_steps.take() {
             Some(known) => known,
             None => self.steps_after(self.timeline.world().steps(), with_writes),
         };
         let reaction = reaction_time(self.timeline.world());
-        let horizon = match forward {
-            true => self.search_end(search.beyond),
-            false => search.beyond,
+        let start = StepId {
+            time: self.timeline.time_of(known.from),
+            position: 0,
         };
-
-        let start = self.timeline.time_of(known.from);
-        let times = known.chooser.times();
-        let nearest = match forward {
-            true => times.filter(|it| *it > search.beyond).min(),
-            false => times.filter(|it| (start..search.beyond).contains(it)).max(),
+        let ids = known.chooser.ids();
+        let nearest = if forward {
+            ids.filter(|id| *id > search.beyond).min()
+        } else {
+            ids.filter(|id| (start..search.beyond).contains(id)).max()
         };
 
         // Later events can still move or replace the nearest step. So it is certain only after
         // reading on for one reaction time, or for `MAX_CONTEXT` simulator steps.
-        let decides = nearest.filter(|_| forward).unwrap_or(horizon);
+        let decides = match nearest {
+            _ if !forward => search.beyond.time,
+            Some(nearest) => nearest.time,
+            None => self.search_end(search.beyond.time),
+        };
         let read = known.chooser.world().steps();
         search
             .best
@@ -221,8 +254,8 @@ impl Session {
     #[doc(hidden)]
     #[must_use]
     pub fn found_step(&self) -> Option<StoryStepView> {
-        let time = self.step_search.as_ref()?.found?;
-        let mut step = self.known_steps.as_ref()?.chooser.step_at(time)?;
+        let id = self.step_search.as_ref()?.found?;
+        let mut step = self.known_steps.as_ref()?.chooser.step(id)?;
         step.evidence.take_if(|_| self.hides_rules());
         Some(step)
     }

@@ -72,8 +72,10 @@ impl Session {
             StoryStepView {
                 step: step.clone(),
                 time: time.map(|it| it.0),
+                position: 0,
                 evidence: shown.and_then(|it| evidence_at(start, it)),
                 event,
+                subject: None,
             }
         }));
 

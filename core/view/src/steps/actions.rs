@@ -1,12 +1,13 @@
-//! Writes the step of a walkthrough that shows an action itself. It says what has changed, and
-//! never what will follow.
+//! Makes the note that shows an action itself. It says what has changed, and never what will
+//! follow.
 //!
-//! The texts are chosen by the action's events, because a recording has the same events without
+//! The facts are chosen by the action's events, because a recording has the same events without
 //! actions.
 
 use super::Moment;
+use super::fact::{Entries, Fact};
 use super::note::{Note, Rank};
-use crate::explain::{actions, ends_at, entries, explain, list, weight};
+use crate::explain::{actions, weight};
 use crate::model::Weight;
 use crate::recovery;
 use flotilla_replica::RoleKind;
@@ -59,150 +60,101 @@ pub(super) fn note(moment: &Moment, action: &Action) -> Note {
     // sorts first) to the reactions of single servers.
     let events = moment.step.events.iter().enumerate();
     let own = events
-        .filter(|(_, it)| tells_it(it))
-        .min_by_key(|(_, it)| it.place != Place::World);
+        .filter(|(_, event)| tells_it(event))
+        .min_by_key(|(_, event)| event.place != Place::World);
 
-    let note = match own {
+    let mut note = match own {
         Some((place, event)) => of_event(moment, event).at(Some(place)),
-        None => Note::of(&actions::explain(action)),
+        None => Note::new(Fact::Acts(action.clone().into())),
     };
-    let note = match actions::place_and_marker(action).0 {
-        place @ (Place::Node(_) | Place::Client(_)) => note.mark(place),
-        Place::World | Place::Model => note,
-    };
-    match note.text.is_empty() {
-        true => note.and("The next steps show what comes of it."),
-        false => note,
+    if note.details.is_empty() && note.headline.words().text.is_empty() {
+        note = note.and(Fact::Rule("The next steps show what comes of it"));
     }
-    .ranked(Rank::Action)
+    note.ranked(Rank::Action)
 }
 
-/// Describes any event. Where its usual explanation has no reason, it says what the event means for
-/// Raft.
+/// Describes any event. Crashes, starts and ordered timeouts also get the server's state.
 pub(super) fn of_event(moment: &Moment, event: &SimEvent) -> Note {
-    let words = explain(event);
-    let note = Note::of(&words);
-    match (&event.kind, event.place) {
-        (SimEventKind::ActionRefused { .. }, _) => Note::new("Nothing changes", words.caption),
-        // Restarting a server that has stopped itself crashes it first, in the same step. So if the
-        // server runs now, describe its start instead.
-        (SimEventKind::Crashed { .. }, Place::Node(node)) => {
-            start(moment, node).unwrap_or_else(|| crash(moment, node))
-        }
-        (
-            SimEventKind::Started { .. } | SimEventKind::Replica(Event::Recovery(_)),
-            Place::Node(node),
-        ) => start(moment, node).unwrap_or(note),
-        (
-            SimEventKind::TimeoutOrdered {
-                waits: Some(Duration::ZERO),
-                ..
-            },
-            Place::Node(node),
-        ) => note.and(campaign(moment, node).unwrap_or_default()),
-        (SimEventKind::NetworkCut { cuts }, _) => {
-            let text =
-                "Messages on a cut link are lost. No server is told: it only notices silence.";
-            let note = Note::new(words.caption.trim_end_matches('.'), text);
-            match cuts[..] {
-                [(from, to)] => note.plural(format!("{from} → {to}"), "are cut", text),
-                _ => note,
+    let Place::Node(server) = event.place else {
+        return Note::of_event(event);
+    };
+    match &event.kind {
+        // Restarting a server that has stopped itself crashes it first, in the same step. So
+        // describe how its start has ended instead.
+        SimEventKind::Crashed { .. } => match (start(moment, server), failed_start(moment)) {
+            (Some(start), _) => Note::new(start),
+            (None, Some(failure)) => Note::of_event(failure),
+            (None, None) => Note::new(crash(moment, server)),
+        },
+        SimEventKind::Started { .. } | SimEventKind::Replica(Event::Recovery(_)) => {
+            match start(moment, server) {
+                Some(start) => Note::new(start),
+                None => Note::of_event(failed_start(moment).unwrap_or(event)),
             }
         }
-        (SimEventKind::NetworkMended { from, to }, _) => {
-            let link = format!("{from} → {to}");
-            note.and(HEALED).plural(link, "are healed", HEALED)
-        }
-        (SimEventKind::NetworkHealed { cuts: 1.. }, _) => Note::new(note.title, HEALED),
-        (SimEventKind::Replica(Event::SnapshotTaken { covers, .. }), node) => {
-            let purpose = "Once that is stored, the log no longer needs the entries up to there.";
-            let text = format!("It saves its cache as of entry {}. {purpose}", covers.index);
-            let of_all = "Each saves its cache, so that its log can drop old entries.";
-            Note::new(format!("{node} takes a snapshot"), text)
-                .plural(node, "take snapshots", of_all)
-                .mark_entry(covers.index)
-        }
-        (kind, _) => note.and(meaning(kind)),
-    }
-}
-
-const HEALED: &str = "Messages arrive again. Those that were lost stay lost.";
-
-fn meaning(kind: &SimEventKind) -> &'static str {
-    match kind {
-        SimEventKind::ClockDrifts { .. } | SimEventKind::ClockSet { .. } => {
-            "Timers and leases use this clock, but the order of the log doesn't."
-        }
-        SimEventKind::DiskSlowed { .. }
-        | SimEventKind::DiskLimited { .. }
-        | SimEventKind::DiskHangs
-        | SimEventKind::DiskResumed { .. } => {
-            "A server confirms an entry or a vote only when its disk has stored it."
-        }
-        SimEventKind::BitFlipped { .. }
-        | SimEventKind::FileTorn { .. }
-        | SimEventKind::FileRemoved { .. }
-        | SimEventKind::DiskWiped { .. } => "The server notices only when it reads its disk.",
-        SimEventKind::DiskResized { .. } | SimEventKind::SyncsWillFail { .. } => {
-            "A server stops when a write to its disk fails."
-        }
-        SimEventKind::MessageLost { .. } | SimEventKind::MessageDelayed { .. } => {
-            "Raft expects that, and repeats what gets no answer."
-        }
-        SimEventKind::MessageDuplicated { .. } => "Raft expects that any message may arrive twice.",
-        SimEventKind::Resumed { .. } => "It knows nothing of what has happened meanwhile.",
-        _ => "",
+        SimEventKind::TimeoutOrdered {
+            waits: Some(Duration::ZERO),
+            ..
+        } => Note::of_event(event).and_all(campaign(moment, server)),
+        _ => Note::of_event(event),
     }
 }
 
 /// Says what a server does that has just been made to time out.
-fn campaign(moment: &Moment, node: NodeId) -> Option<String> {
-    let term = moment.replica(node)?.term();
-    match moment.role(node)? {
-        RoleKind::PreCandidate => Some("It asks the others whether they would vote for it.".into()),
-        RoleKind::Candidate => Some(format!(
-            "It moves to term {term}, votes for itself, and asks for votes."
-        )),
-        _ => None,
+fn campaign(moment: &Moment, server: NodeId) -> Option<Fact> {
+    let is_pre_vote = match moment.role(server)? {
+        RoleKind::PreCandidate => true,
+        RoleKind::Candidate => false,
+        RoleKind::Follower | RoleKind::Leader => return None,
+    };
+    Some(Fact::Campaigns {
+        server,
+        term: moment.replica(server)?.term(),
+        is_pre_vote,
+    })
+}
+
+fn crash(moment: &Moment, server: NodeId) -> Fact {
+    let before = moment.before(server);
+    let unstored = before.map(|before| Entries {
+        first: before.stored.next(),
+        last: before.last.index,
+    });
+    Fact::Crashes {
+        server,
+        was_leader: before.is_some_and(|before| before.role == RoleKind::Leader),
+        unstored: unstored.filter(|entries| entries.first <= entries.last),
     }
 }
 
-fn crash(moment: &Moment, node: NodeId) -> Note {
-    let others = match moment.before(node).map(|it| it.role) {
-        Some(RoleKind::Leader) => " The others are not told: they only miss its heartbeats.",
-        _ => "",
-    };
-    let unstored = match moment.before(node).filter(|it| it.stored < it.last) {
-        Some(it) => format!(
-            " It had not finished storing {}.",
-            entries(it.stored.next(), it.last)
-        ),
-        None => String::new(),
-    };
-    let text = format!("It loses its cache, and keeps only what is on its disk.{unstored}{others}");
-    let of_all = "They lose their caches, and keep only what their disks have stored.";
-    Note::new(format!("{node} crashes"), text).plural(node, "crash", of_all)
+/// Describes what a server has found on its disk. Returns `None` if it has not started.
+fn start(moment: &Moment, server: NodeId) -> Option<Fact> {
+    let raft = moment.replica(server)?.raft();
+    let last = raft.log().last().index;
+    let finding = recovery::key_event(moment.step);
+    Some(
+        match finding.filter(|event| event.place == Place::Node(server)) {
+            Some(finding) => Fact::Recovers {
+                server,
+                finding: finding.clone().into(),
+                last,
+                is_vote_on_hold: raft.is_vote_on_hold(),
+            },
+            None => Fact::Restarts {
+                server,
+                term: raft.term(),
+                last,
+            },
+        },
+    )
 }
 
-/// Describes what a server has found on its disk. Returns `None` if it has not started.
-fn start(moment: &Moment, node: NodeId) -> Option<Note> {
-    let raft = moment.replica(node)?.raft();
-    let last = raft.log().last().index;
-    let title = format!("{node} restarts, and reads its disk");
-
-    let Some(finding) = recovery::key_event(moment.step) else {
-        let text = format!(
-            "It finds term {}, and a log that {}. It starts as a follower, and rebuilds its \
-             cache from what it knows to be committed.",
-            raft.term(),
-            ends_at(last)
-        );
-        let of_all = "Each finds its term and its log there, and starts as a follower.";
-        let note = Note::new(title, text).mark_entry(last);
-        return Some(note.plural(node, "restart, and read their disks", of_all));
-    };
-    let log = format!("its log {}", ends_at(last));
-    let vote = raft.is_vote_on_hold().then(|| "its vote is on hold".into());
-    let now = list([log].into_iter().chain(vote));
-    Some(Note::new(title, explain(finding).caption).and(format_args!("Now {now}.")))
+/// Finds the event that says why a server doesn't run after its start.
+fn failed_start<'a>(moment: &Moment<'a>) -> Option<&'a SimEvent> {
+    moment.step.events.iter().find(|event| {
+        matches!(
+            event.kind,
+            SimEventKind::StartFailed { .. } | SimEventKind::Stopped { .. }
+        )
+    })
 }

@@ -1,40 +1,56 @@
-//! Turns notes, which each describe one event, into the steps of a walkthrough. A moment has at
-//! most one step, consecutive similar notes share one, and a repetition is only counted. A moment
-//! is one step of the simulator.
+//! Turns notes, which each describe one event, into the steps of a walkthrough. The notes of one
+//! moment are joined, consecutive similar notes share a step, and a repetition is only counted. A
+//! moment is one step of the simulator.
 
+use super::fact::{Claim, Fact};
 use super::note::{Note, Rank};
-use super::{Moment, reaction_time};
+use super::words::{Words, paragraph};
+use super::{Moment, events, reaction_time};
 use crate::explain::list;
-use crate::model::{EventView, Evidence, StoryStepView};
+use crate::model::{EventView, Evidence, StepSubject, StoryStepView};
 use crate::session::{evidence_at, views};
+use core::cmp::Reverse;
 use flotilla_sim::StoryStep;
 use flotilla_types::{Duration, Instant};
 
-/// How long a subject is remembered, in multiples of `reaction_time`. After that, it counts as new
+/// How long a topic is remembered, in multiples of `reaction_time`. After that, it counts as new
 /// again.
 const REMEMBERED_FOR: u64 = 4;
+/// How many repetitions of a step are kept. Two make it "again and again", and a third stands in
+/// for one that becomes a step after all.
+const KEPT_REPETITIONS: usize = 3;
 
-/// A step, and the moment that shows it.
+/// Identifies a step by its moment, and by its position among the steps of that moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct StepId {
+    pub time: Instant,
+    pub position: u32,
+}
+
+/// A step of a walkthrough.
 #[derive(Clone, Debug)]
 pub(super) struct Chosen {
+    pub id: StepId,
     pub note: Note,
-    pub time: Instant,
+    /// The headlines of the earlier, similar notes that share this step.
+    similar: Vec<Claim>,
+    /// The first later occurrences of the headline.
+    repetitions: Vec<Claim>,
     event: Option<EventView>,
     evidence: Option<Evidence>,
-    repetitions: u64,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct StepList {
-    /// The steps, in the order of their times.
+    /// The steps, in the order of their ids.
     steps: Vec<Chosen>,
     told: Vec<Told>,
 }
 
-/// A subject that has its step already.
+/// A topic that has its step already.
 #[derive(Debug)]
 struct Told {
-    subject: String,
+    topic: String,
     first: Instant,
     last: Instant,
     /// Its latest repetition.
@@ -50,14 +66,21 @@ impl StepList {
         self.told.clear();
     }
 
-    /// Drops the steps so far, but still recognizes repetitions of their subjects.
+    /// Drops the steps so far, but still recognizes repetitions of their topics.
     pub fn clear(&mut self) {
         self.steps.clear();
     }
 
-    /// Adds the notes of one moment.
+    /// Adds the notes of one moment. Those that stand alone follow the step that joins the others.
     pub fn add(&mut self, moment: &Moment, notes: Vec<Note>) {
-        let Some(note) = joined(notes) else { return };
+        let (alone, others): (Vec<_>, Vec<_>) =
+            notes.into_iter().partition(|note| note.stands_alone);
+        for note in joined(others).into_iter().chain(alone) {
+            self.add_step(moment, note);
+        }
+    }
+
+    fn add_step(&mut self, moment: &Moment, note: Note) {
         let is_usual = note.rank <= Rank::Usual;
         if is_usual && self.count_repetition(moment, &note) {
             return;
@@ -73,28 +96,26 @@ impl StepList {
             .and_then(|event| evidence_at(moment.earlier.clone(), event));
 
         let raft = &moment.world.current_scenario().server.raft;
-        let last = self.steps.last();
-        let recent = last.filter(|it| step.time.since(it.time) < raft.election_timeout_min);
-        if let Some(shared) = recent.and_then(|it| shared(&it.note, &step.note)) {
-            if let Some(event) = &mut step.event {
-                event.caption = format!("{}.", shared.title);
-            }
-            step.note = shared;
-            self.steps.pop();
+        let is_similar = |last: &mut Chosen| {
+            step.id.time.since(last.id.time) < raft.election_timeout_min && step.resembles(last)
+        };
+        if let Some(last) = self.steps.pop_if(is_similar) {
+            step.absorb(last);
         }
+        step.id = StepId::after(&self.steps, step.id.time);
         self.steps.push(step);
     }
 
-    /// Counts a note that repeats a recent subject. Returns false if the subject is new, and
-    /// remembers it.
+    /// Counts a note that repeats a recent topic. Returns false if the topic is new, and remembers
+    /// it.
     fn count_repetition(&mut self, moment: &Moment, note: &Note) -> bool {
         let now = moment.step.time;
         let remembered = Duration(REMEMBERED_FOR * reaction_time(moment.world).0);
-        self.told.retain(|it| now.since(it.last) < remembered);
+        self.told.retain(|told| now.since(told.last) < remembered);
 
-        let Some(told) = self.told.iter_mut().find(|it| it.subject == note.subject) else {
+        let Some(told) = self.told.iter_mut().find(|told| told.topic == note.topic) else {
             self.told.push(Told {
-                subject: note.subject.clone(),
+                topic: note.topic.clone(),
                 first: now,
                 last: now,
                 repetition: None,
@@ -109,120 +130,225 @@ impl StepList {
         if now.since(told.first) < raft.heartbeat_interval {
             return true;
         }
-        told.repetition = Some(Chosen::new(moment, note.clone()));
-        if let Some(step) = step_of(&mut self.steps, told) {
-            step.repetitions += 1;
+
+        let repetition = Chosen::new(moment, note.clone());
+        if let Some(step) = step_of(&mut self.steps, told)
+            && step.repetitions.len() < KEPT_REPETITIONS
+        {
+            step.repetitions.push(repetition.headline());
         }
+        told.repetition = Some(repetition);
         true
     }
 
-    /// Turns a counted repetition into a step after all, if `news`, a new note that marks the same
+    /// Turns a counted repetition into a step after all, if `news`, a new note about the same
     /// server or entry, follows it at once. So an election that succeeds at the second attempt
     /// shows that attempt.
     fn restore_repetitions(&mut self, moment: &Moment, news: &Note) {
-        let Some(last) = self.steps.last().map(|it| it.time) else {
+        let Some(last) = self.steps.last().map(|step| step.id.time) else {
             return;
         };
         let raft = &moment.world.current_scenario().server.raft;
-        let leads_to_it = |it: &mut Chosen| {
-            it.time > last
-                && moment.step.time.since(it.time) < raft.heartbeat_interval
-                && it.note.marks.iter().any(|mark| news.marks.contains(mark))
+        let concerned = StepSubject::of([&news.headline]).marks();
+        let leads_to_it = |repetition: &mut Chosen| {
+            let marks = StepSubject::of([&repetition.note.headline]).marks();
+            repetition.id.time > last
+                && moment.step.time.since(repetition.id.time) < raft.heartbeat_interval
+                && marks.iter().any(|mark| concerned.contains(mark))
         };
 
         for told in &mut self.told {
-            let Some(repetition) = told.repetition.take_if(leads_to_it) else {
+            let Some(mut repetition) = told.repetition.take_if(leads_to_it) else {
                 continue;
             };
+            let time = repetition.id.time;
             if let Some(step) = step_of(&mut self.steps, told) {
-                step.repetitions = step.repetitions.saturating_sub(1);
+                step.repetitions.retain(|claim| claim.time != time);
             }
-            told.first = repetition.time;
-            let place = self.steps.partition_point(|it| it.time < repetition.time);
+            told.first = time;
+
+            let place = self.steps.partition_point(|step| step.id.time <= time);
+            repetition.id = StepId::after(&self.steps[..place], time);
             self.steps.insert(place, repetition);
         }
     }
 }
 
-/// Finds the step that first showed a subject, unless that was dropped. It may be later than
-/// `told.first`, because a shared step has the time of its last note.
-fn step_of<'a>(steps: &'a mut [Chosen], told: &Told) -> Option<&'a mut Chosen> {
-    let step = steps.get_mut(steps.partition_point(|it| it.time < told.first))?;
-    (step.note.rank <= Rank::Usual).then_some(step)
+impl StepId {
+    /// Returns the id of a step at `time` that follows `steps`.
+    pub(super) fn after(steps: &[Chosen], time: Instant) -> StepId {
+        let position = match steps.last() {
+            Some(last) if last.id.time == time => last.id.position + 1,
+            _ => 0,
+        };
+        StepId { time, position }
+    }
 }
 
-/// Joins the notes of one moment. The highest in rank keeps its text, and other important ones add
-/// their titles.
-fn joined(mut notes: Vec<Note>) -> Option<Note> {
-    notes.sort_by_key(|it| core::cmp::Reverse(it.rank));
-    notes.into_iter().reduce(|mut first, other| {
-        if other.rank <= Rank::Usual || other.title == first.title {
-            return first;
-        }
-        first.plural = None;
-        first.may_end |= other.may_end;
-        let named = first.and(format_args!("{}.", other.title));
-        named.mark_all(other.marks)
+/// Finds the step that first showed a topic, unless that was dropped. It may be later than
+/// `told.first`, because a shared step has the time of its last note.
+fn step_of<'a>(steps: &'a mut [Chosen], told: &Told) -> Option<&'a mut Chosen> {
+    let from = steps.partition_point(|step| step.id.time < told.first);
+    steps[from..].iter_mut().find(|step| {
+        let is_shared = step.similar.iter().any(|claim| claim.time == told.first);
+        is_shared || step.note.topic == told.topic
     })
 }
 
-/// Returns one note for two that are alike.
-fn shared(earlier: &Note, later: &Note) -> Option<Note> {
-    let first = earlier.plural.as_ref()?;
-    let mut plural = later.plural.clone()?;
-    let is_alike = first.verb == plural.verb && earlier.rank == later.rank;
-    if !is_alike || plural.actors.iter().any(|it| first.actors.contains(it)) {
-        return None;
-    }
-    plural.actors.extend_from_slice(&first.actors);
-    plural.actors.sort();
-
-    let note = Note {
-        title: format!("{} {}", list(&plural.actors), plural.verb),
-        text: plural.text.clone(),
-        plural: Some(plural),
-        ..later.clone()
-    };
-    Some(note.mark_all(&earlier.marks))
+/// Joins the notes of one moment. The highest in rank keeps its text, and mentions the other
+/// important ones. What an injected bug does is always important, because it breaks the rule that
+/// the step teaches.
+fn joined(mut notes: Vec<Note>) -> Option<Note> {
+    notes.sort_by_key(|note| Reverse(note.rank));
+    notes.into_iter().reduce(|mut first, other| {
+        if other.headline == first.headline {
+            return first;
+        }
+        if events::is_deviation(&other.headline) && first.rank != Rank::Action {
+            first.details.push(other.headline);
+        } else if other.rank > Rank::Usual {
+            first.may_end |= other.may_end;
+            first.mentions.push(other.headline);
+        }
+        first
+    })
 }
 
 impl Chosen {
     fn new(moment: &Moment, note: Note) -> Chosen {
         // A note without an event takes the moment's first one, for the panel Why? to explain.
         let mut event = views(moment.step).nth(note.event.unwrap_or(0));
-        if let Some(event) = event.as_mut().filter(|_| note.event.is_none()) {
-            event.caption = format!("{}.", note.title);
+        if note.event.is_none()
+            && let Some(event) = &mut event
+        {
+            event.caption = format!("{}.", note.headline.words().title);
         }
         Chosen {
             event,
-            ..Chosen::without_event(note, moment.step.time)
+            ..Chosen::without_event(note, StepId::after(&[], moment.step.time))
         }
     }
 
-    pub fn without_event(note: Note, time: Instant) -> Chosen {
+    pub fn without_event(note: Note, id: StepId) -> Chosen {
         Chosen {
+            id,
             note,
-            time,
+            similar: Vec::new(),
+            repetitions: Vec::new(),
             event: None,
             evidence: None,
-            repetitions: 0,
         }
     }
 
-    pub fn view(&self) -> StoryStepView {
-        let note = self.note.clone().and(match self.repetitions {
+    fn headline(&self) -> Claim {
+        Claim {
+            time: self.id.time,
+            fact: self.note.headline.clone(),
+        }
+    }
+
+    fn headlines(&self) -> impl Iterator<Item = &Fact> {
+        let similar = self.similar.iter().map(|claim| &claim.fact);
+        similar.chain([&self.note.headline])
+    }
+
+    /// Tells whether other actors have done the same in an earlier step, so that one step can tell
+    /// of all.
+    fn resembles(&self, earlier: &Chosen) -> bool {
+        let Some(own) = self.note.headline.plural() else {
+            return false;
+        };
+        let is_alike = |fact: &Fact| {
+            fact.plural()
+                .is_some_and(|other| other.verb == own.verb && other.actor != own.actor)
+        };
+        let says_more = |step: &Chosen| {
+            !step.note.mentions.is_empty() || step.note.details.iter().any(events::is_deviation)
+        };
+        self.note.rank == earlier.note.rank
+            && !says_more(self)
+            && !says_more(earlier)
+            && earlier.headlines().all(is_alike)
+    }
+
+    fn absorb(&mut self, earlier: Chosen) {
+        let headline = earlier.headline();
+        self.similar = earlier.similar;
+        self.similar.push(headline);
+
+        let title = self.words().title;
+        if let Some(event) = &mut self.event {
+            event.caption = format!("{title}.");
+        }
+    }
+
+    /// Renders the headline, in the plural if the step is shared.
+    fn words(&self) -> Words {
+        match self.note.headline.plural() {
+            Some(plural) if !self.similar.is_empty() => {
+                let plurals = self.headlines().filter_map(Fact::plural);
+                let mut actors = Vec::from_iter(plurals.map(|plural| plural.actor));
+                actors.sort();
+                Words::new(format!("{} {}", list(actors), plural.verb), plural.text)
+            }
+            _ => self.note.headline.words(),
+        }
+    }
+
+    /// Returns everything that the step says, each fact with its moment.
+    #[cfg(test)]
+    pub fn claims(&self) -> Vec<Claim> {
+        let note = &self.note;
+        let own = [&note.headline].into_iter().chain(&note.mentions);
+        let own = own.chain(&note.details).map(|fact| Claim {
+            time: self.id.time,
+            fact: fact.clone(),
+        });
+        let others = self.similar.iter().chain(&self.repetitions).cloned();
+        own.chain(others).collect()
+    }
+
+    /// Renders the step. `ending` are the facts about the final state, if they have its moment.
+    pub fn view(&self, ending: &[Fact]) -> StoryStepView {
+        let Note {
+            details, mentions, ..
+        } = &self.note;
+        let Words { title, text } = self.words();
+        let repeats = match self.repetitions.len() {
             0 => "",
             1 => "This happens again later.",
             _ => "This happens again and again.",
-        });
-        let at = self.time.since(Instant::ZERO);
-        let mut step = StoryStep::at_moment(at, &note.title, &note.text);
-        step.mark = note.marks;
+        };
+
+        let mut sentences = vec![text];
+        sentences.extend(details.iter().map(Fact::sentences));
+        sentences.extend(mentions.iter().map(Fact::mention));
+        sentences.push(repeats.into());
+        sentences.extend(ending.iter().map(Fact::sentences));
+
+        let at = self.id.time.since(Instant::ZERO);
+        let mut step = StoryStep::at_moment(at, &title, &paragraph(sentences));
+        let subject = StepSubject::of(
+            self.headlines()
+                .chain(mentions)
+                .chain(details)
+                .chain(ending),
+        );
+
+        // Only the headlines' servers and clients get a ring, but all named entries are marked.
+        let marked = StepSubject {
+            entries: subject.entries.clone(),
+            ..StepSubject::of(self.headlines().chain(mentions))
+        };
+        step.mark = marked.marks();
+
         StoryStepView {
             step,
-            time: Some(self.time.0),
+            time: Some(self.id.time.0),
+            position: self.id.position,
             event: self.event.clone(),
             evidence: self.evidence.clone(),
+            subject: Some(subject),
         }
     }
 }

@@ -1,9 +1,10 @@
 //! Builds a walkthrough of any run: it chooses the steps to explain to the reader, by one rule.
 //!
-//! A step is something that a calm cluster doesn't do (`events.rs`, `actions.rs`), or a stage of a
-//! request that is followed (`requests.rs`). Each gives a [`Note`], and `list.rs` merges the notes
-//! of one moment, similar notes and repetitions. The [`Chooser`] does that on a copy of the run, so
-//! looking ahead changes no history.
+//! A step is something that a calm cluster doesn't do (`events.rs`, `actions.rs`), or a stage of
+//! something that an action has touched: a request (`requests.rs`), a message (`messages.rs`) or a
+//! key (`keys.rs`). Each gives a [`Note`] of typed [`Fact`]s, from which `words/` renders the text.
+//! `list.rs` merges the notes of one moment, similar notes and repetitions. The [`Chooser`] does
+//! all that on a copy of the run, so looking ahead changes no history.
 //!
 //! Two modules use the chosen steps. `sequel.rs` lists those that follow an action, and its outcome
 //! (`ending.rs`). `session/steps.rs` goes to the next or previous step.
@@ -11,26 +12,39 @@
 //! The simulator also calls the handling of one input a step. Here, that is a [`Moment`].
 
 mod actions;
+mod caches;
 mod ending;
 mod events;
+mod fact;
+mod keys;
 mod list;
+mod messages;
+mod moment;
 mod note;
+mod open_requests;
 mod requests;
 mod sequel;
+mod subject;
 #[cfg(test)]
 mod tests;
+mod words;
 
+pub use fact::Fact;
+pub(crate) use list::StepId;
+pub(crate) use open_requests::OpenRequests;
 pub(crate) use sequel::Sequel;
 
 use crate::causes::RunObserver;
-use crate::explain::sentence;
 use crate::model::StoryStepView;
+use fact::Interest;
 use flotilla_check::Checker;
-use flotilla_replica::{Replica, RoleKind};
-use flotilla_sim::internal::{Action, Cause, Observer, Replay, Step};
-use flotilla_sim::{Node, World};
-use flotilla_types::{Duration, Index, Instant, NodeId};
+use flotilla_sim::World;
+use flotilla_sim::internal::{Action, Observer, Replay};
+use flotilla_types::{Duration, Instant};
+use keys::WatchedKeys;
 use list::{Chosen, StepList};
+use messages::WatchedMessages;
+use moment::{Before, Moment};
 use note::{Note, Rank};
 use requests::Request;
 
@@ -46,68 +60,17 @@ pub(crate) fn reaction_time(world: &World) -> Duration {
     Duration(3 * world.current_scenario().server.raft.election_timeout_max.0)
 }
 
-/// Which requests get steps.
+/// Which requests and keys get steps.
 #[derive(Clone, Debug)]
 pub(crate) struct Followed {
     /// The numbers of actions in the scenario, from 1.
     pub actions: Vec<usize>,
     /// Whether the reader did these, and is addressed as "you".
     pub are_own: bool,
+    /// The numbers of all actions that the reader did. Their keys are watched too.
+    pub by_hand: Vec<usize>,
     /// Whether other clients' writes are followed too, one at a time.
     pub other_writes: bool,
-}
-
-/// One step of the simulator, with the state after it.
-struct Moment<'a> {
-    step: &'a Step,
-    world: &'a World,
-    observer: &'a RunObserver,
-    before: &'a [Option<Before>],
-    /// A state shortly before the step.
-    earlier: &'a World,
-}
-
-/// What a running server was before a moment. Events say only what it has become.
-#[derive(Clone, Copy, Debug)]
-struct Before {
-    role: RoleKind,
-    last: Index,
-    stored: Index,
-}
-
-impl Before {
-    fn of(node: &Node) -> Option<Before> {
-        let raft = node.replica()?.raft();
-        Some(Before {
-            role: RoleKind::of(raft.role()),
-            last: raft.log().last().index,
-            stored: raft.durable_last(),
-        })
-    }
-}
-
-impl Moment<'_> {
-    fn before(&self, node: NodeId) -> Option<Before> {
-        *self.before.get(node.0 as usize - 1)?
-    }
-
-    /// Returns a server's replica. Returns `None` for a server that is down, or that a recording
-    /// only names.
-    fn replica(&self, node: NodeId) -> Option<&Replica> {
-        let mut nodes = self.world.nodes().iter();
-        nodes.find(|it| it.id() == node)?.replica()
-    }
-
-    fn role(&self, node: NodeId) -> Option<RoleKind> {
-        Some(RoleKind::of(self.replica(node)?.raft().role()))
-    }
-
-    fn action(&self) -> Option<&Action> {
-        match &self.step.cause {
-            Cause::Action(action) => Some(action),
-            _ => None,
-        }
-    }
 }
 
 /// Reads a copy of the run, moment by moment, and collects its steps.
@@ -116,23 +79,39 @@ pub(crate) struct Chooser {
     replay: Replay<RunObserver>,
     checker: Checker,
     earlier: World,
+    earlier_requests: OpenRequests,
     followed: Followed,
-    requests: Vec<Request>,
+    threads: Threads,
     steps: StepList,
     other_write: Option<Request>,
     /// The stages of other clients' writes. They count only where nothing else happens.
     other_steps: StepList,
 }
 
+/// What actions have touched. Each is followed until its fate is known.
+#[derive(Debug)]
+struct Threads {
+    requests: Vec<Request>,
+    messages: WatchedMessages,
+    keys: WatchedKeys,
+}
+
 impl Chooser {
     /// Begins where `replay` stands. `checker` has seen the run up to there.
     pub fn new(replay: Replay<RunObserver>, checker: Checker, followed: Followed) -> Chooser {
+        let writers = followed.actions.iter().chain(&followed.by_hand);
+        let threads = Threads {
+            requests: Vec::new(),
+            messages: WatchedMessages::of_delayed(replay.world(), replay.observer()),
+            keys: WatchedKeys::of_actions(replay.world(), writers),
+        };
         Chooser {
             earlier: replay.world().clone(),
+            earlier_requests: replay.observer().open_requests.clone(),
             replay,
             checker,
             followed,
-            requests: Vec::new(),
+            threads,
             steps: StepList::default(),
             other_write: None,
             other_steps: StepList::default(),
@@ -146,8 +125,10 @@ impl Chooser {
 
     /// Reads the next moment. Returns false if none comes until `until`.
     pub fn read(&mut self, until: Instant) -> bool {
-        if self.world().steps() >= self.earlier.steps() + COPY_EVERY {
+        // An action can destroy what its step must name, such as a message or a server's log.
+        if self.is_action_due() || self.world().steps() >= self.earlier.steps() + COPY_EVERY {
             self.earlier = self.world().clone();
+            self.earlier_requests = self.replay.observer().open_requests.clone();
         }
         let before = Vec::from_iter(self.world().nodes().iter().map(Before::of));
         let Some(step) = self.replay.next_until(until) else {
@@ -159,75 +140,123 @@ impl Chooser {
             observer: self.replay.observer(),
             before: &before,
             earlier: &self.earlier,
+            open_requests: &self.earlier_requests,
         };
 
         let mut notes = failed_checks(&mut self.checker, &moment);
-        if let Some(action) = moment.action() {
-            let number = moment.world.actions_done();
-            let is_followed = self.followed.actions.contains(&number);
-            let request = Request::of_action(&moment, action, self.followed.are_own);
-            if let Some(request) = request.filter(|_| is_followed) {
-                self.requests.push(request);
-            } else if is_followed || !actions::is_traffic(action) {
-                // After a fault or a repair, a repeated event may have another outcome, so it gets
-                // a step again.
-                self.steps.forget_repetitions();
-                notes.push(actions::note(&moment, action));
-            }
+        if let Some(action) = moment.action()
+            && let Some(note) = self.threads.on_action(&moment, action, &self.followed)
+        {
+            // After a fault or a repair, a repeated event may have another outcome, so it gets a
+            // step again.
+            self.steps.forget_repetitions();
+            notes.push(note);
         }
         notes.extend(events::notes(&moment));
-
-        if self.requests.len() > MAX_REQUESTS {
-            self.requests.remove(0);
-        }
-        for request in &mut self.requests {
-            notes.extend(request.follow(&moment));
-        }
-        self.requests.retain(|it| !it.is_over());
+        self.threads.follow(&moment, &mut notes);
         self.steps.add(&moment, notes);
 
-        if self.followed.other_writes && self.other_write.is_none() && self.requests.is_empty() {
+        let is_idle = self.other_write.is_none() && self.threads.requests.is_empty();
+        if self.followed.other_writes && is_idle {
             self.other_write = Request::of_any_write(&moment);
         }
         if let Some(write) = &mut self.other_write {
             self.other_steps.add(&moment, write.follow(&moment));
         }
-        self.other_write.take_if(|it| it.is_over());
+        self.other_write
+            .take_if(|write| write.is_over(moment.world));
         true
     }
 
-    /// Returns the times of all steps so far, in no order. Those within a [`reaction_time`] of the
+    /// Tells whether the next moment may be that of an action.
+    fn is_action_due(&self) -> bool {
+        let world = self.world();
+        let next = world.current_scenario().actions.get(world.actions_done());
+        next.is_some_and(|timed| Some(timed.at) <= world.next_time())
+    }
+
+    /// Returns the ids of all steps so far, in no order. Those within a [`reaction_time`] of the
     /// last moment read may still change.
-    pub fn times(&self) -> impl Iterator<Item = Instant> {
+    pub fn ids(&self) -> impl Iterator<Item = StepId> {
         let steps = self.steps.all();
         let reaction = reaction_time(self.world());
 
         // Leave out a write's stage between two steps that are close together, because it would
         // interrupt what those explain.
         let is_calm = move |write: &&Chosen| {
-            let (earlier, later) = steps.split_at(steps.partition_point(|it| it.time < write.time));
+            let (earlier, later) = steps.split_at(steps.partition_point(|step| step.id < write.id));
             let around = earlier.last().zip(later.first());
-            around.is_none_or(|(last, next)| next.time.since(last.time) > reaction)
+            around.is_none_or(|(last, next)| next.id.time.since(last.id.time) > reaction)
         };
-        let writes = self.other_steps.all();
-        let all = steps.iter().chain(writes.iter().filter(is_calm));
-        all.map(|it| it.time)
+        let writes = self.other_steps.all().iter().filter(is_calm);
+        steps.iter().chain(writes).map(|step| step.id)
     }
 
-    pub fn step_at(&self, time: Instant) -> Option<StoryStepView> {
+    pub fn step(&self, id: StepId) -> Option<StoryStepView> {
         let mut all = self.steps.all().iter().chain(self.other_steps.all());
-        all.find(|it| it.time == time).map(Chosen::view)
+        Some(all.find(|step| step.id == id)?.view(&[]))
+    }
+}
+
+impl Threads {
+    /// Begins to follow what an action touches. Returns the note for the action itself, unless it
+    /// is a request, or belongs to the usual traffic.
+    fn on_action(&mut self, moment: &Moment, action: &Action, followed: &Followed) -> Option<Note> {
+        let is_followed = followed.actions.contains(&moment.world.actions_done());
+        let interest = if followed.are_own {
+            Interest::Own
+        } else {
+            Interest::Example
+        };
+        if is_followed && let Some(request) = Request::of_action(moment, action, interest) {
+            self.add_request(request);
+            return None;
+        }
+        if !is_followed && actions::is_traffic(action) {
+            return None;
+        }
+
+        let message = self.messages.on_action(moment);
+        let note = actions::note(moment, action).and_all(message.and_then(messages::introduction));
+        if !self.requests.iter().any(Request::is_open_write)
+            && let Some(write) = Request::adopt(moment, message)
+        {
+            self.add_request(write);
+        }
+        let write = self.requests.iter().find(|request| request.is_open_write());
+        Some(note.and_all(write.and_then(|write| write.openness(moment.world))))
+    }
+
+    fn add_request(&mut self, request: Request) {
+        if self.requests.len() == MAX_REQUESTS {
+            self.requests.remove(0);
+        }
+        self.requests.push(request);
+    }
+
+    /// Adds a note for each stage that something reaches at this moment.
+    fn follow(&mut self, moment: &Moment, notes: &mut Vec<Note>) {
+        for request in &mut self.requests {
+            notes.extend(request.follow(moment));
+        }
+        notes.extend(self.keys.removals(moment, &self.requests));
+        self.messages.follow(moment, notes);
+        self.requests
+            .retain(|request| !request.is_over(moment.world));
     }
 }
 
 fn failed_checks(checker: &mut Checker, moment: &Moment) -> Vec<Note> {
     checker.observe(moment.world, moment.step);
     let failed = checker.failed().iter();
-    let new = failed.filter(|it| it.step == moment.step.number);
-    new.map(|it| {
-        let title = format!("A check fails: {}", it.check.name());
-        let note = Note::new(title, sentence(&it.seen));
-        note.ranked(Rank::FailedCheck).mark_all(&it.nodes)
+    let new = failed.filter(|violation| violation.step == moment.step.number);
+    new.map(|violation| {
+        let fact = Fact::CheckFails {
+            check: violation.check,
+            servers: violation.nodes.clone(),
+            seen: violation.seen.clone(),
+        };
+        Note::new(fact).ranked(Rank::FailedCheck)
     })
     .collect()
 }

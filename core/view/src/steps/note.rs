@@ -1,8 +1,7 @@
-//! A note: the title and the text for one event that deserves a step in the walkthrough of a run.
+//! A note: the facts about one event that deserves a step in the walkthrough of a run.
 
-use crate::explain::{Explanation, sentence};
-use core::fmt::Display;
-use flotilla_types::Index;
+use super::fact::Fact;
+use flotilla_sim::internal::SimEvent;
 
 /// Decides which of several notes of one moment gives the step its title. The highest does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -13,8 +12,8 @@ pub(super) enum Rank {
     Usual,
     /// A catch-up or a write is complete.
     Completion,
-    /// A stage of a request that the walkthrough follows.
-    Request,
+    /// A stage of a request, a message or a key that the walkthrough follows.
+    Followed,
     /// A turning point, such as a won election or a truncated log.
     Major,
     Action,
@@ -24,65 +23,61 @@ pub(super) enum Rank {
 #[derive(Clone, Debug)]
 pub(super) struct Note {
     pub rank: Rank,
-    pub title: String,
-    pub text: String,
-    /// The servers, clients and entries to mark, as a story names them.
-    pub marks: Vec<String>,
+    /// The fact that gives the step its title.
+    pub headline: Fact,
+    /// Further facts, which follow in the step's text.
+    pub details: Vec<Fact>,
+    /// The headlines of other notes of the same moment, which the text only mentions.
+    pub mentions: Vec<Fact>,
     /// The place of its event in the simulator's step. Some changes have no event.
     pub event: Option<usize>,
-    /// What the note is about. A later note with the same subject is a repetition.
-    pub subject: String,
-    pub plural: Option<Plural>,
+    /// A later note with the same topic is a repetition.
+    pub topic: String,
+    /// Whether it gets its own step, even if other notes have the same moment.
+    pub stands_alone: bool,
     /// Whether its step can be the last one, and also describe the cluster's final state.
     pub may_end: bool,
 }
 
-/// The wording of a step that several similar notes share. Notes are similar if their `verb` is
-/// equal.
-#[derive(Clone, Debug)]
-pub(super) struct Plural {
-    pub actors: Vec<String>,
-    /// Follows the actors in the title: `vote for n2`.
-    pub verb: String,
-    pub text: String,
-}
-
 impl Note {
-    /// Makes a note whose subject is its title without the numbers of terms and entries.
-    pub fn new(title: impl Into<String>, text: impl Into<String>) -> Note {
-        let title: String = title.into();
-        let is_number = |word: &&str| word.starts_with(|it: char| it.is_ascii_digit());
+    /// Makes a note whose topic is its title without the numbers of terms and entries.
+    pub fn new(headline: Fact) -> Note {
+        let title = headline.words().title;
+        let is_number = |word: &&str| word.starts_with(|letter: char| letter.is_ascii_digit());
         Note {
             rank: Rank::Usual,
-            subject: title.split(' ').filter(|it| !is_number(it)).collect(),
-            title,
-            text: text.into(),
-            marks: Vec::new(),
+            headline,
+            details: Vec::new(),
+            mentions: Vec::new(),
             event: None,
-            plural: None,
+            topic: title.split(' ').filter(|word| !is_number(word)).collect(),
+            stands_alone: false,
             may_end: false,
         }
     }
 
-    /// Makes a note of an event's usual words. The first clause of its caption is the title.
-    pub fn of(words: &Explanation) -> Note {
-        let caption = words.caption.trim_end_matches('.');
-        let clauses = caption.split_once(". ").or(caption.split_once(": "));
-        let note = match clauses {
-            Some((title, rest)) => Note::new(title, sentence(rest)),
-            None => Note::new(caption, ""),
-        };
-        note.and(words.reason.as_deref().unwrap_or_default())
+    pub fn of_event(event: &SimEvent) -> Note {
+        Note::new(Fact::Happens(event.clone().into()))
     }
 
-    /// Adds a sentence to the text.
-    pub fn and(mut self, sentence: impl Display) -> Note {
-        self.text = format!("{} {sentence}", self.text).trim().into();
+    pub fn and(self, detail: Fact) -> Note {
+        self.and_all([detail])
+    }
+
+    pub fn and_all(mut self, details: impl IntoIterator<Item = Fact>) -> Note {
+        self.details.extend(details);
         self
     }
 
     pub fn ranked(self, rank: Rank) -> Note {
         Note { rank, ..self }
+    }
+
+    pub fn alone(self) -> Note {
+        Note {
+            stands_alone: true,
+            ..self
+        }
     }
 
     pub fn may_end(self) -> Note {
@@ -92,43 +87,11 @@ impl Note {
         }
     }
 
-    pub fn about(self, subject: String) -> Note {
-        Note { subject, ..self }
+    pub fn about(self, topic: String) -> Note {
+        Note { topic, ..self }
     }
 
     pub fn at(self, event: Option<usize>) -> Note {
         Note { event, ..self }
-    }
-
-    pub fn mark(mut self, what: impl Display) -> Note {
-        let what = what.to_string();
-        if !self.marks.contains(&what) {
-            self.marks.push(what);
-        }
-        self
-    }
-
-    pub fn mark_all(self, all: impl IntoIterator<Item = impl Display>) -> Note {
-        all.into_iter().fold(self, Note::mark)
-    }
-
-    pub fn mark_entry(self, index: Index) -> Note {
-        self.mark(format_args!("entry {index}"))
-    }
-
-    /// Marks the last entries of a range: as many as a phone has room for.
-    pub fn mark_entries(self, first: Index, last: Index) -> Note {
-        let shown = (first.0..=last.0).rev().take(3);
-        shown.map(Index).fold(self, Note::mark_entry)
-    }
-
-    /// Lets similar notes of other actors share this note's step.
-    pub fn plural(self, actor: impl Display, verb: impl Display, text: impl Display) -> Note {
-        let plural = Some(Plural {
-            actors: vec![actor.to_string()],
-            verb: verb.to_string(),
-            text: text.to_string(),
-        });
-        Note { plural, ..self }
     }
 }

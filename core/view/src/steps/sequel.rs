@@ -1,43 +1,61 @@
-//! The sequel of an action: a walkthrough of its consequences until the cluster is calm again, with
-//! the final state. A "moment" is one step of the simulator.
+//! The sequel of an action: a walkthrough of its consequences until the cluster is calm again and
+//! the fate of all that it touched is known. A "moment" is one step of the simulator.
 
 use super::ending::{Ending, is_settled};
-use super::list::Chosen;
-use super::note::Rank;
+use super::fact::{Fact, Message};
+use super::keys::WatchedKeys;
+use super::list::{Chosen, StepId};
+use super::moment::running;
+use super::note::{Note, Rank};
 use super::requests::Request;
 use super::{Chooser, actions, reaction_time};
 use crate::explain::actions::label;
-use crate::explain::{sentence, span};
+use crate::explain::sentence;
 use crate::model::SequelView;
-use flotilla_sim::{Node, World};
+use flotilla_sim::World;
 use flotilla_types::{Duration, Index, Instant};
 
-/// The maximum number of moments that are read after an action.
+/// The maximum number of moments that are read after an action, or after the reader has continued.
 const MAX_MOMENTS: u64 = 30_000;
-/// The maximum number of steps that are listed after the last action.
+/// The maximum number of steps that are listed after the same.
 const MAX_STEPS: usize = 20;
 /// How long an unsettled cluster is watched after its last step, in multiples of `reaction_time`.
 const PATIENCE: u64 = 10;
+/// A key that expires within this many `reaction_time`s is awaited. A later expiry is announced.
+const AWAITED_EXPIRY: u64 = 3;
 
 #[derive(Debug)]
 pub(crate) struct Sequel {
     chooser: Chooser,
-    /// How many moments and steps there were at the latest of the followed actions.
-    moments_before: u64,
-    steps_before: usize,
+    /// Where the bounds of looking ahead count from: the latest followed action, or the place at
+    /// which the reader has continued.
+    start: Start,
     /// The entry that all reachable members must have before the cluster counts as settled.
     awaited: Index,
     /// The final state, unless another step comes.
     end: Option<End>,
     stop: Option<Stop>,
-    key: Option<String>,
+    /// The keys of the followed actions.
+    keys: WatchedKeys,
+    first_key: Option<String>,
 }
 
 #[derive(Debug)]
+struct Start {
+    moments: u64,
+    steps: usize,
+    time: Instant,
+}
+
+#[derive(Clone, Debug)]
 struct End {
-    ending: Ending,
     time: Instant,
     is_settled: bool,
+    ending: Ending,
+    /// The requests and messages whose fate is not known yet.
+    open: Vec<Fact>,
+    expiry: Option<Fact>,
+    failed_checks: Vec<Fact>,
 }
 
 /// Why looking ahead has stopped.
@@ -47,6 +65,16 @@ enum Stop {
     Calm(Instant),
     /// `MAX_MOMENTS` or `MAX_STEPS` was reached.
     Bound,
+}
+
+/// All steps of a sequel.
+#[derive(Debug)]
+pub(super) struct Walkthrough {
+    pub steps: Vec<Chosen>,
+    /// The facts about the final state that the last step adds to its own.
+    pub ending: Vec<Fact>,
+    needs_rescue: bool,
+    can_continue: bool,
 }
 
 /// Tells whether a server has a fault that takes the cluster seconds to notice.
@@ -65,13 +93,13 @@ impl Sequel {
     /// Starts a sequel. `chooser` must stand before the first of its followed actions.
     pub fn new(chooser: Chooser) -> Sequel {
         Sequel {
-            moments_before: chooser.world().steps(),
+            start: Start::at(&chooser),
+            keys: WatchedKeys::of_actions(chooser.world(), chooser.followed.actions.iter()),
             chooser,
-            steps_before: 0,
             awaited: Index::ZERO,
             end: None,
             stop: None,
-            key: None,
+            first_key: None,
         }
     }
 
@@ -86,154 +114,227 @@ impl Sequel {
         self.stop.is_some()
     }
 
+    /// Lets `look_ahead` go as far again, from where it has stopped.
+    pub fn go_on(&mut self) {
+        self.start = Start::at(&self.chooser);
+        self.stop = None;
+    }
+
     /// Reads one moment, or says why it stops.
     fn read(&mut self) -> Option<Stop> {
-        let chooser = &mut self.chooser;
-        let done = chooser.world().actions_done();
+        let done = self.chooser.world().actions_done();
+        let actions = &self.chooser.followed.actions;
+        let awaits_action = actions.iter().any(|number| *number > done);
         // The moments before the first followed action are read only as context.
-        if chooser.followed.actions.iter().all(|it| *it > done) {
-            chooser.steps.clear();
+        if actions.iter().all(|number| *number > done) {
+            self.chooser.steps.clear();
         }
-        let awaits_action = chooser.followed.actions.iter().any(|it| *it > done);
 
-        let reactions = match &self.end {
-            Some(end) if end.is_settled && !has_slow_fault(chooser.world()) => 1,
-            _ => PATIENCE,
+        let until = if awaits_action {
+            Instant(u64::MAX)
+        } else {
+            self.horizon()
         };
-        let until = match chooser.steps.all().last() {
-            Some(last) if !awaits_action => {
-                last.time + Duration(reactions * reaction_time(chooser.world()).0)
-            }
-            _ => Instant(u64::MAX),
-        };
-        if !chooser.read(until) {
+        if !self.chooser.read(until) {
             return Some(Stop::Calm(until));
         }
 
-        if self.key.is_none() {
-            self.key = chooser.requests.iter().find_map(Request::key);
-        }
-        let moments = chooser.world().steps();
-        let steps = chooser.steps.all().len();
-        if chooser.world().actions_done() > done && chooser.followed.actions.contains(&(done + 1)) {
-            self.moments_before = moments;
-        }
         if awaits_action {
-            self.steps_before = steps;
+            let steps = self.chooser.steps.all().len().saturating_sub(1);
+            self.start = Start {
+                steps,
+                ..Start::at(&self.chooser)
+            };
+        }
+        if self.first_key.is_none() {
+            self.first_key = self.chooser.threads.requests.iter().find_map(Request::key);
         }
         self.update_end();
-        let is_long = moments >= self.moments_before + MAX_MOMENTS;
-        (is_long || steps >= self.steps_before + MAX_STEPS).then_some(Stop::Bound)
+
+        let is_long = self.chooser.world().steps() >= self.start.moments + MAX_MOMENTS;
+        let is_full = self.chooser.steps.all().len() >= self.start.steps + MAX_STEPS;
+        (is_long || is_full).then_some(Stop::Bound)
+    }
+
+    /// Returns the time until which a further step would still belong to this walkthrough.
+    fn horizon(&self) -> Instant {
+        let world = self.chooser.world();
+        let reaction = reaction_time(world);
+        let last = self.chooser.steps.all().last().map(|step| step.id.time);
+        let last = last.unwrap_or(Instant::ZERO).max(self.start.time);
+
+        let is_calm = self.end.as_ref().is_some_and(|end| end.is_settled) && !has_slow_fault(world);
+        let mut horizon = last + reaction.times(if is_calm { 1 } else { PATIENCE });
+        if let Some(due) = self.chooser.threads.messages.due(world) {
+            // The simulator runs one event in a microsecond, so a message can be a little late.
+            horizon = horizon.max(due + Duration::millis(1));
+        }
+        if let Some(end) = &self.end
+            && let Some(Fact::WillExpire { left, .. }) = end.expiry
+            && left <= reaction.times(AWAITED_EXPIRY)
+        {
+            horizon = horizon.max(end.time + left + reaction);
+        }
+        horizon
     }
 
     /// Sets `end` to the first moment after the last step at which the cluster is settled. Until
     /// there is one, `end` is the moment at which one `reaction_time` had passed.
     fn update_end(&mut self) {
-        let Chooser {
-            steps,
-            requests,
-            replay,
-            ..
-        } = &self.chooser;
-        let Some(last) = steps.all().last() else {
+        let Some(last) = self.chooser.steps.all().last() else {
             return;
         };
-        let world = replay.world();
-        if last.time == world.now() {
+        let world = self.chooser.world();
+        if last.id.time == world.now() {
             self.end = None;
-            let running = world.nodes().iter().filter_map(Node::replica);
-            let commits = running.map(|it| it.raft().commit());
+            let commits = running(world).map(|replica| replica.raft().commit());
             self.awaited = commits.max().unwrap_or(Index::ZERO);
             if !last.note.may_end {
                 return;
             }
         }
-        if self.end.as_ref().is_some_and(|it| it.is_settled) {
+        if self.end.as_ref().is_some_and(|end| end.is_settled) {
             return;
         }
 
-        let mut catch_ups = replay.observer().recent.catch_ups.all();
-        let is_settled = !requests.iter().any(Request::is_busy)
-            && catch_ups.all(|(_, it)| it.ended.is_some())
+        let mut catch_ups = self.chooser.replay.observer().recent.catch_ups.all();
+        let is_settled = !self.chooser.threads.requests.iter().any(Request::is_busy)
+            && catch_ups.all(|(_, catch_up)| catch_up.ended.is_some())
             && is_settled(world, self.awaited);
-        let has_reacted = world.now().since(last.time) >= reaction_time(world);
+        let has_reacted = world.now().since(last.id.time) >= reaction_time(world);
         if is_settled || has_reacted && self.end.is_none() {
-            let ending = match is_settled {
-                true => Ending::of_settled(world),
-                false => Ending::of_unsettled(world),
-            };
             self.end = Some(End {
-                ending: self.with_open_requests(ending),
-                time: world.now(),
                 is_settled,
+                ..self.present()
             });
         }
     }
 
-    fn with_open_requests(&self, ending: Ending) -> Ending {
-        let waiting = self.chooser.requests.iter().filter_map(Request::waits);
-        Ending {
-            note: waiting.fold(ending.note, |note, waits| note.and(waits)),
-            ..ending
+    /// Describes the state after the last moment that was read.
+    fn present(&self) -> End {
+        let world = self.chooser.world();
+        let threads = &self.chooser.threads;
+        let requests = threads
+            .requests
+            .iter()
+            .filter_map(|request| request.openness(world));
+        let messages = threads.messages.in_flight(world).map(Message::of);
+        let failed = self.chooser.checker.failed().iter();
+        let failed_checks = failed.map(|violation| Fact::CheckHasFailed {
+            check: violation.check,
+            at: violation.time,
+        });
+        End {
+            time: world.now(),
+            is_settled: false,
+            ending: Ending::of(world),
+            open: requests.chain(messages.map(Fact::IsInFlight)).collect(),
+            expiry: self.keys.next_expiry(world),
+            failed_checks: failed_checks.collect(),
         }
     }
 
-    /// Returns the steps and the final state, or `None` until looking ahead is done.
-    pub fn view(&self) -> Option<SequelView> {
+    /// Returns the steps with their ending, or `None` until looking ahead is done.
+    pub(super) fn walkthrough(&self) -> Option<Walkthrough> {
         let stop = self.stop?;
-        let now = self.chooser.world().now();
         let mut steps = self.chooser.steps.all().to_vec();
-        let (Ending { note, needs_rescue }, time) = match &self.end {
-            Some(end) => (end.ending.clone(), end.time),
-            None => (
-                self.with_open_requests(Ending::of_unsettled(self.chooser.world())),
-                now,
-            ),
+        let present = self.present();
+
+        // An unsettled state is shown from when it first held, provided that it still does.
+        let holds = |end: &&End| {
+            let is_calm = matches!(stop, Stop::Calm(_));
+            is_calm && (end.is_settled || end.ending.cluster == present.ending.cluster)
         };
+        let end = self.end.as_ref().filter(holds).unwrap_or(&present);
+        let is_waiting = self.chooser.threads.requests.iter().any(Request::is_busy);
+        let mut ending = self.ending_facts(end, stop, &steps);
 
-        let is_settled = self.end.as_ref().is_some_and(|it| it.is_settled);
-        let note = note.and(match stop {
-            Stop::Calm(_) if is_settled && steps.iter().all(|it| it.note.rank == Rank::Action) => {
-                "The cluster carries on, because a leader and a majority are enough.".into()
-            }
-            Stop::Calm(_) if is_settled => String::new(),
-            Stop::Calm(until) => format!(
-                "The steps have looked {} ahead, and nothing changes.",
-                span(until.since(time))
-            ),
-            Stop::Bound => format!(
-                "The steps look no further than {}. Play on to see the rest.",
-                span(now.since(Instant::ZERO))
-            ),
-        });
-
-        // A moment can have only one step. If the last step is at the time of the ending, append
-        // the ending to its text.
-        match steps.last_mut().filter(|it| it.time == time) {
-            Some(last) => last.note = last.note.clone().and(sentence(note.title)).and(note.text),
-            None => steps.push(Chosen::without_event(note, time)),
+        // An ending without bad news shares the last step, if that has the same moment.
+        let id = StepId::after(&steps, end.time);
+        if id.position == 0 || !end.is_settled || !end.failed_checks.is_empty() {
+            steps.push(Chosen::without_event(Note::new(ending.remove(0)), id));
         }
+        Some(Walkthrough {
+            steps,
+            ending,
+            needs_rescue: end.ending.needs_rescue,
+            can_continue: matches!(stop, Stop::Bound) || is_waiting,
+        })
+    }
+
+    /// Puts the facts of an ending in order, the gravest first.
+    fn ending_facts(&self, end: &End, stop: Stop, steps: &[Chosen]) -> Vec<Fact> {
+        let mut facts = end.failed_checks.clone();
+        let caches = end.ending.caches.iter().cloned();
+        let (wrong, caches): (Vec<_>, Vec<_>) =
+            caches.partition(|fact| matches!(fact, Fact::WrongData { .. }));
+        facts.extend(wrong);
+        facts.extend_from_slice(&end.ending.cluster);
+
+        let has_absent = end.ending.cluster.len() > 1;
+        let has_only_actions = steps.iter().all(|step| step.note.rank == Rank::Action);
+        let read_until = match stop {
+            Stop::Calm(until) => until,
+            Stop::Bound => end.time,
+        };
+        if end.is_settled && has_absent && has_only_actions {
+            let rule = "The cluster carries on, because a leader and a majority are enough";
+            facts.push(Fact::Rule(rule));
+        } else if !end.is_settled && end.time < self.chooser.world().now() {
+            facts.push(Fact::Lasts(read_until.since(end.time)));
+        }
+
+        let began = steps.first().map_or(end.time, |step| step.id.time);
+        facts.extend_from_slice(&end.open);
+        facts.extend(self.chooser.threads.messages.not_resent(began, read_until));
+        facts.extend(caches);
+        facts.extend(end.expiry.clone());
+        if matches!(stop, Stop::Bound) {
+            facts.push(Fact::LookAheadEnds(end.time));
+        }
+        facts
+    }
+
+    /// Renders the walkthrough, or returns `None` until looking ahead is done.
+    pub fn view(&self) -> Option<SequelView> {
+        let walkthrough = self.walkthrough()?;
+        let (last, earlier) = walkthrough.steps.split_last()?;
+        let mut steps = Vec::from_iter(earlier.iter().map(|step| step.view(&[])));
+        steps.push(last.view(&walkthrough.ending));
+
+        let mut requests = self.chooser.threads.requests.iter();
         Some(SequelView {
             title: self.title()?,
-            steps: steps.iter().map(Chosen::view).collect(),
-            key: self.key.clone(),
-            needs_rescue,
-            has_open_request: !self.chooser.requests.is_empty(),
+            steps,
+            key: self.first_key.clone(),
+            needs_rescue: walkthrough.needs_rescue,
+            has_open_request: requests.any(|request| !request.is_adopted()),
+            can_continue: walkthrough.can_continue,
         })
     }
 
     fn title(&self) -> Option<String> {
         let followed = &self.chooser.followed;
         let scenario = self.chooser.world().current_scenario();
-        let action = |number: &usize| &scenario.actions[number - 1].action;
-        let first = action(followed.actions.first()?);
-        let last = action(followed.actions.last()?);
+        let first = &scenario.actions[followed.actions.first()? - 1].action;
+        let last = &scenario.actions[followed.actions.last()? - 1].action;
 
-        let done = [first, last].map(|it| actions::done_by_reader(it).filter(|_| followed.are_own));
-        Some(match done {
-            [Some(first), Some(last)] if first != last => format!("You {first}, and {last}"),
-            [Some(first), _] => format!("You {first}"),
-            [None, _] => sentence(label(first)).trim_end_matches('.').into(),
+        Some(match [first, last].map(actions::done_by_reader) {
+            [Some(first), Some(last)] if followed.are_own && first != last => {
+                format!("You {first}, and {last}")
+            }
+            [Some(first), _] if followed.are_own => format!("You {first}"),
+            _ => sentence(label(first)).trim_end_matches('.').into(),
         })
+    }
+}
+
+impl Start {
+    fn at(chooser: &Chooser) -> Start {
+        Start {
+            moments: chooser.world().steps(),
+            steps: chooser.steps.all().len(),
+            time: chooser.world().now(),
+        }
     }
 }

@@ -1,200 +1,154 @@
-//! Writes the steps of a walkthrough for an election, and for other changes of a server's role.
+//! Makes the notes for an election, and for other changes of a server's role.
 
-use super::known_cause;
-use crate::explain::{explain, list, span};
 use crate::steps::Moment;
+use crate::steps::fact::{ElectionCause, Fact, StepDownCause};
+use crate::steps::moment::running;
 use crate::steps::note::{Note, Rank};
 use flotilla_raft::internal::Event;
-use flotilla_raft::{
-    CampaignReason, CommitReason, FollowReason, Role, StickinessReason, VoteRefusal,
-};
-use flotilla_replica::RoleKind;
-use flotilla_sim::Node;
+use flotilla_raft::{CampaignReason, CommitReason, FollowReason, Role};
+use flotilla_replica::{Replica, RoleKind};
 use flotilla_sim::internal::SimEvent;
 use flotilla_types::{Index, NodeId, Term};
-use std::collections::BTreeSet;
 
 pub(super) fn election(
     moment: &Moment,
-    node: NodeId,
+    server: NodeId,
     raft: &Event,
     event: &SimEvent,
 ) -> Option<Note> {
     // A vote or refusal gets no step if its candidate has already changed its role, because it then
     // decides nothing.
-    let is = |server: &NodeId, role| moment.role(*server).is_none_or(|it| it == role);
+    let is = |candidate: &NodeId, role| moment.role(*candidate).is_none_or(|now| now == role);
     Some(match raft {
-        Event::BecamePreCandidate { why, .. } => {
-            let asks =
-                "asks the others whether they would vote for it. This pre-vote binds no server.";
-            timeout(moment, node, why, asks)
-        }
-        Event::BecameCandidate { term, why } => candidate(moment, node, *term, why),
+        Event::BecamePreCandidate { why, .. } => timeout(moment, server, why, true),
+        Event::BecameCandidate { term, why } => candidate(moment, server, *term, why),
         Event::VoteGranted {
             candidate, term, ..
         } if is(candidate, RoleKind::Candidate) => {
-            let rule = format!("{candidate}'s log is at least as new as");
-            let text = format!("It has not voted in term {term} yet, and {rule} its own.");
-            Note::new(format!("{node} votes for {candidate}"), text)
-                .mark(candidate)
-                .plural(
-                    node,
-                    format!("vote for {candidate}"),
-                    format!("They have not voted in term {term} yet, and {rule} theirs."),
-                )
+            // A server that stops because it can't store its vote never sends it.
+            moment.replica(server)?;
+            // The same message may also make a leader step down, which must not hide its vote.
+            let fact = Fact::Votes {
+                voter: server,
+                candidate: *candidate,
+                term: *term,
+            };
+            Note::new(fact).alone()
         }
-        Event::VoteRefused { candidate, why } if is(candidate, RoleKind::Candidate) => {
-            refusal(node, event, why, &format!("refuse to vote for {candidate}"))
+        Event::VoteRefused { candidate, .. } if is(candidate, RoleKind::Candidate) => {
+            Note::of_event(event)
         }
-        Event::PreVoteRefused { candidate, why } if is(candidate, RoleKind::PreCandidate) => {
-            refusal(node, event, why, &format!("would not vote for {candidate}"))
+        Event::PreVoteRefused { candidate, .. } if is(candidate, RoleKind::PreCandidate) => {
+            Note::of_event(event)
         }
         Event::BecameLeader { term, votes, .. } => {
-            let text = format!(
-                "The votes of {} have reached it, which is a majority. It begins its term with an \
-                 entry that has no command.",
-                in_order(votes)
-            );
-            Note::new(format!("{node} wins, and leads term {term}"), text).ranked(Rank::Major)
+            // The winner may stop at once, because its disk refuses its first entry.
+            let Some(is_majority) = moment.is_majority(server, votes) else {
+                return Some(Note::of_event(event).ranked(Rank::Major));
+            };
+            let fact = Fact::Wins {
+                server,
+                term: *term,
+                votes: in_order(votes),
+                is_majority,
+            };
+            Note::new(fact).ranked(Rank::Major)
         }
         Event::CommitAdvanced {
             from,
             to,
-            why: CommitReason::Quorum { .. },
-        } => first_commit(moment, node, *from, *to)?,
+            why: CommitReason::Quorum { matched, .. },
+        } => {
+            let index =
+                first_of_term(moment, server).filter(|first| from < first && first <= to)?;
+            Note::new(Fact::CommitsFirst {
+                leader: server,
+                index,
+                count: moment.count(server, index, matched)?,
+            })
+        }
         _ => return None,
     })
 }
 
-fn in_order(servers: &[NodeId]) -> String {
-    list(BTreeSet::from_iter(servers))
+fn in_order(servers: &[NodeId]) -> Vec<NodeId> {
+    let mut servers = servers.to_vec();
+    servers.sort();
+    servers
 }
 
-/// Describes an election timeout. `does` is what the server does then.
-fn timeout(moment: &Moment, node: NodeId, why: &CampaignReason, does: &str) -> Note {
-    let because = known_cause(moment).map_or(String::new(), |it| format!(", because {it}"));
-    let (again, cause, of_all) = match why {
-        CampaignReason::NoLeader { waited } => (
-            "",
-            format!("It has heard from no leader for {}{because}", span(*waited)),
-            "They have heard from no leader in time",
-        ),
-        _ => (
-            " again",
-            "Its last attempt found no majority".into(),
-            "Their last attempts found no majority",
-        ),
-    };
-    let text = format!("{cause}. So it {does}");
-    Note::new(format!("{node} times out{again}"), text)
-        .about(format!("{node} times out"))
-        .plural(
-            node,
-            format!("time out{again}"),
-            format!("{of_all}. So each {does}"),
-        )
-}
-
-fn candidate(moment: &Moment, node: NodeId, term: Term, why: &CampaignReason) -> Note {
-    let does = format!(
-        "begins term {term}, a numbered period with at most one leader. It votes for itself, and \
-         asks for real votes."
-    );
-    let cause = match why {
-        CampaignReason::PreVoteWon { votes } => {
-            format!("{} would vote for it, which is a majority", in_order(votes))
-        }
-        CampaignReason::AskedByLeader { leader } => format!("{leader} has asked it to take over"),
-        CampaignReason::NoLeader { .. } | CampaignReason::NoMajority { .. } => {
-            let does = "moves to the next term, votes for itself, and asks for votes.";
-            return timeout(moment, node, why, does);
-        }
-    };
-    let note = Note::new(
-        format!("{node} starts an election"),
-        format!("{cause}. So it {does}"),
-    );
-
-    let mut running = moment.world.nodes().iter().filter_map(Node::replica);
-    let rival = running.find(|it| {
-        it.id() != node && it.term() == term && matches!(it.raft().role(), Role::Candidate(_))
-    });
-    match rival {
-        Some(rival) => note.and(format_args!("It competes with {}.", rival.id())),
-        None => note,
-    }
-}
-
-/// Describes a refused vote. Several share a step, which has the reason of the last one.
-fn refusal(node: NodeId, event: &SimEvent, why: &VoteRefusal, verb: &str) -> Note {
-    let mut words = explain(event);
-    let purpose = match why {
-        VoteRefusal::SticksToLeader {
-            why: StickinessReason::HeardFrom { .. },
-            ..
-        } => Some("That keeps a single server from unseating a leader that works."),
-        VoteRefusal::SticksToLeader { .. } => {
-            Some("It first waits for one election timeout, in case there is a leader.")
-        }
-        VoteRefusal::StaleTerm { .. } => {
-            Some("The server that asks is out of date, and learns the term from this answer.")
-        }
-        VoteRefusal::LogBehind { .. } => {
-            Some("A leader with an older log could lack committed entries.")
-        }
+fn timeout(moment: &Moment, server: NodeId, why: &CampaignReason, is_pre_vote: bool) -> Note {
+    let silence = match why {
+        CampaignReason::NoLeader { waited } => Some(*waited),
         _ => None,
     };
-    words.reason = purpose.map(String::from).or(words.reason);
-    Note::of(&words).plural(node, verb, format!("For example, {}", words.text()))
+    let fact = Fact::TimesOut {
+        server,
+        silence,
+        cause: moment.cause_of_silence().map(Box::new),
+        is_pre_vote,
+    };
+    Note::new(fact).about(format!("{server} times out"))
 }
 
-fn first_commit(moment: &Moment, node: NodeId, from: Index, to: Index) -> Option<Note> {
-    // Only the current leader gets this step. A replaced one may still commit on late responses,
-    // which tells the reader nothing.
-    let newest = moment.world.leader().filter(|it| *it == node)?;
-    let Role::Leader(leader) = moment.replica(newest)?.raft().role() else {
-        return None;
+fn candidate(moment: &Moment, server: NodeId, term: Term, why: &CampaignReason) -> Note {
+    let why = match why {
+        CampaignReason::PreVoteWon { votes } => ElectionCause::PreVotes(in_order(votes)),
+        CampaignReason::AskedByLeader { leader } => ElectionCause::AskedBy(*leader),
+        CampaignReason::NoLeader { .. } | CampaignReason::NoMajority { .. } => {
+            return timeout(moment, server, why, false);
+        }
     };
-    let first = leader.first_of_term;
-    (from < first && first <= to).then(|| {
-        let earlier = match first {
-            Index(1) => "",
-            _ => " That commits every entry before it too, so it now knows that those are safe.",
-        };
-        let text = format!("A majority has stored entry {first}, the first of its term.{earlier}");
-        Note::new(format!("{node} commits its first entry"), text).mark_entry(first)
-    })
+
+    let is_rival = |other: &&Replica| {
+        other.id() != server
+            && other.term() == term
+            && matches!(other.raft().role(), Role::Candidate(_))
+    };
+    let rival = running(moment.world).find(is_rival).map(Replica::id);
+    Note::new(Fact::StartsElection { server, term, why })
+        .and_all(rival.map(|rival| Fact::Competes { server, rival }))
+}
+
+/// Returns the first entry of the current leader's term, if `server` is that leader. A replaced one
+/// may still commit on late responses, which tells the reader nothing.
+fn first_of_term(moment: &Moment, server: NodeId) -> Option<Index> {
+    match moment.replica(server)?.raft().role() {
+        Role::Leader(leader) if moment.world.leader() == Some(server) => Some(leader.first_of_term),
+        _ => None,
+    }
 }
 
 /// Describes how a leader or a candidate becomes a follower.
-pub(super) fn role(moment: &Moment, node: NodeId, raft: &Event) -> Option<Note> {
+pub(super) fn role(moment: &Moment, server: NodeId, raft: &Event) -> Option<Note> {
     let Event::BecameFollower { term, why } = raft else {
         return None;
     };
-    let steps_down = |text: String| {
-        let note = Note::new(format!("{node} steps down"), text);
-        Some(note.ranked(Rank::Major))
-    };
-    match (why, moment.before(node)?.role) {
-        (FollowReason::HigherTerm { from, previous }, RoleKind::Leader) => steps_down(format!(
-            "It led term {previous}, but {from} is in term {term}. A higher term always makes a \
-             server a follower."
-        )),
-        (FollowReason::QuorumLost { waited, .. }, _) => steps_down(format!(
-            "It has heard from no majority for {}. Without one, a leader can commit nothing.",
-            span(*waited)
-        )),
-        (FollowReason::Removed, _) => steps_down("The change that removes it is committed.".into()),
-        (FollowReason::LeaderOfTerm { leader }, RoleKind::PreCandidate | RoleKind::Candidate) => {
-            let from = format!("from {leader}, which leads term {term}");
-            let text = format!("A message arrives {from}. So it stops asking for votes.");
-            let note = Note::new(format!("{node} follows {leader}"), text).plural(
-                node,
-                format!("follow {leader}"),
-                format!("They hear {from}. So they stop asking for votes."),
-            );
-            Some(note.ranked(Rank::Minor))
+    let before = moment.before(server)?;
+
+    let why = match (why, before.role) {
+        (FollowReason::HigherTerm { from, .. }, RoleKind::Leader) => StepDownCause::HigherTerm {
+            from: *from,
+            term: *term,
+        },
+        (FollowReason::QuorumLost { waited, .. }, _) => {
+            StepDownCause::NoMajority { waited: *waited }
         }
-        _ => None,
-    }
+        (FollowReason::Removed, _) => StepDownCause::Removed,
+        (FollowReason::LeaderOfTerm { leader }, RoleKind::PreCandidate | RoleKind::Candidate) => {
+            let fact = Fact::Follows {
+                server,
+                leader: *leader,
+                term: *term,
+            };
+            return Some(Note::new(fact).ranked(Rank::Minor));
+        }
+        _ => return None,
+    };
+    let fact = Fact::StepsDown {
+        server,
+        term: before.term,
+        why,
+    };
+    Some(Note::new(fact).ranked(Rank::Major))
 }

@@ -1,189 +1,176 @@
-//! Writes the steps of a walkthrough in which a follower's log comes to match the leader's, by
-//! entries or by a snapshot.
+//! Makes the notes in which a follower's log comes to match the leader's, by entries or by a
+//! snapshot. Their numbers come from the real logs, because a leader only guesses what a follower
+//! has.
 
-use crate::explain::{count, ends_at, entries};
+use crate::reach::are_linked;
 use crate::steps::Moment;
+use crate::steps::fact::{Content, Entries, Fact, Message};
 use crate::steps::note::{Note, Rank};
 use flotilla_raft::internal::Event;
-use flotilla_raft::{AppendRefusal, Message};
+use flotilla_raft::{AppendRefusal, Message as RaftMessage};
+use flotilla_replica::RoleKind;
 use flotilla_sim::{Address, MessageId, Payload};
-use flotilla_types::NodeId;
+use flotilla_types::{Index, NodeId, Position};
 
-/// Describes an append that brings a follower entries that it has missed, and that fits its log.
-pub(super) fn missed_entries(moment: &Moment, leader: NodeId, message: MessageId) -> Option<Note> {
-    let sent = moment.world.network().get(message)?;
-    let (Payload::Peer(envelope), Address::Node(follower)) = (&sent.payload, sent.to) else {
+/// Describes a message that brings a follower what it has missed, if it can arrive and will fit.
+pub(super) fn repair_message(moment: &Moment, id: MessageId) -> Option<Note> {
+    let sent = moment.world.network().get(id)?;
+    let (Address::Node(leader), Address::Node(follower)) = (sent.from, sent.to) else {
         return None;
     };
-    let Message::AppendRequest(append) = &envelope.message else {
+    let Payload::Peer(envelope) = &sent.payload else {
         return None;
     };
-    let previous = append.previous;
-    let last = append.entries.last()?.position.index;
-    let log = moment.replica(follower)?.raft().log();
-    if !is_catching_up(moment, follower) || log.term_at(previous.index) != Some(previous.term) {
+    let own = moment.replica(follower)?.raft();
+    if !are_linked(moment.world, leader, follower) {
         return None;
     }
 
-    let first = previous.index.next();
-    let title = format!("{leader} sends {follower} {}", entries(first, last));
-    let text = format!(
-        "{follower} has missed a part of the log. {leader} still has that part, and sends it from \
-         where both logs agree."
-    );
-    let note = Note::new(title, text).about(format!("{follower} gets what it missed"));
-    Some(note.mark(follower).mark_entries(first, last))
+    let message = Message::of(sent);
+    match (&envelope.message, message.content) {
+        (RaftMessage::AppendRequest(append), Content::Entries(_)) => {
+            let has = |position: Position| own.log().term_at(position.index) == Some(position.term);
+            let is_news = !has(append.entries.last()?.position);
+            if !is_catching_up(moment, follower) || !has(append.previous) || !is_news {
+                return None;
+            }
+            let note = Note::new(Fact::SendsMissing { message });
+            Some(note.about(format!("{follower} gets what it missed")))
+        }
+        (_, Content::Snapshot { offset: 0, .. }) => {
+            let note = Note::new(Fact::SendsSnapshot { message });
+            Some(note.and_all(need(moment, leader, follower)))
+        }
+        _ => None,
+    }
 }
 
-/// Describes the events of log repair. `Note::plural` gives the wording for several servers that
-/// share a step, and `Note::about` names the topic by which repeats are recognized.
-pub(super) fn repair(moment: &Moment, node: NodeId, raft: &Event) -> Option<Note> {
+/// Says which entry a follower needs next, if the leader has dropped it. For a follower that is
+/// down, its disk tells.
+fn need(moment: &Moment, leader: NodeId, follower: NodeId) -> Option<Fact> {
+    let node = moment.node(follower)?;
+    let last = match node.replica() {
+        Some(replica) => replica.raft().log().last(),
+        None if moment.world.is_replay() => return None,
+        None => node.device().stored()?.last(),
+    };
+    let index = last.index.next();
+    (index < moment.replica(leader)?.raft().log().first()).then_some(Fact::Needs {
+        follower,
+        leader,
+        index,
+    })
+}
+
+pub(super) fn repair(moment: &Moment, server: NodeId, raft: &Event) -> Option<Note> {
+    let log = moment.replica(server)?.raft().log();
     Some(match raft {
-        Event::AppendRejected { leader, why } => rejection(node, *leader, why),
-        Event::FollowerProbed { follower, next, .. } => {
-            let last = moment.replica(node)?.raft().log().last().index;
-            let text = format!(
-                "{follower} has rejected its message. So {node} goes back in its log, and sends \
-                 the entries from {next} on."
-            );
-            Note::new(
-                format!("{node} goes back to entry {next} for {follower}"),
-                text,
-            )
-            .ranked(Rank::Minor)
-            .plural(
-                follower,
-                format!("are sent earlier entries by {node}"),
-                format!("They have rejected its message, so {node} goes back in its log for each."),
-            )
-            .mark(follower)
-            .mark_entries(*next, last.min(next.plus(2)))
+        Event::AppendRejected { leader, why } => {
+            let fact = rejection(moment, server, *leader, why)?;
+            Note::new(fact).about(format!("{server} rejects {leader}"))
+        }
+        Event::FollowerProbed { follower, next, .. } if *next >= log.first() => {
+            let fact = Fact::GoesBack {
+                leader: server,
+                follower: *follower,
+                next: *next,
+            };
+            Note::new(fact).ranked(Rank::Minor)
         }
         Event::EntriesAppended {
             leader: Some(leader),
             first,
             last,
-        } if is_catching_up(moment, node) => {
-            let title = format!("{node} accepts {}", entries(first.index, last.index));
-            let text = format!("{leader} sends what {node} lacks, and it fits the end of its log.");
-            Note::new(title, text)
-                .about(format!("{node} catches up"))
-                .mark_entries(first.index, last.index)
+        } if is_catching_up(moment, server) => {
+            let fact = Fact::Accepts {
+                follower: server,
+                leader: *leader,
+                entries: Entries {
+                    first: first.index,
+                    last: last.index,
+                },
+            };
+            Note::new(fact).about(format!("{server} catches up"))
         }
         Event::LogTruncated { first, last, term } => {
-            let title = format!("{node} removes {}", entries(first.index, last.index));
-            let text = match first.term == *term {
-                true => "The leader has the same there, so only a bug does this.".into(),
-                false => format!(
-                    "Its entry {} was from term {}, and the leader's is from term {term}. Where \
-                     two logs differ, the leader's wins.",
-                    first.index, first.term
-                ),
+            let fact = Fact::Truncates {
+                follower: server,
+                entries: Entries {
+                    first: first.index,
+                    last: last.index,
+                },
+                held: first.term,
+                replaced_by: *term,
             };
-            let note = Note::new(title, text).mark_entry(first.index);
-            note.ranked(Rank::Major)
-        }
-        _ => return None,
-    })
-}
-
-fn rejection(node: NodeId, leader: NodeId, why: &AppendRefusal) -> Note {
-    let note = match why {
-        AppendRefusal::Missing { previous, last } => {
-            let lacks = count(previous.index.since(*last), "entry", "entries");
-            let gap = "A log may have no gap.";
-            let text = format!(
-                "{leader}'s message expects entry {}, but {node}'s log {}. {gap} So {node} rejects \
-                 the message, and says where its log ends.",
-                previous.index,
-                ends_at(*last)
-            );
-            let of_all = format!("{gap} So each rejects {leader}'s message.");
-            Note::new(format!("{node} is {lacks} behind"), text)
-                .plural(node, "are behind", of_all)
-                .mark_entry(*last)
-        }
-        AppendRefusal::TermConflict { previous, held } => {
-            let text = format!(
-                "Its entry {} is from term {held}, and {leader}'s is from term {}. So it rejects \
-                 {leader}'s message.",
-                previous.index, previous.term
-            );
-            Note::new(format!("{node}'s log differs from {leader}'s"), text)
-                .plural(
-                    node,
-                    format!("have other entries than {leader}"),
-                    "Each has another term at the index that the message names, and rejects it.",
-                )
-                .mark_entry(previous.index)
-        }
-    };
-    note.about(format!("{node} rejects {leader}"))
-}
-
-pub(super) fn snapshot(node: NodeId, raft: &Event) -> Option<Note> {
-    Some(match raft {
-        Event::SnapshotSendStarted {
-            follower,
-            needs,
-            covers,
-            ..
-        } => {
-            let text = format!(
-                "{follower} needs entry {needs}, which {node}'s log no longer has. The snapshot \
-                 has the whole cache as of entry {}.",
-                covers.index
-            );
-            Note::new(format!("{node} sends {follower} its snapshot"), text).mark(follower)
+            Note::new(fact).ranked(Rank::Major)
         }
         Event::SnapshotInstalled { covers, .. } => {
-            let text = format!(
-                "The snapshot replaces its cache, and its log continues after entry {}.",
-                covers.index
-            );
-            Note::new(format!("{node} installs the snapshot"), text).ranked(Rank::Major)
+            let fact = Fact::Installs {
+                follower: server,
+                covers: covers.index,
+            };
+            Note::new(fact).ranked(Rank::Major)
         }
         Event::LogCompacted {
             entries: 1..,
             first,
             ..
-        } => Note::new(
-            format!("{node} drops old entries"),
-            format!("Its snapshot is stored, and takes their place. The log goes on at {first}."),
-        )
-        .plural(
-            node,
-            "drop old entries",
-            "Their snapshots are stored, and cover these entries.",
-        )
-        .may_end(),
+        } => compaction(moment, server, *first)?,
         _ => return None,
     })
 }
 
-fn is_catching_up(moment: &Moment, node: NodeId) -> bool {
+fn rejection(
+    moment: &Moment,
+    follower: NodeId,
+    leader: NodeId,
+    why: &AppendRefusal,
+) -> Option<Fact> {
+    match *why {
+        AppendRefusal::Missing { last, .. } => {
+            let leader_last = moment.replica(leader)?.raft().log().last().index;
+            (last < leader_last).then_some(Fact::IsBehind {
+                follower,
+                leader,
+                last,
+                leader_last,
+            })
+        }
+        AppendRefusal::TermConflict { previous, held } => Some(Fact::LogDiffers {
+            follower,
+            leader,
+            expected: previous,
+            held,
+        }),
+    }
+}
+
+/// Describes a compaction. For a leader, it names the followers that will need its snapshot.
+fn compaction(moment: &Moment, server: NodeId, first: Index) -> Option<Note> {
+    let note = Note::new(Fact::Compacts { server, first }).may_end();
+    if moment.role(server) != Some(RoleKind::Leader) {
+        return Some(note);
+    }
+    let members = moment.replica(server)?.raft().membership().members();
+    let needs = members
+        .into_iter()
+        .filter_map(|id| need(moment, server, id));
+    Some(note.and_all(needs))
+}
+
+fn is_catching_up(moment: &Moment, server: NodeId) -> bool {
     let mut all = moment.observer.recent.catch_ups.all();
-    all.any(|(id, it)| id == node && it.lacked > 0 && it.ended.is_none())
+    all.any(|(id, catch_up)| id == server && catch_up.lacked > 0 && catch_up.ended.is_none())
 }
 
 pub(super) fn caught_up(moment: &Moment) -> impl Iterator<Item = Note> {
     let all = moment.observer.recent.catch_ups.all();
-    let done = all.filter(|(_, it)| it.ended == Some(moment.step.time) && !it.was_interrupted);
-    done.filter_map(|(node, catch_up)| {
-        let applied = moment.replica(node)?.applied().index;
-        let got = match catch_up.lacked {
-            0 => "It learns from the leader what is committed",
-            _ => "It has received what it missed",
-        };
-        let text = format!("{got}, and has applied everything up to entry {applied}.");
-        let of_all = "They have what they missed, and have applied it.";
-        let note = Note::new(format!("{node} has caught up"), text);
-        let note = note.plural(node, "have caught up", of_all);
-        Some(
-            note.ranked(Rank::Completion)
-                .may_end()
-                .mark(node)
-                .mark_entry(applied),
-        )
+    let done = all.filter(|(_, catch_up)| {
+        catch_up.ended == Some(moment.step.time) && !catch_up.was_interrupted
+    });
+    done.filter_map(|(server, _)| {
+        let applied = moment.replica(server)?.applied().index;
+        let note = Note::new(Fact::HasCaughtUp { server, applied });
+        Some(note.ranked(Rank::Completion).may_end())
     })
 }

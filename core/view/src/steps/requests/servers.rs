@@ -1,271 +1,438 @@
-//! Describes the stages of a followed request at the servers: a write in the logs, and a read at
-//! the leader.
+//! The stages of a followed request at the servers: a write in the logs, and a read at the leader.
 
-use super::Request;
-use crate::explain::list;
+use super::{Answer, Request};
+use crate::key::Key;
+use crate::screen::stored_last;
 use crate::stage::command_of;
 use crate::steps::Moment;
-use crate::steps::ending::{served, share};
+use crate::steps::caches::has_result;
+use crate::steps::ending::served;
+use crate::steps::fact::{CommitCause, Entries, Fact, ReadBasis};
+use crate::steps::moment::running;
 use crate::steps::note::{Note, Rank};
 use flotilla_cache::Execution;
 use flotilla_cache::internal::LogCommand;
-use flotilla_raft::CommitReason;
 use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::RoleKind;
+use flotilla_raft::{CommitReason, Entry};
 use flotilla_replica::internal::Event;
+use flotilla_replica::{Replica, RoleKind};
 use flotilla_sim::internal::{SimEvent, SimEventKind};
-use flotilla_sim::{Address, MessageKind, Node};
+use flotilla_sim::{Address, MessageKind, Payload, World};
 use flotilla_types::{Index, NodeId, Position};
 
+/// How many of each log's newest entries are searched for a write that is adopted.
+const SEARCHED_ENTRIES: u64 = 256;
+
+/// Tells whether a server's log has this entry, or a snapshot that covers its index.
+fn holds(replica: &Replica, entry: Position) -> bool {
+    let log = replica.raft().log();
+    log.term_at(entry.index) == Some(entry.term) || entry.index < log.base().index
+}
+
 impl Request {
-    /// Returns a note if a leader has just appended the request to its log. No event reports that.
-    pub(super) fn added(&mut self, moment: &Moment) -> Option<Note> {
-        let is_own = |command: LogCommand| match (&command, self.number) {
-            (LogCommand::Apply(it), Some(number)) => (it.session, it.sequence) == number,
-            // A recording may lack the message that had the request's number. Then match the entry
-            // by its keys.
-            _ => moment.world.is_replay() && self.entries.is_empty() && self.has_keys_of(&command),
+    fn is_own(&self, entry: &Entry) -> bool {
+        match (self.number, command_of(entry)) {
+            (Some(number), Some(LogCommand::Apply(apply))) => {
+                apply.session == number.session && apply.sequence == number.sequence
+            }
+            _ => false,
+        }
+    }
+
+    /// Tells whether a server's log has this entry of the request. If a bug has elected two leaders
+    /// in one term, the same position can hold another command.
+    pub(super) fn is_held(&self, replica: &Replica, entry: Position) -> bool {
+        let log = replica.raft().log();
+        let is_other = |held: &Entry| self.number.is_some() && !self.is_own(held);
+        log.term_at(entry.index) == Some(entry.term) && !log.get(entry.index).is_some_and(is_other)
+    }
+
+    fn add_entry(&mut self, entry: Position) {
+        self.trail.was_logged = true;
+        if !self.trail.pending.contains(&entry) && self.trail.committed != Some(entry) {
+            self.trail.pending.push(entry);
+        }
+    }
+
+    /// Looks for the entries that an adopted write has got so far.
+    pub(super) fn find_entries(&mut self, world: &World) {
+        for replica in running(world) {
+            let log = replica.raft().log();
+            let last = log.last().index;
+            let after = Index(last.0.saturating_sub(SEARCHED_ENTRIES));
+            for entry in log.range(after, last) {
+                if self.is_own(entry) {
+                    self.add_entry(entry.position);
+                }
+            }
+        }
+
+        let is_committed = |entry: &mut Position| {
+            running(world).any(|replica| {
+                replica.raft().commit() >= entry.index
+                    && replica.raft().log().term_at(entry.index) == Some(entry.term)
+            })
         };
-        let running = moment.world.nodes().iter().filter_map(Node::replica);
-        let mut leaders = running.filter(|it| moment.role(it.id()) == Some(RoleKind::Leader));
-        let (node, entry) = leaders.find_map(|leader| {
+        let Some(entry) = self.trail.pending.extract_if(.., is_committed).min() else {
+            return;
+        };
+        let appliers = running(world)
+            .filter(|replica| holds(replica, entry) && replica.applied().index >= entry.index);
+        self.trail.appliers = appliers.map(Replica::id).collect();
+        self.trail.committed = Some(entry);
+        self.trail.executions.push(entry.index);
+    }
+
+    /// Returns a note if a leader has just appended the request to its log. No event reports that.
+    pub(super) fn appended(&mut self, moment: &Moment) -> Option<Note> {
+        // A recording may lack the message that had the request's number. Then match the entry by
+        // its keys.
+        let goes_by_keys =
+            moment.world.is_replay() && self.number.is_none() && !self.trail.was_logged;
+        let is_own = |entry: &&Entry| {
+            self.is_own(entry)
+                || goes_by_keys && command_of(entry).is_some_and(|other| self.has_keys_of(&other))
+        };
+        let mut leaders = running(moment.world)
+            .filter(|replica| moment.role(replica.id()) == Some(RoleKind::Leader));
+        let (leader, entry) = leaders.find_map(|leader| {
             let log = leader.raft().log();
-            let mut new = log.range(moment.before(leader.id())?.last, log.last().index);
-            let entry = new.find(|it| command_of(it).is_some_and(is_own))?;
-            Some((leader.id(), entry.position))
+            let mut new = log.range(moment.before(leader.id())?.last.index, log.last().index);
+            Some((leader, new.find(is_own)?.position))
         })?;
 
-        let index = entry.index;
-        let note = match self.entries.is_empty() {
-            true => Note::new(
-                format!("{node} adds {} as entry {index}", self.command),
-                "It begins to store the entry, and sends it to the followers. No cache changes \
-                 until a majority has stored it.",
-            ),
-            false => Note::new(
-                format!("{node} adds {} again, as entry {index}", self.command),
-                "A request that is sent again gets a new entry. Its number in the session keeps it \
-                 from being applied twice.",
-            ),
-        };
+        let is_repeated = self.trail.was_logged;
+        let is_in_same_term = self.trail.pending.iter().any(|old| old.term == entry.term);
+        self.trail.has_copies |= is_repeated;
+        self.add_entry(entry);
+        if self.is_adopted() {
+            return None;
+        }
 
-        let mut others = moment.replica(node)?.raft().membership().members();
-        others.retain(|it| {
-            moment
-                .world
-                .network()
-                .is_cut(Address::Node(node), Address::Node(*it))
+        let from = leader.id();
+        let mut unreached = leader.raft().membership().members();
+        let network = moment.world.network();
+        unreached.retain(|to| network.is_cut(Address::Node(from), Address::Node(*to)));
+        let mut note = Note::new(Fact::Appends {
+            leader: from,
+            request: self.asked.clone(),
+            entry,
+            is_repeated,
         });
-        let note = match others.is_empty() {
-            true => note,
-            false => note.and(format_args!(
-                "But its messages don't reach {}.",
-                list(others)
-            )),
-        };
+        if !unreached.is_empty() {
+            note = note.and(Fact::CannotReach {
+                from,
+                to: unreached,
+            });
+        }
 
-        let is_repeated = self.entries.iter().any(|it| it.term == entry.term);
-        self.entries.push(entry);
-        let rank = if is_repeated {
-            Rank::Usual
+        // Retries at a leader that can't commit would add a step each.
+        Some(if is_in_same_term {
+            note
         } else {
-            Rank::Request
-        };
-        Some(note.ranked(rank).mark(node).mark_entry(index))
+            note.ranked(Rank::Followed)
+        })
     }
 
-    /// Finds the request's first entry from `first` to `last` in a server's log.
-    fn entry_in(&self, moment: &Moment, node: NodeId, first: Index, last: Index) -> Option<Index> {
-        let log = moment.replica(node)?.raft().log();
-        let mut within = self
-            .entries
-            .iter()
-            .filter(|it| (first..=last).contains(&it.index));
-        let held = within.find(|it| log.term_at(it.index) == Some(it.term))?;
-        Some(held.index)
+    /// Finds the request's first pending entry among these in a server's log.
+    fn entry_in(&self, replica: &Replica, entries: Entries) -> Option<Position> {
+        let pending = self.trail.pending.iter().copied();
+        let held = pending.filter(|entry| {
+            (entries.first..=entries.last).contains(&entry.index) && self.is_held(replica, *entry)
+        });
+        held.min()
     }
 
-    /// Describes what a server does with the request's entry.
+    /// Describes what a server does with the request's entries.
     pub(super) fn in_log(
         &mut self,
         moment: &Moment,
-        node: NodeId,
+        server: NodeId,
         event: &SimEvent,
     ) -> Option<Note> {
         let SimEventKind::Replica(event) = &event.kind else {
             return None;
         };
-        let is_open = self.committed.is_none();
-        match event {
+        let replica = moment.replica(server)?;
+        let note = match event {
             Event::Raft(RaftEvent::EntriesAppended {
                 leader: Some(leader),
                 first,
                 last,
-            }) if is_open => {
-                let index = self.entry_in(moment, node, first.index, last.index)?;
-                let then = match moment.replica(*leader) {
-                    None if !moment.world.is_replay() => {
-                        format!("{leader} had sent it before it stopped.")
-                    }
-                    _ => "A follower confirms an entry only once its disk has stored it.".into(),
-                };
-                let does = format!("has the entry before it, so the new one fits. {then}");
-                let note = Note::new(
-                    format!("{node} accepts entry {index}"),
-                    format!("It {does}"),
-                );
-                let note = note.plural(
-                    node,
-                    format!("accept entry {index}"),
-                    format!("Each {does}"),
-                );
-                Some(note.mark_entry(index))
+            }) if self.trail.committed.is_none() && !self.is_adopted() => {
+                let first = first.index;
+                let last = last.index;
+                let index = self.entry_in(replica, Entries { first, last })?.index;
+                Note::new(Fact::Accepts {
+                    follower: server,
+                    leader: *leader,
+                    entries: Entries {
+                        first: index,
+                        last: index,
+                    },
+                })
             }
             Event::Raft(RaftEvent::CommitAdvanced {
                 from,
                 to,
                 why: CommitReason::Quorum { matched, .. },
-            }) if is_open => {
-                let Some(index) = self.entry_in(moment, node, from.next(), *to) else {
-                    return self.lost(moment, node);
+            }) => {
+                let entries = Entries {
+                    first: from.next(),
+                    last: *to,
                 };
-                self.committed = Some(index);
-                self.commit(moment, node, index, matched)
+                self.on_commit(moment, replica, entries, matched)?
             }
-            Event::Applied {
+            Event::Applied { index, taken, .. } => self.on_applied(replica, *index, *taken)?,
+            Event::Raft(RaftEvent::SnapshotInstalled { covers, .. }) => {
+                if self
+                    .trail
+                    .committed
+                    .is_some_and(|entry| entry.index <= covers.index)
+                {
+                    self.trail.appliers.push(server);
+                }
+                return None;
+            }
+            _ => return None,
+        };
+        Some(note.ranked(Rank::Followed))
+    }
+
+    /// Describes whether the entries that a leader commits include the request, or rule it out.
+    fn on_commit(
+        &mut self,
+        moment: &Moment,
+        leader: &Replica,
+        entries: Entries,
+        matched: &[(NodeId, Index)],
+    ) -> Option<Note> {
+        // The entry may be from a server that was down when the write was adopted.
+        let log = leader.raft().log();
+        if self.is_adopted() {
+            for entry in log.range(entries.first.prev()?, entries.last) {
+                if self.is_own(entry) {
+                    self.add_entry(entry.position);
+                }
+            }
+        }
+
+        // Once an entry of this term is committed, no earlier one that this log lacks can be.
+        let is_of_own_term = log.term_at(entries.last) == Some(leader.term());
+        let is_lost = |entry: &mut Position| {
+            is_of_own_term && entry.term < leader.term() && !holds(leader, *entry)
+        };
+        let lost = self.trail.pending.extract_if(.., is_lost).last();
+        let lost = self.trail.committed.take_if(is_lost).or(lost);
+
+        let request = self.asked.clone();
+        if self.trail.committed.is_some() {
+            return None;
+        }
+        let Some(entry) = self.entry_in(leader, entries) else {
+            self.trail.executions.clear();
+            return Some(Note::new(Fact::CommitsWithout {
+                leader: leader.id(),
+                request,
+                entry: lost?,
+                was_confirmed: self.answer == Some(Answer::Success),
+            }));
+        };
+
+        self.trail.committed = Some(entry);
+        let why = if entry.term < leader.term() && is_of_own_term {
+            CommitCause::LaterEntry(entries.last)
+        } else {
+            CommitCause::Counted(moment.count(leader.id(), entry.index, matched)?)
+        };
+        Some(Note::new(Fact::Commits {
+            leader: leader.id(),
+            request,
+            entry,
+            why,
+        }))
+    }
+
+    /// Notes that a server applies an entry. Returns a note if a leader finds it to be a copy of the
+    /// request, which has run before.
+    fn on_applied(&mut self, replica: &Replica, index: Index, taken: Execution) -> Option<Note> {
+        let entry = Position::new(replica.raft().log().term_at(index)?, index);
+        let place = self.trail.pending.iter().position(|own| *own == entry);
+        let is_known = place.is_some() || self.trail.committed == Some(entry);
+        if !is_known || !self.is_held(replica, entry) {
+            return None;
+        }
+        if taken == Execution::Done || self.trail.committed == Some(entry) {
+            self.trail.appliers.push(replica.id());
+        }
+
+        // With a bug, a server may apply an entry that is not committed, and can still be lost.
+        if replica.raft().commit() < index {
+            return None;
+        }
+        self.trail.pending.remove(place?);
+        match taken {
+            Execution::Done => {
+                self.trail.executions.push(index);
+                None
+            }
+            // A refusal of the first entry reaches the client as its answer.
+            Execution::Refused if self.trail.committed == Some(entry) => None,
+            Execution::Duplicate | Execution::Refused => Some(Note::new(Fact::Deduplicates {
+                leader: replica.id(),
+                request: self.asked.clone(),
                 index,
-                taken: Execution::Duplicate,
-                ..
-            } if !self.is_answered && moment.role(node) == Some(RoleKind::Leader) => {
-                self.entry_in(moment, node, *index, *index)?;
-                let text = "That entry is the same request, sent again. Its number shows that it is \
-                            applied already, so only the first answer is repeated.";
-                Some(Note::new(format!("{node} skips entry {index}"), text).mark_entry(*index))
-            }
-            _ => None,
+            })),
         }
     }
 
-    /// Returns a note if a later leader commits a log that lacks the request's entries.
-    fn lost(&mut self, moment: &Moment, leader: NodeId) -> Option<Note> {
-        let term = moment.replica(leader)?.term();
-        let Position { index, .. } = *self.entries.last().filter(|it| it.term < term)?;
-        self.entries.clear();
-        let text = format!(
-            "The former leader never committed it as entry {index}, and {leader} lacks it. Raft may \
-             lose such a write, because no client was told that it had succeeded."
-        );
-        let title = format!("{leader} commits its log without {}", self.command);
-        Some(Note::new(title, text).mark_entry(index))
+    /// Says that the committed entry outlasts a crash, if the running servers' disks show it.
+    pub(super) fn durability(&self, moment: &Moment) -> Option<Fact> {
+        let entry = self.trail.committed?;
+        let holders = running(moment.world)
+            .filter(|replica| holds(replica, entry) && stored_last(replica.raft()) >= entry.index);
+        let holders = Vec::from_iter(holders.map(Replica::id));
+        // Raft's own record of what is stored can't be trusted with an injected bug.
+        let is_sound = !moment.world.current_scenario().mutants.any();
+        let is_durable = is_sound && moment.is_majority(*holders.first()?, &holders)?;
+        is_durable.then_some(Fact::IsDurable(entry))
     }
 
-    fn commit(
-        &self,
-        moment: &Moment,
-        node: NodeId,
-        index: Index,
-        matched: &[(NodeId, Index)],
-    ) -> Option<Note> {
-        let command = &self.command;
-        let voters = |has_it: bool| {
-            let those = matched.iter().filter(|it| (it.1 >= index) == has_it);
-            Vec::from_iter(those.map(|it| it.0))
-        };
-        let mut others = voters(false);
-        others.retain(|it| *it != node);
-        let without = match others.is_empty() {
-            true => String::new(),
-            false => format!(" without waiting for {}", list(others)),
-        };
+    /// Returns a note when every server that the leader reaches has got past the committed entry.
+    pub(super) fn applied_everywhere(&mut self, moment: &Moment) -> Option<Note> {
+        let index = self.trail.committed?.index;
+        let leader = moment.replica(moment.world.leader()?)?;
+        let is_past = |replica: &Replica| replica.applied().index >= index;
+        if self.trail.is_everywhere || self.is_adopted() {
+            return None;
+        }
+        if !served(moment.world, leader).all(is_past) {
+            return None;
+        }
+        self.trail.is_everywhere = true;
 
-        let raft = moment.replica(node)?.raft();
-        let text = match raft.log().term_at(index) == Some(raft.term()) {
-            true => format!(
-                "A majority has stored it: {}. So {node} applies {command}{without}.",
-                list(voters(true))
-            ),
-            false => format!(
-                "{node} has kept {command} from the former leader. A majority has now stored an \
-                 entry of {node}'s own term, which commits all before it."
-            ),
-        };
-        Some(Note::new(format!("{node} commits entry {index}"), text).mark_entry(index))
+        // An applied index is only a claim. A cache counts if it has run the entry, with the same
+        // result as the leader's.
+        let keys = Vec::from_iter(self.asked.keys.iter().map(Key::named));
+        let members = leader.raft().membership().members();
+        let mut servers = Vec::new();
+        let mut skips = Vec::new();
+        for replica in members.iter().filter_map(|id| moment.replica(*id)) {
+            let server = replica.id();
+            let claims = replica.applied().index;
+            if !is_past(replica) {
+                continue;
+            } else if !self.trail.appliers.contains(&server) {
+                skips.push(Fact::Skips {
+                    server,
+                    index,
+                    claims,
+                });
+            } else if keys.iter().all(|key| has_result(replica, leader, key)) {
+                servers.push(server);
+            }
+        }
+
+        if servers.len() < 2 {
+            return None;
+        }
+        let note = Note::new(Fact::CachesHave {
+            request: self.asked.clone(),
+            index,
+            servers,
+            members: members.len(),
+        });
+        Some(note.and_all(skips).ranked(Rank::Completion).may_end())
     }
 
     /// Describes what a server does with the request, if it is a read.
-    pub(super) fn read(&self, moment: &Moment, node: NodeId, event: &SimEvent) -> Option<Note> {
-        self.operation.as_ref().filter(|it| !it.writes())?;
-        let find = |wanted: fn(&Event) -> bool| {
-            let mut events = moment.step.events.iter();
-            events.position(|it| matches!(&it.kind, SimEventKind::Replica(it) if wanted(it)))
-        };
-        let is_asked = |server| moment.observer.open_causes.asked(self.client) == Some(server);
+    pub(super) fn read(&self, moment: &Moment, server: NodeId, event: &SimEvent) -> Option<Note> {
+        if !self.is_read() {
+            return None;
+        }
         match event.kind {
             SimEventKind::Delivered { kind, from, .. } => {
+                let client = self.asked.client;
                 let is_own = match (kind, from) {
-                    (MessageKind::Request, Address::Client(id)) => id == self.client,
-                    (MessageKind::ReadIndex, Address::Node(server)) => is_asked(server),
+                    (MessageKind::Request, Address::Client(sender)) => sender == client,
+                    (MessageKind::ReadIndex, Address::Node(follower)) => {
+                        moment.observer.open_causes.asked(client) == Some(follower)
+                    }
                     _ => false,
                 };
-                // A leader that answers or refuses at once reports an event. So if this step has no
-                // replica event at all, the read waits for a majority.
-                let waits = is_own && find(|_| true).is_none();
-                let text = "A newer leader could have newer values. So it asks a majority before \
-                            the read is answered. A read needs no entry.";
-                (waits && moment.role(node) == Some(RoleKind::Leader)).then(|| {
-                    Note::new(format!("{node} checks that it still leads"), text)
-                        .about(format!("{node} confirms the read of {}", self.sent))
-                })
+                if !is_own || !begins_round(moment, server) {
+                    return None;
+                }
+                let note = Note::new(Fact::ConfirmsRead { leader: server });
+                Some(note.about(format!("{server} confirms the read of {}", self.sent)))
             }
             SimEventKind::Replica(Event::ReadServed {
                 client,
                 index,
                 staleness,
-            }) if client == self.client => {
-                let lease = find(|it| matches!(it, Event::Raft(RaftEvent::LeaseRead { .. })));
-                let majority =
-                    find(|it| matches!(it, Event::Raft(RaftEvent::ReadsConfirmed { .. })));
-                let why = match (staleness, lease, majority) {
-                    (Some(_), ..) => "A stale read asks no other server, so it may be outdated.",
-                    (_, Some(_), _) => "Its lease still holds, so it asks no other server.",
-                    (_, _, Some(_)) => "A majority has confirmed that it still leads.",
-                    _ if moment.role(node) == Some(RoleKind::Leader) => "",
-                    _ => "The leader has said how much of the log this read needs.",
+            }) if client == self.asked.client && self.is_answered_now(moment) => {
+                let (basis, place) = match read_basis(moment) {
+                    _ if staleness.is_some() => (Some(ReadBasis::Stale), None),
+                    Some((basis, place)) => (Some(basis), Some(place)),
+                    None if moment.role(server) == Some(RoleKind::Leader) => (None, None),
+                    None if moment.world.current_scenario().mutants.any() => (None, None),
+                    None => (Some(ReadBasis::ReadIndex), None),
                 };
-                let note = Note::new(format!("{node} reads its cache"), why).at(lease.or(majority));
-                let note = note.and(format_args!("Its cache has applied entry {index}."));
-                Some(note.ranked(Rank::Request))
+                let note = Note::new(Fact::ReadsCache {
+                    server,
+                    applied: index,
+                    basis,
+                });
+                Some(note.at(place).ranked(Rank::Followed))
             }
             _ => None,
         }
     }
 
-    pub(super) fn applied_everywhere(&mut self, moment: &Moment) -> Option<Note> {
-        let index = self.committed.filter(|_| !self.is_everywhere)?;
-        let leader = moment.replica(moment.world.leader()?)?;
-        if served(moment.world, leader).any(|it| it.applied().index < index) {
-            return None;
-        }
-        self.is_everywhere = true;
-
-        let members = leader.raft().membership().members();
-        let has_it = |id: &&NodeId| {
-            moment
-                .replica(**id)
-                .is_some_and(|it| it.applied().index >= index)
+    /// Tells whether a server sends the response to this request at this moment. A recording may
+    /// lack the request's id, and then any response to its client counts.
+    fn is_answered_now(&self, moment: &Moment) -> bool {
+        let Some(id) = self.attempts.request() else {
+            return moment.world.is_replay();
         };
-        let holders = Vec::from_iter(members.iter().filter(has_it));
-        (holders.len() > 1).then(|| {
-            let title = format!(
-                "{} caches have applied entry {index}",
-                share(holders.len(), members.len())
-            );
-            let text = format!(
-                "A follower applies {} once it hears of the commit.",
-                self.command
-            );
-            let note = Note::new(title, text).ranked(Rank::Completion).may_end();
-            note.mark_all(holders).mark_entry(index)
+        moment.step.events.iter().any(|event| {
+            let SimEventKind::Sent { message, .. } = event.kind else {
+                return false;
+            };
+            let sent = moment
+                .world
+                .network()
+                .get(message)
+                .map(|sent| &sent.payload);
+            matches!(sent, Some(Payload::Response(response)) if response.id == id)
         })
     }
+}
+
+/// Tells whether a leader sends heartbeats at this moment.
+fn begins_round(moment: &Moment, leader: NodeId) -> bool {
+    let sends_heartbeat = moment.step.events.iter().any(|event| {
+        matches!(
+            event.kind,
+            SimEventKind::Sent {
+                kind: MessageKind::Heartbeat,
+                ..
+            }
+        )
+    });
+    sends_heartbeat && moment.role(leader) == Some(RoleKind::Leader)
+}
+
+/// Finds the event of this moment that allows a leader to answer reads, and its place.
+fn read_basis(moment: &Moment) -> Option<(ReadBasis, usize)> {
+    let mut events = moment.step.events.iter().enumerate();
+    events.find_map(|(place, event)| match event.kind {
+        SimEventKind::Replica(Event::Raft(RaftEvent::LeaseRead { .. })) => {
+            Some((ReadBasis::Lease, place))
+        }
+        SimEventKind::Replica(Event::Raft(RaftEvent::ReadsConfirmed { .. })) => {
+            Some((ReadBasis::Majority, place))
+        }
+        _ => None,
+    })
 }

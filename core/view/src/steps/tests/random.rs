@@ -1,167 +1,160 @@
-//! Compares the steps of random runs with the simulator, by their words alone.
+//! Lets seeded visitors act at random, so that the oracle checks runs that no test names.
 
-use super::follow;
-use crate::Session;
-use crate::model::StoryStepView;
-use flotilla_check::Checker;
-use flotilla_raft::Role;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Observer, Scenario, SimEventKind};
-use flotilla_sim::{Address, FaultyRun, RunMode, World};
-use flotilla_types::{Mutants, NodeId};
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use super::visitor::Visitor;
+use flotilla_sim::{Node, World};
+use flotilla_types::internal::HEADER;
+use flotilla_types::{Instant, KnownBug, Rng};
 
-/// Returns the sentence with `N` for each server and `#` for each number, and those servers and
-/// numbers.
-fn parse(sentence: &str) -> (String, Vec<NodeId>, Vec<u64>) {
-    let (mut form, mut servers, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
-    for word in sentence
-        .split(' ')
-        .map(|it| it.trim_end_matches([',', '.']))
-    {
-        if let Some(id) = word.strip_prefix('n').and_then(|it| it.parse().ok()) {
-            servers.push(NodeId(id));
-            form.push("N");
-        } else if let Ok(number) = word.parse() {
-            numbers.push(number);
-            form.push("#");
-        } else {
-            form.push(word);
-        }
-    }
-    (form.join(" "), servers, numbers)
+/// The seeds of the visitors, unless `FLOTILLA_STEP_SEEDS` names another range.
+const SEEDS: &str = "0..24";
+
+const COMMANDS: [&str; 9] = [
+    "SET pet cat",
+    "SET tmp x PX 300",
+    "SET user ada EX 60",
+    "INCR visits",
+    "GET pet",
+    "DEL pet",
+    "HSET pets rex dog",
+    "BLPOP jobs 0",
+    "RPUSH jobs a",
+];
+
+fn pick<T: Copy>(rng: &mut Rng, all: &[T]) -> T {
+    all[rng.below(all.len() as u64) as usize]
 }
 
-/// Checks a sentence against the world. Returns `None` if the sentence claims nothing that the
-/// state shows.
-fn is_true(sentence: &str, world: &World) -> Option<bool> {
-    let (form, servers, numbers) = parse(sentence);
-    let replica = |place: usize| world.node(servers[place]).replica();
-    let raft = |place: usize| replica(place).expect(sentence).raft();
-    let leads = || matches!(raft(0).role(), Role::Leader(_));
-    let number = numbers.last().copied().unwrap_or_default();
-    Some(match &*form {
-        "N crashes" | "N is down" | "N is down until you restart it" => replica(0).is_none(),
-        "N is paused" => world.node(servers[0]).input_queue().is_paused(),
-        "the link from N to N is cut" => {
-            let [from, to] = [0, 1].map(|it| Address::Node(servers[it]));
-            world.network().is_cut(from, to)
-        }
-        "N restarts and reads its disk" | "N steps down" => !leads(),
-        "N times out" | "N times out again" | "N starts an election" => {
-            !matches!(raft(0).role(), Role::Follower(_))
-        }
-        "N votes for N" => raft(0).vote() == Some(servers[1]),
-        "N wins and leads term #" => leads() && raft(0).term().0 == number,
-        "N commits its first entry" => {
-            raft(0).log().term_at(raft(0).commit()) == Some(raft(0).term())
-        }
-        "N commits entry #" => raft(0).commit().0 >= number,
-        "N accepts entry #" | "N accepts entries # to #" => raft(0).log().last().index.0 >= number,
-        "N follows N" => raft(0).leader() == Some(servers[1]),
-        "N sends N entries # to #" | "N sends N its snapshot" => leads(),
-        "N leads with a majority" | "N leads but has no majority" => {
-            world.leader() == Some(servers[0])
-        }
-        "No server leads" => world.leader().is_none(),
-        "The caches agree" => {
-            let members = world
-                .node(world.leader()?)
-                .replica()?
-                .raft()
-                .membership()
-                .members();
-            let keys = |id: &NodeId| Some(world.node(*id).replica()?.cache().len());
-            BTreeSet::from_iter(members.iter().map(keys)).len() == 1
-        }
-        _ => return None,
-    })
+/// Writes a scenario with three or five servers. Half have a busy client, and a third an injected
+/// bug.
+fn scenario(seed: u64, rng: &mut Rng) -> String {
+    let nodes = pick(rng, &[3, 5]);
+    let keys = pick(rng, &[2, 60]);
+    let capacity = pick(rng, &[1_024, 1 << 20, 1 << 20]);
+    let bug = pick(rng, KnownBug::ALL).name();
+    let bugs = if seed.is_multiple_of(3) {
+        format!("['{bug}']")
+    } else {
+        "[]".into()
+    };
+    format!(
+        "{HEADER}\nname = 'x'\nseed = {seed}\nend = '4s'\nnodes = {nodes}\nmutants = {bugs}\n\
+         clients.count = 2\nraft.trailing_entries = 0\ncache.capacity_bytes = {capacity}\n\
+         actions = [{{ at = '500ms', do = 'write', client = 1, keys = {keys}, prefix = 'k' }}]"
+    )
 }
 
-/// Runs the scenario anew beside its lists of steps, and adds what it has compared to `seen`.
-fn compare(scenario: Scenario, lists: &[Vec<StoryStepView>], seen: &mut BTreeSet<String>) {
-    let end = lists.iter().flatten().filter_map(|it| it.time).max();
-    let mut world = World::of(Arc::new(scenario));
-    let mut checker = Checker::default();
-    while let Some(moment) = world.take_step().filter(|it| Some(it.time.0) <= end) {
-        checker.observe(&world, &moment);
-        let now = Some(moment.time.0);
-        let events = moment.events.iter().filter_map(|it| match &it.kind {
-            SimEventKind::Replica(Event::Raft(event)) => match event {
-                RaftEvent::BecameLeader { .. } => Some(format!("{} wins", it.place)),
-                RaftEvent::LogTruncated { .. } => Some(format!("{} removes", it.place)),
-                RaftEvent::SnapshotInstalled { .. } => Some(format!("{} installs", it.place)),
-                _ => None,
-            },
-            _ => None,
-        });
-        let failed = checker
-            .failed()
-            .iter()
-            .filter(|it| it.step == moment.number);
-        let required = Vec::from_iter(events.chain(failed.map(|_| "A check fails".into())));
+/// Draws what a visitor does next: one action, or a few that a single menu entry stands for.
+fn actions(world: &World, rng: &mut Rng) -> Vec<String> {
+    let any = pick(rng, &Vec::from_iter(world.nodes()));
+    let node = match world.leader() {
+        Some(leader) if rng.below(2) == 0 => world.node(leader),
+        _ => any,
+    };
+    let id = node.id().0;
+    let on_node = |verb: &str| format!("'{verb}', node = {id}");
 
-        for list in lists
-            .iter()
-            .filter(|it| (it[0].time..=it[it.len() - 1].time).contains(&now))
-        {
-            let step = list.iter().find(|it| it.time == now).map(|it| &it.step);
-            let told = step.map_or(String::new(), |it| format!("{}. {}", it.title, it.text));
-            for words in &required {
-                assert!(told.contains(words), "{words} at {now:?}, but: {told}");
-                seen.insert(parse(words).0);
-            }
-            for claim in told.split(". ").flat_map(|it| it.split(", because ")) {
-                if let Some(is_true) = is_true(claim, &world) {
-                    assert!(is_true, "{claim} at {now:?}, in: {told}");
-                    seen.insert(parse(claim).0);
-                }
-            }
+    let messages = Vec::from_iter(world.network().in_flight().map(|sent| sent.id.0));
+    let client = rng.between(1, 2);
+    let command = pick(rng, &COMMANDS);
+    vec![match rng.below(20) {
+        0..=2 => format!("'send', client = 2, lines = ['{command}']"),
+        3 => format!(
+            "'put', client = {client}, key = 'big', value = '{}'",
+            "x".repeat(900)
+        ),
+        4 => format!(
+            "'redis', client = 1, command = '{}'",
+            pick(rng, &COMMANDS[..7])
+        ),
+        5 => {
+            let path = pick(rng, &["quorum", "lease", "stale"]);
+            format!("'get', client = 1, key = 'pet', path = '{path}'")
         }
+        6..=9 if !messages.is_empty() => {
+            let verb = pick(rng, &["'drop'", "'duplicate'", "'delay', by = '500ms'"]);
+            format!("{verb}, message = {}", pick(rng, &messages))
+        }
+        10..=12 => repair(
+            world
+                .nodes()
+                .iter()
+                .find(|node| is_broken(node))
+                .unwrap_or(any),
+        ),
+        13 => {
+            let damage = pick(rng, &["add_foreign_snapshot", "wipe_disk"]);
+            return ["crash", damage, "restart"].map(on_node).into();
+        }
+        14 => on_node("take_snapshot"),
+        15 => {
+            let other = any.id().0 % world.nodes().len() as u32 + 1;
+            let cut = format!("'cut', from = {}, to = {other}", any.id().0);
+            pick(
+                rng,
+                &[cut.as_str(), "'transfer_leadership'", "'add_server'"],
+            )
+            .to_string()
+        }
+        16 => on_node(pick(
+            rng,
+            &[
+                "resize_disk', bytes = '2000",
+                "jump_clock', forward = '1s",
+                "time_out",
+            ],
+        )),
+        17 => on_node(pick(rng, &["kill", "shut_down", "pause", "hang_disk"])),
+        _ => on_node(pick(rng, &["crash", "crash", "isolate"])),
+    }]
+}
+
+fn is_broken(node: &Node) -> bool {
+    node.replica().is_none() || node.input_queue().is_paused() || node.device().hangs()
+}
+
+fn repair(node: &Node) -> String {
+    let verb = match node.replica() {
+        None => "restart",
+        Some(_) if node.input_queue().is_paused() => "resume",
+        Some(_) if node.device().hangs() => "resume_disk",
+        Some(_) => return "'heal'".into(),
+    };
+    format!("'{verb}', node = {}", node.id().0)
+}
+
+/// Acts five times. After each, the visitor goes to one of the steps, or a little beyond it.
+fn visit(seed: u64) {
+    let mut rng = Rng::new(seed);
+    let text = scenario(seed, &mut rng);
+    let mut visitor = Visitor::at(&text, rng.between(600, 900));
+
+    let mut continues = false;
+    for _ in 0..5 {
+        for action in actions(visitor.world(), &mut rng) {
+            if continues {
+                visitor.also(&action);
+            } else {
+                visitor.act(&action);
+            }
+            continues = true;
+        }
+
+        let now = visitor.session.timeline().cursor().0;
+        let steps = visitor.steps().steps;
+        let times = Vec::from_iter(steps.iter().filter_map(|step| step.time));
+        let time = pick(&mut rng, &times).max(now);
+        continues = Some(&time) != times.last() && rng.below(2) == 0;
+        visitor.go_to(Instant(time + pick(&mut rng, &[0, 3_000, 200_000])));
     }
 }
 
 #[test]
-fn each_step_is_true_at_its_moment_and_nothing_important_is_left_out() {
-    let modes = [RunMode::Storm, RunMode::Orders, RunMode::FlakyNetwork];
-    let bug = Mutants::named(&["vote-not-durable".into()]).expect("a known bug");
-    let mut seen = BTreeSet::new();
-    for (mode, seed) in modes
-        .into_iter()
-        .flat_map(|mode| (0..3).map(move |seed| (mode, seed)))
-    {
-        let bugs = if seed == 0 { bug } else { Mutants::default() };
-        let mut run = FaultyRun::in_mode(mode, seed, bugs);
-        while run.take_step().is_some_and(|it| it.number < 5_000) {}
-        let scenario = Scenario::clone(run.world().current_scenario());
+fn every_claim_of_a_random_visitors_steps_is_true() {
+    let wanted = std::env::var("FLOTILLA_STEP_SEEDS").unwrap_or_else(|_| SEEDS.into());
+    let (first, end) = wanted.split_once("..").expect("a range such as 0..2000");
+    let [first, end] = [first, end].map(|bound| bound.parse::<u64>().expect("a number"));
 
-        // Each list begins at the first action after the list before it.
-        let mut session = Session::of(scenario.clone());
-        let mut lists = Vec::new();
-        let mut covered = None;
-        for (timed, id) in scenario.actions.iter().zip(1..) {
-            if Some(timed.at.0) <= covered || timed.at > run.world().now() {
-                continue;
-            }
-            session.seek(timed.at, u64::MAX);
-            let steps = follow(&mut session, &[id]).expect("steps").steps;
-            assert!(steps.is_sorted_by(|one, next| one.time < next.time));
-            covered = steps.last().expect("a step").time;
-            lists.push(steps);
-        }
-        compare(scenario, &lists, &mut seen);
-    }
+    let failed = (first..end).filter(|seed| std::panic::catch_unwind(|| visit(*seed)).is_err());
 
-    for form in [
-        "N wins",
-        "N removes",
-        "N installs",
-        "A check fails",
-        "N votes for N",
-        "N is down",
-    ] {
-        assert!(seen.contains(form), "no run has `{form}`, only {seen:?}");
-    }
+    assert_eq!(Vec::from_iter(failed), [0; 0], "these seeds have failed");
 }

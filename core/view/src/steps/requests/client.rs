@@ -1,0 +1,405 @@
+//! The stages of a followed request at its client: sending, further attempts, and the answer.
+
+use super::{Answer, Request, Source, Trail, invoked};
+use crate::explain::cache::{told, told_reply};
+use crate::key::{Key, requests};
+use crate::model::Tone;
+use crate::reach::are_linked;
+use crate::steps::Moment;
+use crate::steps::fact::{Fact, Message, ServerState};
+use crate::steps::note::{Note, Rank};
+use crate::steps::open_requests::WriteNumber;
+use crate::steps::words::quoted;
+use flotilla_cache::Command;
+use flotilla_cache::internal::LogCommand;
+use flotilla_replica::internal::{Event, ReadObstacle};
+use flotilla_replica::{ClientId, Request as Sent, RequestBody};
+use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_sim::{
+    Address, ClientEvent, MessageId, MessageKind, Operation, OperationResult, Payload, RetryReason,
+    Traffic,
+};
+use flotilla_types::NodeId;
+use std::sync::Arc;
+
+/// What is known of a request's attempts. Events don't say which request they are about, so an
+/// attempt counts only when a message with the request's id leaves.
+#[derive(Debug, Default)]
+pub(super) struct Attempts {
+    /// The id of the request on the network, which all its attempts share.
+    request: Option<u64>,
+    /// The id of the request for the session that it needs first.
+    session: Option<u64>,
+    /// Why the next attempt is made, if the client has said so.
+    why: Option<RetryReason>,
+    redirect: Option<Redirect>,
+}
+
+/// A server's refusal of the latest attempt, in which it names a leader.
+#[derive(Clone, Copy, Debug)]
+struct Redirect {
+    by: NodeId,
+    leader: NodeId,
+    obstacle: Option<ReadObstacle>,
+}
+
+impl Attempts {
+    pub fn of_open(request: Option<u64>) -> Attempts {
+        Attempts {
+            request,
+            ..Attempts::default()
+        }
+    }
+
+    pub fn request(&self) -> Option<u64> {
+        self.request
+    }
+
+    pub fn forget_request(&mut self) {
+        self.request = None;
+    }
+
+    /// Remembers a server's event, if it turns this client away.
+    pub fn note_redirect(&mut self, own: ClientId, by: NodeId, event: &SimEvent) {
+        match event.kind {
+            SimEventKind::Replica(Event::RequestRedirected { client, leader }) if client == own => {
+                self.redirect = leader.map(|leader| Redirect {
+                    by,
+                    leader,
+                    obstacle: None,
+                });
+            }
+            SimEventKind::Replica(Event::ReadDeclined { client, why }) if client == own => {
+                if let Some(redirect) = &mut self.redirect {
+                    redirect.obstacle = Some(why);
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Request {
+    /// Returns the server that asks for the client, if it goes through one.
+    fn via(&self, moment: &Moment) -> Option<NodeId> {
+        let client = self.asked.client;
+        let of_request = |id| moment.world.server_of_request(client, id);
+        match self.source {
+            Source::Connection { .. } => moment.world.server_of(client),
+            Source::Client { .. } => self.attempts.request.and_then(of_request),
+        }
+    }
+
+    pub(super) fn sending(&self, moment: &Moment) -> Note {
+        let client = self.asked.client;
+        let note = Note::new(Fact::Sends(self.asked.clone())).ranked(Rank::Action);
+        let tried = moment.observer.open_causes.asked(client);
+        let is_sent = self.attempts.request.or(self.attempts.session).is_some();
+        match (self.via(moment), tried) {
+            (Some(server), _) => {
+                let note = note.and(Fact::IsConnected { client, server });
+                if self.answer.is_some() {
+                    return note;
+                }
+                let note = note.and_all(moment.state_fact(server));
+                match moment.state(server) {
+                    Some(ServerState::Follows(leader)) => note
+                        .and(Fact::Rule("A follower has to ask its leader"))
+                        .and_all(obstacle(moment, server, leader)),
+                    _ => note,
+                }
+            }
+            (None, Some(server)) if is_sent => note
+                .and(Fact::Tries { client, server })
+                .and_all(moment.state_fact(server)),
+            (None, _) if self.operation.is_none() => note.and(Fact::IsQueued { client }),
+            (None, _) => note,
+        }
+    }
+
+    pub(super) fn at_client(&mut self, moment: &Moment, event: &SimEvent) -> Option<Note> {
+        let client = self.asked.client;
+        let has_begun =
+            self.operation.is_some() || matches!(self.source, Source::Connection { .. });
+        match &event.kind {
+            SimEventKind::Client(ClientEvent::Invoked(operation)) => {
+                self.on_invoked(moment, operation);
+                None
+            }
+            SimEventKind::Sent { message, .. } if has_begun => self.on_sent(moment, *message),
+            SimEventKind::Client(ClientEvent::SessionOpened(_))
+                if self.attempts.session.take().is_some() && !self.is_adopted() =>
+            {
+                let via = self.via(moment);
+                Some(Note::new(Fact::GetsSession { client, via }))
+            }
+            SimEventKind::Client(ClientEvent::Retried { why, .. }) if has_begun => {
+                self.on_retried(moment, *why);
+                None
+            }
+            SimEventKind::Client(ClientEvent::Answered(answered)) => {
+                self.operation
+                    .take_if(|own| Arc::ptr_eq(own, &answered.operation))?;
+                match (&self.source, &answered.result) {
+                    (Source::Connection { number, .. }, _) => self.blocked(moment, *number),
+                    (_, OperationResult::GivenUp { .. }) if self.has_lost_connection(moment) => {
+                        Some(self.fail(Note::new(Fact::LosesConnection(self.asked.clone()))))
+                    }
+                    (_, OperationResult::GivenUp { .. } | OperationResult::Refused(_)) => {
+                        Some(self.fail(Note::of_event(event)))
+                    }
+                    (_, result) => Some(self.answered(moment, told(result))),
+                }
+            }
+            _ => None,
+        }
+    }
+
+    fn has_lost_connection(&self, moment: &Moment) -> bool {
+        moment.step.traffic().any(|event| {
+            event.client == self.asked.client && matches!(event.traffic, Traffic::Closed(_))
+        })
+    }
+
+    fn on_invoked(&mut self, moment: &Moment, operation: &Arc<Operation>) {
+        if self.operation.is_some() {
+            return;
+        }
+        let is_own = match &mut self.source {
+            Source::Client { ahead: 0 } => true,
+            Source::Client { ahead } => {
+                *ahead -= 1;
+                false
+            }
+            // The server rewrites some commands, so the text counts only behind other commands. One
+            // that is invoked together with the last reply is a later command.
+            &mut Source::Connection { number, ahead } => {
+                let is_next = ahead == 0 && self.replies(moment, number) == 0;
+                match &**operation {
+                    Operation::Redis { command, .. } if ahead > 0 => {
+                        quoted(command).eq_ignore_ascii_case(&self.asked.command)
+                    }
+                    Operation::Redis { .. } | Operation::Batch { .. } => is_next,
+                    _ => false,
+                }
+            }
+        };
+        if is_own {
+            self.begin(operation);
+        }
+    }
+
+    /// Counts the replies that the client gets on a connection at this moment.
+    fn replies(&self, moment: &Moment, connection: u32) -> usize {
+        let own = moment
+            .step
+            .traffic()
+            .filter(|event| event.client == self.asked.client && event.connection == connection);
+        own.filter(|event| matches!(event.traffic, Traffic::Reply(_)))
+            .count()
+    }
+
+    fn on_retried(&mut self, moment: &Moment, why: RetryReason) {
+        // With several requests in flight, the reason may be that of another one.
+        let client = &moment.world.clients()[self.asked.client.0 as usize - 1];
+        if client.in_flight() > 1 {
+            self.attempts.why = None;
+        } else if !self.is_adopted() || self.attempts.why.is_none() {
+            // An adopted write shows only the attempt that reaches a leader, with the first reason.
+            self.attempts.why = Some(why);
+        }
+    }
+
+    /// Recognizes the request's messages. Returns a note for an attempt other than the first.
+    fn on_sent(&mut self, moment: &Moment, id: MessageId) -> Option<Note> {
+        let sent = moment.world.network().get(id)?;
+        let Payload::Request(request) = &sent.payload else {
+            return None;
+        };
+
+        let is_for_session = request.body == RequestBody::Command(Command::OpenSession);
+        let is_retry = if is_for_session && self.attempts.request.is_none() {
+            self.attempts.session.replace(request.id) == Some(request.id)
+        } else if self.is_carried_by(request) {
+            if let RequestBody::Command(Command::Apply(apply)) = &request.body {
+                self.number = Some(WriteNumber {
+                    session: apply.session,
+                    sequence: apply.sequence,
+                });
+            }
+            self.attempts.request.replace(request.id).is_some()
+        } else {
+            return None;
+        };
+
+        if !is_retry {
+            self.attempts.why = None;
+            self.attempts.redirect = None;
+            return None;
+        }
+        self.retry(moment, Message::of(sent), is_for_session)
+    }
+
+    fn is_carried_by(&self, request: &Sent) -> bool {
+        match (self.attempts.request, &request.body) {
+            (Some(id), _) => id == request.id,
+            (None, RequestBody::Command(Command::Apply(apply))) => {
+                self.has_keys_of(&LogCommand::Apply(apply.clone()))
+            }
+            (None, RequestBody::Command(_)) => false,
+            (None, RequestBody::Read { .. }) => self.is_read(),
+        }
+    }
+
+    pub(super) fn is_read(&self) -> bool {
+        self.operation.as_ref().is_some_and(|own| !own.writes())
+    }
+
+    /// Tells whether an entry has a request for the same keys. Events have only the start of a long
+    /// value, so the requests themselves can't be compared.
+    pub(super) fn has_keys_of(&self, entry: &LogCommand) -> bool {
+        self.operation.as_deref().is_some_and(|own| {
+            let keys = Key::all_of(&own.into());
+            requests(entry)
+                .iter()
+                .any(|other| Key::all_of(other) == keys)
+        })
+    }
+
+    fn retry(&mut self, moment: &Moment, message: Message, is_for_session: bool) -> Option<Note> {
+        let Address::Node(to) = message.to else {
+            return None;
+        };
+        let reaches_leader = moment.state(to) == Some(ServerState::Leads);
+        let redirect = self.attempts.redirect.take();
+        if self.is_adopted() && !reaches_leader {
+            return None;
+        }
+
+        let why = self.attempts.why.take();
+        let via = self.via(moment);
+        let mut note = Note::new(Fact::Retries {
+            request: self.asked.clone(),
+            message,
+            via,
+            is_for_session,
+            why,
+        });
+
+        // Say how the client has learned of this server: from a refusal, or from its own server.
+        let redirect = redirect.filter(|redirect| redirect.leader == to && is_answer(moment));
+        if let Some(Redirect { by, obstacle, .. }) = redirect {
+            note = note.and(Fact::WasRedirected {
+                client: self.asked.client,
+                by,
+                leader: to,
+                obstacle,
+            });
+        } else if let Some(server) = via.filter(|server| *server != to) {
+            note = note.and_all(moment.state_fact(server));
+        }
+
+        let state = via.and_then(|server| obstacle(moment, server, to));
+        let note = note.and_all(state.or_else(|| moment.state_fact(to)));
+        let topic = format!("the request of {} reaches {reaches_leader}", self.sent);
+        Some(note.about(topic))
+    }
+
+    pub(super) fn on_connection(
+        &mut self,
+        moment: &Moment,
+        number: u32,
+        traffic: &Traffic,
+    ) -> Option<Note> {
+        let Source::Connection { number: own, ahead } = &mut self.source else {
+            return None;
+        };
+        if self.answer.is_some() || *own != number {
+            return None;
+        }
+        match traffic {
+            Traffic::Reply(_) if *ahead > 0 => {
+                *ahead -= 1;
+                None
+            }
+            Traffic::Reply(reply) => Some(self.answered(moment, told_reply(reply))),
+            Traffic::Closed(_) => {
+                Some(self.fail(Note::new(Fact::LosesConnection(self.asked.clone()))))
+            }
+            _ => None,
+        }
+    }
+
+    fn answered(&mut self, moment: &Moment, (reply, tone): (String, Tone)) -> Note {
+        let note = Note::new(Fact::GetsAnswer {
+            request: self.asked.clone(),
+            reply,
+            took: moment.step.time.since(self.sent),
+        });
+        if tone != Tone::Plain {
+            return self.fail(note);
+        }
+        self.answer = Some(Answer::Success);
+
+        // After a fault or a retry, the reader wonders how often the write has run.
+        let was_disturbed = self.is_adopted() || self.trail.has_copies;
+        let fate = if was_disturbed && !self.trail.executions.is_empty() {
+            Some(Fact::WasApplied {
+                request: self.asked.clone(),
+                entries: self.trail.executions.clone(),
+            })
+        } else {
+            self.durability(moment)
+        };
+        note.and_all(fate).ranked(Rank::Followed).may_end()
+    }
+
+    fn fail(&mut self, note: Note) -> Note {
+        self.answer = Some(Answer::Failure);
+        self.is_blocked = false;
+        note.ranked(Rank::Followed).may_end()
+    }
+
+    /// Returns a note if the cluster's answer leaves the connection blocked. Otherwise the reply
+    /// gets the note.
+    fn blocked(&mut self, moment: &Moment, connection: u32) -> Option<Note> {
+        let client = self.asked.client;
+        let asks_again = invoked(moment).any(|(other, _)| other == client);
+        if asks_again || !moment.world.connection(client, connection)?.is_blocked {
+            return None;
+        }
+        self.is_blocked = true;
+        self.trail = Trail::default();
+        Some(Note::new(Fact::Blocks(self.asked.clone())))
+    }
+}
+
+/// Tells whether a client gets a server's response at this moment.
+fn is_answer(moment: &Moment) -> bool {
+    moment.step.events.iter().any(|event| {
+        matches!(
+            event.kind,
+            SimEventKind::Delivered {
+                kind: MessageKind::Response,
+                ..
+            }
+        )
+    })
+}
+
+/// Says what keeps a server from being served by the one that it asks, if anything.
+fn obstacle(moment: &Moment, from: NodeId, to: NodeId) -> Option<Fact> {
+    let network = moment.world.network();
+    if are_linked(moment.world, from, to) {
+        let state = moment
+            .state(to)
+            .filter(|state| *state != ServerState::Leads)?;
+        return Some(Fact::Is { server: to, state });
+    }
+    let (from, to) = if network.is_cut(Address::Node(from), Address::Node(to)) {
+        (from, to)
+    } else {
+        (to, from)
+    };
+    Some(Fact::CannotReach { from, to: vec![to] })
+}

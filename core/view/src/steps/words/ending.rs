@@ -1,0 +1,124 @@
+//! Renders the facts about keys, caches and absent servers, with which walkthroughs end.
+
+use super::{Words, agree, quoted, share};
+use crate::explain::{list, number, size, span};
+use crate::model::KeyName;
+use crate::steps::fact::Absence;
+use flotilla_cache::internal::RemovalReason;
+use flotilla_types::{Duration, Index, NodeId};
+
+pub(super) fn removal(
+    server: NodeId,
+    index: Index,
+    keys: &[KeyName],
+    count: usize,
+    why: RemovalReason,
+    capacity: u64,
+) -> Words {
+    let mut names = Vec::from_iter(keys.iter().map(|key| quoted(&key.name)));
+    if count > keys.len() {
+        names.push(format!("{} more", number((count - keys.len()) as u64)));
+    }
+    let names = list(names);
+    let them = agree(count, "it", "them");
+
+    let words = match why {
+        RemovalReason::Expired => Words::new(
+            format!(
+                "The {} {names} {}",
+                agree(count, "key", "keys"),
+                agree(count, "expires", "expire")
+            ),
+            format!(
+                "Entry {index} carries a time past the expiry, so {server} removes {them}. Keys \
+                 expire by the log's time, and never by one server's clock."
+            ),
+        ),
+        RemovalReason::Evicted(policy) => Words::new(
+            format!("{server} evicts {names}"),
+            format!(
+                "The cache holds at most {}, so entry {index} needs room. The policy {policy} picks \
+                 {them}.",
+                size(capacity)
+            ),
+        ),
+        RemovalReason::EvictedByModel => Words::new(
+            format!("{server} evicts {names}"),
+            format!("The model has suggested {them}, and entry {index} records that choice."),
+        ),
+    };
+    words.and("Every server does the same when it applies that entry.")
+}
+
+pub(super) fn expiry(server: NodeId, key: &KeyName, left: Duration) -> Words {
+    let key = quoted(&key.name);
+    if left == Duration::ZERO {
+        return Words::new(
+            format!("By {server}'s clock, {key} is due to expire"),
+            "It stays until a committed entry says so.",
+        );
+    }
+    Words::title(format!("The key {key} expires in {}", span(left)))
+}
+
+pub(super) fn absence(servers: &[NodeId], why: Absence) -> Words {
+    let names = list(servers);
+    let is = agree(servers.len(), "is", "are");
+    let has = agree(servers.len(), "has", "have");
+    let them = agree(servers.len(), "it", "them");
+    match why {
+        Absence::Down => Words::title(format!("{names} {is} down until you restart {them}")),
+        Absence::DiskFull => Words::new(
+            format!("{names} {has} stopped because of a full disk"),
+            format!("Make room on the disk before you restart {them}."),
+        ),
+        Absence::Failed => Words::new(
+            format!("{names} {has} stopped because of an error"),
+            "A click on a server shows its error.",
+        ),
+        Absence::Paused => Words::title(format!("{names} {is} paused until you resume {them}")),
+        Absence::DiskHangs => Words::title(format!(
+            "{names} can store nothing until you resume the disk"
+        )),
+        Absence::CutOff { leader } => Words::title(format!(
+            "{names} {is} cut off from {leader} until you heal the network"
+        )),
+    }
+}
+
+pub(super) fn too_few(working: &[NodeId], voters: usize, missing: usize) -> Words {
+    if working.is_empty() {
+        return Words::title("No voter works, so none can win");
+    }
+    Words::new(
+        format!(
+            "{} voters {} missing, so {} can't win",
+            share(voters - working.len(), voters),
+            agree(voters - working.len(), "is", "are"),
+            list(working)
+        ),
+        format!("A majority needs {} more.", number(missing as u64)),
+    )
+}
+
+pub(super) fn wrong_data(
+    server: NodeId,
+    applied: Index,
+    other: NodeId,
+    key: &KeyName,
+    is_outvoted: bool,
+) -> Words {
+    let key = quoted(&key.name);
+    let title = if is_outvoted {
+        format!("{server}'s cache is wrong")
+    } else {
+        format!("The caches of {server} and {other} disagree")
+    };
+    Words::new(
+        title,
+        format!(
+            "{server} claims to have applied the log up to entry {applied}, but it differs from \
+             {other} in the key {key}."
+        ),
+    )
+}

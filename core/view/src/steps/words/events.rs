@@ -1,0 +1,168 @@
+//! Renders an event for a step. It keeps its caption, and gains a fixed sentence that says what
+//! such an event means for Raft.
+
+use super::{Plural, Words};
+use crate::explain::{count, explain, list};
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_raft::{Membership, StickinessReason, VoteRefusal};
+use flotilla_replica::internal::Event;
+use flotilla_sim::Place;
+use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_types::Index;
+
+const CUT: &str = "Messages on a cut link are lost. No server is told: it only notices silence.";
+const HEALED: &str = "Messages arrive again. Those that were lost stay lost.";
+
+pub(super) fn words(event: &SimEvent) -> Words {
+    let mut explanation = explain(event);
+    match &event.kind {
+        SimEventKind::ActionRefused { .. } => Words::new("Nothing changes", explanation.caption),
+        SimEventKind::NetworkCut { cuts } if !cuts.is_empty() => {
+            Words::new(explanation.caption.trim_end_matches('.'), CUT)
+        }
+        SimEventKind::NetworkHealed { cuts: 1.. } => {
+            Words::new(explanation.caption.trim_end_matches('.'), HEALED)
+        }
+        SimEventKind::Replica(Event::SnapshotTaken { covers, .. }) => Words::new(
+            format!("{} takes a snapshot", event.place),
+            format!(
+                "It saves its cache as of entry {}. Once that is stored, the log no longer needs \
+                 the entries up to there.",
+                covers.index
+            ),
+        ),
+        SimEventKind::Replica(Event::Raft(
+            RaftEvent::VoteRefused { why, .. } | RaftEvent::PreVoteRefused { why, .. },
+        )) => {
+            explanation.reason = refusal_purpose(why)
+                .map(String::from)
+                .or(explanation.reason);
+            Words::of_explanation(&explanation)
+        }
+        SimEventKind::Replica(Event::Raft(raft)) => {
+            of_raft(event.place, raft).unwrap_or_else(|| Words::of_explanation(&explanation))
+        }
+        kind => Words::of_explanation(&explanation).and(meaning(kind)),
+    }
+}
+
+/// Words the events whose usual reasons need terms that a walkthrough doesn't introduce.
+fn of_raft(server: Place, event: &RaftEvent) -> Option<Words> {
+    Some(match event {
+        RaftEvent::IncarnationHeard { from, .. } => Words::new(
+            format!("{server} puts {}'s vote on hold", from.node),
+            format!(
+                "{} may have lost entries that it had confirmed. So it counts in no majority until \
+                 it has caught up.",
+                from.node
+            ),
+        ),
+        RaftEvent::VoteRestored { address, .. } => Words::new(
+            format!("{server} gives {} its vote back", address.node),
+            format!(
+                "{} has reported that it has stored what it lacked. An entry tells all servers so.",
+                address.node
+            ),
+        ),
+        RaftEvent::MembershipCommitted {
+            index, membership, ..
+        } => members(*index, membership),
+        _ => return None,
+    })
+}
+
+fn members(index: Index, members: &Membership) -> Words {
+    let committed = format!("Entry {index}, a new list of the members, is committed.");
+    if members.is_joint() {
+        Words::new("Old and new voters decide together", committed)
+            .and("A decision now needs a majority of each group, so they can't elect two leaders.")
+    } else if members.wanted.is_some() && !members.learners.is_empty() {
+        Words::new(
+            format!("The cluster takes in {}", list(&members.learners)),
+            committed,
+        )
+        .and("A new server begins as a learner, which gets the log but has no vote yet.")
+    } else {
+        let needed = count(members.quorum().min_size() as u64, "server", "servers");
+        Words::new(
+            format!("The voters are now {}", list(&members.voters)),
+            committed,
+        )
+        .and(format!("A majority is {needed}."))
+    }
+}
+
+pub(super) fn plural(event: &SimEvent) -> Option<Plural> {
+    let example = || {
+        let Words { title, text } = words(event);
+        format!("For example, {title}. {text}")
+    };
+    Some(match &event.kind {
+        SimEventKind::NetworkCut { cuts } => match cuts[..] {
+            [(from, to)] => Plural::new(format!("{from} → {to}"), "are cut", CUT),
+            _ => return None,
+        },
+        SimEventKind::NetworkMended { from, to } => {
+            Plural::new(format!("{from} → {to}"), "are healed", HEALED)
+        }
+        SimEventKind::Replica(Event::SnapshotTaken { .. }) => Plural::new(
+            event.place,
+            "take snapshots",
+            "Each saves its cache, so that its log can drop old entries.",
+        ),
+        SimEventKind::Replica(Event::Raft(RaftEvent::VoteRefused { candidate, .. })) => {
+            let verb = format!("refuse to vote for {candidate}");
+            Plural::new(event.place, verb, example())
+        }
+        SimEventKind::Replica(Event::Raft(RaftEvent::PreVoteRefused { candidate, .. })) => {
+            let verb = format!("would not vote for {candidate}");
+            Plural::new(event.place, verb, example())
+        }
+        _ => return None,
+    })
+}
+
+fn refusal_purpose(why: &VoteRefusal) -> Option<&'static str> {
+    Some(match why {
+        VoteRefusal::SticksToLeader {
+            why: StickinessReason::HeardFrom { .. },
+            ..
+        } => "That keeps a single server from unseating a leader that works.",
+        VoteRefusal::SticksToLeader { .. } => {
+            "It first waits for one election timeout, in case there is a leader."
+        }
+        VoteRefusal::StaleTerm { .. } => {
+            "The server that asks is out of date, and learns the term from this answer."
+        }
+        VoteRefusal::LogBehind { .. } => "A leader with an older log could lack committed entries.",
+        _ => return None,
+    })
+}
+
+fn meaning(kind: &SimEventKind) -> &'static str {
+    match kind {
+        SimEventKind::NetworkMended { .. } => HEALED,
+        SimEventKind::ClockDrifts { .. } | SimEventKind::ClockSet { .. } => {
+            "Timers and leases use this clock, but the order of the log doesn't."
+        }
+        SimEventKind::DiskSlowed { .. }
+        | SimEventKind::DiskLimited { .. }
+        | SimEventKind::DiskHangs
+        | SimEventKind::DiskResumed { .. } => {
+            "A server confirms an entry or a vote only when its disk has stored it."
+        }
+        SimEventKind::BitFlipped { .. }
+        | SimEventKind::FileTorn { .. }
+        | SimEventKind::FileRemoved { .. }
+        | SimEventKind::DiskWiped { .. } => "The server notices only when it reads its disk.",
+        SimEventKind::DiskResized { .. } | SimEventKind::SyncsWillFail { .. } => {
+            "A server stops when a write to its disk fails."
+        }
+        SimEventKind::MessageLost { .. } | SimEventKind::MessageDelayed { .. } => {
+            "Raft expects that any message may be lost or late."
+        }
+        SimEventKind::MessageDuplicated { .. } => "Raft expects that any message may arrive twice.",
+        SimEventKind::Resumed { .. } => "It knows nothing of what has happened meanwhile.",
+        _ => "",
+    }
+}
