@@ -158,7 +158,7 @@ test.describe('a first visit', () => {
     await press(page, 'Step by step');
     await expect(current(page)).toContainText('n1 crashes');
     await toLastStep(page);
-    await expect(current(page)).toContainText("so n2 can't win. Restart one.");
+    await expect(current(page)).toContainText("so n2 can't win. A majority needs one more.");
     await expect(page.getByRole('link', { name: 'a rescue' })).toHaveAttribute('href', /#rescue$/);
   });
 

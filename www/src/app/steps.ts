@@ -88,17 +88,18 @@ export class Steps {
     const open = [recovery, story].find((list) => list === this.#open);
     if (forward && open?.isOver === false) return open.forward();
     if (!forward && open?.canGoBack) return open.back();
+    const { position } = story;
     if (sequel.isOpen) sequel.close();
-    await this.#seek(forward, withWrites);
+    await this.#seek(forward, withWrites, position);
   }
 
-  async #seek(forward: boolean, withWrites: boolean): Promise<void> {
+  async #seek(forward: boolean, withWrites: boolean, position?: number): Promise<void> {
     const { session, story } = this.page;
     const { playback, queue, feedback, shown } = session;
     if (forward && playback.isHeld()) return;
 
     playback.halt();
-    await playback.go('beginStepSearch', { forward, withWrites });
+    await playback.go('beginStepSearch', { forward, withWrites, ...(position !== undefined && { position }) });
     if (!(await playback.way('seekStep'))) return;
     const found = await queue.ask('foundStep');
     if (found === REPLACED) return;
@@ -108,7 +109,8 @@ export class Steps {
       story.single = found;
     } else if (forward) {
       const usual = withWrites ? 'heartbeats and reads' : 'heartbeats and ordinary requests';
-      feedback.notice = `Nothing follows but ${usual}.`;
+      const searched = shown.time < shown.endTime ? 'until the end of the run' : 'for now';
+      feedback.notice = `Nothing follows but ${usual} ${searched}.`;
     } else feedback.notice = 'No step comes before this moment.';
   }
 

@@ -60,6 +60,9 @@ function done(): void {
       {#if story.isReached && !story.asks}
         <ShowRule event={story.current?.event ?? undefined} look="link" />
       {/if}
+      {#if hasEnded && sequel.canContinue}
+        <button class="link" onclick={() => sequel.lookFurther()}>Look further ahead</button>
+      {/if}
       {#if hasEnded && sequel.resting}
         {@const id = sequel.resting}
         <p class="soft">

@@ -43,6 +43,8 @@ export class Sequel implements ActionListener {
     this.isOpen ? this.#shown?.followed : undefined,
   );
   readonly needsRescue: boolean = $derived(this.#shown?.view.needsRescue === true);
+  /** Whether looking ahead has stopped at its bound, while something was still open. */
+  readonly canContinue: boolean = $derived(this.#shown?.view.canContinue === true);
   /** The last action by hand, if its steps have not been opened. */
   readonly offered: ActionView | undefined = $derived.by(() => this.#actions(this.#offered).at(-1));
   /** The number of the client that rests, if any: its scripted writes are suspended while the visitor sends some. */
@@ -164,15 +166,30 @@ export class Sequel implements ActionListener {
 
   /** Looks ahead, and gives the steps to the panel. Returns false if there are none. */
   async #list(wanted: Followed): Promise<boolean> {
-    const { session, story } = this.page;
-    const { queue } = session;
+    const { queue } = this.page.session;
     const ids = this.#actions(wanted.ids).map(({ id }) => id);
     if (ids.length === 0 && wanted.before) return this.#list(wanted.before);
 
+    const begin = () => queue.ask('followActions', Uint32Array.from(ids), wanted.areOwn);
+    return this.#lookAhead({ ...wanted, ids }, begin);
+  }
+
+  /** Looks beyond the bound at which the steps have stopped. */
+  async lookFurther(): Promise<void> {
+    const { session, story } = this.page;
+    const { followed } = this;
+    const { at } = story;
+    if (followed && (await this.#lookAhead(followed, () => session.queue.ask('continueSequel'))))
+      await story.show(at);
+  }
+
+  async #lookAhead(followed: Followed, begin: () => Promise<unknown>): Promise<boolean> {
+    const { session, story } = this.page;
+    const { queue } = session;
     this.#requests += 1;
     const request = this.#requests;
     const view = await queue.whileBusy(async () => {
-      await queue.ask('followActions', Uint32Array.from(ids), wanted.areOwn);
+      await begin();
       while (request === this.#requests && !(await queue.ask('lookAhead', STEPS_PER_CALL)));
       return queue.ask('sequel');
     });
@@ -180,7 +197,7 @@ export class Sequel implements ActionListener {
 
     if (view === undefined) this.close();
     else {
-      this.#shown = { followed: { ...wanted, ids }, view };
+      this.#shown = { followed, view };
       story.showGenerated({ of: 'action', ...view });
     }
     return view !== undefined;

@@ -37,6 +37,8 @@ export class Story implements StepList {
   readonly answers = new SvelteMap<string, string>();
   /** The step before which the story has stopped at this time: it has a question, or never comes. */
   #stopped: { at: number; time: number } | undefined = $state.raw();
+  /** The step that was gone to last. It tells apart several steps of one moment. */
+  #chosen: StoryStepView | undefined = $state.raw();
   /** `session.shown.opened` of the run whose story was read last. */
   #opened = 0;
   /** Whether the panel waits to open until the step that the address names is reached. */
@@ -87,7 +89,7 @@ export class Story implements StepList {
   readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
   /** The step whose very moment is shown. */
   readonly #present: StoryStepView | undefined = $derived.by(() => {
-    const steps = [...(this.panel.has('story') ? this.steps : []), this.single];
+    const steps = [this.panel.has('story') ? this.steps[this.reached] : undefined, this.single];
     return steps.find((step) => step?.time === this.session.shown.time);
   });
   /** The caption of the step that says how an action has ended, which has no event. */
@@ -96,6 +98,8 @@ export class Story implements StepList {
       ? `${this.#present.step.title}.`
       : undefined,
   );
+  /** The position of the present step among those of its moment. */
+  readonly position: number | undefined = $derived(this.#present?.position);
   readonly event: EventView | undefined = $derived(this.#present?.event ?? undefined);
   /** What the present step marks, as the file names them: `n1`, `c1`, `entry 4`. */
   readonly marks: readonly string[] = $derived(this.#present?.step.mark ?? []);
@@ -118,7 +122,11 @@ export class Story implements StepList {
   }
 
   #lastUntil(moment: number): number {
-    return this.steps.findLastIndex(({ time }) => time != null && time <= moment);
+    const chosen = this.#chosen?.time === moment ? this.#chosen.position : 0;
+    return this.steps.findLastIndex(
+      ({ time, position }) =>
+        time != null && (time < moment || (time === moment && position <= chosen)),
+    );
   }
 
   async #read(): Promise<void> {
@@ -203,6 +211,7 @@ export class Story implements StepList {
 
   async show(at: number): Promise<void> {
     const time = this.steps[at]?.time;
+    this.#chosen = this.steps[at];
     this.#stopped = undefined;
     if (time != null) await this.session.playback.goTo(time);
   }
@@ -227,8 +236,10 @@ export class Story implements StepList {
     if (next.time == null || (next.step.ask && this.#place < at)) {
       if (session.playback.playing) await session.playback.goTo(session.shown.time);
       this.#stopped = { at, time: session.shown.time };
-    } else if (prefersReducedMotion.current) await this.show(at);
-    else {
+    } else if (prefersReducedMotion.current || next.time === session.shown.time) {
+      await this.show(at);
+    } else {
+      this.#chosen = next;
       this.#stopped = undefined;
       session.playback.playTo(
         next.time,

@@ -83,6 +83,7 @@ export class Incidents {
     await this.page.story.tell(
       title,
       steps.map(({ time, title, text, server }) => ({
+        position: 0,
         step: { title, text, mark: server == null ? [] : [`n${server}`] },
         time,
         event: undefined,
