@@ -48,12 +48,10 @@ enum Source {
 /// What has become of a request in the logs. Each attempt can add an entry.
 #[derive(Debug, Default)]
 struct Trail {
-    /// Its entries that no leader has applied or lost yet.
+    /// All entries that have carried it.
+    entries: Vec<Position>,
+    /// Those that no leader has applied or lost yet.
     pending: Vec<Position>,
-    /// Whether it has ever had an entry.
-    was_logged: bool,
-    /// Whether more than one entry has carried it.
-    has_copies: bool,
     /// Its first committed entry.
     committed: Option<Position>,
     /// The entries as which it has run. A second one takes a bug.

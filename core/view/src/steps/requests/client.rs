@@ -266,6 +266,14 @@ impl Request {
         })
     }
 
+    /// Tells whether an entry names the request's first key, if the request has one.
+    pub(super) fn has_first_key_in(&self, entry: &LogCommand) -> bool {
+        self.asked.keys.first().is_none_or(|own| {
+            let mut keys = requests(entry).iter().flat_map(Key::all_of);
+            keys.any(|key| key.name() == *own)
+        })
+    }
+
     fn retry(&mut self, moment: &Moment, message: Message, is_for_session: bool) -> Option<Note> {
         let Address::Node(to) = message.to else {
             return None;
@@ -342,7 +350,7 @@ impl Request {
         self.answer = Some(Answer::Success);
 
         // After a fault or a retry, the reader wonders how often the write has run.
-        let was_disturbed = self.is_adopted() || self.trail.has_copies;
+        let was_disturbed = self.is_adopted() || self.trail.entries.len() > 1;
         let fate = if was_disturbed && !self.trail.executions.is_empty() {
             Some(Fact::WasApplied {
                 request: self.asked.clone(),

@@ -31,12 +31,14 @@ fn holds(replica: &Replica, entry: Position) -> bool {
 
 impl Request {
     fn is_own(&self, entry: &Entry) -> bool {
-        match (self.number, command_of(entry)) {
-            (Some(number), Some(LogCommand::Apply(apply))) => {
-                apply.session == number.session && apply.sequence == number.sequence
-            }
-            _ => false,
-        }
+        let Some((number, command)) = self.number.zip(command_of(entry)) else {
+            return false;
+        };
+        let has_number = matches!(&command, LogCommand::Apply(apply)
+            if apply.session == number.session && apply.sequence == number.sequence);
+
+        // If a bug has elected two leaders, they can give two clients the same session.
+        has_number && self.has_first_key_in(&command)
     }
 
     /// Tells whether a server's log has this entry of the request. If a bug has elected two leaders
@@ -48,23 +50,27 @@ impl Request {
     }
 
     fn add_entry(&mut self, entry: Position) {
-        self.trail.was_logged = true;
-        if !self.trail.pending.contains(&entry) && self.trail.committed != Some(entry) {
+        if !self.trail.entries.contains(&entry) {
+            self.trail.entries.push(entry);
             self.trail.pending.push(entry);
+        }
+    }
+
+    /// Adds the request's entries in a part of a server's log.
+    fn add_entries_in(&mut self, replica: &Replica, after: Index, last: Index) {
+        for entry in replica.raft().log().range(after, last) {
+            if self.is_own(entry) {
+                self.add_entry(entry.position);
+            }
         }
     }
 
     /// Looks for the entries that an adopted write has got so far.
     pub(super) fn find_entries(&mut self, world: &World) {
         for replica in running(world) {
-            let log = replica.raft().log();
-            let last = log.last().index;
+            let last = replica.raft().log().last().index;
             let after = Index(last.0.saturating_sub(SEARCHED_ENTRIES));
-            for entry in log.range(after, last) {
-                if self.is_own(entry) {
-                    self.add_entry(entry.position);
-                }
-            }
+            self.add_entries_in(replica, after, last);
         }
 
         let is_committed = |entry: &mut Position| {
@@ -88,7 +94,7 @@ impl Request {
         // A recording may lack the message that had the request's number. Then match the entry by
         // its keys.
         let goes_by_keys =
-            moment.world.is_replay() && self.number.is_none() && !self.trail.was_logged;
+            moment.world.is_replay() && self.number.is_none() && self.trail.entries.is_empty();
         let is_own = |entry: &&Entry| {
             self.is_own(entry)
                 || goes_by_keys && command_of(entry).is_some_and(|other| self.has_keys_of(&other))
@@ -101,9 +107,8 @@ impl Request {
             Some((leader, new.find(is_own)?.position))
         })?;
 
-        let is_repeated = self.trail.was_logged;
+        let is_repeated = !self.trail.entries.is_empty();
         let is_in_same_term = self.trail.pending.iter().any(|old| old.term == entry.term);
-        self.trail.has_copies |= is_repeated;
         self.add_entry(entry);
         if self.is_adopted() {
             return None;
@@ -160,8 +165,10 @@ impl Request {
                 first,
                 last,
             }) if self.trail.committed.is_none() && !self.is_adopted() => {
+                // A leader that stops in the moment of its append is never seen with the entry.
                 let first = first.index;
                 let last = last.index;
+                self.add_entries_in(replica, first.prev()?, last);
                 let index = self.entry_in(replica, Entries { first, last })?.index;
                 Note::new(Fact::Accepts {
                     follower: server,
@@ -210,11 +217,7 @@ impl Request {
         // The entry may be from a server that was down when the write was adopted.
         let log = leader.raft().log();
         if self.is_adopted() {
-            for entry in log.range(entries.first.prev()?, entries.last) {
-                if self.is_own(entry) {
-                    self.add_entry(entry.position);
-                }
-            }
+            self.add_entries_in(leader, entries.first.prev()?, entries.last);
         }
 
         // Once an entry of this term is committed, no earlier one that this log lacks can be.

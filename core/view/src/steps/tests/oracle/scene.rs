@@ -36,8 +36,8 @@ pub(super) struct Past {
     /// The commands that any log has had at each position. Two leaders in a term can add two.
     entries: BTreeMap<Position, Vec<LogCommand>>,
     committed: BTreeSet<Position>,
-    /// The entries that a server has run while they were committed there.
-    executed: BTreeSet<Position>,
+    /// The commands that a server has run while they were committed there.
+    executed: Vec<(Position, LogCommand)>,
     /// The end of each server's log, and its commit index, after the previous step.
     ends: BTreeMap<NodeId, (Position, Index)>,
 }
@@ -85,6 +85,13 @@ pub(super) fn append(payload: &Payload) -> Option<&AppendRequest> {
         RaftMessage::AppendRequest(append) => Some(append),
         _ => None,
     }
+}
+
+fn command(entry: &flotilla_raft::Entry) -> Option<LogCommand> {
+    let flotilla_raft::Payload::Command(bytes) = &entry.payload else {
+        return None;
+    };
+    Some(StampedCommand::decode(bytes).expect("a command").command)
 }
 
 type Number = (SessionId, Sequence);
@@ -147,10 +154,11 @@ impl Past {
                 (SimEventKind::Replica(Event::Applied { index, taken, .. }), Place::Node(id)) => {
                     let raft = world.node(id).replica().map(Replica::raft);
                     if let Some(raft) = raft.filter(|raft| raft.commit() >= *index)
-                        && let Some(term) = raft.log().term_at(*index)
+                        && let Some(entry) = raft.log().get(*index)
                         && *taken == Execution::Done
                     {
-                        self.executed.insert(Position::new(term, *index));
+                        self.executed
+                            .extend(command(entry).map(|command| (entry.position, command)));
                     }
                 }
                 _ => {}
@@ -173,8 +181,7 @@ impl Past {
             if entry.position.index <= raft.commit() {
                 self.committed.insert(entry.position);
             }
-            if let flotilla_raft::Payload::Command(bytes) = &entry.payload {
-                let command = StampedCommand::decode(bytes).expect("a command").command;
+            if let Some(command) = command(entry) {
                 let known = self.entries.entry(entry.position).or_default();
                 if !known.contains(&command) {
                     known.push(command);
@@ -316,12 +323,17 @@ impl Past {
     }
 
     /// Returns all entries with the same session and number as this one of the request.
-    pub fn copies(&self, entry: Position, request: &Asked) -> impl Iterator<Item = Position> {
+    pub fn copies<'a>(
+        &'a self,
+        entry: Position,
+        request: &'a Asked,
+    ) -> impl Iterator<Item = Position> {
         let own = self.origin(entry, request).map(|(number, _)| number);
         let all = self.entries.iter();
         all.filter(move |(_, commands)| {
             commands
                 .iter()
+                .filter(|command| carries(command, request))
                 .filter_map(number)
                 .any(|other| Some(other) == own)
         })
@@ -350,12 +362,17 @@ impl Past {
 
     /// Returns the indexes at which a request has run. `known` is one of them.
     pub fn executions(&self, known: Index, request: &Asked) -> Option<Vec<Index>> {
-        let mut executed = self.executed.iter().rev();
-        let entry =
-            executed.find(|entry| entry.index == known && self.is_entry_of(**entry, request))?;
+        let own = self
+            .executed
+            .iter()
+            .filter(|(_, command)| carries(command, request));
+        let own = BTreeSet::from_iter(own.map(|(entry, _)| *entry));
+        let entry = own
+            .iter()
+            .rfind(|entry| entry.index == known && self.is_entry_of(**entry, request))?;
         let runs = self
             .copies(*entry, request)
-            .filter(|copy| self.executed.contains(copy));
+            .filter(|copy| own.contains(copy));
         Some(runs.map(|copy| copy.index).collect())
     }
 
