@@ -226,6 +226,25 @@ test("an action's mark on the timeline offers its steps", async ({ page }) => {
   await expect(current(page)).toContainText('n3 restarts, and reads its disk');
 });
 
+test('at their bound, the steps offer to look further', async ({ page }) => {
+  const transfers = [...Array(6).keys()].map(
+    (count) => `{ at = "${1000 + 200 * count}ms", do = "transfer_leadership" }`,
+  );
+  const crash = '{ at = "900ms", do = "crash", node = 3 }';
+  await open(page);
+  await drop(page, 'busy.toml', `${SMALL.replace('60s', '4s')}actions = [${crash}, ${transfers}]`);
+  await goTo(page, 3_500_000);
+  await clickMark(page, 'n3 crashed');
+  await choose(page, 'Show the steps');
+  await toLastStep(page);
+  await expect(current(page)).toContainText('The steps look no further');
+
+  await press(page, 'Look further ahead');
+  await atStep(page, 21);
+  await toLastStep(page);
+  await expect(current(page)).toContainText('n3 is down until you restart it');
+});
+
 test("a recovery's steps can be clicked, and a link opens the same one", async ({ page }) => {
   await open(page);
   await drop(page, 'restart.toml', RESTART);
