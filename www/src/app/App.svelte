@@ -5,7 +5,6 @@
  */
 import { type Component, untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
-import { COMMANDS } from '../commands/commands';
 import { onKey } from '../commands/keys';
 import { errorText } from '../core/error-text';
 import { hasOwnDraft } from '../editor/draft';
@@ -28,12 +27,13 @@ import TimeBar from '../time/TimeBar.svelte';
 import { flat, phone } from '../ui/phone';
 import View from '../views/View.svelte';
 import { Address } from './address.svelte';
+import { setPage } from './context';
 import DropAndPaste from './DropAndPaste.svelte';
 import Header from './Header.svelte';
 import NotSaved from './NotSaved.svelte';
 import Panel from './Panel.svelte';
 import PresentBar from './PresentBar.svelte';
-import { Page, setPage } from './page.svelte';
+import { Page } from './page.svelte';
 import Summary from './Summary.svelte';
 
 redirectReplacedLesson();
@@ -44,7 +44,7 @@ recovery.follow(() => page.isAboutRecovery && !page.sequel.isOpen);
 // The commands are published for the test that takes random actions.
 Object.assign(globalThis, {
   flotillaCommands: new Map(
-    COMMANDS.map(({ id, run, isDisabled }) => [id, () => isDisabled?.(page) || run(page)]),
+    page.commands.all.map(({ id, run, isDisabled }) => [id, () => isDisabled?.(page) || run(page)]),
   ),
 });
 const medium = new MediaQuery('max-width: 1099px');

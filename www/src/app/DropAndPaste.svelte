@@ -1,7 +1,7 @@
 <script lang="ts">
 /** Opens files, texts and links that are dropped or pasted anywhere on the page. */
 import { hasTrace } from '../trace/open';
-import { getPage } from './page.svelte';
+import { getPage } from './context';
 
 const { scenarios } = getPage();
 let dragging = $state(false);

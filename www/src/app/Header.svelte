@@ -11,7 +11,7 @@ import { moreMenu, runMenu } from '../commands/menus';
 import { unmetExpectations } from '../drawing/checks';
 import { formatCount } from '../drawing/words';
 import { traceStatus } from '../trace/status';
-import { getPage } from './page.svelte';
+import { getPage } from './context';
 
 /** A click on the name while the page loads takes effect when `loaded` resolves. */
 let { loaded }: { loaded: Promise<void> } = $props();

@@ -5,7 +5,7 @@ import { fly } from 'svelte/transition';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import SheetHandle from '../ui/SheetHandle.svelte';
-import { getPage } from './page.svelte';
+import { getPage } from './context';
 
 let { height = $bindable() }: { height: number } = $props();
 

@@ -2,7 +2,7 @@
 /** The dialog that opens after the core has panicked. It offers to continue, to save the scenario or to start over. */
 import { AlertDialog } from 'bits-ui';
 import type { Problem } from '../session/feedback.svelte';
-import { getPage } from './page.svelte';
+import { getPage } from './context';
 
 let { panic }: { panic: Problem } = $props();
 const { session, scenarios } = getPage();

@@ -8,7 +8,7 @@ import {
   messagesText,
   nodeText,
 } from '../drawing/words';
-import { getPage } from './page.svelte';
+import { getPage } from './context';
 
 const { session, lessons } = getPage();
 const { shown, playback } = session;

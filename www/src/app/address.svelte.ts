@@ -11,7 +11,7 @@ import type { RunSource } from '../engine/protocol';
 import { isExercise } from '../exercises/catalogue';
 import type { LessonPlace } from '../lessons/place';
 import { RUN_CLOSED } from '../session/session.svelte';
-import type { Page } from './page.svelte';
+import type { Page } from './context';
 import { RUN_PARAMETERS } from './parameters';
 
 /** The parameters of an address that say what is open. */

@@ -1,10 +1,10 @@
 /** `Page` holds the stores that all components share, and the effects that connect them. Components call `getPage`. */
-import { createContext, untrack } from 'svelte';
-import type { MenuEntry } from '../commands/menus';
+import { untrack } from 'svelte';
+import { commandTable } from '../commands/commands';
+import type { MenuEntry, OpenMenu } from '../commands/menus';
 import { FaultTool } from '../commands/tool.svelte';
 import { Compare } from '../compare/compare.svelte';
 import type { NodeView } from '../core/core';
-import type { Point } from '../drawing/geometry';
 import type { FormValues } from '../drawing/operations';
 import { ScenarioText } from '../editor/scenario-text.svelte';
 import { Draft } from '../exercises/draft.svelte';
@@ -34,13 +34,6 @@ import { Steps } from './steps';
 import { readSetting, writeSetting } from './stored-setting';
 import { Views } from './views.svelte';
 
-/** A menu that is open at a button, or where the pointer was. */
-export interface OpenMenu {
-  label: string;
-  at: HTMLElement | Point;
-  entries: readonly MenuEntry[];
-}
-
 /** A sentence with a button, in the caption's place. */
 export interface ViewNotice {
   text: string;
@@ -57,6 +50,7 @@ const LETTER_KEYS = 'flotilla.letter-keys';
 
 export class Page {
   readonly session = new Session();
+  readonly commands = commandTable(this.session);
   readonly lessons = new Lessons(this.session);
   readonly scenarios = new Scenarios(this.session, this.lessons);
   readonly panel = new Panel(this.session);
@@ -257,5 +251,3 @@ export class Page {
     else panel.dismiss();
   }
 }
-
-export const [getPage, setPage] = createContext<Page>();

@@ -50,6 +50,22 @@ export const SECTIONS = [
 ] as const;
 export type Section = (typeof SECTIONS)[number];
 
+/** Sections of a server's card. */
+export const SECTION_NAMES: Record<Section, { name: string; keywords: string }> = {
+  others: { name: 'Other servers', keywords: 'followers match next in flight links cut heal' },
+  log: { name: 'Log', keywords: 'entries snapshot older index' },
+  cache: { name: 'Cache', keywords: 'keys values evictions sessions map size' },
+  disk: {
+    name: 'Disk',
+    keywords:
+      'files unstored data damage flip a bit cut off remove wipe copy restore new cluster crash',
+  },
+  recovery: { name: 'Recovery', keywords: 'report of the last start set aside' },
+  members: { name: 'Members', keywords: 'voter learner remove membership change' },
+  clock: { name: 'Clock', keywords: 'speed offset drift set forward back' },
+  metrics: { name: 'Metrics', keywords: 'numbers explanations' },
+};
+
 /** The panels that close when another run opens. */
 const OF_ONE_RUN: readonly PanelId[] = [
   'why',

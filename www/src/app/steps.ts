@@ -1,7 +1,7 @@
 /** Moves from step to step: in the open story, lesson or recovery, or else in the run itself. */
 import { REPLACED } from '../session/replaced';
 import { seekNext, seekPrevious } from '../session/seek';
-import type { Page } from './page.svelte';
+import type { Page } from './context';
 
 /**
  * A list of steps that the reader goes through. Each kind of list has its own rule for the current step. In a
@@ -99,7 +99,11 @@ export class Steps {
     if (forward && playback.isHeld()) return;
 
     playback.halt();
-    await playback.go('beginStepSearch', { forward, withWrites, ...(position !== undefined && { position }) });
+    await playback.go('beginStepSearch', {
+      forward,
+      withWrites,
+      ...(position !== undefined && { position }),
+    });
     if (!(await playback.way('seekStep'))) return;
     const found = await queue.ask('foundStep');
     if (found === REPLACED) return;

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The section Cache of a server's card: its keys as a table and as a map, and its client sessions. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { CacheRowView, FoundKeys, NodeDetail, NodeView } from '../core/core';
 import { collectionText, keyLabel } from '../drawing/cache';
 import { ofLogTime } from '../drawing/time-of-day';

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The card of the selected server, client, link, message or model, in the panel at the right. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import RecordedClient from '../summary/RecordedClient.svelte';
 import TraceServerCard from '../trace/TraceServerCard.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';

@@ -2,7 +2,7 @@
 /** The card of a selected client, with tabs for its Redis prompt, a form for one request, and the workload. */
 import Play from '@lucide/svelte/icons/play';
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { ClientView, Operation } from '../core/core';
 import { commandLine } from '../lessons/command-line';
 import Facts from '../ui/Facts.svelte';

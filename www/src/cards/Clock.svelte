@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The section Clock of a server's card: how far its clock is off, and forms that make it drift or jump. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { NodeView } from '../core/core';
 import { clockText, driftText } from '../drawing/clock';
 

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The buttons at the end of a server's section Disk. They damage files, crash the server, and save or restore its disk. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { Action, FileView, NodeDetail, NodeView } from '../core/core';
 import Words from '../ui/Words.svelte';
 

@@ -1,8 +1,7 @@
 <script lang="ts">
 /** The card of a link between two servers, or of a connection between two sites: its delay, bandwidth and loss. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { setCut } from '../commands/cluster';
-import { isOffered } from '../commands/commands';
 import type { LinkEnds, LinkValues, StageNetwork } from '../core/core';
 import {
   directionsOf,
@@ -136,7 +135,7 @@ async function setLoss(text: string): Promise<string | undefined> {
       <button class="quiet" onclick={() => setCut(session, ends, cuts === 0)}>
         {cuts === 0 ? 'Cut' : 'Heal'}
       </button>
-      {#if isOffered(page, 'compare-settings')}
+      {#if page.commands.isOffered('compare-settings')}
         <button class="quiet" onclick={() => page.compare.openLink(ends)}>
           Compare with other values…
         </button>

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The section Log of a server's card: its entries, newest first, and how far each has come. */
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { KeyName, NodeDetail, NodeView } from '../core/core';
 import { shorten } from '../drawing/words';
 import { keyText } from '../keys/keys.svelte';

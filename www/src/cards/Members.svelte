@@ -1,7 +1,6 @@
 <script lang="ts">
 /** The section Members of a server's card: the voters and learners that it knows, and buttons that change them. */
-import { getPage } from '../app/page.svelte';
-import { command } from '../commands/commands';
+import { getPage } from '../app/context';
 import type { NodeView } from '../core/core';
 import {
   changeBlocker,
@@ -75,7 +74,9 @@ const list = (ids: readonly number[] | null | undefined): string | undefined =>
       {name}
     </button>
   {/each}
-  <button class="quiet" onclick={() => command('add-server').run(page)}>Add a server</button>
+  <button class="quiet" onclick={() => page.commands.get('add-server').run(page)}>
+    Add a server
+  </button>
 </div>
 <p class="soft small">
   {blocker ??

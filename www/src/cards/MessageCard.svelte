@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The card of a selected message: its fields, and buttons that drop, duplicate, deliver or delay it. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { MESSAGE_FAULTS, messageAction } from '../commands/faults';
 import type { MessageDetail } from '../core/core';
 import { KIND_NAMES } from '../drawing/words';

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The card of the model, the service that advises the leader which keys to evict. Its buttons make it misbehave. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { ServiceView } from '../core/core';
 import { formatCount, formatDuration } from '../drawing/words';
 import Facts from '../ui/Facts.svelte';

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The section Other servers of a server's card: how far each has replicated, and the links to and from it. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { NodeView, ProgressView } from '../core/core';
 import { formatBytes } from '../drawing/words';
 

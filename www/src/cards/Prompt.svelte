@@ -2,7 +2,7 @@
 /** The tab Command of a client's card: a line that takes commands as `redis-cli` does, below the earlier replies. */
 import CornerDownLeft from '@lucide/svelte/icons/corner-down-left';
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { ClientView } from '../core/core';
 import { formatDuration } from '../drawing/words';
 import { commandOf, completions, needsServer, usage } from '../prompt/help';

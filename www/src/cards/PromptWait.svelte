@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The note below a prompt's lines that says what the client waits for, with buttons that end the wait. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { formatTime } from '../drawing/words';
 import { RAISE_LEVEL, type Terminal } from '../prompt/terminal.svelte';
 

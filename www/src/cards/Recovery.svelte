@@ -3,7 +3,7 @@
  * The section Recovery of a server's card: what the server found on its disk at the last start, and what it did
  * with it.
  */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { NodeDetail, NodeView } from '../core/core';
 import { capitalize, ruleText } from '../drawing/words';
 import Words from '../ui/Words.svelte';

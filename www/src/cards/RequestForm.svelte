@@ -3,7 +3,7 @@
 import Send from '@lucide/svelte/icons/send';
 import X from '@lucide/svelte/icons/x';
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { Action, Field, Operation, Verb } from '../core/core';
 import {
   buildRequest,

@@ -3,13 +3,12 @@
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import RefreshCw from '@lucide/svelte/icons/refresh-cw';
 import type { Component } from 'svelte';
-import { getPage } from '../app/page.svelte';
-import { SECTIONS, type Section } from '../app/panel-state.svelte';
+import { getPage } from '../app/context';
+import { SECTION_NAMES, SECTIONS, type Section } from '../app/panel-state.svelte';
 import { isRemoved, replaceServer } from '../commands/cluster';
 import { offersTimeout } from '../commands/elections';
 import { faultName, isIsolated, SERVER_FAULTS } from '../commands/faults';
 import { serverMenu } from '../commands/menus';
-import { SECTION_NAMES } from '../commands/search';
 import type { NodeDetail, NodeView } from '../core/core';
 import { clockText } from '../drawing/clock';
 import { entriesText, isDamaged } from '../drawing/disk';

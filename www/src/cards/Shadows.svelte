@@ -4,7 +4,7 @@
  * appears in the section Cache. The first row is the baseline. At most `best` others follow: the one in use, and then
  * those with the fewest misses.
  */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 
 let { best = Number.POSITIVE_INFINITY }: { best?: number } = $props();
 const { session } = getPage();

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The tab Workload of a client's card. It starts random requests, and sets the cache's policy and capacity. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { writeTenMegabytes } from '../commands/cluster';
 import type { Action, EvictionPolicy } from '../core/core';
 import { formatCount } from '../drawing/words';

@@ -1,7 +1,7 @@
 <script lang="ts">
+import { getPage } from '../app/context';
 /** The menus, dialogs and tips above the page. They and their library are one chunk, loaded after the first frame. */
 import Panic from '../app/Panic.svelte';
-import { getPage } from '../app/page.svelte';
 import Keys from '../panels/Keys.svelte';
 import SpeedMenu from '../time/SpeedMenu.svelte';
 import Tips from '../ui/Tips.svelte';

@@ -3,8 +3,8 @@
 import Check from '@lucide/svelte/icons/check';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import { DropdownMenu } from 'bits-ui';
-import { getPage, type OpenMenu } from '../app/page.svelte';
-import type { Item } from './menus';
+import { getPage } from '../app/context';
+import type { Item, OpenMenu } from './menus';
 
 let { menu }: { menu: OpenMenu } = $props();
 const page = getPage();

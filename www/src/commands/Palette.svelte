@@ -3,10 +3,11 @@
 import Search from '@lucide/svelte/icons/search';
 import { Dialog } from 'bits-ui';
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { findKeys } from '../keys/search';
 import { findValue } from '../summary/search';
-import { manualResult, type SearchResult, search } from './search';
+import type { SearchResult } from './command';
+import { manualResult, search } from './search';
 
 const page = getPage();
 const base = $props.id();

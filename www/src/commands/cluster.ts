@@ -5,15 +5,14 @@ import Database from '@lucide/svelte/icons/database';
 import Minus from '@lucide/svelte/icons/minus';
 import Plus from '@lucide/svelte/icons/plus';
 import RefreshCw from '@lucide/svelte/icons/refresh-cw';
-import type { Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
 import type { Action, LinkEnds, NodeView, StageSite } from '../core/core';
 import { directionsOf, isBetweenSites, isCut, linkName, siteOf } from '../drawing/links';
 import { changeBlocker, withMemberKind } from '../drawing/membership';
 import { runUntilIdle } from '../session/seek';
 import type { Session } from '../session/session.svelte';
-import type { Command } from './commands';
+import type { Command, SearchResult } from './command';
 import type { Item } from './menus';
-import type { SearchResult } from './search';
 
 const SITE_NAMES = ['West', 'East', 'North', 'South'] as const;
 

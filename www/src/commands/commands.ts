@@ -41,32 +41,19 @@ import Undo from '@lucide/svelte/icons/undo-2';
 import Zap from '@lucide/svelte/icons/zap';
 import ZoomIn from '@lucide/svelte/icons/zoom-in';
 import ZoomOut from '@lucide/svelte/icons/zoom-out';
+import type { Page } from '../app/context';
 import { MANUAL, sourceCode } from '../app/outside';
-import type { Page } from '../app/page.svelte';
 import type { PanelId } from '../app/panel-state.svelte';
 import { VIEWS } from '../app/views.svelte';
-import type { ActionView, EventFilter } from '../core/core';
+import type { EventFilter } from '../core/core';
 import { openPrompt } from '../prompt/search';
 import { runUntilIdle, seekNext, seekPrevious } from '../session/seek';
+import type { Session } from '../session/session.svelte';
 import type { Icon } from '../ui/icon';
 import { CLUSTER_COMMANDS } from './cluster';
+import { CLUSTER_SIZES, type Command, type CommandTable, takeBackName } from './command';
 import { ELECTION_COMMANDS } from './elections';
 import { FAULTS } from './faults';
-
-export interface Command {
-  id: string;
-  name: string;
-  icon: Icon;
-  tip?: string | undefined;
-  /** The shortcut, as `keyOf` writes it: `Shift G`. */
-  key?: string;
-  /** More words for Find anything. */
-  keywords?: string;
-  /** Its name in menus and in Find anything, if that depends on the run. */
-  nameNow?: (page: Page) => string | undefined;
-  run: (page: Page) => unknown;
-  isDisabled?: (page: Page) => boolean;
-}
 
 /** How far Shift and an arrow key jump, in microseconds. */
 const JUMP = 20_000;
@@ -75,9 +62,6 @@ const MIN_SPEED = 1 / 1000;
 const MAX_SPEED = 100;
 
 const ZOOM_FACTOR = 0.5;
-
-/** Names the command that undoes an action, such as `Take back: n1 crashed`. */
-export const takeBackName = ({ label }: ActionView): string => `Take back: ${label}`;
 
 const panelCommand = (
   id: PanelId,
@@ -123,7 +107,6 @@ const seekOnSelected = (seek: typeof seekNext) => (page: Page) => {
   else page.session.feedback.notice = 'Click a server first: this goes to its next event.';
 };
 
-export const CLUSTER_SIZES = [3, 5, 7] as const;
 const newClusterCommands = CLUSTER_SIZES.map(
   (servers): Command => ({
     id: `cluster-${servers}`,
@@ -134,7 +117,7 @@ const newClusterCommands = CLUSTER_SIZES.map(
   }),
 );
 
-export const COMMANDS: readonly Command[] = [
+const COMMANDS: readonly Command[] = [
   {
     id: 'find',
     name: 'Find anything',
@@ -576,17 +559,11 @@ export const COMMANDS: readonly Command[] = [
 
 const BY_ID = new Map(COMMANDS.map((command) => [command.id, command]));
 
-export function command(id: string): Command {
+function command(id: string): Command {
   const found = BY_ID.get(id);
   if (found === undefined) throw new Error(`there is no command ${id}`);
   return found;
 }
-
-/** Returns a command's name with its shortcut, such as `One event back (←)`. */
-export const nameWithKey = (id: string): string => {
-  const { name, key } = command(id);
-  return key ? `${name} (${key})` : name;
-};
 
 const OF_RECORDINGS: readonly string[] = ['simulate', 'what-if'];
 /** The commands that need a scenario file. */
@@ -618,12 +595,7 @@ const OF_TRACES: readonly string[] = [
   ...['manual', 'source-code', 'start-from-logs'],
 ];
 
-/** Tells whether a command's shortcut is active. In a recording all are, so that they can say what to do instead. */
-export const hasKey = (page: Page, id: string): boolean =>
-  !page.session.shown.trace || isOffered(page, id);
-
-/** Tells whether a command can work in this run. Menus and Find anything leave out the others. */
-export function isOffered({ session }: Page, id: string): boolean {
+function isOffered(session: Session, id: string): boolean {
   if (session.shown.trace) return OF_TRACES.includes(id);
   if (session.shown.exercise && ['compare-settings', 'edit', 'as-in-paper'].includes(id))
     return false;
@@ -632,3 +604,10 @@ export function isOffered({ session }: Page, id: string): boolean {
   if (OF_SIMULATIONS.includes(id)) return !session.shown.isReplay;
   return !(session.shown.recording && OF_SCENARIOS.includes(id));
 }
+
+export const commandTable = (session: Session): CommandTable => ({
+  all: COMMANDS,
+  get: command,
+  isOffered: (id) => isOffered(session, id),
+  hasKey: (id) => !session.shown.trace || isOffered(session, id),
+});

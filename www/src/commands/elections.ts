@@ -4,7 +4,7 @@ import Table from '@lucide/svelte/icons/table';
 import TimerOff from '@lucide/svelte/icons/timer-off';
 import type { NodeView } from '../core/core';
 import type { Session } from '../session/session.svelte';
-import type { Command } from './commands';
+import type { Command } from './command';
 
 export const AS_IN_PAPER =
   "Turns off pre-votes, leases, a follower's promise to its leader, and a leader's stepping down without a majority.";

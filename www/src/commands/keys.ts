@@ -1,7 +1,6 @@
 /** Keyboard shortcuts: finds and runs the command for a key press. */
-import type { Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
 import { latinKey } from '../ui/keyboard';
-import { COMMANDS, hasKey } from './commands';
 
 const NAMES: Readonly<Record<string, string>> = {
   ' ': 'Space',
@@ -72,8 +71,8 @@ function action(event: KeyboardEvent, page: Page): (() => unknown) | undefined {
   const chosen = isDigit ? choose(digit, event.shiftKey, page) : undefined;
   if (chosen) return chosen;
 
-  const found = COMMANDS.find((command) => command.key === pressed);
-  if (found === undefined || !hasKey(page, found.id)) return undefined;
+  const found = page.commands.all.find((command) => command.key === pressed);
+  if (found === undefined || !page.commands.hasKey(found.id)) return undefined;
   const focused = found.id === 'why' ? focusedEvent(event) : undefined;
   return () => (focused === undefined ? found.run(page) : page.why(focused));
 }

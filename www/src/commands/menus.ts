@@ -1,7 +1,7 @@
 /** Builds the entries of each menu, mostly from the table in `commands.ts`. `Menu.svelte` draws them. */
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import Plus from '@lucide/svelte/icons/plus';
-import type { Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
 import type {
   Action,
   ClientView,
@@ -10,12 +10,13 @@ import type {
   NodeView,
   RecordingView,
 } from '../core/core';
+import type { Point } from '../drawing/geometry';
 import { KIND_GROUPS } from '../drawing/kinds';
 import { directionsOf, isBetweenSites, isCut, linkName } from '../drawing/links';
 import type { Icon } from '../ui/icon';
 import { flat, phone } from '../ui/phone';
 import { memberItems, setCut } from './cluster';
-import { CLUSTER_SIZES, command, isOffered } from './commands';
+import { CLUSTER_SIZES } from './command';
 import {
   faultChoices,
   faultName,
@@ -45,13 +46,20 @@ export interface Item {
 }
 export type MenuEntry = Item | { heading: string } | { text: string } | 'line' | 'column';
 
+/** A menu that is open at a button, or where the pointer was. */
+export interface OpenMenu {
+  label: string;
+  at: HTMLElement | Point;
+  entries: readonly MenuEntry[];
+}
+
 function item(page: Page, id: string): Item {
-  const { nameNow, icon, key, tip, run, isDisabled } = command(id);
-  const name = nameNow?.(page) ?? command(id).name;
+  const { nameNow, icon, key, tip, run, isDisabled } = page.commands.get(id);
+  const name = nameNow?.(page) ?? page.commands.get(id).name;
   return { name, icon, key, tip, run: () => run(page), disabled: isDisabled?.(page) ?? false };
 }
 const items = (page: Page, ...ids: readonly string[]): Item[] =>
-  ids.filter((id) => isOffered(page, id)).map((id) => item(page, id));
+  ids.filter((id) => page.commands.isOffered(id)).map((id) => item(page, id));
 
 const aboutRecording = ({ began, release }: RecordingView): string =>
   `Real servers of release ${release} did this on ${new Date(began / 1000).toLocaleDateString('en', { dateStyle: 'long' })}. The page runs the same code on their inputs, and compares what it does.`;
@@ -249,7 +257,9 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
     };
   };
 
-  const faults = SERVER_FAULTS.filter(({ id }) => isOffered(page, id) && (up || id !== 'kill'));
+  const faults = SERVER_FAULTS.filter(
+    ({ id }) => page.commands.isOffered(id) && (up || id !== 'kill'),
+  );
   const first = [{ heading: session.shown.nameOf(node.id) }, ...faults.map(fault)];
   if (session.shown.trace)
     return [...first, { name: 'Show its state', run: () => session.select({ node: node.id }) }];

@@ -1,13 +1,6 @@
 /** Decides which results match a search, and in which order. It knows nothing of the page. */
+import type { Searchable } from './command';
 import { wordingsOf } from './synonyms';
-
-export interface Searchable {
-  name: string;
-  /** The searches for which this result comes first. */
-  terms?: readonly string[];
-  /** More words that find it. */
-  keywords?: string;
-}
 
 /** The words of a question that say nothing about its subject. */
 const FILLER =

@@ -1,5 +1,6 @@
 /** Find anything: commands, servers, clients, events, settings, lessons, scenarios, rules and known bugs. */
 import Activity from '@lucide/svelte/icons/activity';
+import BookOpen from '@lucide/svelte/icons/book-open';
 import Bug from '@lucide/svelte/icons/bug';
 import Circle from '@lucide/svelte/icons/circle';
 import Clock from '@lucide/svelte/icons/clock';
@@ -9,9 +10,9 @@ import Play from '@lucide/svelte/icons/play';
 import Send from '@lucide/svelte/icons/send';
 import Sliders from '@lucide/svelte/icons/sliders-horizontal';
 import Undo from '@lucide/svelte/icons/undo-2';
+import type { Page } from '../app/context';
 import { MANUAL } from '../app/outside';
-import type { Page } from '../app/page.svelte';
-import type { Section } from '../app/panel-state.svelte';
+import { SECTION_NAMES, type Section } from '../app/panel-state.svelte';
 import type { NodeView } from '../core/core';
 import { formatTime, settingName } from '../drawing/words';
 import { EXERCISES } from '../exercises/catalogue';
@@ -21,40 +22,15 @@ import { TURNS } from '../lessons/catalogue';
 import { withRedisCommand } from '../prompt/search';
 import { openExample } from '../share/recordings';
 import { SOURCE_RULES, titleOf } from '../source/catalogue';
-import type { Icon } from '../ui/icon';
 import { clusterResults } from './cluster';
-import { COMMANDS, command, hasKey, isOffered, takeBackName } from './commands';
+import { type SearchResult, takeBackName } from './command';
 import { faultChoices, faultName, SERVER_FAULTS } from './faults';
-import { ranked, type Searchable } from './ranking';
-
-export interface SearchResult extends Searchable {
-  icon: Icon;
-  key?: string | undefined;
-  /** A description beside the name, in a softer color. */
-  about?: string;
-  run: () => unknown;
-}
+import { ranked } from './ranking';
 
 const MAX_RESULTS = 8;
 const MAX_RECENT = 5;
 
 const recentCommands: string[] = [];
-
-/** Sections of a server's card. */
-export const SECTION_NAMES: Record<Section, { name: string; keywords: string }> = {
-  others: { name: 'Other servers', keywords: 'followers match next in flight links cut heal' },
-  log: { name: 'Log', keywords: 'entries snapshot older index' },
-  cache: { name: 'Cache', keywords: 'keys values evictions sessions map size' },
-  disk: {
-    name: 'Disk',
-    keywords:
-      'files unstored data damage flip a bit cut off remove wipe copy restore new cluster crash',
-  },
-  recovery: { name: 'Recovery', keywords: 'report of the last start set aside' },
-  members: { name: 'Members', keywords: 'voter learner remove membership change' },
-  clock: { name: 'Clock', keywords: 'speed offset drift set forward back' },
-  metrics: { name: 'Metrics', keywords: 'numbers explanations' },
-};
 
 /** Returns the results for one server: its card, its faults and the sections of its card. */
 function serverResults(page: Page, node: NodeView): SearchResult[] {
@@ -62,7 +38,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
   const context = session.shown.placeOf(node);
   const leads = node.status === 'up' && node.role === 'leader' ? 'leader' : '';
   const faults = SERVER_FAULTS.flatMap((fault): SearchResult[] => {
-    if (!isOffered(page, fault.id)) return [];
+    if (!page.commands.isOffered(fault.id)) return [];
     const name = faultName(fault, context);
     const { icon, key } = fault;
     const choices = faultChoices(fault, context);
@@ -138,23 +114,25 @@ function ruleResults({ session, source }: Page): SearchResult[] {
 
 function allResults(page: Page): SearchResult[] {
   const { session, panel, scenarios, lessons } = page;
-  const commands = COMMANDS.filter(({ id }) => id !== 'find' && isOffered(page, id)).map(
-    ({ id, name, nameNow, icon, key, keywords, run }): SearchResult => ({
-      name: nameNow?.(page) ?? name,
-      icon,
-      key,
-      ...(keywords ? { keywords } : {}),
-      run: () => {
-        recentCommands.splice(
-          0,
-          recentCommands.length,
-          id,
-          ...recentCommands.filter((one) => one !== id).slice(0, MAX_RECENT - 1),
-        );
-        return run(page);
-      },
-    }),
-  );
+  const commands = page.commands.all
+    .filter(({ id }) => id !== 'find' && page.commands.isOffered(id))
+    .map(
+      ({ id, name, nameNow, icon, key, keywords, run }): SearchResult => ({
+        name: nameNow?.(page) ?? name,
+        icon,
+        key,
+        ...(keywords ? { keywords } : {}),
+        run: () => {
+          recentCommands.splice(
+            0,
+            recentCommands.length,
+            id,
+            ...recentCommands.filter((one) => one !== id).slice(0, MAX_RECENT - 1),
+          );
+          return run(page);
+        },
+      }),
+    );
 
   const clients = (session.shown.isReplay ? [] : session.shown.clients).flatMap(({ id }) =>
     [false, true].map((workload) => ({
@@ -218,7 +196,7 @@ function allResults(page: Page): SearchResult[] {
   }));
   const exercises = EXERCISES.map(({ id, title, about }) => ({
     name: `Exercise: ${title}`,
-    icon: command('make-exercise').icon,
+    icon: page.commands.get('make-exercise').icon,
     about,
     run: () => page.scenarios.openExercise(id),
   }));
@@ -236,12 +214,12 @@ function allResults(page: Page): SearchResult[] {
     run: () => session.select({ model: true }),
   };
 
-  const leader = isOffered(page, 'crash') ? session.shown.leader : undefined;
+  const leader = page.commands.isOffered('crash') ? session.shown.leader : undefined;
   const crash: SearchResult[] = leader
     ? [
         {
           name: 'Crash the leader',
-          icon: command('crash').icon,
+          icon: page.commands.get('crash').icon,
           run: () => session.actions.act({ do: 'crash', node: leader.id }),
         },
       ]
@@ -280,7 +258,7 @@ function allResults(page: Page): SearchResult[] {
 /** Hands a search to the manual, which also knows the real server. */
 export const manualResult = (text: string): SearchResult => ({
   name: 'Search the manual',
-  icon: command('manual').icon,
+  icon: BookOpen,
   run: () =>
     window.open(`${MANUAL}?${new URLSearchParams({ search: text })}`, '_blank', 'noopener'),
 });
@@ -293,9 +271,9 @@ export function search(page: Page, text: string): SearchResult[] {
     // Skip the first result, which selects the server, and offer the next three.
     const own = node ? serverResults(page, node).slice(1, 4) : [];
     const again = recentCommands
-      .filter((id) => isOffered(page, id))
+      .filter((id) => page.commands.isOffered(id))
       .map((id) => {
-        const { run, ...rest } = command(id);
+        const { run, ...rest } = page.commands.get(id);
         return { ...rest, run: () => run(page) };
       });
     const first = page.session.shown.trace
@@ -304,9 +282,9 @@ export function search(page: Page, text: string): SearchResult[] {
         ? ['view-summary', 'view-requests', 'what-if']
         : ['crash', 'partition', 'reseed'];
     const usual = [...first, 'home', 'failure', 'help']
-      .filter((id) => hasKey(page, id))
+      .filter((id) => page.commands.hasKey(id))
       .map((id) => {
-        const { run, ...rest } = command(id);
+        const { run, ...rest } = page.commands.get(id);
         return { ...rest, run: () => run(page) };
       });
     const seen = new Set<string>();

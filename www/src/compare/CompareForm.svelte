@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The form in the view Compare, with the settings of the variants A and B. B follows A until it gets its own value. */
 import X from '@lucide/svelte/icons/x';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { CompareField, CompareSubject } from '../core/core';
 import { capitalize, settingName } from '../drawing/words';
 import { phone } from '../ui/phone';

@@ -1,7 +1,6 @@
 <script lang="ts">
 /** The view Compare, which takes the stage: two variants of a run, A and B, with a chart for each measure. */
-import { getPage } from '../app/page.svelte';
-import { command } from '../commands/commands';
+import { getPage } from '../app/context';
 import type { MeasureRow } from '../core/core';
 import { errorText } from '../core/error-text';
 import { formatCount } from '../drawing/words';
@@ -122,8 +121,8 @@ async function share(): Promise<void> {
       <p>
         <button
           class="quiet"
-          data-tip={command('simulate').tip}
-          onclick={() => command('simulate').run(page)}
+          data-tip={page.commands.get('simulate').tip}
+          onclick={() => page.commands.get('simulate').run(page)}
         >
           Continue as a simulation
         </button>

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The buttons in the view Compare that each run a ready-made comparison. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { CompareSubject } from '../core/core';
 
 let { subject }: { subject: CompareSubject } = $props();

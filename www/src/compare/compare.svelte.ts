@@ -3,7 +3,7 @@
  * and B, the runs that workers have made of them, and the core's report.
  */
 import { untrack } from 'svelte';
-import type { Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
 import type {
   CompareReport,
   CompareSetup,

@@ -1,5 +1,4 @@
 /** Where the words stand that a lesson adds to the drawing: notes at servers, and the names of majorities. */
-import type { Majority } from '../lessons/lesson';
 import {
   around,
   type Box,
@@ -10,6 +9,16 @@ import {
   type Point,
   type StageLayout,
 } from './geometry';
+
+/** Servers that have decided something together. */
+export interface Majority {
+  readonly servers: readonly number[];
+  readonly term: number;
+  /** The index of the entry that they have stored. */
+  readonly entry?: number;
+  /** The two lines of the label that says what they did. */
+  readonly lines: readonly [string, string];
+}
 
 /** The size of a note of two lines, beside a server. */
 const BESIDE = { gap: 8, width: 80, height: 34 };

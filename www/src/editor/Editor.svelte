@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel Edit as text, in which the run's scenario file can be changed and run again. */
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { CheckedText } from '../core/core';
 import { errorText } from '../core/error-text';
 import { capitalize } from '../drawing/words';

@@ -2,7 +2,8 @@
 /** The root of the small page that articles embed in a frame. It simulates and draws only while it is in sight. */
 import { untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
-import { Page, setPage } from '../app/page.svelte';
+import { setPage } from '../app/context';
+import { Page } from '../app/page.svelte';
 import Summary from '../app/Summary.svelte';
 import { errorText } from '../core/error-text';
 import { tickWhile } from '../session/frames.svelte';

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The content of an embedded frame without a story: the cluster or another view, and a timeline. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { onKey } from '../commands/keys';
 import { formatTime } from '../drawing/words';
 import Loading from '../stage/Loading.svelte';

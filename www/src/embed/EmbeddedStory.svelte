@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The content of an embedded frame with a story: the cluster, and the current step below or beside it. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import StepText from '../stories/StepText.svelte';
 import FullPageLink from './FullPageLink.svelte';
 import StoryPicture from './StoryPicture.svelte';

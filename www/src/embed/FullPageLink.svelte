@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The link in an embedded frame that opens its run in the full page. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 
 const { scenarios } = getPage();
 

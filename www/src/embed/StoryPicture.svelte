@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The cluster and its logs in an embedded story. They are inert, so that keys and the pointer work on the article. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import FittedStage from '../stage/FittedStage.svelte';
 import LogStrip from '../time/LogStrip.svelte';
 

@@ -2,7 +2,7 @@
 /** The part of the panel Make an exercise in which a teacher writes questions and their answers. */
 import Plus from '@lucide/svelte/icons/plus';
 import { SvelteMap } from 'svelte/reactivity';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { choicesOf } from './draft.svelte';
 
 const { draft } = getPage();

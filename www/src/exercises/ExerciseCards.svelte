@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The list of exercises on Home, with a button that opens each. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { EXERCISES } from './catalogue';
 
 const { scenarios, panel } = getPage();

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel Make an exercise, which turns the open run into one. The teacher's own actions are its solution. */
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { ExerciseChoices, ExerciseFiles, ExerciseTask, GoalChoice } from '../core/core';
 import { errorText } from '../core/error-text';
 import { capitalize, formatTime } from '../drawing/words';

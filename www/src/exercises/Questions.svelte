@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The questions in the panel of an exercise's task. Once they are answered, it shows the student's predictions. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { Exercise } from '../core/core';
 import Option from './Option.svelte';
 import Outcome from './Outcome.svelte';

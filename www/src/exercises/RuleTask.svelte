@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The part of an exercise's task that shows the rule that a student would hand in, and how its test went. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { formatCount } from '../drawing/words';
 import { isSameRule } from '../rules/rules.svelte';
 import type { RuleName } from '../rules/texts';

@@ -2,7 +2,7 @@
 /** The panel of an exercise as a student sees it: the task, the questions, the goals, and the file to hand in. */
 import X from '@lucide/svelte/icons/x';
 import { tick } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { Expectation } from '../core/core';
 import { errorText } from '../core/error-text';
 import { capitalize, formatTime } from '../drawing/words';

@@ -1,7 +1,7 @@
 /** Shows the task of an exercise, and passes a student's answers to the core. */
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
-import type { Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
 import type { StudentAnswer } from '../core/core';
 import { isSameRule } from '../rules/rules.svelte';
 import { RULES, type RuleName } from '../rules/texts';

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel Start from these logs: the field for a table of logs, and what Raft's rules say about that table. */
 import { MediaQuery } from 'svelte/reactivity';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import { EXAMPLES } from './examples';

@@ -1,6 +1,6 @@
 /** The table of logs that a visitor types, the core's answers about it, and the run from it. */
 import { untrack } from 'svelte';
-import type { Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
 import type { Action, LogAnswers } from '../core/core';
 import { HEADER } from '../share/newest-level';
 import { EXAMPLES } from './examples';

@@ -3,7 +3,7 @@
  * A command as SVG text, in a cell of the logs. A click on its key follows that key; keyboard users have a button
  * for that in a server's section Log.
  */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { KeyName } from '../core/core';
 
 let { text, key }: { text: string; key: KeyName | undefined } = $props();

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel that lists what happened to the followed key, around the moment shown. */
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { KeyHistory, KeyName } from '../core/core';
 import { formatTime, shorten, withoutPadding } from '../drawing/words';
 import { REPLACED } from '../session/replaced';

@@ -1,8 +1,8 @@
 /** The results for cache keys in the dialog Find anything. */
 
 import KeyRound from '@lucide/svelte/icons/key-round';
-import type { Page } from '../app/page.svelte';
-import type { SearchResult } from '../commands/search';
+import type { Page } from '../app/context';
+import type { SearchResult } from '../commands/command';
 import type { KeyName } from '../core/core';
 import { REPLACED } from '../session/replaced';
 import { keyText } from './keys.svelte';

@@ -2,7 +2,7 @@
 /** The welcome card beside the cluster on a first visit. It appears while the core is still loading. */
 import ArrowRight from '@lucide/svelte/icons/arrow-right';
 import Power from '@lucide/svelte/icons/power';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { FIRST_STORIES } from '../stories/catalogue';
 
 interface Props {

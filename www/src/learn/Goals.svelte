@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The goals and questions of a step, in a lesson's panel. `onlyCurrent` shows just the open one, or else the last. */
 import Check from '@lucide/svelte/icons/check';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { isQuestion } from '../lessons/lesson';
 import { goalKey } from '../lessons/lesson-state';
 import Choices from '../ui/Choices.svelte';

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** An overlay on the whole page, with rings around the elements that a lesson's goal points at. */
 import { onMount } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { boxOf } from '../ui/scale.svelte';
 
 const { lessons } = getPage();

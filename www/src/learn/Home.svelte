@@ -1,9 +1,8 @@
 <script lang="ts">
 /** Home, which covers the stage with all stories, lessons and exercises by topic. The run pauses while it is open. */
 import { onMount } from 'svelte';
+import { getPage, type Page } from '../app/context';
 import { MANUAL } from '../app/outside';
-import { getPage, type Page } from '../app/page.svelte';
-import { command } from '../commands/commands';
 import { newClusterMenu } from '../commands/menus';
 import ExerciseCards from '../exercises/ExerciseCards.svelte';
 import { openExample } from '../share/recordings';
@@ -15,7 +14,7 @@ import { TOPICS } from './topics';
 const page = getPage();
 const { scenarios, panel, session } = page;
 
-const fromLogs = command('start-from-logs');
+const fromLogs = page.commands.get('start-from-logs');
 let showsExercises = $state(false);
 
 // These three keep their values from when Home opened. Another run or a new problem closes it.

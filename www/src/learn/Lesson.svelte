@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The panel of the open lesson. While another panel has its place, it is `brief`: only a box above the cluster. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import Shadows from '../cards/Shadows.svelte';
 import { isQuestion } from '../lessons/lesson';
 import { storyAfter } from '../stories/catalogue';

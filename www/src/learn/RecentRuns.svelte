@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The list on Home of the runs that the visitor has changed, in any tab. Without any, it draws nothing. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { SavedRun } from '../share/saved-run';
 
 const { scenarios } = getPage();

@@ -2,7 +2,7 @@
 /** The card of one topic on Home: its best stories and lessons, its chapter, and the others behind More. */
 import ArrowRight from '@lucide/svelte/icons/arrow-right';
 import Check from '@lucide/svelte/icons/check';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import Picture from './Picture.svelte';
 import { openSubject, withNames } from './subjects';
 import type { Topic } from './topics';

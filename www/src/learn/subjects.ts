@@ -1,5 +1,5 @@
 /** Describes and opens a subject, whether it is a scenario or a lesson. */
-import type { Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
 import { lessonEntry } from '../lessons/catalogue';
 import type { Subject } from './topics';
 

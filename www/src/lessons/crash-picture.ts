@@ -4,8 +4,9 @@
  */
 
 import type { NodeView } from '../core/core';
+import type { Majority } from '../drawing/notes';
 import { leader } from './conditions';
-import type { Majority, Note, RunState } from './lesson';
+import type { Note, RunState } from './lesson';
 
 /** Returns the servers by which the last entry before the election was committed, and those that voted in it. */
 export function majorities(run: RunState): readonly Majority[] {

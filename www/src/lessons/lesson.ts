@@ -2,6 +2,7 @@
  * The parts of a lesson: texts, what each step waits for, and how "Show me" does it. A lesson only
  * describes; `lesson-state.ts` keeps track of it, and `lessons.svelte.ts` shows it.
  */
+
 import type {
   Action,
   ClientView,
@@ -15,6 +16,7 @@ import type {
   StageView,
   ViolationView,
 } from '../core/core';
+import type { Majority } from '../drawing/notes';
 import type { Selected } from '../session/shown-run.svelte';
 
 /** The run at the moment shown. */
@@ -98,16 +100,6 @@ export interface Note {
   readonly text: string;
   /** What is left of a time, from 0 to 1: drawn as a bar. */
   readonly left?: number;
-}
-
-/** Servers that have decided something together. */
-export interface Majority {
-  readonly servers: readonly number[];
-  readonly term: number;
-  /** The index of the entry that they have stored. */
-  readonly entry?: number;
-  /** The two lines of the label that says what they did. */
-  readonly lines: readonly [string, string];
 }
 
 export interface Step {

@@ -1,7 +1,8 @@
 /** What the open step of a lesson adds to the drawing, at the moment shown. */
 
+import type { Majority } from '../drawing/notes';
 import type { Session } from '../session/session.svelte';
-import type { Majority, Note, RunState } from './lesson';
+import type { Note, RunState } from './lesson';
 import type { Lessons } from './lessons.svelte';
 
 export class LessonPicture {

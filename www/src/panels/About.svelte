@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel with a scenario's description. It opens with a scenario that has no story. */
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import { phone } from '../ui/phone';

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** Chooses the panel Checks: a trace of a user's own Raft has other checks than a run of Flotilla. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import TraceChecks from '../trace/TraceChecks.svelte';
 import Checks from './Checks.svelte';
 

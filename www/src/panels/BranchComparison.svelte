@@ -1,6 +1,6 @@
 <script lang="ts">
 /** Two branches side by side, in the panel Branches: where they split, why, and what came of it. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { BranchComparison, ServerState, SideView } from '../core/core';
 import { formatCount, formatTime } from '../drawing/words';
 

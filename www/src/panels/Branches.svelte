@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel Branches, which lists the run's alternative histories, to show, compare, rename or delete them. */
 import { onMount } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { BranchView } from '../core/core';
 import { formatTime } from '../drawing/words';
 import PanelBody from '../ui/PanelBody.svelte';

@@ -3,7 +3,7 @@
 import Check from '@lucide/svelte/icons/check';
 import Minus from '@lucide/svelte/icons/minus';
 import X from '@lucide/svelte/icons/x';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { ViolationView } from '../core/core';
 import {
   type CheckResult,

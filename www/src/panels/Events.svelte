@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The panel Events, which lists the events around the moment shown. A click on one goes to its moment. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { EventView, Weight } from '../core/core';
 import { WEIGHTS } from '../drawing/words';
 import { REPLACED } from '../session/replaced';

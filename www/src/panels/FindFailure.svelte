@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel Find a failure, which chooses faults and known bugs, and searches random runs for a failed check. */
 import { SvelteSet } from 'svelte/reactivity';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { FailureView } from '../core/core';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';

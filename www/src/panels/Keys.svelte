@@ -1,8 +1,7 @@
 <script lang="ts">
 /** The help dialog Keys and shapes: all keyboard shortcuts, and a legend of the drawing. */
 import { Dialog } from 'bits-ui';
-import { getPage } from '../app/page.svelte';
-import { COMMANDS, hasKey } from '../commands/commands';
+import { getPage } from '../app/context';
 import type { MessageKind } from '../core/core';
 import { MESSAGE_SHAPES } from '../drawing/kinds';
 import { KIND_MEANINGS, KIND_NAMES } from '../drawing/words';
@@ -14,7 +13,9 @@ const kinds = (Object.keys(MESSAGE_SHAPES) as MessageKind[]).filter(
   (kind) => trace || kind !== 'other',
 );
 const keys = [
-  ...COMMANDS.flatMap(({ id, key, name }) => (key && hasKey(page, id) ? [{ key, name }] : [])),
+  ...page.commands.all.flatMap(({ id, key, name }) =>
+    key && page.commands.hasKey(id) ? [{ key, name }] : [],
+  ),
   { key: '1 to 9', name: 'Select a server' },
   ...(trace ? [] : [{ key: 'Shift 1 to 9', name: 'Select a client' }]),
   { key: 'Esc', name: 'Cancel, or close what is open' },

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel Known bugs, which switches deliberate mistakes (mutants) on, and finds a run that shows each. */
 import { onDestroy } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { FailureView } from '../core/core';
 import { formatTime } from '../drawing/words';
 import { ScenarioTrial } from '../failure-search/search.svelte';

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The panel Messages, which lists the messages in flight. A click on one opens its card. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { formatTime, KIND_NAMES, shorten } from '../drawing/words';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';

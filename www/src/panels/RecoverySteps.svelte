@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The panel that shows what a server does with its disk when it starts, step by step. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import ShowRule from '../source/ShowRule.svelte';
 import Steps from '../ui/Steps.svelte';
 import Words from '../ui/Words.svelte';

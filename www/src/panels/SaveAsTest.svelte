@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The section of the panel Share that saves the run as a test, which expects what is true at the run's end. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { SavedTest } from '../core/core';
 import { errorText } from '../core/error-text';
 import { formatCount, formatTime } from '../drawing/words';

@@ -23,7 +23,7 @@ export const FAULT_NAMES: Record<string, string> = {
 </script>
 
 <script lang="ts">
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { formatCount } from '../drawing/words';
 
 let { coverage, onopen }: { coverage: readonly string[]; onopen: () => void } = $props();

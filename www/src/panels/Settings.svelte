@@ -1,8 +1,8 @@
 <script lang="ts">
 /** The panel Settings, a searchable list of the run's settings. A change runs the scenario again. */
 import { onMount, untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
-import { CLUSTER_SIZES, isOffered } from '../commands/commands';
+import { getPage } from '../app/context';
+import { CLUSTER_SIZES } from '../commands/command';
 import { AS_IN_PAPER, isAsInPaper, toggleAsInPaper } from '../commands/elections';
 import type { SettingView } from '../core/core';
 import { settingName } from '../drawing/words';
@@ -38,7 +38,8 @@ const wanted = $derived(find.toLowerCase().split(/\s+/).filter(Boolean));
 const SIZE_WORDS = 'number of servers nodes new cluster size';
 const showsSizes = $derived(wanted.every((word) => SIZE_WORDS.includes(word)));
 const showsPaper = $derived(
-  isOffered(page, 'as-in-paper') && wanted.every((word) => 'as in the paper'.includes(word)),
+  page.commands.isOffered('as-in-paper') &&
+    wanted.every((word) => 'as in the paper'.includes(word)),
 );
 /** The tables to show: first the settings that match the search, then any with a draft or a refusal. */
 const tables = $derived.by(() => {

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The panel Share, which exports the run as a link, a frame, a file, a test or a picture, and opens pasted text. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { errorText } from '../core/error-text';
 import { formatCount } from '../drawing/words';
 import { REPLACED } from '../session/replaced';

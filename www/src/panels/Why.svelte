@@ -2,8 +2,8 @@
 /** The panel "Why?": the reason for an event with its numbers, and the chain of its causes, newest first. */
 import Undo from '@lucide/svelte/icons/undo-2';
 import { onMount } from 'svelte';
-import { getPage } from '../app/page.svelte';
-import { takeBackName } from '../commands/commands';
+import { getPage } from '../app/context';
+import { takeBackName } from '../commands/command';
 import type { CauseView, EventView, MarkerKind } from '../core/core';
 import { hasKind } from '../core/event-kinds';
 import { formatTime, ruleText } from '../drawing/words';

@@ -1,7 +1,7 @@
 /** A Redis command that is typed into Find anything can be sent from there. */
 import SquareTerminal from '@lucide/svelte/icons/square-terminal';
-import type { Page } from '../app/page.svelte';
-import type { SearchResult } from '../commands/search';
+import type { Page } from '../app/context';
+import type { SearchResult } from '../commands/command';
 import type { ShownRun } from '../session/shown-run.svelte';
 import { commandOf } from './help';
 

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The progress and the result of a rule's test, in the panel Write a rule. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { formatCount, formatTime } from '../drawing/words';
 import Words from '../ui/Words.svelte';
 import { isSameRule, TEST_RUNS } from './rules.svelte';

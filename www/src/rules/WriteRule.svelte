@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel Write a rule, in which the reader replaces one of Raft's rules by an expression, and tests it. */
 import { tick } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { RuleError, RuleInfo } from '../core/core';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';

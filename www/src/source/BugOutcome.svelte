@@ -1,5 +1,5 @@
 <script lang="ts">
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { formatTime } from '../drawing/words';
 import { ScenarioTrial } from '../failure-search/search.svelte';
 

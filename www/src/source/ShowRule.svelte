@@ -1,7 +1,7 @@
 <script lang="ts">
 import Code from '@lucide/svelte/icons/code';
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { DecisionView, EventView } from '../core/core';
 import { REPLACED } from '../session/replaced';
 

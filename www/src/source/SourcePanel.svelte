@@ -1,6 +1,6 @@
 <script lang="ts">
+import { getPage } from '../app/context';
 import { sourceLine } from '../app/outside';
-import { getPage } from '../app/page.svelte';
 import type { QuotedLine } from '../core/core';
 import type { RuleName } from '../rules/texts';
 import PanelBody from '../ui/PanelBody.svelte';

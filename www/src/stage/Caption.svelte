@@ -3,7 +3,7 @@
  * The caption, which is one line of text on the stage. It shows a problem, the chosen fault, progress, a message of
  * the view, or the current event. A notice stands beside it, so that both can be read.
  */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { EventView } from '../core/core';
 import { hasKind } from '../core/event-kinds';
 import { formatTime, lastCommitted, leadersText, shorten, withoutPadding } from '../drawing/words';

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** A note on the stage about a membership change, handover or shutdown in progress. A story tells these itself. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { changeText, leaderOf, serverNames } from '../drawing/membership';
 
 const { session, story } = getPage();

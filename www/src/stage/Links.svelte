@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The links between the servers on the stage, with their cuts and a button for each direction. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
 import type { Bends, Link } from '../drawing/stroke';

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** A canvas over the stage that draws messages as plain shapes, when there are too many for an SVG element each. */
 import { MediaQuery } from 'svelte/reactivity';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { HIT_RADIUS } from '../drawing/kinds';
 import type { PlacedMessage } from '../drawing/message-positions';
 import { MessagePainter } from '../drawing/messages-canvas';

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The buttons on the stage that suggest what to do next, such as Step by step. They stay in place while events pass. */
 import X from '@lucide/svelte/icons/x';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 
 const { session, story, sequel } = getPage();
 /** The moment of the cut whose offer was closed. */

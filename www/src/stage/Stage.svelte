@@ -6,7 +6,7 @@
 import { untrack } from 'svelte';
 import { cubicInOut } from 'svelte/easing';
 import { prefersReducedMotion, Tween } from 'svelte/motion';
-import type { Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
 import { offersTimeout } from '../commands/elections';
 import type { ClientView, EventView, MessageView, PromptState, StageClient } from '../core/core';
 import { arrangeWith } from '../drawing/figure';

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The button at a server on the stage that makes it time out, while election timers are held. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { Box } from '../drawing/geometry';
 
 let { server, room }: { server: number; room: Box } = $props();

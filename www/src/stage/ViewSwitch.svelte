@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The switch between the views, at the top right of the stage. If `small`, it is one button with a menu. */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { viewMenu } from '../commands/menus';
 
 let { small, offersSummary }: { small: boolean; offersSummary: boolean } = $props();

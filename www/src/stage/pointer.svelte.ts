@@ -2,7 +2,8 @@
 
 import type { SVGAttributes } from 'svelte/elements';
 import { on } from 'svelte/events';
-import type { OpenMenu, Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
+import type { OpenMenu } from '../commands/menus';
 import {
   clientMenu,
   linkMenu,

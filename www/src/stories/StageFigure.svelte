@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The frame of an `EvidenceCard` or a `LagChart` on the stage, with a line to its server. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { FigurePlace } from '../drawing/figure';
 import EvidenceCard from './EvidenceCard.svelte';
 import LagChart from './LagChart.svelte';

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The question and the text of a story's current step, in the story's panel or in an embedded frame. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import TraceStep from '../trace/TraceStep.svelte';
 import Choices from '../ui/Choices.svelte';
 import Prose from '../ui/Prose.svelte';

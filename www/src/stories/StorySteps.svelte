@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel with the steps of a story, of an incident or of what follows an action, and the buttons that lead on. */
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { TURNS } from '../lessons/catalogue';
 import { copy } from '../share/files';
 import ShowRule from '../source/ShowRule.svelte';

@@ -3,7 +3,7 @@
  * shows them. This file decides when they open, and which actions they follow.
  */
 import { untrack } from 'svelte';
-import type { Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
 import { readSetting, writeSetting } from '../app/stored-setting';
 import type { Action, ActionView, SequelView } from '../core/core';
 import type { ActionListener } from '../session/actions.svelte';

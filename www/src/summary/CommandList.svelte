@@ -7,7 +7,7 @@ import ArrowDown from '@lucide/svelte/icons/arrow-down';
 import KeyRound from '@lucide/svelte/icons/key-round';
 import X from '@lucide/svelte/icons/x';
 import { tick, untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { SentList, SentQuery } from '../core/core';
 import {
   formatDuration,

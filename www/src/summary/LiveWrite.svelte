@@ -2,7 +2,7 @@
 /** The button on the stage of a live cluster that replays its newest write slowly. */
 import Play from '@lucide/svelte/icons/play';
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { LatestWrite } from '../core/core';
 import { shorten } from '../drawing/words';
 import { REPLACED } from '../session/replaced';

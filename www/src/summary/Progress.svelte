@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The progress bar that the views Summary, Requests and Compare show while the core reads the run. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 
 const { session } = getPage();
 </script>

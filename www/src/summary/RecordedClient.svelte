@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The card of a client in a recording, which can't be told to do anything. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The view Summary: a chart of the slowest replies, and the run's incidents, such as crashes, with their effects. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { timeOfDay } from '../drawing/time-of-day';
 import { formatCount, formatTime } from '../drawing/words';
 import Phrases from './Phrases.svelte';

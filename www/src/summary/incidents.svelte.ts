@@ -1,6 +1,6 @@
 /** The summary of the open run, and what the list of commands shows. */
 import { untrack } from 'svelte';
-import type { Page } from '../app/page.svelte';
+import type { Page } from '../app/context';
 import type { Affected, FailureSpan, IncidentView, SentQuery, SummaryView } from '../core/core';
 import { shorten } from '../drawing/words';
 import { REPLACED } from '../session/replaced';

@@ -1,7 +1,7 @@
 /** The result in the dialog Find anything for a value that occurs in a recording's commands. */
 import List from '@lucide/svelte/icons/list';
-import type { Page } from '../app/page.svelte';
-import type { SearchResult } from '../commands/search';
+import type { Page } from '../app/context';
+import type { SearchResult } from '../commands/command';
 import { formatCount, shorten } from '../drawing/words';
 import { REPLACED } from '../session/replaced';
 import { ALL_COMMANDS } from './incidents.svelte';

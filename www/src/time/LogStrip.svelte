@@ -5,7 +5,7 @@
  */
 import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { BarView, LogRowKind, NodeView, LogRow as Row, StageEntry } from '../core/core';
 import { cutName, widthOf } from '../drawing/fit';
 import { USUAL_SERVERS } from '../drawing/geometry';

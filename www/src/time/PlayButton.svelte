@@ -2,7 +2,7 @@
 /** The button that plays or pauses the run, in the time bar and in an embedded frame. */
 import Pause from '@lucide/svelte/icons/pause';
 import Play from '@lucide/svelte/icons/play';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 
 const { session } = getPage();
 </script>

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The menu of the time bar's speed button: a slider for the speed, and jumps to the next event of each kind. */
 import { Popover } from 'bits-ui';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { goMenu } from '../commands/menus';
 import { speedText } from '../drawing/words';
 

@@ -6,8 +6,7 @@ import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import Download from '@lucide/svelte/icons/download';
 import GitBranch from '@lucide/svelte/icons/git-branch';
 import Zap from '@lucide/svelte/icons/zap';
-import { getPage } from '../app/page.svelte';
-import { command, nameWithKey } from '../commands/commands';
+import { getPage } from '../app/context';
 import { breakMenu, goMenu, liveMenu } from '../commands/menus';
 import { formatTime, speedText } from '../drawing/words';
 import PlayButton from './PlayButton.svelte';
@@ -23,13 +22,19 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, isForward: boole
   event.preventDefault();
   page.toggleMenu(event.currentTarget, 'Go to', goMenu(page, isForward));
 }
+
+/** Returns a command's name with its shortcut, such as `One event back (←)`. */
+function nameWithKey(id: string): string {
+  const { name, key } = page.commands.get(id);
+  return key ? `${name} (${key})` : name;
+}
 </script>
 
 <section class="bar" class:recorded={shown.recording} aria-label="Time">
   <div class="keys">
     <button
       class="bare"
-      aria-label={command(back).name}
+      aria-label={page.commands.get(back).name}
       data-tip={nameWithKey(back)}
       onclick={() => steps.move(false)}
       oncontextmenu={(event) => go(event, false)}
@@ -39,7 +44,7 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, isForward: boole
     <PlayButton />
     <button
       class="bare"
-      aria-label={command(forward).name}
+      aria-label={page.commands.get(forward).name}
       data-tip={nameWithKey(forward)}
       onclick={() => steps.move(true)}
       oncontextmenu={(event) => go(event, true)}
@@ -81,8 +86,8 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, isForward: boole
       <button
         class="quiet"
         data-break
-        data-tip={command('what-if').tip}
-        onclick={() => command('what-if').run(page)}
+        data-tip={page.commands.get('what-if').tip}
+        onclick={() => page.commands.get('what-if').run(page)}
       >
         <GitBranch />
         What if…

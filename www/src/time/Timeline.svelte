@@ -4,7 +4,7 @@
  * from anywhere else chooses the part to show. Marks of actions can be dragged to another moment.
  */
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { ActionView, Marker } from '../core/core';
 import type { Span } from '../drawing/time-axis';
 import { formatTime } from '../drawing/words';

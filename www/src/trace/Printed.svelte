@@ -4,7 +4,7 @@
  * "Why?".
  */
 import { type Snippet, untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { PrintedView } from '../core/core';
 import { REPLACED } from '../session/replaced';
 

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** What a trace's program printed in the step shown, on the stage: beside its server, or else below the cluster. */
 import type { Snippet } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { StageLayout } from '../drawing/geometry';
 import Printed from './Printed.svelte';
 

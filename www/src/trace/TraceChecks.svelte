@@ -2,7 +2,7 @@
 /** The panel Checks for a trace of a user's own Raft. The checks cover the whole trace, up to its first failure. */
 import Check from '@lucide/svelte/icons/check';
 import Minus from '@lucide/svelte/icons/minus';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { TraceView } from '../core/core';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';

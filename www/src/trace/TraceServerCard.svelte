@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The card of a server in a trace of a user's own Raft: the state that it reports, and what it has printed. */
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import Log from '../cards/Log.svelte';
 import type { NodeView, PrintedView, TraceView } from '../core/core';
 import { formatTime, roleWithTerm } from '../drawing/words';

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** A step in the panel that tells a trace's failure. The last one says what is wrong. Texts are never read as markup. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { StoryStepView } from '../core/core';
 import { flat, phone } from '../ui/phone';
 import ReadWhy from '../ui/ReadWhy.svelte';

@@ -3,7 +3,7 @@
 import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import X from '@lucide/svelte/icons/x';
 import type { Snippet } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import Words from './Words.svelte';
 
 interface Props {

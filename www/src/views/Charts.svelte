@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The view Charts: the metrics of all servers, over time or side by side at the moment shown. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import Now from './Now.svelte';
 import OverTime from './OverTime.svelte';
 import ViewHeader from './ViewHeader.svelte';

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The tab Now of the view Charts: a table of all servers' metrics, and how each differs from the leader's. */
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { CellView, ComparisonRow } from '../core/core';
 import { withThousands } from '../drawing/words';
 import { Measures } from '../session/measures.svelte';

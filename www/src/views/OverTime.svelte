@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The tab Over time of the view Charts. The vertical line in each chart is the moment shown, and can be dragged. */
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { EventView, SeriesView } from '../core/core';
 import { hitRate } from '../drawing/hits';
 import { formatTime } from '../drawing/words';

@@ -3,7 +3,7 @@
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import List from '@lucide/svelte/icons/list';
 import { untrack } from 'svelte';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import type { MenuEntry } from '../commands/menus';
 import {
   type Bar,

@@ -3,7 +3,7 @@
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import { untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 import { sequenceMenu } from '../commands/menus';
 import type { WindowView } from '../core/core';
 import { cutName } from '../drawing/fit';

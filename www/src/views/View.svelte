@@ -1,6 +1,6 @@
 <script lang="ts">
 /** Shows the chosen view on the stage, in place of the cluster. Each view loads when it is first shown. */
-import { getPage } from '../app/page.svelte';
+import { getPage } from '../app/context';
 
 const { views, session, incidents } = getPage();
 </script>
