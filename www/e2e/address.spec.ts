@@ -1,6 +1,6 @@
 /** The first screen leads to the stories, and the browser's address, title, Back and Forward follow the page. */
 import type { Page } from '@playwright/test';
-import { FIRST_STORIES } from '../src/stories/catalogue';
+import { FIRST_STORIES } from '../src/state/stories/catalogue';
 import {
   alone,
   atStep,

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Browser, type CDPSession, expect, type Page, test } from '@playwright/test';
-import { HEADER } from '../src/share/newest-level';
+import { HEADER } from '../src/state/share/newest-level';
 import { ADDRESS } from './browser';
 import { CROWD, scenario as choose, open as visit } from './cluster';
 import { Host } from './host';

@@ -1,6 +1,6 @@
 /** The view Requests: what clients asked, from request to answer, and answers that contradict each other. */
 import type { Page } from '@playwright/test';
-import { HEADER } from '../src/share/newest-level';
+import { HEADER } from '../src/state/share/newest-level';
 import {
   accessible,
   believe,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { expect, type Locator, type Page } from '@playwright/test';
 import type Axe from 'axe-core';
-import { HEADER } from '../src/share/newest-level';
+import { HEADER } from '../src/state/share/newest-level';
 import { Tab } from './tab';
 
 declare const flotilla: { stepForward: () => Promise<void> };

@@ -2,7 +2,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@playwright/test';
-import type { EventView, MessageView, NodeView } from '../src/core/core';
 import {
   badgeOf,
   crownScale,
@@ -19,7 +18,8 @@ import { cutOnRoute, dividingLine, placeGroupLabels } from '../src/drawing/parti
 import { fitRequests, type LabeledRequest, layoutRequests } from '../src/drawing/request-chart';
 import { timeAt } from '../src/drawing/time-axis';
 import { lastCommitted } from '../src/drawing/words';
-import { currentEvent } from '../src/session/history';
+import type { EventView, MessageView, NodeView } from '../src/engine/core';
+import { currentEvent } from '../src/state/session/history';
 
 test('a write took effect when its answer was sent, not in the middle of the wait', () => {
   const write = (id: number, began: number, sent: number, ended: number): LabeledRequest => ({

@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
-import type { CommandQueue } from '../src/session/command-queue.svelte';
+import type { CommandQueue } from '../src/state/session/command-queue.svelte';
 import { drop, expect, loud, open, SMALL, server, step, stepUntil, test, time } from './cluster';
 
 /** Presses a key often, before the core can answer once. */

@@ -1,7 +1,7 @@
 /** Exercises, as a student solves them and a teacher makes them. */
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
-import { EXERCISES } from '../src/exercises/catalogue';
+import { EXERCISES } from '../src/state/exercises/catalogue';
 import {
   accessible,
   alertOf,

@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from '@playwright/test';
-import type { PageUpdate } from '../src/core/core';
+import type { PageUpdate } from '../src/engine/core';
 import { initSync, Playground } from '../src/wasm/flotilla_web.js';
 
 const near = (path: string): URL => new URL(path, import.meta.url);

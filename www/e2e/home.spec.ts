@@ -1,8 +1,8 @@
 /** Home, the list of all topics. */
 import type { Page } from '@playwright/test';
-import { TOPICS } from '../src/learn/topics';
-import { LESSONS } from '../src/lessons/catalogue';
-import { STORY_ORDER } from '../src/stories/catalogue';
+import { TOPICS } from '../src/features/learn/topics';
+import { LESSONS } from '../src/state/lessons/catalogue';
+import { STORY_ORDER } from '../src/state/stories/catalogue';
 import {
   accessible,
   alone,

@@ -1,7 +1,7 @@
 /** A run survives a reload, a closed tab and a crash of the tab. */
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
-import { toFragment } from '../src/share/link';
+import { toFragment } from '../src/state/share/link';
 import {
   alertOf,
   alone,
@@ -203,7 +203,7 @@ alone(
 );
 
 test("a teacher's link continues the exercise", async ({ page }) => {
-  const toml = await readFile('src/exercises/files/stale-read.toml', 'utf8');
+  const toml = await readFile('src/state/exercises/files/stale-read.toml', 'utf8');
   const link = toFragment({ toml, time: 900_000, step: undefined, lesson: undefined });
   await beginHomework(page, link);
   await drop(page, 'small.toml', SMALL);

@@ -6,14 +6,14 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from '@playwright/test';
-import type { PageUpdate } from '../src/core/core';
-import { LESSONS, lessonEntry, TURNS } from '../src/lessons/catalogue';
-import { commandLine } from '../src/lessons/command-line';
-import { Demo } from '../src/lessons/demo';
-import { isQuestion, type Lesson, type Opening, type RunState } from '../src/lessons/lesson';
-import { LessonState } from '../src/lessons/lesson-state';
-import { EMPTY_HISTORY, type History, updateHistory } from '../src/session/history';
-import { updateMessages } from '../src/session/messages';
+import type { PageUpdate } from '../src/engine/core';
+import { LESSONS, lessonEntry, TURNS } from '../src/state/lessons/catalogue';
+import { commandLine } from '../src/state/lessons/command-line';
+import { Demo } from '../src/state/lessons/demo';
+import { isQuestion, type Lesson, type Opening, type RunState } from '../src/state/lessons/lesson';
+import { LessonState } from '../src/state/lessons/lesson-state';
+import { EMPTY_HISTORY, type History, updateHistory } from '../src/state/session/history';
+import { updateMessages } from '../src/state/session/messages';
 import { initSync, Playground } from '../src/wasm/flotilla_web.js';
 
 const near = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
@@ -44,7 +44,7 @@ class Run {
     { scenario, at }: Opening,
     private readonly types = false,
   ) {
-    const file = near(`../src/lessons/stages/${scenario}.toml`);
+    const file = near(`../src/state/lessons/stages/${scenario}.toml`);
     this.#core = new Playground(readFileSync(file, 'utf8'));
     this.#core.runUntil(1_000, 10_000);
     this.state = this.#draw();

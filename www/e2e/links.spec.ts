@@ -1,6 +1,6 @@
 /** Links that earlier versions made still open the same moment. Never change the recorded links. */
 import { readFile } from 'node:fs/promises';
-import { storyOfLesson } from '../src/lessons/released';
+import { storyOfLesson } from '../src/state/lessons/released';
 import { atStep, expect, open, seed, step, test, time, title } from './cluster';
 import { Tab } from './tab';
 

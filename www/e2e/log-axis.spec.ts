@@ -1,6 +1,5 @@
 /** Where the log strip draws bars and entries. */
 import { expect, test } from '@playwright/test';
-import type { LogRow } from '../src/core/core';
 import {
   commandAxis,
   type Extent,
@@ -9,6 +8,7 @@ import {
   placeBars,
   placeCells,
 } from '../src/drawing/log-axis';
+import type { LogRow } from '../src/engine/core';
 
 function place(row: Pick<LogRow, 'bars' | 'entries'>, extent: Partial<Extent>, width = 714) {
   const all = { head: 48, far: 48, focus: undefined, shortestBar: row.bars[0]?.last, ...extent };

@@ -4,10 +4,10 @@ import { join, posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from '../manual/address';
 import { ENTRIES, PARTS } from '../manual/contents';
-import { CODE_MAP, MANUAL } from '../src/app/outside';
-import { TOPICS } from '../src/learn/topics';
-import { RECOVERY, SOURCE_RULES } from '../src/source/catalogue';
-import { chapterOf } from '../src/source/chapters';
+import { TOPICS } from '../src/features/learn/topics';
+import { RECOVERY, SOURCE_RULES } from '../src/state/source/catalogue';
+import { chapterOf } from '../src/state/source/chapters';
+import { CODE_MAP, MANUAL } from '../src/ui/outside';
 import { alone, command, expect, loud, open } from './cluster';
 
 const SITE = pathToFileURL(join(ROOT, 'dist/'));
@@ -15,8 +15,8 @@ const SITE = pathToFileURL(join(ROOT, 'dist/'));
 const BUILT_IN = readFileSync(join(ROOT, 'web/src/scenarios.rs'), 'utf8');
 /** The file behind each other parameter of the page's address. */
 const OPENED: Record<string, string> = {
-  lesson: 'www/src/lessons/*.ts',
-  exercise: 'www/src/exercises/files/*.toml',
+  lesson: 'www/src/state/lessons/*.ts',
+  exercise: 'www/src/state/exercises/files/*.toml',
 };
 
 /** Whether the page has this scenario, with steps that lead the reader to what a link promises. */

@@ -1,5 +1,5 @@
 import { expect, test } from '@playwright/test';
-import { parsePlace } from '../src/lessons/place';
+import { parsePlace } from '../src/state/lessons/place';
 
 test('a released link into the lesson on eviction keeps its step and its run', () => {
   const same = {

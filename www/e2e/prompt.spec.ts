@@ -1,6 +1,6 @@
 /** A client's prompt. */
 import type { Page } from '@playwright/test';
-import { replyText } from '../src/prompt/reply';
+import { replyText } from '../src/state/prompt/reply';
 import {
   accessible,
   alone,

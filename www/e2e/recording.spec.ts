@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from '@playwright/test';
-import type { Session } from '../src/session/session.svelte';
+import type { Session } from '../src/state/session/session.svelte';
 import {
   accessible,
   alertOf,
@@ -29,7 +29,9 @@ import {
 } from './cluster';
 import { RealCluster, type Report } from './real';
 
-const EXAMPLE = readFileSync(new URL('../src/recordings/leader-killed.flotilla', import.meta.url));
+const EXAMPLE = readFileSync(
+  new URL('../src/state/share/examples/leader-killed.flotilla', import.meta.url),
+);
 
 const state = (page: Page) =>
   page.evaluate(() => {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Browser, type Page, test } from '@playwright/test';
 import UPNG from 'upng-js';
-import { CHAPTER_HEIGHT } from '../src/share/frame';
+import { CHAPTER_HEIGHT } from '../src/state/share/frame';
 import {
   card,
   command,

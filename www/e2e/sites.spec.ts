@@ -1,6 +1,5 @@
 /** Sites, the cards of links, and new servers. What is true of them is tested in `core/view`. */
 
-import type { MessageView, StageNetwork } from '../src/core/core';
 import { arrangeStage } from '../src/drawing/arrangement';
 import {
   around,
@@ -14,6 +13,7 @@ import { onePerPipe, placePipes } from '../src/drawing/links';
 import { crosses } from '../src/drawing/partition';
 import { linksOf } from '../src/drawing/site-lines';
 import { groupsOf, siteLines } from '../src/drawing/sites';
+import type { MessageView, StageNetwork } from '../src/engine/core';
 import {
   accessibleInBothThemes,
   card,

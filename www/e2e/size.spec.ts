@@ -1,6 +1,6 @@
 /** A scenario has at most 256 KiB: the page writes none that is larger, and reads none. */
 import type { Page } from '@playwright/test';
-import type { Action } from '../src/core/core';
+import type { Action } from '../src/engine/core';
 import { alertOf, command, drop, expect, notice, open, SMALL, test, title } from './cluster';
 
 declare const flotilla: {

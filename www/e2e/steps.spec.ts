@@ -1,6 +1,6 @@
 /** The steps that follow an action. Native tests hold their choice and their words. */
 import type { Page } from '@playwright/test';
-import { toFragment } from '../src/share/link';
+import { toFragment } from '../src/state/share/link';
 import {
   accessibleInBothThemes,
   atStep,

@@ -1,7 +1,7 @@
 /** Stories, the caches on the stage, and following a key. What is true at each step is tested in `core/view`. */
 import type { Locator, Page } from '@playwright/test';
 import { arrangeStage } from '../src/drawing/arrangement';
-import { FIRST_STORIES } from '../src/stories/catalogue';
+import { FIRST_STORIES } from '../src/state/stories/catalogue';
 import {
   accessibleInBothThemes,
   alone,

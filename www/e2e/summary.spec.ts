@@ -1,6 +1,6 @@
 /** Errors in the summary, on the timeline and in the list of commands. */
 
-import { HEADER } from '../src/share/newest-level';
+import { HEADER } from '../src/state/share/newest-level';
 import { accessibleInBothThemes, command, drop, expect, fits, open, test, title } from './cluster';
 
 const FULL_CACHE = `${HEADER}

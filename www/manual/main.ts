@@ -1,8 +1,8 @@
 /** What the manual does in the browser: the theme, live stories and search. It can be read without them. */
-import '../src/style/tokens.css';
+import '../src/ui/style/tokens.css';
 import './style.css';
-import { nextTheme, showTheme, storedTheme } from '../src/session/theme-setting.ts';
-import { CHAPTER_HEIGHT, READY } from '../src/share/frame.ts';
+import { nextTheme, showTheme, storedTheme } from '../src/state/session/theme-setting.ts';
+import { CHAPTER_HEIGHT, READY } from '../src/state/share/frame.ts';
 import { leaveKeysToInputMethods } from '../src/ui/keyboard.ts';
 import { offerSearch } from './search.ts';
 

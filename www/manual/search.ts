@@ -1,7 +1,7 @@
 /** Searches the manual in the browser. Its text is loaded when the reader begins to type. */
 
 import MiniSearch, { type SearchResult } from 'minisearch';
-import { wordingsOf } from '../src/commands/synonyms.ts';
+import { wordingsOf } from '../src/app/commands/synonyms.ts';
 import { latinKey } from '../src/ui/keyboard.ts';
 
 export interface Section {

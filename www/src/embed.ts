@@ -1,6 +1,6 @@
 /** The small form of the page, for a frame in an article. */
 import { mount } from 'svelte';
-import Embed from './embed/Embed.svelte';
+import Embed from './app/embed/Embed.svelte';
 
 export function show(target: HTMLElement): void {
   target.classList.add('embed');

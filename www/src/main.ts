@@ -48,10 +48,10 @@
  *
  * Scripts and tests reach the session as `window.flotilla`, whose names `session/released.ts` lists.
  */
-import './core/download';
+import './engine/download';
 import './engine/start';
-import './style/tokens.css';
-import './style/base.css';
+import './ui/style/tokens.css';
+import './ui/style/base.css';
 import { leaveKeysToInputMethods } from './ui/keyboard';
 import { followTranslation } from './ui/translation';
 

@@ -429,8 +429,8 @@ fn all_that_the_page_offers_names_the_newest_level_and_release() {
     );
     for folder in [
         "tests/scenarios",
-        "www/src/lessons/stages",
-        "www/src/exercises/files",
+        "www/src/state/lessons/stages",
+        "www/src/state/exercises/files",
     ] {
         let files = std::fs::read_dir(format!("{}/../{folder}", env!("CARGO_MANIFEST_DIR")));
         for file in files.expect("the folder is part of the repository") {
@@ -439,7 +439,7 @@ fn all_that_the_page_offers_names_the_newest_level_and_release() {
             assert!(text.contains(&header), "{} lacks\n{header}", path.display());
         }
     }
-    let of_new_files = include_str!("../../../www/src/share/newest-level.ts");
+    let of_new_files = include_str!("../../../www/src/state/share/newest-level.ts");
     assert!(
         of_new_files.replace("\\n", "\n").contains(&header),
         "newest-level.ts lacks\n{header}"

@@ -10,7 +10,10 @@ const MAX_TIME: Instant = Instant(10_000_000);
 
 #[test]
 fn every_scenario_of_a_lesson_passes_all_checks() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../www/src/lessons/stages");
+    let folder = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../www/src/state/lessons/stages"
+    );
     let files = std::fs::read_dir(folder).expect("the folder is part of the repository");
     let mut stages = 0;
     for file in files {

@@ -273,8 +273,8 @@ fn samples() -> Vec<String> {
         "scenarios",
         "exercises/stale-read",
         "exercises/name-the-bug",
-        "../www/src/exercises/files",
-        "../www/src/lessons/stages",
+        "../www/src/state/exercises/files",
+        "../www/src/state/lessons/stages",
     ];
     let files =
         folders.map(|it| fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(it)).expect(it));

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 fn exercises() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../www/src/exercises/files")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../www/src/state/exercises/files")
 }
 
 fn exercise(id: &str) -> PathBuf {

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 const EXAMPLE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/../www/src/recordings/leader-killed.flotilla"
+    "/../www/src/state/share/examples/leader-killed.flotilla"
 );
 
 const LEVEL_2: &str = concat!(

@@ -5,29 +5,28 @@
  */
 import { type Component, untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
-import { onKey } from '../commands/keys';
-import { errorText } from '../core/error-text';
-import { hasOwnDraft } from '../editor/draft';
-import FirstCard from '../learn/FirstCard.svelte';
-import Highlights from '../learn/Highlights.svelte';
-import Lesson from '../learn/Lesson.svelte';
-import Marks from '../learn/Marks.svelte';
-import { redirectReplacedLesson } from '../lessons/released';
-import { tickWhile } from '../session/frames.svelte';
-import { liveToken } from '../share/recordings';
-import Caption from '../stage/Caption.svelte';
-import Changes from '../stage/Changes.svelte';
-import FittedStage from '../stage/FittedStage.svelte';
-import Loading from '../stage/Loading.svelte';
-import Offers from '../stage/Offers.svelte';
-import StartFailed from '../stage/StartFailed.svelte';
-import ViewSwitch from '../stage/ViewSwitch.svelte';
-import LogStrip from '../time/LogStrip.svelte';
-import TimeBar from '../time/TimeBar.svelte';
+import { errorText } from '../engine/error-text';
+import FirstCard from '../features/learn/FirstCard.svelte';
+import Highlights from '../features/learn/Highlights.svelte';
+import Lesson from '../features/learn/Lesson.svelte';
+import Marks from '../features/learn/Marks.svelte';
+import { setPage } from '../state/context';
+import { redirectReplacedLesson } from '../state/lessons/released';
+import { hasOwnDraft } from '../state/scenario-draft';
+import { tickWhile } from '../state/session/frames.svelte';
+import { liveToken } from '../state/share/recordings';
 import { flat, phone } from '../ui/phone';
-import View from '../views/View.svelte';
+import Caption from '../views/stage/Caption.svelte';
+import Changes from '../views/stage/Changes.svelte';
+import FittedStage from '../views/stage/FittedStage.svelte';
+import Loading from '../views/stage/Loading.svelte';
+import Offers from '../views/stage/Offers.svelte';
+import StartFailed from '../views/stage/StartFailed.svelte';
+import ViewSwitch from '../views/stage/ViewSwitch.svelte';
+import LogStrip from '../views/time/LogStrip.svelte';
+import TimeBar from '../views/time/TimeBar.svelte';
 import { Address } from './address.svelte';
-import { setPage } from './context';
+import { onKey } from './commands/keys';
 import DropAndPaste from './DropAndPaste.svelte';
 import Header from './Header.svelte';
 import NotSaved from './NotSaved.svelte';
@@ -35,6 +34,7 @@ import Panel from './Panel.svelte';
 import PresentBar from './PresentBar.svelte';
 import { Page } from './page.svelte';
 import Summary from './Summary.svelte';
+import View from './View.svelte';
 
 redirectReplacedLesson();
 const page = setPage(new Page());
@@ -215,8 +215,8 @@ async function start(): Promise<void> {
 
 async function loadTheRest(): Promise<void> {
   await new Promise((shown) => requestAnimationFrame(() => setTimeout(shown)));
-  Floating = (await import('../commands/Floating.svelte')).default;
-  await import('../panels/panels');
+  Floating = (await import('./Floating.svelte')).default;
+  await import('./panels');
   void page.offline.begin();
 }
 
@@ -286,7 +286,7 @@ function release(event: MouseEvent): void {
       {/if}
       <Changes />
       {#if session.actions.actOnCluster && session.shown.isReplay}
-        {#await import('../summary/LiveWrite.svelte') then { default: LiveWrite }}
+        {#await import('../features/summary/LiveWrite.svelte') then { default: LiveWrite }}
           <LiveWrite />
         {/await}
       {/if}

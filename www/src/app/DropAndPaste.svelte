@@ -1,7 +1,7 @@
 <script lang="ts">
+import { getPage } from '../state/context';
 /** Opens files, texts and links that are dropped or pasted anywhere on the page. */
-import { hasTrace } from '../trace/open';
-import { getPage } from './context';
+import { hasTrace } from '../state/share/open-trace';
 
 const { scenarios } = getPage();
 let dragging = $state(false);

@@ -7,11 +7,11 @@ import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
 import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
-import { moreMenu, runMenu } from '../commands/menus';
 import { unmetExpectations } from '../drawing/checks';
+import { traceStatus } from '../drawing/trace-status';
 import { formatCount } from '../drawing/words';
-import { traceStatus } from '../trace/status';
-import { getPage } from './context';
+import { moreMenu, runMenu } from '../state/commands/menus';
+import { getPage } from '../state/context';
 
 /** A click on the name while the page loads takes effect when `loaded` resolves. */
 let { loaded }: { loaded: Promise<void> } = $props();

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** A warning on the stage that the browser doesn't store a changed run, with a button that saves its file. */
 import X from '@lucide/svelte/icons/x';
-import { getPage } from './context';
+import { getPage } from '../state/context';
 
 const { session, scenarios } = getPage();
 const { opened } = $derived(session.shown);

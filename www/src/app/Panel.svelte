@@ -2,16 +2,16 @@
 /** The frame of the open card or panel, at the right of the stage or as a sheet below it. Home takes the whole stage. */
 import { cubicOut } from 'svelte/easing';
 import { fly } from 'svelte/transition';
+import { getPage } from '../state/context';
 import PanelBody from '../ui/PanelBody.svelte';
-import PanelHeader from '../ui/PanelHeader.svelte';
 import SheetHandle from '../ui/SheetHandle.svelte';
-import { getPage } from './context';
+import PanelHeader from '../views/PanelHeader.svelte';
 
 let { height = $bindable() }: { height: number } = $props();
 
 const { session, panel } = getPage();
 const shown = $derived(panel.shown);
-const loading = import('../panels/panels');
+const loading = import('./panels');
 const still = matchMedia('(prefers-reduced-motion: reduce)').matches;
 let frame: HTMLElement | undefined = $state();
 /** Whether the visitor has enlarged the sheet. */

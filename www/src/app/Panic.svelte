@@ -1,8 +1,8 @@
 <script lang="ts">
 /** The dialog that opens after the core has panicked. It offers to continue, to save the scenario or to start over. */
 import { AlertDialog } from 'bits-ui';
-import type { Problem } from '../session/feedback.svelte';
-import { getPage } from './context';
+import { getPage } from '../state/context';
+import type { Problem } from '../state/session/feedback.svelte';
 
 let { panic }: { panic: Problem } = $props();
 const { session, scenarios } = getPage();

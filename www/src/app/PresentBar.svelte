@@ -5,7 +5,7 @@ import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
 import { onMount } from 'svelte';
 import { formatTime } from '../drawing/words';
-import { getPage } from './context';
+import { getPage } from '../state/context';
 
 const page = getPage();
 const { session, presenting } = page;

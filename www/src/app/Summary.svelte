@@ -8,7 +8,7 @@ import {
   messagesText,
   nodeText,
 } from '../drawing/words';
-import { getPage } from './context';
+import { getPage } from '../state/context';
 
 const { session, lessons } = getPage();
 const { shown, playback } = session;

@@ -8,11 +8,11 @@
 import { tick, untrack } from 'svelte';
 import { on } from 'svelte/events';
 import type { RunSource } from '../engine/protocol';
-import { isExercise } from '../exercises/catalogue';
-import type { LessonPlace } from '../lessons/place';
-import { RUN_CLOSED } from '../session/session.svelte';
-import type { Page } from './context';
-import { RUN_PARAMETERS } from './parameters';
+import type { Page } from '../state/context';
+import { isExercise } from '../state/exercises/catalogue';
+import type { LessonPlace } from '../state/lessons/place';
+import { RUN_PARAMETERS } from '../state/parameters';
+import { RUN_CLOSED } from '../state/session/session.svelte';
 
 /** The parameters of an address that say what is open. */
 const NAMES = ['home', ...RUN_PARAMETERS] as const;

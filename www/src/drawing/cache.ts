@@ -1,5 +1,5 @@
 /** Sizes, shades and labels for the map of a cache, which has a block for each key. */
-import type { CacheRowView, CollectionView } from '../core/core';
+import type { CacheRowView, CollectionView } from '../engine/core';
 
 export interface Block extends CacheRowView {
   /** How much the key is used, from 0 (least) to 4 (most). Each level has a fifth of the cache's keys. */

@@ -1,6 +1,6 @@
 /** Shortens the chain of causes that the panel "Why?" shows for an event. */
-import type { CauseView, EventKind, EventView, WhyView } from '../core/core';
-import { hasKind } from '../core/event-kinds';
+import type { CauseView, EventKind, EventView, WhyView } from '../engine/core';
+import { hasKind } from '../engine/event-kinds';
 
 /** A row that stands for a cause and its earlier repetitions. */
 export interface CauseRow {

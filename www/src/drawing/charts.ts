@@ -1,5 +1,5 @@
 /** Lays out the lines and names in the view Charts. The core chooses the charts and calculates their values. */
-import type { ChartView } from '../core/core';
+import type { ChartView } from '../engine/core';
 import type { Span } from './time-axis';
 import { formatBytes, withThousands } from './words';
 

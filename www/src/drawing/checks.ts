@@ -1,5 +1,5 @@
 /** The result of each check, in words. */
-import type { CheckInfo, CheckState, Expectation, ViolationView } from '../core/core';
+import type { CheckInfo, CheckState, Expectation, ViolationView } from '../engine/core';
 import { formatCount, formatTime } from './words';
 
 export type Standing = CheckState['standing'];

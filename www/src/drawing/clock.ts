@@ -1,5 +1,5 @@
 /** A server's own clock beside simulated time, in words. */
-import type { ClockView } from '../core/core';
+import type { ClockView } from '../engine/core';
 import { formatDuration } from './words';
 
 /** Returns how far the clock is ahead of simulated time, in microseconds; behind if negative. */

@@ -1,5 +1,5 @@
 /** Groups and describes the files of a server's simulated disk. */
-import type { DiskView, FileKind, FileView, NodeDetail, NodeView } from '../core/core';
+import type { DiskView, FileKind, FileView, NodeDetail, NodeView } from '../engine/core';
 
 const GROUPS: { name: string; kinds: FileKind[] }[] = [
   { name: 'Write-ahead log', kinds: ['segment'] },

@@ -2,7 +2,7 @@
  * What dragging a message does. Back along its route: delay. Forward: deliver now. Aside: drop. On the
  * timeline: deliver it at that moment.
  */
-import type { MessageView } from '../core/core';
+import type { MessageView } from '../engine/core';
 import type { Point, Route } from './geometry';
 
 export type DragEffect =

@@ -2,7 +2,7 @@
  * Finds room on the stage for a story's figure, which is a small card or chart about one server. It stands near
  * that server if it covers nothing there. Otherwise the cluster gives up a column at its side, or a strip below it.
  */
-import type { Evidence, LagView } from '../core/core';
+import type { Evidence, LagView } from '../engine/core';
 import { arrangeStage, CACHE, cacheBox, roomOf, viewSwitchOf } from './arrangement';
 import { widthOf } from './fit';
 import {

@@ -1,5 +1,5 @@
 /** The hit rate as a curve, with a point for each span of time that had reads. */
-import type { HitsView } from '../core/core';
+import type { HitsView } from '../engine/core';
 
 export interface HitRateCurve {
   path: string;

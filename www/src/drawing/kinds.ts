@@ -1,5 +1,5 @@
 /** The shapes of messages. */
-import type { MessageKind } from '../core/core';
+import type { MessageKind } from '../engine/core';
 
 const DIAMOND = 'm0-11 11 11-11 11-11-11z';
 const SMALL_DIAMOND = 'm0-8 8 8-8 8-8-8z';

@@ -1,5 +1,5 @@
 /** Labels of messages: their positions, and which ones have enough space. */
-import type { MessageView } from '../core/core';
+import type { MessageView } from '../engine/core';
 import { flightProgress } from './drag';
 import { widthOf } from './fit';
 import {

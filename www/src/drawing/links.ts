@@ -2,7 +2,7 @@
  * Identifies links between servers and connections between sites (data centers), and places their pipes. A pipe is
  * the thick line, with words beside it, that shows the delay, bandwidth and loss of one of them.
  */
-import type { CutView, LinkEnds, MessageView, StageLink, StageNetwork } from '../core/core';
+import type { CutView, LinkEnds, MessageView, StageLink, StageNetwork } from '../engine/core';
 import { widthOf } from './fit';
 import { around, type Box, distance, interpolate, type Point, type StageLayout } from './geometry';
 import { gateOf } from './site-lines';

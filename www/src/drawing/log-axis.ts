@@ -2,7 +2,7 @@
  * The axis of indexes that all rows of the log strip share. From the left: older entries folded into one cell,
  * a cell for each entry, and after a break whatever lies far beyond them.
  */
-import type { BarView, EntriesView, LogRow } from '../core/core';
+import type { BarView, EntriesView, LogRow } from '../engine/core';
 
 /** The gap between two cells, in pixels. */
 export const GAP = 5;

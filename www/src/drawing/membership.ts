@@ -1,5 +1,5 @@
 /** Describes the cluster's membership in words, and computes changes to it. */
-import type { MembershipView, NodeView } from '../core/core';
+import type { MembershipView, NodeView } from '../engine/core';
 
 /** Lists servers as `n1, n2 and n3`, or returns `none`. */
 export function serverNames(ids: readonly number[]): string {

@@ -1,5 +1,5 @@
 /** Where messages are on the stage, and which one is at a point. */
-import type { MessageView } from '../core/core';
+import type { MessageView } from '../engine/core';
 import { flightProgress } from './drag';
 import { isLost, type Point, pointOnRoute, type Route } from './geometry';
 

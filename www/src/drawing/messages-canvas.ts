@@ -2,7 +2,7 @@
  * Draws many messages on a canvas, each only as a shape with a tail. Each look (a kind, color and direction) is
  * painted once and then copied, because painting every message anew would take longer than a frame lasts.
  */
-import type { MessageKind } from '../core/core';
+import type { MessageKind } from '../engine/core';
 import { type Point, TERM_COLORS } from './geometry';
 import { isHeartbeat, MESSAGE_SHAPES } from './kinds';
 import type { PlacedMessage } from './message-positions';

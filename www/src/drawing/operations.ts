@@ -1,5 +1,5 @@
 /** Turns a form into a request. The core decides which requests there are, and their fields. */
-import type { Action, Field, Operation, Verb } from '../core/core';
+import type { Action, Field, Operation, Verb } from '../engine/core';
 
 /** The form's texts by field name. A field keeps its value in other requests that have the same field. */
 export type FormValues = Record<string, string>;

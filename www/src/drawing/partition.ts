@@ -1,5 +1,5 @@
 /** Where the sides of a partition have their labels and their dividing line. The core says what each can do. */
-import type { StageSide } from '../core/core';
+import type { StageSide } from '../engine/core';
 import {
   around,
   type Box,

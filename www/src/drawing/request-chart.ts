@@ -1,5 +1,5 @@
 /** The layout of the view Requests: a row per client, and a bar per request from its start to its answer. */
-import type { ContradictionView, OperationView, RequestLabel } from '../core/core';
+import type { ContradictionView, OperationView, RequestLabel } from '../engine/core';
 import { pixelAt, type Span, type TimeAxis } from './time-axis';
 import { formatDuration, formatTime, shorten } from './words';
 

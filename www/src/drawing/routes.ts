@@ -1,5 +1,5 @@
 /** The routes of messages on the stage, between the servers, the clients and the eviction model. */
-import type { MessageView } from '../core/core';
+import type { MessageView } from '../engine/core';
 import {
   around,
   CARD,

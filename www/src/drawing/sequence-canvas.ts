@@ -1,6 +1,6 @@
 /** Draws the sequence diagram. Of many arrows, those that look alike are drawn in one stroke. */
 
-import type { BandRole, BandView, ReasonView, WindowView } from '../core/core';
+import type { BandRole, BandView, ReasonView, WindowView } from '../engine/core';
 import { TERM_COLORS } from './geometry';
 import { labelTexts } from './labels';
 import {

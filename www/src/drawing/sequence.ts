@@ -1,5 +1,5 @@
 /** The layout of the sequence diagram: a row for each client and server, along which time runs. */
-import type { ReasonView, WindowView } from '../core/core';
+import type { ReasonView, WindowView } from '../engine/core';
 import { pixelAt, type Span, type TimeAxis } from './time-axis';
 
 export interface DiagramLayout extends TimeAxis {

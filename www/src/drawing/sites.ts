@@ -2,7 +2,7 @@
  * Lays out a cluster with sites (data centers). Each site is an area with its servers on a ring. The connection
  * between two sites is drawn as a pipe, which leaves each area at a point called its gate.
  */
-import type { StageNetwork } from '../core/core';
+import type { StageNetwork } from '../engine/core';
 import {
   around,
   type Box,

@@ -1,5 +1,5 @@
 /** Works out which links a stroke would cut or heal. The visitor draws one across links or around servers. */
-import type { CutView } from '../core/core';
+import type { CutView } from '../engine/core';
 import { type Point, piecesOf } from './geometry';
 
 /** Two servers, by number, the lower first. */

@@ -11,7 +11,7 @@ import type {
   StageClient,
   StageView,
   Weight,
-} from '../core/core';
+} from '../engine/core';
 import { timeOfDay } from './time-of-day';
 
 /** Formats a moment as `1.250 s`, or in a recording `14:02:31.250`. */

@@ -3,9 +3,9 @@
  * If the core panics, or its worker fails or falls silent, the page needs another engine.
  */
 
-import type { ConnectionsView, LogsView, PageUpdate } from '../core/core';
-import { compiledCore } from '../core/download';
-import { errorText } from '../core/error-text';
+import type { ConnectionsView, LogsView, PageUpdate } from './core';
+import { compiledCore } from './download';
+import { errorText } from './error-text';
 import type {
   Args,
   CoreAnswer,

@@ -15,7 +15,7 @@ import type {
   SettingsTable,
   TracePlayground,
   TraceView,
-} from '../core/core';
+} from './core';
 
 /** Why a trace refuses what only a simulation can do. */
 export const NOT_OF_TRACES = 'A trace only shows what a program did.';

@@ -2,8 +2,8 @@
  * The worker that owns the core. It answers requests in the order in which they come. During a long
  * run it does not wait for the page to draw, but lets other messages in now and then.
  */
-import { CorePanic, guard, LIBRARY, load, Playground, TracePlayground } from '../core/core';
-import { errorText } from '../core/error-text';
+import { CorePanic, guard, LIBRARY, load, Playground, TracePlayground } from './core';
+import { errorText } from './error-text';
 import type {
   CoreAnswer,
   CoreModule,

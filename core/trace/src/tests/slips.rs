@@ -82,7 +82,7 @@ fn a_misspelled_doubled_or_dropped_field_is_named_or_changes_nothing() {
             "n2 'do':'start'",
             "'failed':'late'",
         ]),
-        include_str!("../../../../www/src/trace/example.jsonl").into(),
+        include_str!("../../../../www/src/state/share/examples/example.jsonl").into(),
     ];
     let (mut rng, mut doubts) = (Rng::new(1), 0);
     for sample in samples {

@@ -14,7 +14,7 @@ const RULES: &str = concat!(
 );
 const RECONCILE: &str = include_str!("../../../../tests/scenarios/story-reconcile.toml");
 const CATCH_UP: &str = include_str!("../../../../tests/scenarios/story-catch-up.toml");
-const FIGURE_8: &str = include_str!("../../../../www/src/lessons/stages/figure-8.toml");
+const FIGURE_8: &str = include_str!("../../../../www/src/state/lessons/stages/figure-8.toml");
 const READS_AND_MEMBERS: &str = with_header!(
     r#"name = "x"
 seed = 11
@@ -97,7 +97,7 @@ fn each_reason_marks_its_own_paragraph_and_each_paragraph_has_a_reason() {
 
 #[test]
 fn each_rule_fits_the_page_and_has_a_title_there() {
-    let titles = include_str!("../../../../www/src/source/catalogue.ts");
+    let titles = include_str!("../../../../www/src/state/source/catalogue.ts");
     for rule in rule_names() {
         assert!(titles.contains(&format!("  {rule}: {{")), "{rule}");
         for line in quote_rule(RULES, rule, "") {
@@ -271,7 +271,7 @@ actions = [
 
 #[test]
 fn an_exercise_about_a_rule_shows_none() {
-    let text = include_str!("../../../../www/src/exercises/files/repair-the-vote.toml");
+    let text = include_str!("../../../../www/src/state/exercises/files/repair-the-vote.toml");
     let session = played(text, 500);
     let mut all = decisions(&session).into_iter();
     let (event, _) = all.find(|(_, it)| it.rule == "vote").unwrap();

@@ -67,7 +67,7 @@ fn only_a_request_of_the_visitor_keeps_the_steps_open_for_the_next_action() {
 
 #[test]
 fn an_exercise_has_no_steps_before_its_questions_are_answered() {
-    let text = include_str!("../../../../www/src/exercises/files/predict-a-partition.toml");
+    let text = include_str!("../../../../www/src/state/exercises/files/predict-a-partition.toml");
     let mut session = Session::parse(text).expect("an exercise");
 
     session.follow_actions(&[1], true);
@@ -166,7 +166,7 @@ fn the_buttons_stop_at_each_step_of_a_moment_and_at_a_distant_expiry() {
 
 #[test]
 fn a_recording_has_the_same_kinds_of_steps() {
-    let file = include_bytes!("../../../../www/src/recordings/leader-killed.flotilla");
+    let file = include_bytes!("../../../../www/src/state/share/examples/leader-killed.flotilla");
     let recording = Recording::open(&file.to_vec().into()).expect("a recording");
     let mut session = Session::recorded(recording);
     let writes = Vec::from_iter(walk(&mut session, true, true).take(12));

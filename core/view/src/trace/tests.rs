@@ -180,7 +180,9 @@ fn a_frame_has_the_fields_of_a_simulation_but_those_of_its_model_and_its_searche
 
 #[test]
 fn the_example_of_home_fails_and_has_notes() {
-    let session = open(include_str!("../../../../www/src/trace/example.jsonl"));
+    let session = open(include_str!(
+        "../../../../www/src/state/share/examples/example.jsonl"
+    ));
     let story = session.story().expect("a failure");
     let last = story.steps.last().expect("a step");
     assert!(session.printed(last.event.step).is_some());

@@ -12,7 +12,8 @@ use flotilla_types::{Instant, NodeId};
 use std::collections::BTreeSet;
 use strum::VariantNames;
 
-const FIRST_SCREEN: &str = include_str!("../../../../../www/src/lessons/stages/lesson-crash.toml");
+const FIRST_SCREEN: &str =
+    include_str!("../../../../../www/src/state/lessons/stages/lesson-crash.toml");
 const STORY_WRITE: &str = include_str!("../../../../../tests/scenarios/story-write.toml");
 const EXPIRY: &str = include_str!("../../../../../tests/scenarios/expiry.toml");
 

@@ -1,0 +1,97 @@
+/** Keyboard shortcuts: finds and runs the command for a key press. */
+import type { Page } from '../../state/context';
+import { latinKey } from '../../ui/keyboard';
+
+const NAMES: Readonly<Record<string, string>> = {
+  ' ': 'Space',
+  ArrowLeft: '←',
+  ArrowRight: '→',
+  '-': '−',
+  '=': '+',
+};
+
+/** Returns what was pressed, as the table of commands writes it: `Shift G`, `Ctrl K`. */
+export function keyOf(event: KeyboardEvent): string {
+  const latin = latinKey(event);
+  const key = NAMES[latin] ?? (latin.length === 1 ? latin.toUpperCase() : latin);
+  const control = event.ctrlKey || event.metaKey ? 'Ctrl ' : '';
+  // Shift is ignored for signs such as ?, because only some keyboards need it for them.
+  const shifts = event.shiftKey && (key.length > 1 || /[A-Z←→]/.test(key));
+  return `${control}${shifts ? 'Shift ' : ''}${key}`;
+}
+
+export function onKey(event: KeyboardEvent, page: Page): void {
+  if (event.defaultPrevented || event.altKey || event.isComposing) return;
+  const target = event.target instanceof Element ? event.target : undefined;
+
+  if (event.key === 'Escape') {
+    page.escape();
+    // Take the focus out of the closed panel at once, so that the next key is a shortcut again.
+    const left = page.panel.shown === undefined && target?.closest('[data-panel]');
+    if (left && target instanceof HTMLElement) target.blur();
+    return;
+  }
+
+  const control = event.ctrlKey || event.metaKey;
+  if (target?.closest('[role="dialog"], [role="menu"]')) return;
+  if (page.presenting.isOn && !control && (event.key === 'PageDown' || event.key === 'PageUp')) {
+    event.preventDefault();
+    page.steps.turn(event.key === 'PageDown');
+    return;
+  }
+
+  if (!control) {
+    // Find anything may still be loading, so keep what is typed for it.
+    if (page.finding) {
+      if (event.key.length === 1) page.typed += event.key;
+      else if (event.key === 'Enter') page.typed += '\n';
+      return;
+    }
+    if (target?.closest('input:not([data-timeline]), select, textarea, [data-editor]')) return;
+    // Home hides the run, so only the key for help works there: the others would change the run unseen.
+    if (page.panel.shown === 'home' && keyOf(event) !== '?') return;
+    // A focused control keeps the keys that work it; all others are the page's.
+    const pressable = target?.closest('button, a, summary, [role="button"], [role="tab"]');
+    if (pressable && (event.key === ' ' || event.key === 'Enter')) return;
+    if (target?.closest('[data-arrows]') && event.key.startsWith('Arrow')) return;
+    if (!page.letterKeys && /^[a-z]$/i.test(latinKey(event))) return;
+  }
+
+  const act = action(event, page);
+  if (act === undefined) return;
+  event.preventDefault();
+  act();
+}
+
+function action(event: KeyboardEvent, page: Page): (() => unknown) | undefined {
+  const digit = Number(/^(?:Digit|Numpad)([1-9])$/.exec(event.code)?.[1] ?? 0);
+  const pressed = keyOf(event);
+  // Some keyboards have signs on the keys of the digits: a Russian one has ? on Shift 7.
+  const isDigit = digit > 0 && !event.ctrlKey && !event.metaKey && pressed !== '?';
+  const chosen = isDigit ? choose(digit, event.shiftKey, page) : undefined;
+  if (chosen) return chosen;
+
+  const found = page.commands.all.find((command) => command.key === pressed);
+  if (found === undefined || !page.commands.hasKey(found.id)) return undefined;
+  const focused = found.id === 'why' ? focusedEvent(event) : undefined;
+  return () => (focused === undefined ? found.run(page) : page.why(focused));
+}
+
+/** Returns the action of a digit key: 1 to 9 select a server, or with Shift a client. */
+function choose(id: number, client: boolean, page: Page): (() => void) | undefined {
+  const { session } = page;
+  if (client) {
+    return session.shown.clients.some((known) => known.id === id)
+      ? () => session.select({ client: id })
+      : undefined;
+  }
+  const node = session.shown.nodes.find((known) => known.id === id);
+  return node && (() => page.clickServer(node));
+}
+
+/** Returns the event whose row has the focus. */
+function focusedEvent(event: KeyboardEvent): number | undefined {
+  const target = event.target instanceof Element ? event.target : undefined;
+  const id = target?.closest('[data-event]')?.getAttribute('data-event');
+  return id ? Number(id) : undefined;
+}

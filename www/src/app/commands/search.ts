@@ -1,0 +1,301 @@
+/** Find anything: commands, servers, clients, events, settings, lessons, scenarios, rules and known bugs. */
+import Activity from '@lucide/svelte/icons/activity';
+import BookOpen from '@lucide/svelte/icons/book-open';
+import Bug from '@lucide/svelte/icons/bug';
+import Circle from '@lucide/svelte/icons/circle';
+import Clock from '@lucide/svelte/icons/clock';
+import Code from '@lucide/svelte/icons/code';
+import GraduationCap from '@lucide/svelte/icons/graduation-cap';
+import Play from '@lucide/svelte/icons/play';
+import Send from '@lucide/svelte/icons/send';
+import Sliders from '@lucide/svelte/icons/sliders-horizontal';
+import Undo from '@lucide/svelte/icons/undo-2';
+import { formatTime, settingName } from '../../drawing/words';
+import type { NodeView } from '../../engine/core';
+import { openSubject, withNames } from '../../features/learn/subjects';
+import { TOPICS } from '../../features/learn/topics';
+import { clusterResults } from '../../state/commands/cluster';
+import { type SearchResult, takeBackName } from '../../state/commands/command';
+import { faultChoices, faultName, SERVER_FAULTS } from '../../state/commands/faults';
+import type { Page } from '../../state/context';
+import { EXERCISES } from '../../state/exercises/catalogue';
+import { TURNS } from '../../state/lessons/catalogue';
+import { SECTION_NAMES, type Section } from '../../state/panel-state.svelte';
+import { withRedisCommand } from '../../state/prompt/search';
+import { openExample } from '../../state/share/recordings';
+import { SOURCE_RULES, titleOf } from '../../state/source/catalogue';
+import { MANUAL } from '../../ui/outside';
+import { ranked } from './ranking';
+
+const MAX_RESULTS = 8;
+const MAX_RECENT = 5;
+
+const recentCommands: string[] = [];
+
+/** Returns the results for one server: its card, its faults and the sections of its card. */
+function serverResults(page: Page, node: NodeView): SearchResult[] {
+  const { session, panel, tool } = page;
+  const context = session.shown.placeOf(node);
+  const leads = node.status === 'up' && node.role === 'leader' ? 'leader' : '';
+  const faults = SERVER_FAULTS.flatMap((fault): SearchResult[] => {
+    if (!page.commands.isOffered(fault.id)) return [];
+    const name = faultName(fault, context);
+    const { icon, key } = fault;
+    const choices = faultChoices(fault, context);
+    if (!choices) {
+      const run = (): unknown => tool.useOnServer(fault, node, '');
+      const own = session.shown.selectedNode?.id === node.id ? key : undefined;
+      const [verb, ...more] = fault.id === 'foreign' ? name.split(' ') : [name];
+      return [
+        {
+          name: [verb, `${fault.id === 'hang' ? 'of ' : ''}n${node.id}`, ...more].join(' '),
+          icon,
+          key: own,
+          keywords: `the ${leads}`,
+          run,
+        },
+      ];
+    }
+    return choices.map(({ id, name: choice }) => ({
+      name: `${name}${fault.id === 'slow' ? '' : ' of'} n${node.id}: ${choice}`,
+      icon,
+      keywords: leads,
+      run: () => tool.useOnServer(fault, node, id),
+    }));
+  });
+
+  const orders = [
+    {
+      name: `Make n${node.id} leader`,
+      icon: Circle,
+      keywords: 'hand over leadership transfer',
+      run: () => session.actions.act({ do: 'transfer_leadership', to: node.id }),
+    },
+    {
+      name: `Shut down n${node.id}`,
+      icon: Circle,
+      run: () => session.actions.act({ do: 'shut_down', node: node.id }),
+    },
+  ];
+
+  const sections = Object.entries(SECTION_NAMES).map(([id, { name, keywords }]) => ({
+    name: `n${node.id}: ${name}`,
+    icon: Circle,
+    keywords: `${keywords} ${leads}`,
+    run: () => {
+      session.select({ node: node.id });
+      panel.section = id as Section;
+    },
+  }));
+  return [
+    {
+      name: `Select ${session.shown.nameOf(node.id)}`,
+      icon: Circle,
+      key: String(node.id),
+      keywords: `server card state vote lease ${leads}`,
+      run: () => session.select({ node: node.id }),
+    },
+    ...faults,
+    ...(session.shown.isReplay ? [] : orders),
+    ...(session.shown.trace ? [] : sections),
+  ];
+}
+
+/** Returns a result for each of Raft's rules, except in a trace, which runs none, or an exercise, which may ask for one. */
+function ruleResults({ session, source }: Page): SearchResult[] {
+  if (session.shown.trace || session.shown.exercise) return [];
+  return Object.entries(SOURCE_RULES).map(([rule, { keywords }]) => ({
+    name: titleOf(rule),
+    icon: Code,
+    keywords: `${keywords} show raft's rules source rust`,
+    run: () => source.open({ rule }),
+  }));
+}
+
+function allResults(page: Page): SearchResult[] {
+  const { session, panel, scenarios, lessons } = page;
+  const commands = page.commands.all
+    .filter(({ id }) => id !== 'find' && page.commands.isOffered(id))
+    .map(
+      ({ id, name, nameNow, icon, key, keywords, run }): SearchResult => ({
+        name: nameNow?.(page) ?? name,
+        icon,
+        key,
+        ...(keywords ? { keywords } : {}),
+        run: () => {
+          recentCommands.splice(
+            0,
+            recentCommands.length,
+            id,
+            ...recentCommands.filter((one) => one !== id).slice(0, MAX_RECENT - 1),
+          );
+          return run(page);
+        },
+      }),
+    );
+
+  const clients = (session.shown.isReplay ? [] : session.shown.clients).flatMap(({ id }) =>
+    [false, true].map((workload) => ({
+      name: workload ? `c${id}: Workload` : `c${id}: Send a request`,
+      icon: Send,
+      key: workload ? undefined : `Shift ${id}`,
+      keywords: workload
+        ? 'client load hit rate eviction policy capacity'
+        : 'client get set increment append delete batch expiry version list read',
+      run: () => {
+        panel.clientTab = workload ? 'workload' : 'request';
+        session.select({ client: id });
+      },
+    })),
+  );
+  const write = { name: 'Send a write', icon: Send, run: () => page.sequel.sendWrite() };
+
+  const actions =
+    session.shown.scenario?.actions.filter(({ id }) => id !== session.actions.lastByHand?.id) ?? [];
+  const takeBack = actions.toReversed().map((action) => ({
+    name: takeBackName(action),
+    icon: Undo,
+    keywords: 'undo delete remove',
+    run: () => session.actions.removeAction(action.id),
+  }));
+  const events = session.shown.markers.map(({ time, label }) => ({
+    name: `Timeline: ${label}, ${formatTime(time)}`,
+    icon: Clock,
+    run: () => session.playback.goTo(time),
+  }));
+
+  const settings = session.shown.settings.flatMap((table) =>
+    table.settings.map((one) => ({
+      name: `Setting: ${settingName(one.name)}`,
+      icon: Sliders,
+      about: one.path,
+      keywords: `${one.path} ${one.about}`,
+      run: () => {
+        page.wantedSetting = one.path;
+        panel.open('settings');
+      },
+    })),
+  );
+
+  const subjects = TOPICS.flatMap((topic) =>
+    withNames(page, [...topic.best, ...topic.more]).map((subject, place) => ({
+      name: subject.name,
+      icon: Play,
+      about: subject.about,
+      terms: place === 0 ? [topic.name.toLowerCase(), ...subject.terms] : subject.terms,
+      keywords: `${subject.kind} ${topic.name} ${subject.about}`,
+      run: () => openSubject(page, subject),
+    })),
+  );
+  const turns = TURNS.map(({ id, name, about }) => ({
+    name,
+    icon: GraduationCap,
+    about,
+    keywords: 'challenge',
+    run: () => lessons.begin(id),
+  }));
+  const exercises = EXERCISES.map(({ id, title, about }) => ({
+    name: `Exercise: ${title}`,
+    icon: page.commands.get('make-exercise').icon,
+    about,
+    run: () => page.scenarios.openExercise(id),
+  }));
+
+  const bugs = session.catalogue.mutants.map((one) => ({
+    name: `Known bug: ${one.name.replaceAll('-', ' ')}`,
+    icon: Bug,
+    keywords: one.description,
+    run: () => panel.open('bugs'),
+  }));
+  const model = {
+    name: 'Model',
+    icon: Activity,
+    keywords: 'eviction behavior questions lies slow silent',
+    run: () => session.select({ model: true }),
+  };
+
+  const leader = page.commands.isOffered('crash') ? session.shown.leader : undefined;
+  const crash: SearchResult[] = leader
+    ? [
+        {
+          name: 'Crash the leader',
+          icon: page.commands.get('crash').icon,
+          run: () => session.actions.act({ do: 'crash', node: leader.id }),
+        },
+      ]
+    : [];
+  return [
+    ...crash,
+    ...commands,
+    ...session.shown.nodes.flatMap((node) => serverResults(page, node)),
+    ...clients,
+    ...(clients.length > 0 ? [write] : []),
+    ...(session.shown.trace ? [] : [model]),
+    ...subjects,
+    ...(session.shown.isReplay ? [] : clusterResults(page)),
+    ...exercises,
+    ...turns,
+    {
+      name: 'A real incident',
+      icon: Play,
+      keywords: 'recording replay servers example',
+      run: () => openExample(session),
+    },
+    {
+      name: 'Test your own Raft: an example',
+      icon: Bug,
+      keywords: 'trace test-raft program language',
+      run: () => scenarios.openExampleTrace(),
+    },
+    ...events,
+    ...takeBack,
+    ...settings,
+    ...(session.shown.trace ? [] : bugs),
+    ...ruleResults(page),
+  ];
+}
+
+/** Hands a search to the manual, which also knows the real server. */
+export const manualResult = (text: string): SearchResult => ({
+  name: 'Search the manual',
+  icon: BookOpen,
+  run: () =>
+    window.open(`${MANUAL}?${new URLSearchParams({ search: text })}`, '_blank', 'noopener'),
+});
+
+/** Returns the best results for `text`, or recent and common commands if it is empty. */
+export function search(page: Page, text: string): SearchResult[] {
+  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
+  if (words.length === 0) {
+    const node = page.session.shown.selectedNode;
+    // Skip the first result, which selects the server, and offer the next three.
+    const own = node ? serverResults(page, node).slice(1, 4) : [];
+    const again = recentCommands
+      .filter((id) => page.commands.isOffered(id))
+      .map((id) => {
+        const { run, ...rest } = page.commands.get(id);
+        return { ...rest, run: () => run(page) };
+      });
+    const first = page.session.shown.trace
+      ? ['story', 'view-sequence', 'checks']
+      : page.session.shown.isReplay
+        ? ['view-summary', 'view-requests', 'what-if']
+        : ['crash', 'partition', 'reseed'];
+    const usual = [...first, 'home', 'failure', 'help']
+      .filter((id) => page.commands.hasKey(id))
+      .map((id) => {
+        const { run, ...rest } = page.commands.get(id);
+        return { ...rest, run: () => run(page) };
+      });
+    const seen = new Set<string>();
+    return [...own, ...again, ...usual]
+      .filter(({ name }) => !seen.has(name) && seen.add(name))
+      .slice(0, MAX_RESULTS);
+  }
+
+  // Whoever asks for the rules gets all of them.
+  const max =
+    MAX_RESULTS + (/^(the )?rules?$/.test(words.join(' ')) ? ruleResults(page).length : 0);
+  const results = ranked(allResults(page), words.join(' ')).slice(0, max);
+  return withRedisCommand(page, text, results, max);
+}

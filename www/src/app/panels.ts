@@ -1,0 +1,50 @@
+/** The component of each panel. They load together after the first frame. A new panel also needs a `PanelId`. */
+import type { Component } from 'svelte';
+import Card from '../features/cards/Card.svelte';
+import Editor from '../features/editor/Editor.svelte';
+import MakeExercise from '../features/exercises/MakeExercise.svelte';
+import Task from '../features/exercises/Task.svelte';
+import TablePanel from '../features/given-logs/TablePanel.svelte';
+import KeyHistory from '../features/keys/KeyHistory.svelte';
+import Home from '../features/learn/Home.svelte';
+import About from '../features/panels/About.svelte';
+import AnyChecks from '../features/panels/AnyChecks.svelte';
+import Branches from '../features/panels/Branches.svelte';
+import Events from '../features/panels/Events.svelte';
+import FindFailure from '../features/panels/FindFailure.svelte';
+import KnownBugs from '../features/panels/KnownBugs.svelte';
+import Logs from '../features/panels/Logs.svelte';
+import Messages from '../features/panels/Messages.svelte';
+import RecoverySteps from '../features/panels/RecoverySteps.svelte';
+import Settings from '../features/panels/Settings.svelte';
+import Share from '../features/panels/Share.svelte';
+import Why from '../features/panels/Why.svelte';
+import WriteRule from '../features/rules/WriteRule.svelte';
+import SourcePanel from '../features/source/SourcePanel.svelte';
+import StorySteps from '../features/stories/StorySteps.svelte';
+import type { PanelId } from '../state/panel-state.svelte';
+
+export const PANELS: Record<PanelId, Component> = {
+  card: Card,
+  about: About,
+  story: StorySteps,
+  key: KeyHistory,
+  task: Task,
+  'make-exercise': MakeExercise,
+  why: Why,
+  source: SourcePanel,
+  recovery: RecoverySteps,
+  events: Events,
+  checks: AnyChecks,
+  messages: Messages,
+  settings: Settings,
+  branches: Branches,
+  edit: Editor,
+  table: TablePanel,
+  share: Share,
+  bugs: KnownBugs,
+  failure: FindFailure,
+  rule: WriteRule,
+  logs: Logs,
+  home: Home,
+};

@@ -1,0 +1,113 @@
+<script lang="ts">
+import { cacheBlocks, keyLabel } from '../../drawing/cache';
+import { formatBytes, formatCount, formatDuration } from '../../drawing/words';
+/** The map in a server's section Cache. A block for each key shows its size, its use, and its turn to be evicted. */
+import type { CacheRowView, CacheView, EvictionPolicy } from '../../engine/core';
+
+let {
+  cache,
+  rows,
+  policy,
+}: { cache: CacheView; rows: readonly CacheRowView[]; policy: EvictionPolicy | undefined } =
+  $props();
+
+let width = $state(0);
+const ROW = 26;
+const ROWS = 5;
+const blocks = $derived(cacheBlocks(rows, cache.capacity));
+let selected = $state<number>();
+const shown = $derived(rows.find(({ id }) => id === selected));
+</script>
+
+<p>
+  {formatCount(cache.keys, 'key')}, {formatBytes(cache.bytes)} of {formatBytes(cache.capacity)}.
+  <span class="soft" data-policy={policy}>Eviction policy: {policy}</span>
+</p>
+<div
+  class="box"
+  style:height="{ROWS * ROW}px"
+  bind:clientWidth={width}
+  role="group"
+  aria-label="Keys by size and use"
+>
+  {#each blocks as block (block.id)}
+    {@const rank = block.entry.evictionRank}
+    <button
+      class="heat-{block.heat}"
+      class:next={rank != null}
+      aria-pressed={selected === block.id}
+      style:width="{Math.max(9, Math.floor(block.share * width * ROWS))}px"
+      style:height="{ROW - 2}px"
+      data-block={block.entry.key}
+      data-tip={keyLabel(block)}
+      aria-label="{keyLabel(block)}, {formatCount(block.entry.size, 'byte')}, {formatCount(
+        block.entry.uses,
+        'use',
+      )}{rank ? `, number ${rank} to be evicted` : ''}"
+      onclick={() => (selected = selected === block.id ? undefined : block.id)}
+    >
+      {rank ?? ''}
+    </button>
+  {/each}
+</div>
+<p class="soft small" data-chosen>
+  {#if shown}
+    {@const { size, uses, expiresIn } = shown.entry}
+    <b>{keyLabel(shown)}</b>: {formatCount(size, 'byte')},
+    {formatCount(uses, 'recent use')}{expiresIn == null
+      ? ''
+      : expiresIn === 0
+        ? ', expired'
+        : `, expires in ${formatDuration(expiresIn)}`}
+  {:else if rows.length > 0}
+    Darker means used more often. A number says which key is evicted next.
+  {/if}
+</p>
+
+<style>
+.box {
+  display: flex;
+  flex-wrap: wrap;
+  align-content: start;
+  gap: 2px 1px;
+  overflow: hidden;
+  border-radius: 8px;
+  background: var(--ground);
+}
+button {
+  --use: 8%;
+  flex: none;
+  justify-content: center;
+  padding: 0;
+  border-radius: 3px;
+  background-color: color-mix(in srgb, var(--ink) var(--use), var(--card));
+  box-shadow: inset 0 0 0 1px var(--line);
+  font-size: 12px;
+  font-weight: 600;
+}
+button:hover:not(:disabled) {
+  background-color: color-mix(in srgb, var(--ink) var(--use), var(--card));
+  box-shadow: inset 0 0 0 1.5px var(--ink);
+}
+.heat-1 {
+  --use: 22%;
+}
+.heat-2 {
+  --use: 38%;
+}
+.heat-3 {
+  --use: 66%;
+  color: var(--card);
+}
+.heat-4 {
+  --use: 86%;
+  color: var(--card);
+}
+.next {
+  box-shadow: inset 0 0 0 2px var(--bad);
+}
+button[aria-pressed="true"] {
+  background-color: color-mix(in srgb, var(--ink) var(--use), var(--card));
+  box-shadow: inset 0 0 0 2.5px var(--ink);
+}
+</style>

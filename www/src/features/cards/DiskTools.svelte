@@ -1,0 +1,212 @@
+<script lang="ts">
+import type { Action, FileView, NodeDetail, NodeView } from '../../engine/core';
+/** The buttons at the end of a server's section Disk. They damage files, crash the server, and save or restore its disk. */
+import { getPage } from '../../state/context';
+import Words from '../../ui/Words.svelte';
+
+interface Props {
+  node: NodeView;
+  detail: NodeDetail;
+  /** The file that is selected in the list above. */
+  file: FileView | undefined;
+}
+let { node, detail, file }: Props = $props();
+const { session } = getPage();
+
+const id = $derived(node.id);
+const runs = $derived(node.status === 'up');
+let byte = $state(0);
+let cut = $state(10);
+/** What a crash keeps of the unsynced data. With `drawn`, the simulator decides at random. */
+let keep = $state<'nothing' | 'everything' | 'drawn'>('nothing');
+/** The name of the disk copy to restore. It is empty until one is chosen, and the first is then used. */
+let image = $state('');
+const images = $derived(detail.savedDisks);
+const restored = $derived(image === '' ? images[0]?.name : image);
+const name = $derived(file?.name);
+/** Scrolls the tools into view whenever a file is chosen, because on phones the files fill the panel. */
+function reveal(tools: HTMLElement): void {
+  void name;
+  tools.scrollIntoView({ block: 'nearest' });
+}
+const act = (action: Action): void => void session.actions.act(action);
+</script>
+
+<section>
+  <h3>Damage the disk</h3>
+  {#if runs}
+    <p class="soft small">While n{id} runs, its files can't be cut, removed or wiped.</p>
+  {/if}
+  {#if file}
+    <fieldset {@attach reveal}>
+      <legend>
+        <span class="mono">{file.name}</span>
+        <!-- The damage is repeated beside the buttons, because the list of files may be out of sight. -->
+        <b class="bad" role="status">{file.damaged ? 'damaged' : ''}</b>
+      </legend>
+      <div class="row">
+        <button
+          class="quiet"
+          disabled={file.bytes === 0}
+          onclick={() => act({ do: 'corrupt', node: id, file: file.name, offset: byte, bit: 0 })}
+        >
+          Flip a bit
+        </button>
+        <label>
+          in byte
+          <input type="number" min="0" max={file.bytes - 1} bind:value={byte}>
+        </label>
+      </div>
+      <div class="row">
+        <button
+          class="quiet"
+          disabled={runs || file.bytes === 0}
+          onclick={() => act({ do: 'tear', node: id, file: file.name, bytes: cut })}
+        >
+          Cut off the end
+        </button>
+        <label>
+          <input type="number" min="1" max={file.bytes} bind:value={cut}>
+          bytes
+        </label>
+        <button
+          class="quiet"
+          disabled={runs}
+          onclick={() => act({ do: 'remove_file', node: id, file: file.name })}
+        >
+          Remove file
+        </button>
+      </div>
+    </fieldset>
+  {:else}
+    <p class="soft"><Words text="Click a file above to damage it." /></p>
+  {/if}
+  <div class="row">
+    <button class="quiet" onclick={() => act({ do: 'fail_syncs', node: id, count: 1 })}>
+      Next fsync fails
+    </button>
+    <button
+      class="quiet"
+      aria-pressed={detail.disk.slowness > 1}
+      onclick={() => act({ do: 'slow_disk', node: id, factor: detail.disk.slowness > 1 ? 1 : 20 })}
+    >
+      Slow
+    </button>
+    <button
+      class="quiet"
+      aria-pressed={detail.disk.capacity != null}
+      onclick={() =>
+        act({
+          do: 'resize_disk',
+          node: id,
+          ...(detail.disk.capacity == null ? { bytes: Math.max(65_536, detail.disk.used) } : {}),
+        })}
+    >
+      Full
+    </button>
+    <button class="quiet" disabled={runs} onclick={() => act({ do: 'wipe_disk', node: id })}>
+      Wipe
+    </button>
+  </div>
+</section>
+<section>
+  <h3>Crash with a choice</h3>
+  <div class="row">
+    <button
+      class="quiet"
+      disabled={!detail.disk.powered}
+      onclick={() => act({ do: 'crash', node: id, ...(keep === 'drawn' ? {} : { keep }) })}
+    >
+      Crash
+    </button>
+    <label>
+      unstored data
+      <select bind:value={keep}>
+        <option value="nothing">is lost</option>
+        <option value="everything">survives</option>
+        <option value="drawn">survives by chance</option>
+      </select>
+    </label>
+    <button class="quiet" disabled={!runs} onclick={() => act({ do: 'kill', node: id })}>
+      Kill
+    </button>
+  </div>
+</section>
+<section>
+  <h3>Copies</h3>
+  <div class="row">
+    <button
+      class="quiet"
+      onclick={() =>
+        act({
+          do: 'keep_image',
+          node: id,
+          image: `n${id} at ${Math.round(session.shown.time / 1000)} ms`,
+        })}
+    >
+      Save a disk copy
+    </button>
+    {#if images.length > 0}
+      <button
+        class="quiet"
+        disabled={runs || restored === undefined}
+        onclick={() => restored && act({ do: 'restore_image', node: id, image: restored })}
+      >
+        Restore the copy
+      </button>
+      <select aria-label="Disk copy" bind:value={image}>
+        {#each images as saved (saved.name)}
+          <option value={saved.name}>{saved.name}</option>
+        {/each}
+      </select>
+    {/if}
+  </div>
+  <p class="row">
+    <button class="quiet" onclick={() => act({ do: 'recreate_cluster', except: [id] })}>
+      New cluster without n{id}
+    </button>
+  </p>
+</section>
+<p class="soft small">
+  {runs
+    ? `Crash n${id} first to cut, remove or replace its files.`
+    : `Restart n${id}, then look at Recovery: it says what the server did with its disk.`}
+</p>
+
+<style>
+section {
+  display: grid;
+  gap: 8px;
+}
+label {
+  display: inline-flex;
+  align-items: center;
+  gap: 8px;
+  font-size: 14px;
+  color: var(--soft);
+}
+input {
+  width: 84px;
+  color: var(--ink);
+}
+fieldset {
+  scroll-margin-bottom: 20px;
+  display: grid;
+  gap: 8px;
+  padding: 10px 14px 14px;
+  border-radius: 12px;
+  background: color-mix(in srgb, var(--ink) 5%, var(--card));
+}
+legend {
+  display: flex;
+  flex-wrap: wrap;
+  justify-content: space-between;
+  gap: 0 12px;
+  float: left;
+  width: 100%;
+  overflow-wrap: anywhere;
+}
+fieldset .row {
+  clear: both;
+}
+</style>

@@ -1,0 +1,314 @@
+<script lang="ts">
+/** The tab Command of a client's card: a line that takes commands as `redis-cli` does, below the earlier replies. */
+import CornerDownLeft from '@lucide/svelte/icons/corner-down-left';
+import { untrack } from 'svelte';
+import { formatDuration } from '../../drawing/words';
+import type { ClientView } from '../../engine/core';
+import { getPage } from '../../state/context';
+import { commandOf, completions, needsServer, usage } from '../../state/prompt/help';
+import { touch } from '../../ui/phone';
+import PromptWait from './PromptWait.svelte';
+
+interface Props {
+  client: ClientView;
+  /** The line that a lesson waits for: the field opens with it. */
+  wanted: string | undefined;
+}
+let { client, wanted }: Props = $props();
+const page = getPage();
+const { session, prompt } = page;
+const id = $props.id();
+
+const EXAMPLES = [
+  'SET color blue',
+  'GET color',
+  'INCR visits',
+  'BLPOP jobs 0',
+  'RPUSH jobs a b c',
+  'HELP',
+];
+const MAX_COMPLETIONS = 12;
+
+let text = $state(untrack(() => wanted) ?? '');
+let field: HTMLInputElement | undefined = $state();
+let list: HTMLElement | undefined = $state();
+/** How far the arrow keys have gone back in the history, and what was typed before. */
+let back = 0;
+let draft = '';
+
+const terminal = $derived(prompt.of(client.id));
+const lines = $derived(terminal?.lines ?? []);
+/** The lines that were entered and are not sent yet. */
+const ahead = $derived(terminal?.ahead ?? []);
+/** The typed command's entry in the table of Redis commands, for the help text. */
+const row = $derived(commandOf(prompt.commands, text));
+const names = $derived(completions(prompt.commands, text).slice(0, MAX_COMPLETIONS));
+
+const changedAt = $derived(terminal?.state?.changedAt);
+const number = $derived(client.id);
+$effect(() => {
+  void [changedAt, session.shown.run, session.shown.scenario?.actions, terminal];
+  untrack(() => void prompt.open(number).read());
+});
+/** A value that changes whenever the end of the list does, so that the newest line is scrolled into view. */
+const end = $derived(
+  [lines.length, lines.at(-1)?.step, lines.at(-1)?.output, ahead.length, changedAt].join(),
+);
+let listHeight = $state(0);
+$effect(() => {
+  void [end, listHeight];
+  list?.scrollTo({ top: list.scrollHeight });
+});
+
+function send(line: string): void {
+  void prompt.send(client.id, line);
+  [text, back] = ['', 0];
+}
+function complete(name: string): void {
+  text = text.replace(/\S+$/, `${name} `);
+  field?.focus();
+}
+function onkeydown(event: KeyboardEvent): void {
+  const by = { ArrowUp: 1, ArrowDown: -1 }[event.key];
+  const [first] = names;
+  if (by !== undefined) {
+    if (back === 0) draft = text;
+    back = Math.max(0, Math.min(prompt.history.length, back + by));
+    text = back === 0 ? draft : (prompt.history.at(-back) ?? '');
+  } else if (event.key === 'Tab' && !event.shiftKey && first !== undefined) complete(first);
+  else return;
+  event.preventDefault();
+}
+/** Sends a paste of several lines at once, because the field would join them into one. */
+function onpaste(event: ClipboardEvent): void {
+  const pasted = event.clipboardData?.getData('text') ?? '';
+  if (!/[\r\n]/.test(pasted.trim())) return;
+  event.preventDefault();
+  event.stopPropagation();
+  send(text.slice(0, field?.selectionStart ?? 0) + pasted + text.slice(field?.selectionEnd ?? 0));
+}
+/** Focuses the field, except on a touch screen, whose keyboard would cover the cluster and the examples. */
+function ready(input: HTMLInputElement): () => void {
+  // Wait until a dialog that opened this card has given its focus back.
+  const timer = setTimeout(() => {
+    if (touch.current) return;
+    input.focus({ preventScroll: true });
+    // Typing replaces the line of a lesson.
+    if (text === wanted) input.select();
+  });
+  return () => clearTimeout(timer);
+}
+</script>
+
+<div class="prompt">
+  <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+  <div
+    class="lines"
+    role="log"
+    aria-label="Commands and answers"
+    tabindex="0"
+    bind:this={list}
+    bind:clientHeight={listHeight}
+  >
+    {#each lines as { label, input, output, isError, note, event, took, waits }, place (place)}
+      <div class="line">
+        {#if input !== undefined}
+          <pre data-input><span class="soft">{label}</span> <b>{input}</b></pre>
+        {/if}
+        {#if output !== undefined}
+          <pre class:bad={isError} data-reply>{output}</pre>
+        {:else if note !== undefined}
+          <p class="soft small" data-note>{note}</p>
+        {:else if waits && !terminal?.state?.open}
+          <p class="soft small">Waiting for the answer.</p>
+        {/if}
+        {#if event !== undefined}
+          {#if took !== undefined}
+            <span class="took soft small num" data-took>{formatDuration(took)}</span>
+          {/if}
+          <button
+            class="quiet"
+            data-tip="See the servers that it passed"
+            onclick={() => page.why(event)}
+          >
+            Why?
+          </button>
+        {/if}
+      </div>
+    {/each}
+    {#if lines.length + ahead.length === 0 && wanted}
+      <p class="soft small">Send the command below, or type your own.</p>
+    {:else if lines.length + ahead.length === 0}
+      <p class="soft small">Type a Redis command, or try one:</p>
+      <div class="examples" translate="no">
+        {#each EXAMPLES as example (example)}
+          <button class="quiet mono" onclick={() => send(example)}>{example}</button>
+        {/each}
+      </div>
+    {/if}
+    {#if terminal}
+      <PromptWait {terminal} />
+    {/if}
+    {#each ahead.slice(terminal?.asksForLevel ? 1 : 0) as line, place (place)}
+      <pre class="soft" data-ahead>{line}</pre>
+    {/each}
+  </div>
+  <div class="help soft small" {id} data-help>
+    {#if row}
+      <p><b>{row.runsHere ? `${row.summary}.` : needsServer(row)}</b></p>
+      {#if text !== wanted}
+        <code>{usage(row)}</code>
+      {/if}
+    {:else if names.length > 0}
+      <div class="names" translate="no">
+        {#each names as name (name)}
+          <button class="quiet mono" tabindex="-1" onclick={() => complete(name)}>{name}</button>
+        {/each}
+      </div>
+    {:else if !touch.current && lines.length + ahead.length === 0}
+      <p>Tab completes. Arrow up repeats.</p>
+    {/if}
+  </div>
+  <form
+    onsubmit={(event) => {
+      event.preventDefault();
+      send(text);
+    }}
+  >
+    <span class="soft mono" aria-hidden="true" data-label>{terminal?.label}</span>
+    <input
+      aria-label="Command"
+      aria-describedby={id}
+      maxlength="65536"
+      autocomplete="off"
+      autocapitalize="off"
+      spellcheck="false"
+      enterkeyhint="send"
+      bind:this={field}
+      bind:value={text}
+      {onkeydown}
+      {onpaste}
+      {@attach ready}
+    >
+    <button class="bare" type="submit" aria-label="Send" data-send><CornerDownLeft /></button>
+  </form>
+</div>
+
+<style>
+.prompt {
+  display: grid;
+  flex: 1;
+  grid-template: minmax(0, 1fr) minmax(0, auto) auto / minmax(0, 1fr);
+  gap: 8px;
+  min-height: 0;
+  padding: 4px 20px 20px;
+}
+.lines {
+  display: flex;
+  flex-direction: column;
+  gap: 8px;
+  overflow: hidden auto;
+  overscroll-behavior: contain;
+  outline-offset: -2px;
+}
+/* As in a terminal, the newest line is next to the field. */
+.lines > :global(:first-child) {
+  margin-top: auto;
+}
+.line {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr) auto auto;
+  column-gap: 8px;
+}
+.line:not(:has(button)) [data-reply] {
+  grid-column: 1 / 4;
+}
+.line button {
+  grid-area: 1 / 3 / 3;
+  align-self: end;
+  height: var(--small);
+  padding: 0 8px;
+  font-size: 13px;
+}
+.line > :not(button, .took) {
+  grid-column: 1;
+}
+.took {
+  grid-area: 1 / 2 / 3;
+  align-self: end;
+  line-height: var(--small);
+}
+b {
+  font-weight: 600;
+}
+.examples,
+.names {
+  display: flex;
+  gap: 6px;
+}
+.examples {
+  flex-wrap: wrap;
+}
+.names {
+  overflow-x: auto;
+}
+.mono {
+  font-family: var(--mono);
+  font-size: 13px;
+}
+button.mono {
+  height: var(--small);
+  padding: 0 8px;
+}
+form {
+  display: flex;
+  align-items: center;
+  gap: 8px;
+  padding-left: 10px;
+  border-radius: 10px;
+  background: var(--stage);
+  box-shadow: inset 0 0 0 1px var(--wire);
+}
+form:has(input:focus) {
+  box-shadow: inset 0 0 0 2px var(--ink);
+}
+input {
+  flex: 1;
+  padding: 0;
+  background: none;
+  box-shadow: none;
+  font-family: var(--mono);
+  outline: none;
+}
+@media (pointer: fine) and (min-width: 700px) {
+  input {
+    font-size: 13px;
+  }
+}
+/* The help is above the field, so that the field doesn't move during typing. */
+.help {
+  overflow: hidden;
+  line-height: 18px;
+}
+.help:has(code) {
+  padding: 6px 10px;
+  border-radius: 10px;
+  background: var(--ground);
+}
+.help b {
+  font-weight: 400;
+  color: var(--ink);
+}
+code {
+  font-size: 12px;
+}
+:global(.sheets) .prompt {
+  gap: 4px;
+  padding-bottom: 8px;
+}
+@media (max-height: 499px) {
+  .help {
+    display: none;
+  }
+}
+</style>

@@ -1,0 +1,87 @@
+<script lang="ts">
+import { formatTime } from '../../drawing/words';
+/** The note below a prompt's lines that says what the client waits for, with buttons that end the wait. */
+import { getPage } from '../../state/context';
+import { RAISE_LEVEL, type Terminal } from '../../state/prompt/terminal.svelte';
+
+let { terminal }: { terminal: Terminal } = $props();
+const { session, prompt } = getPage();
+
+/** The command that was sent and has no reply yet. */
+const open = $derived(terminal.state?.open);
+const server = $derived(session.shown.nodes.find(({ id }) => id === terminal.state?.server));
+/** Why the client's server can't answer now, or an empty string. */
+const obstacle = $derived.by((): string => {
+  if (server === undefined) return '';
+  if (server.paused) return `n${server.id} is paused.`;
+  return server.role === 'leader' || server.leader ? '' : `n${server.id} knows no leader.`;
+});
+</script>
+
+{#snippet skip(name: string, tip: string)}
+  <button class="quiet" data-tip={tip} onclick={() => prompt.skip(terminal.client)}>{name}</button>
+{/snippet}
+
+{#snippet close(name: string)}
+  <button class="quiet" data-tip="Closes the connection" onclick={() => terminal.close()}>
+    {name}
+  </button>
+{/snippet}
+
+{#if open?.waitsFor === 'reply'}
+  <div>
+    <p class="soft small" data-waiting>Waiting for the answer. {obstacle}</p>
+    {@render skip('Skip', 'Goes to the answer at once')}
+    {#if obstacle}
+      {@render close('Stop waiting')}
+    {/if}
+  </div>
+{:else if open}
+  <div>
+    <p class="soft small" data-waiting>
+      Waits at n{server?.id} for an element, since {formatTime(open.sent)}. {obstacle}
+    </p>
+    {@render close('Stop waiting')}
+    {#if open.waitsFor === 'elementOrTimeout'}
+      {@render skip('Skip', 'Goes to the answer, or two minutes ahead')}
+    {/if}
+  </div>
+{:else if terminal.asksForLevel}
+  <div>
+    <pre><span class="soft">{terminal.label}</span> {terminal.ahead[0]}</pre>
+    <p class="small" data-waiting>
+      Not sent yet. This cluster is at level 1, and Redis commands need level 2. Send
+      <code>{RAISE_LEVEL}</code> first?
+    </p>
+    <button class="solid" onclick={() => prompt.raiseLevel(terminal.client)}>
+      Raise the level
+    </button>
+    <button class="quiet" onclick={() => (terminal.ahead = [])}>Cancel</button>
+  </div>
+{:else if terminal.state?.isSubscribed}
+  <div>
+    <p class="soft small" data-waiting>Waits at n{server?.id} for messages. {obstacle}</p>
+    {@render close('Stop listening')}
+  </div>
+{/if}
+
+<style>
+div {
+  display: flex;
+  flex-wrap: wrap;
+  gap: 6px;
+}
+p,
+pre {
+  width: 100%;
+}
+code {
+  font-size: 12px;
+  white-space: nowrap;
+}
+button {
+  height: var(--small);
+  padding: 0 8px;
+  font-size: 13px;
+}
+</style>

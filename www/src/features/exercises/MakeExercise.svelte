@@ -1,0 +1,259 @@
+<script lang="ts">
+/** The panel Make an exercise, which turns the open run into one. The teacher's own actions are its solution. */
+import { untrack } from 'svelte';
+import { capitalize, formatTime } from '../../drawing/words';
+import type { ExerciseChoices, ExerciseFiles, ExerciseTask, GoalChoice } from '../../engine/core';
+import { errorText } from '../../engine/error-text';
+import { getPage } from '../../state/context';
+import { toQuestion } from '../../state/exercises/draft.svelte';
+import { VERB_GROUPS, verbList } from '../../state/exercises/verbs';
+import { RULES } from '../../state/rule-texts';
+import { ofOpenRun, REPLACED } from '../../state/session/replaced';
+import { copy, saveToml, stem } from '../../state/share/files';
+import { toFragment } from '../../state/share/link';
+import PanelBody from '../../ui/PanelBody.svelte';
+import PanelHeader from '../../views/PanelHeader.svelte';
+import DraftQuestions from './DraftQuestions.svelte';
+import Option from './Option.svelte';
+
+const { session, draft } = getPage();
+/** How many of the last actions can be part of the solution. Earlier actions are always given to the students. */
+const MAX_LISTED = 30;
+
+$effect(() => {
+  const { opened } = session.shown;
+  untrack(() => draft.useRun(opened));
+});
+const actions = $derived(session.shown.scenario?.actions.slice(-MAX_LISTED) ?? []);
+const solution = $derived(actions.filter(({ id, byHand }) => draft.solution[id] ?? byHand));
+const ids = $derived(solution.map(({ id }) => id));
+const start = $derived(Math.min(session.shown.time, solution[0]?.time ?? session.shown.time));
+
+const NO_CHOICES: ExerciseChoices = { goals: [], verbs: [] };
+let choices = $state.raw(NO_CHOICES);
+/** The error to show if no goals could be computed, or an empty string. */
+let noGoals = $state('');
+$effect(() => {
+  noGoals = '';
+  if (ids.length === 0) choices = NO_CHOICES;
+  else {
+    session.queue.ask('exerciseChoices', Uint32Array.from(ids)).then(
+      (found) => (choices = found === REPLACED ? NO_CHOICES : found),
+      (error: unknown) => {
+        choices = NO_CHOICES;
+        noGoals = `This run is too long for goals: ${errorText(error)}.`;
+      },
+    );
+  }
+});
+/** Tells whether a goal is chosen. Alerts and hit rates are off by default, as they would rule out other solutions. */
+const isGoal = ({ name, isMetAnyway }: GoalChoice): boolean =>
+  draft.goals[name] ?? (!isMetAnyway && !['alerts', 'hit_percent_at_least'].includes(name));
+const goals = $derived(choices.goals.filter(isGoal));
+const isAllowed = ({ name, verbs }: (typeof VERB_GROUPS)[number]): boolean =>
+  draft.groups[name] ?? verbs.some((verb) => choices.verbs.includes(verb));
+const ofGroups = $derived(VERB_GROUPS.filter(isAllowed).flatMap(({ verbs }) => verbs));
+/** The kinds of actions (verbs) that the solution uses and no allowed group has. They are allowed too. */
+const alsoNeeded = $derived(choices.verbs.filter((verb) => !ofGroups.includes(verb)));
+
+/** The known bugs that students choose from: if exactly one is on, all that share its subject. */
+const bugs = $derived.by(() => {
+  const [on, ...more] = session.shown.scenario?.mutants ?? [];
+  const subject = session.catalogue.subjects.find(({ mutants }) =>
+    mutants.some(({ name }) => name === on),
+  );
+  return more.length > 0 ? [] : (subject?.mutants.map(({ name }) => name) ?? []);
+});
+
+function files(): Promise<ExerciseFiles> {
+  const exercise: ExerciseTask = {
+    task: draft.task.trim(),
+    start: `${start}us`,
+    allow: [...new Set([...ofGroups, ...alsoNeeded])],
+    bugs: draft.hidesBug ? bugs : [],
+    show_answers: draft.showsAnswers,
+    ...(draft.maxActions === null ? {} : { actions_at_most: draft.maxActions }),
+    ...(draft.rule === '' ? {} : { rule: draft.rule }),
+  };
+  const file = { exercise, questions: draft.questions.map(toQuestion), answer: {} };
+  const names = goals.map(({ name }) => name);
+  return session.queue
+    .ask('asExercise', draft.name.trim(), file, Uint32Array.from(ids), names)
+    .then(ofOpenRun);
+}
+
+/** The ways to hand the exercise out, by the `value` of their button. Each returns a message for the teacher. */
+const OUTPUTS: Record<string, (made: ExerciseFiles, name: string) => Promise<string>> = {
+  async teachers({ teachers }, name) {
+    saveToml(`${name}-teacher`, teachers);
+    return `Saved. To grade: cargo xtask grade ${name}-teacher.toml FOLDER`;
+  },
+  async students({ students }, name) {
+    saveToml(name, students);
+    return `Saved ${name}.toml. Hand out this file.`;
+  },
+  async link({ students: toml }) {
+    const fragment = toFragment({ toml, time: undefined, step: undefined, lesson: undefined });
+    const link = `${location.origin}${location.pathname}${fragment}`;
+    return (await copy(link)) ? 'Link copied. Try it in a new tab.' : link;
+  },
+};
+let result = $state({ text: '', isBad: false });
+async function submit(event: SubmitEvent): Promise<void> {
+  event.preventDefault();
+  const output = OUTPUTS[event.submitter?.getAttribute('value') ?? ''];
+  try {
+    result = { text: (await output?.(await files(), stem(draft.name))) ?? '', isBad: false };
+  } catch (error) {
+    result = { text: `${capitalize(errorText(error))}.`, isBad: true };
+  }
+}
+</script>
+
+<PanelHeader title="Make an exercise" />
+<PanelBody label="Make an exercise">
+  {#if session.shown.exercise}
+    <p>This run is an exercise already. Edit its file, or begin with another scenario.</p>
+  {:else}
+    <form onsubmit={submit}>
+      <p class="soft">
+        Students get this run at <b class="num">{formatTime(start)}</b>: the moment shown, or just
+        before your solution.
+      </p>
+      {#if start >= session.shown.endTime}
+        <p class="bad">The run is over by then. Go back on the timeline.</p>
+      {/if}
+      <label class="labeled">Title <input required bind:value={draft.name}></label>
+      <label class="labeled"
+        >Task <textarea required rows="3" bind:value={draft.task}></textarea></label
+      >
+      <DraftQuestions />
+      <fieldset>
+        <legend>Your solution</legend>
+        <p class="soft small">
+          {actions.length > 0
+            ? 'Students must find the checked actions, and are given the others.'
+            : 'To set goals, solve the task yourself: crash a server, or cut a link.'}
+        </p>
+        {#each actions as { id, label, time } (id)}
+          <Option
+            checked={ids.includes(id)}
+            onchange={(on) => (draft.solution[id] = on)}
+            text={label}
+            note={formatTime(time)}
+          />
+        {/each}
+      </fieldset>
+      {#if ids.length > 0}
+        <fieldset>
+          <legend>Goals at {formatTime(session.shown.endTime)}</legend>
+          <p class="soft small">Choose from what your solution achieves.</p>
+          {#each choices.goals as goal (goal.name)}
+            <Option
+              checked={isGoal(goal)}
+              onchange={(on) => (draft.goals[goal.name] = on)}
+              text={capitalize(goal.what)}
+            />
+          {/each}
+          {#if noGoals !== ''}
+            <p class="bad small">{noGoals}</p>
+          {:else if goals.length > 0 && goals.every((goal) => goal.isMetAnyway)}
+            <p class="bad small">Students meet these goals without doing anything.</p>
+          {/if}
+        </fieldset>
+      {/if}
+      <fieldset>
+        <legend>Students may</legend>
+        {#each VERB_GROUPS as group (group.name)}
+          <Option
+            checked={isAllowed(group)}
+            onchange={(on) => (draft.groups[group.name] = on)}
+            text={group.name}
+          />
+        {/each}
+        {#if alsoNeeded.length > 0}
+          <p class="soft small">Also what your solution does: {verbList(alsoNeeded)}.</p>
+        {/if}
+      </fieldset>
+      <div class="pair">
+        <label class="labeled">
+          Actions at most
+          <input type="number" min="0" max="10000" placeholder="Any" bind:value={draft.maxActions}>
+        </label>
+        <label class="labeled">
+          Rule to write
+          <select bind:value={draft.rule}>
+            <option value="">None</option>
+            {#each RULES as { name, tab } (name)}
+              <option value={name}>{tab}</option>
+            {/each}
+          </select>
+        </label>
+      </div>
+      <div>
+        {#if bugs.length > 0}
+          <Option
+            checked={draft.hidesBug}
+            onchange={(on) => (draft.hidesBug = on)}
+            text="Hide the known bug: students make a check fail, and name the bug"
+          />
+        {/if}
+        <Option
+          checked={draft.showsAnswers}
+          onchange={(on) => (draft.showsAnswers = on)}
+          text="For practice: show the right answers"
+        />
+      </div>
+      <section aria-label="Hand out">
+        {#if goals.length === 0 && draft.rule === '' && !draft.hidesBug}
+          <p class="warn small">This exercise has no goal, so only its questions give points.</p>
+        {/if}
+        <div class="row">
+          <button class="solid" value="teachers">Save your copy</button>
+          <span class="soft small">for grading</span>
+        </div>
+        <div class="row">
+          <button class="quiet" value="link">Copy link</button>
+          <button class="quiet" value="students">Save file</button>
+          <span class="soft small">for students</span>
+        </div>
+        <p class="small" class:bad={result.isBad} role="status">{result.text}</p>
+        <p class="soft small">
+          A link can't keep a secret: a determined student can read a hidden bug in it, or watch the
+          run before predicting.
+        </p>
+      </section>
+    </form>
+  {/if}
+</PanelBody>
+
+<style>
+form {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 16px;
+  overflow-wrap: anywhere;
+}
+fieldset {
+  min-width: 0;
+}
+legend {
+  padding: 0;
+  font-weight: 600;
+}
+textarea {
+  font-size: 16px;
+  color: var(--ink);
+}
+.pair {
+  display: grid;
+  grid-template-columns: 1fr 1fr;
+  gap: 12px;
+}
+section {
+  display: grid;
+  gap: 8px;
+  padding-top: 16px;
+  border-top: 1px solid var(--line);
+}
+</style>

@@ -1,0 +1,220 @@
+<script lang="ts">
+/** The panel of an exercise as a student sees it: the task, the questions, the goals, and the file to hand in. */
+import X from '@lucide/svelte/icons/x';
+import { tick } from 'svelte';
+import { capitalize, formatTime } from '../../drawing/words';
+import type { Expectation } from '../../engine/core';
+import { errorText } from '../../engine/error-text';
+import { getPage } from '../../state/context';
+import { verbList } from '../../state/exercises/verbs';
+import { REPLACED } from '../../state/session/replaced';
+import { saveToml, stem } from '../../state/share/files';
+import PanelBody from '../../ui/PanelBody.svelte';
+import Prose from '../../ui/Prose.svelte';
+import PanelHeader from '../../views/PanelHeader.svelte';
+import Option from './Option.svelte';
+import Outcome from './Outcome.svelte';
+import Questions from './Questions.svelte';
+import RuleTask from './RuleTask.svelte';
+
+const { session, scenarios, exercises } = getPage();
+const { shown, playback } = session;
+const exercise = $derived(shown.exercise);
+const answer = $derived(exercise?.file.answer ?? {});
+/** The student's own actions. `own_actions` lists their positions in the scenario, counted from 1. */
+const own = $derived(
+  shown.scenario?.actions.filter((_, at) => answer.own_actions?.includes(at + 1)) ?? [],
+);
+const atEnd = $derived(shown.time === shown.endTime && !playback.moving);
+
+let goals: readonly Expectation[] = $state.raw([]);
+/** Whether `goals` were read at the end of the run, where they count. */
+let areFinal = $state(false);
+let asked = 0;
+$effect(() => {
+  void [shown.step, shown.scenario];
+  const wasAtEnd = atEnd;
+  areFinal = false;
+  if (playback.moving && goals.length > 0) return;
+  // Queries are numbered, because one that waits for a command can be answered after a later one.
+  const number = ++asked;
+  void session.queue.ask('goals').then((now) => {
+    if (now === REPLACED || (number !== asked && goals.length > 0)) return;
+    goals = now;
+    areFinal = wasAtEnd && atEnd;
+  });
+});
+const met = $derived(goals.filter((goal) => goal.met).length);
+
+let results: HTMLElement | undefined = $state();
+async function check(): Promise<void> {
+  await playback.goTo(shown.endTime);
+  results?.scrollIntoView({ block: 'start' });
+}
+
+const bugText = (bug: string): string =>
+  session.catalogue.mutants.find(({ name }) => name === bug)?.description ?? bug;
+
+let student = $derived(answer.student ?? '');
+let saved = $state('');
+let form: HTMLElement | undefined = $state();
+async function handIn(event: SubmitEvent): Promise<void> {
+  event.preventDefault();
+  // Strip the accents from the student's name, for the file's name.
+  const name = stem(`${scenarios.stem} ${student.normalize('NFD').replace(/\p{M}/gu, '')}`);
+  await exercises.answer({ student: student.trim() });
+  if (!(await exercises.useRule())) return;
+  try {
+    saveToml(name, await session.finalToml());
+    saved = `Saved ${name}.toml. Send this file to your teacher.`;
+  } catch (error) {
+    saved = errorText(error);
+  }
+  await tick();
+  form?.scrollIntoView({ block: 'end' });
+}
+</script>
+
+<PanelHeader title={shown.scenario?.name ?? ''} />
+{#if exercise}
+  {@const { task, allow = [], bugs = [] } = exercise.file.exercise}
+  <PanelBody label="Task">
+    <div class="parts">
+      {#each task.split(/\n\s*\n/) as paragraph, at (at)}
+        <Prose text={paragraph} />
+      {/each}
+    </div>
+    {#if playback.heldAt !== undefined}
+      <div class="parts"><Questions file={exercise.file} /></div>
+    {:else}
+      <div class="parts" bind:this={results}>
+        {#if goals.length > 0}
+          <section aria-label="Goals">
+            <div class="row">
+              <h3 class="grow">Goals at {formatTime(shown.endTime)}</h3>
+              <b role="status">
+                {#if areFinal}
+                  {met === goals.length ? 'All goals met' : `${met} of ${goals.length} met`}
+                {/if}
+              </b>
+            </div>
+            {#each goals as goal, at (at)}
+              <Outcome met={areFinal ? goal.met : undefined}>
+                <p>{capitalize(goal.what)}</p>
+                {#if areFinal && !goal.met}
+                  <p class="soft small">Found: {goal.found}</p>
+                {/if}
+              </Outcome>
+            {/each}
+            {#if areFinal && met < goals.length}
+              <p class="soft small">To try again, go to an earlier moment and act there.</p>
+            {/if}
+          </section>
+        {/if}
+        {#if exercises.rule}
+          <RuleTask name={exercises.rule} />
+        {/if}
+        {#if bugs.length > 0}
+          <fieldset>
+            <legend>Which bug is on?</legend>
+            {#each bugs as bug, at (at)}
+              <Option
+                group="bug"
+                checked={answer.bug === bug}
+                onchange={() => exercises.answer({ bug })}
+                text={bugText(bug)}
+              />
+              {#if exercise.rightBug && answer.bug === bug}
+                {@const isRight = exercise.rightBug === bug}
+                <Outcome met={isRight}>
+                  <b>{isRight ? 'That is the bug.' : 'That bug is off. Look again.'}</b>
+                </Outcome>
+              {/if}
+            {/each}
+          </fieldset>
+        {/if}
+        {#if allow.length > 0}
+          <section aria-label="Your actions">
+            <h3>Your actions</h3>
+            <p class="soft small">
+              Allowed from {formatTime(exercise.start)} on: {verbList(allow)}.
+            </p>
+            {#each own as { id, label, time } (id)}
+              <div class="row action">
+                <span class="grow">{label}</span>
+                <span class="soft small num">{formatTime(time)}</span>
+                <button
+                  class="bare"
+                  aria-label="Take back: {label}"
+                  onclick={() => session.actions.removeAction(id)}
+                >
+                  <X />
+                </button>
+              </div>
+            {/each}
+          </section>
+        {/if}
+        <Questions file={exercise.file} />
+        <form id="hand-in" aria-label="Hand in" onsubmit={handIn} bind:this={form}>
+          <label class="labeled">
+            Your name, for the answer
+            <input required maxlength="200" autocomplete="name" bind:value={student}>
+          </label>
+          <p class="small" role="status">{saved}</p>
+        </form>
+      </div>
+    {/if}
+  </PanelBody>
+  <div class="row next">
+    {#if playback.heldAt !== undefined}
+      <button class="solid" form="questions">Confirm answers</button>
+    {:else}
+      {#if exercises.rule && goals.length === 0}
+        <button class="solid" onclick={() => exercises.writeRule()}>Write the rule</button>
+      {:else if atEnd}
+        <button class="quiet" onclick={() => playback.goTo(exercise.start)}>
+          Back to the start
+        </button>
+      {:else}
+        <button class="solid" onclick={check}>
+          {goals.length > 0 ? 'Check at the end' : 'Go to the end'}
+        </button>
+      {/if}
+      <button class="quiet" form="hand-in">Save answer</button>
+    {/if}
+  </div>
+{/if}
+
+<style>
+.parts {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 16px;
+  overflow-wrap: anywhere;
+}
+section,
+form {
+  display: grid;
+  gap: 6px;
+}
+.action {
+  margin: -4px -10px -4px 0;
+}
+fieldset {
+  display: grid;
+  gap: 2px;
+  min-width: 0;
+}
+legend {
+  padding: 0 0 4px;
+  font-weight: 600;
+}
+form {
+  scroll-margin-bottom: 16px;
+}
+.next {
+  flex: none;
+  padding: 10px 20px;
+  border-top: 1px solid var(--line);
+}
+</style>

@@ -1,0 +1,113 @@
+<script lang="ts">
+/** The goals and questions of a step, in a lesson's panel. `onlyCurrent` shows just the open one, or else the last. */
+import Check from '@lucide/svelte/icons/check';
+import { getPage } from '../../state/context';
+import { isQuestion } from '../../state/lessons/lesson';
+import { goalKey } from '../../state/lessons/lesson-state';
+import Choices from '../../ui/Choices.svelte';
+import Prose from '../../ui/Prose.svelte';
+
+let { onlyCurrent }: { onlyCurrent: boolean } = $props();
+const { lessons } = getPage();
+
+const STATE_TEXTS = { met: 'done: ', now: '', later: 'later: ' } as const;
+const goals = $derived(lessons.step?.goals ?? []);
+const current = $derived(Math.min(lessons.met, goals.length - 1));
+</script>
+
+<ul aria-label="Goals">
+  {#each goals as goal, place (place)}
+    {@const state = place < lessons.met ? 'met' : place === lessons.met ? 'now' : 'later'}
+    <li class={state} hidden={onlyCurrent && place !== current} data-goal={state}>
+      <span class="mark" aria-hidden="true">
+        {#if state === 'met'}
+          <Check />
+        {/if}
+      </span>
+      <span class="visually-hidden">{STATE_TEXTS[state]}</span>
+      {#if isQuestion(goal)}
+        {@const { wrong, progress } = lessons}
+        {@const answer = progress?.answers[goalKey(progress.at, place)]}
+        {@const right = answer && goal.choices[answer.choice]}
+        <div class="question">
+          <strong>{goal.asks}</strong>
+          {#if state === 'now'}
+            <Choices
+              choices={goal.choices.map(({ text }) => text)}
+              wrong={wrong === undefined
+                ? undefined
+                : { place: wrong, reason: goal.choices[wrong]?.because ?? '' }}
+              onchoose={(choice) => lessons.answer(choice)}
+            />
+          {:else if state === 'met' && right}
+            <p>
+              {answer.shown ? 'The answer is:' : 'Right:'} <strong>{right.text}.</strong>
+              {right.because}
+            </p>
+          {/if}
+        </div>
+      {:else}
+        <Prose text={goal.says} />
+      {/if}
+    </li>
+  {/each}
+</ul>
+
+<style>
+ul {
+  display: grid;
+  gap: 8px;
+  padding-block: 4px;
+  font-size: 14px;
+  line-height: 1.4;
+}
+li:not([hidden]) {
+  position: relative;
+  display: flex;
+  gap: 8px;
+}
+/* Bold without being wider: a goal that is done has the same lines as before. */
+.now > :global(p:last-child) {
+  -webkit-text-stroke: 0.5px;
+}
+.met {
+  color: var(--soft);
+}
+.later {
+  color: var(--faint);
+}
+.mark {
+  display: grid;
+  flex: none;
+  place-content: center;
+  width: 16px;
+  height: 16px;
+  margin-top: 2px;
+  border: 1.5px solid currentColor;
+  border-radius: 50%;
+}
+.met .mark {
+  border-color: var(--good);
+  background: var(--good);
+  color: var(--card);
+}
+.mark :global(svg) {
+  width: 12px;
+  stroke-width: 3.4;
+}
+.question {
+  display: grid;
+  flex: 1;
+  gap: 6px;
+  min-width: 0;
+}
+strong {
+  font-weight: 600;
+}
+/* The goal stays in sight while the text scrolls. */
+:global(.sheets) ul:not(:has(li:not([hidden]) .question)) {
+  position: sticky;
+  bottom: -8px;
+  background: var(--card);
+}
+</style>

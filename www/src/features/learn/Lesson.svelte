@@ -1,0 +1,190 @@
+<script lang="ts">
+/** The panel of the open lesson. While another panel has its place, it is `brief`: only a box above the cluster. */
+import { getPage } from '../../state/context';
+import { isQuestion } from '../../state/lessons/lesson';
+import { storyAfter } from '../../state/stories/catalogue';
+import Prose from '../../ui/Prose.svelte';
+import { phone } from '../../ui/phone';
+import SheetHandle from '../../ui/SheetHandle.svelte';
+import Words from '../../ui/Words.svelte';
+import Shadows from '../../views/Shadows.svelte';
+import Steps from '../../views/Steps.svelte';
+import Goals from './Goals.svelte';
+
+interface Props {
+  brief: boolean;
+  /** Whether the step's text fits above the cluster, too. */
+  hasRoom: boolean;
+  height: number;
+}
+let { brief, hasRoom, height = $bindable() }: Props = $props();
+const page = getPage();
+const { lessons, panel } = page;
+
+const lesson = $derived(lessons.lesson);
+const step = $derived(lessons.step);
+const nextStory = $derived(storyAfter(lesson?.id));
+const at = $derived(lessons.at);
+/** For screen readers: the current goal, or that the step is done. */
+const announcement = $derived.by(() => {
+  if (step === undefined) return '';
+  if (lessons.stepDone) return lessons.isOver ? 'Well done.' : `Done: ${step.title}.`;
+  const goal = lessons.goal;
+  return goal === undefined
+    ? ''
+    : isQuestion(goal)
+      ? goal.asks
+      : `Next: ${goal.says.replace(/\.$/, '')}.`;
+});
+let tall = $state(false);
+let hintShown = $state(false);
+$effect(() => {
+  void step;
+  [tall, hintShown] = [false, false];
+});
+const texts = $derived(lessons.isOver ? [lesson?.close ?? ''] : (step?.text ?? []));
+const isSmall = $derived(phone.current && !tall);
+const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: 'nearest' });
+</script>
+
+{#snippet task(hasText: boolean)}
+  {#each hasText ? texts : [] as text (text)}
+    <Prose {text} />
+  {/each}
+  {#if hasText && step?.shadows}
+    <Shadows best={isSmall ? 1 : 3} />
+  {/if}
+  <Goals onlyCurrent={brief || isSmall || lessons.isOver} />
+  {#if (hintShown || lessons.missed) && step?.hint && !lessons.stepDone}
+    <div data-hint {@attach reveal}>
+      <Prose text={lessons.missed ?? step.hint} />
+      <button
+        class="quiet"
+        data-tip="Returns to the moment at which this task began"
+        onclick={() => lessons.tryAgain()}
+      >
+        Try again
+      </button>
+    </div>
+  {/if}
+{/snippet}
+
+{#snippet forward()}
+  {#if lessons.isOver}
+    {#if nextStory}
+      <button class="solid" onclick={() => page.openScenario(nextStory)}>Next story</button>
+    {:else}
+      <button class="solid" onclick={() => panel.open('home')}>All topics</button>
+    {/if}
+  {:else if lessons.stepDone}
+    <button class="solid" data-tip="Next (Enter)" onclick={() => lessons.forward()}>Next</button>
+  {:else}
+    <button class="quiet push" aria-pressed={lessons.showing} onclick={() => lessons.show()}>
+      Show me
+    </button>
+    <!-- Hint stands where Next was, so that a second click does not give the solution away. -->
+    {#if step?.hint}
+      <button aria-expanded={hintShown} onclick={() => (hintShown = !hintShown)}>Hint</button>
+    {/if}
+  {/if}
+{/snippet}
+
+{#if lesson && step}
+  {@const { source } = step}
+  <section
+    class="floats {brief ? 'brief' : 'panel'}"
+    class:done={lessons.stepDone}
+    class:tall
+    aria-label="Lesson"
+    bind:clientHeight={height}
+    data-lesson={lesson.id}
+    data-step={at + 1}
+  >
+    {#if brief}
+      <div class="task">{@render task(hasRoom && panel.shown !== 'recovery')}</div>
+      <footer>{@render forward()}</footer>
+    {:else}
+      <SheetHandle bind:tall />
+      <Steps
+        title={lessons.isOver ? 'Well done' : lesson.title}
+        onclose={() => lessons.leave()}
+        label="Steps"
+        list={lessons}
+        {forward}
+      >
+        {#snippet step(place: number)}
+          {#if place === at}
+            {@render task(true)}
+            {#if source && !isSmall}
+              <span class="soft small">{source}</span>
+            {/if}
+          {/if}
+        {/snippet}
+      </Steps>
+    {/if}
+    <p class="visually-hidden" role="status"><Words text={announcement} /></p>
+  </section>
+{/if}
+
+<style>
+[data-hint] {
+  display: grid;
+  justify-items: start;
+  gap: 8px;
+  padding: 10px 14px;
+  border-radius: 12px;
+  background: color-mix(in srgb, var(--ink) 5%, var(--card));
+}
+.brief {
+  position: absolute;
+  inset: 16px var(--right) auto 16px;
+  z-index: 2;
+  display: flex;
+  align-items: center;
+  gap: 10px;
+  padding: 8px 14px;
+}
+.task {
+  flex: 1;
+  min-width: 0;
+  font-size: 14px;
+  line-height: 1.4;
+}
+/* The footer's width is the same for all buttons, so that nothing moves when the step is done. */
+footer {
+  display: flex;
+  flex: 0 0 160px;
+  justify-content: end;
+  gap: 8px;
+}
+:global(.sheets) .panel:not(.tall) {
+  height: auto;
+  max-height: var(--sheet);
+}
+:global(.sheets) .brief {
+  inset: 8px 8px auto;
+  border-radius: 12px;
+}
+:global(.sheets) .brief [data-hint] {
+  display: none;
+}
+:global(.sheets) footer {
+  flex-basis: 64px;
+}
+:global(.sheets) .brief:not(.done) footer {
+  overflow: hidden;
+  visibility: hidden;
+}
+@media (max-height: 499px) {
+  /* The brief lesson takes the caption's place. */
+  .brief {
+    inset: auto calc(var(--right) + 8px) 8px 8px;
+  }
+  footer {
+    flex-basis: auto;
+  }
+  .brief:not(.done) footer {
+    display: none;
+  }
+}
+</style>

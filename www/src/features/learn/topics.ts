@@ -1,0 +1,173 @@
+/**
+ * What Home and Find anything offer, by the topics of the manual's chapters. A scenario that only
+ * serves a test, or repeats a subject, is not listed here, and opens by its address.
+ */
+
+/** A story, another scenario or a lesson. */
+export interface Subject {
+  /** The parameter of the address that names it. */
+  readonly kind: 'scenario' | 'lesson';
+  readonly id: string;
+  /** The searches for which it comes first. `app/commands/synonyms.ts` has other words for them. */
+  readonly terms: readonly string[];
+}
+
+export interface Topic {
+  readonly name: string;
+  /** The name of its file in `docs/how`, and of its drawing in `Picture.svelte`. */
+  readonly chapter: string;
+  /** The subjects that Home always shows. The first is the one to begin with. */
+  readonly best: readonly Subject[];
+  readonly more: readonly Subject[];
+}
+
+const ofKind =
+  (kind: Subject['kind']) =>
+  (id: string, ...lines: string[]): Subject => ({
+    kind,
+    id,
+    terms: lines.flatMap((line) => line.split(', ')),
+  });
+const scenario = ofKind('scenario');
+const lesson = ofKind('lesson');
+
+export const TOPICS: readonly Topic[] = [
+  {
+    name: 'Replication',
+    chapter: 'write',
+    best: [
+      scenario(
+        'story-write',
+        'replication, log replication, raft, consensus, write, log entry, entry, index, append',
+        'store, commit, commit index, apply, acknowledge, state machine, replicated state machine',
+      ),
+      lesson('exactly-once', 'retry, client retry, exactly once, session, duplicate request'),
+      lesson(
+        'commit',
+        'majority, majority lost, fault tolerance, availability, step down',
+        'odd number of servers, cluster size',
+      ),
+    ],
+    more: [
+      scenario('concurrent-writes', 'message loss'),
+      scenario('retry-storm', 'retry, retry storm, overload'),
+    ],
+  },
+  {
+    name: 'Crashes and elections',
+    chapter: 'election',
+    best: [
+      scenario(
+        'story-crash',
+        'crash, leader crash, failover, election, leader election, rule for a vote, up to date',
+        'safety, state machine safety, leader completeness, committed entry lost',
+      ),
+      lesson(
+        'election',
+        'election, leader election, leader, candidate, term, vote, leader heartbeat, election timer',
+        'random timeout, pre-vote, pre-candidate, election safety, two leaders',
+      ),
+      scenario('slow-disk-elections', 'slow disk, short election timeout'),
+    ],
+    more: [
+      scenario('return-with-pre-vote', 'pre-vote'),
+      scenario('return-without-pre-vote', 'pre-vote, disruptive server'),
+      scenario('longest-log-wins'),
+      scenario('transfer-under-load', 'hand over'),
+      scenario('rolling-restart', 'upgrade'),
+    ],
+  },
+  {
+    name: 'Catching up',
+    chapter: 'catch-up',
+    best: [
+      scenario(
+        'story-catch-up',
+        'catch up, follower, follower crash, follower recovery, lag, next index, match index',
+        'drop the entries, sends its snapshot, persistence',
+      ),
+      scenario('never-catches-up', 'lag, slow follower, bandwidth, snapshot loop'),
+    ],
+    more: [
+      scenario('snapshots-in-turn', 'bandwidth'),
+      scenario('distant-site', 'replace a dead server'),
+    ],
+  },
+  {
+    name: 'Snapshots and recovery',
+    chapter: 'snapshots',
+    best: [
+      scenario(
+        'story-reconcile',
+        'snapshot, recovery, snapshot of another cluster, stale snapshot, cluster id, founding',
+        'vote on hold',
+      ),
+      scenario('hanging-disk', 'disk, disk failure, sync, fsync, gray failure'),
+    ],
+    more: [
+      scenario('another-life', 'recovery, snapshot of another cluster'),
+      scenario('snapshot-in-pieces'),
+      scenario('wiped-disk', 'incarnation, disk failure, replace a disk'),
+      scenario('older-disk', 'backup, restore'),
+      scenario('log-lost', 'data loss'),
+      scenario('majority-forgot', 'data loss'),
+    ],
+  },
+  {
+    name: 'Logs that disagree',
+    chapter: 'logs',
+    best: [
+      scenario(
+        'story-conflict',
+        'logs disagree, log matching, consistency check, log repair, overwrite, uncommitted entry',
+        'leader append-only',
+      ),
+      scenario('story-figure-7', 'figure 7, log repair'),
+      scenario('story-figure-8', 'figure 8, commit of an older term, previous term, empty entry'),
+    ],
+    more: [],
+  },
+  {
+    name: 'Partitions and members',
+    chapter: 'partition',
+    best: [
+      lesson('partitions', 'partition, network partition, minority, cap theorem'),
+      scenario('two-data-centers', 'data center, disaster'),
+      lesson('membership', 'member, change of members, joint consensus, learner, voter, scale'),
+    ],
+    more: [
+      scenario('partial-partition', 'partial partition, disruptive server, liveness'),
+      scenario('one-way-partition', 'one-way partition, asymmetric partition, check quorum'),
+      scenario('one-broken-link', 'partial partition'),
+      scenario('small-messages', 'mtu, black hole, gray failure'),
+      scenario('rough-weather', 'chaos'),
+    ],
+  },
+  {
+    name: 'Reads',
+    chapter: 'reads',
+    best: [
+      scenario(
+        'story-read',
+        'read, stale read, linearizable, linearizable read, ask a majority, consistency',
+        'stale leader, two leaders',
+      ),
+      lesson('leases', 'lease, leader lease, lease read, clock, clock drift'),
+    ],
+    more: [scenario('four-ways-to-read', 'follower read'), lesson('mistake')],
+  },
+  {
+    name: 'The cache',
+    chapter: 'cache',
+    best: [
+      scenario('lost-lock', 'cache, lock, distributed lock, lost write'),
+      lesson('advisor', 'eviction, cache eviction, machine learning'),
+      scenario('expiry', 'expiry, key expiry, log time'),
+    ],
+    more: [
+      scenario('paused-lock-holder', 'lock, fencing token'),
+      scenario('cache-aside', 'cache aside, eviction'),
+      scenario('job-queue', 'queue'),
+    ],
+  },
+];

@@ -1,0 +1,289 @@
+<script lang="ts">
+/** The panel Checks: the failed and the passing checks, the servers' alerts, and the scenario's expectations. */
+import Check from '@lucide/svelte/icons/check';
+import Minus from '@lucide/svelte/icons/minus';
+import X from '@lucide/svelte/icons/x';
+import {
+  type CheckResult,
+  checkResults,
+  comparedText,
+  failureText,
+  isFailed,
+  standingText,
+  unmetExpectations,
+} from '../../drawing/checks';
+import { formatCount, formatTime, sourceText } from '../../drawing/words';
+import type { ViolationView } from '../../engine/core';
+import { getPage } from '../../state/context';
+import PanelBody from '../../ui/PanelBody.svelte';
+import PanelHeader from '../../views/PanelHeader.svelte';
+
+const { session, lessons, panel, rules, views } = getPage();
+
+const all = $derived(
+  checkResults(session.catalogue.checks, session.shown.rules, session.shown.violations),
+);
+const failed = $derived(all.filter((one) => isFailed(one.standing)));
+const passed = $derived(all.filter((one) => one.standing === 'holds'));
+const idle = $derived(all.filter((one) => one.standing === 'nothing'));
+const alerts = $derived(
+  session.shown.nodes
+    .flatMap((node) => node.alerts.map((alert) => ({ ...alert, node: node.id })))
+    .sort((a, b) => Number(a.severity !== 'critical') - Number(b.severity !== 'critical')),
+);
+const bugs = $derived(
+  lessons.hidesBug
+    ? []
+    : (session.shown.scenario?.mutants ?? []).map(
+        (name) =>
+          session.catalogue.mutants.find((one) => one.name === name) ?? { name, description: name },
+      ),
+);
+const unmet = $derived(unmetExpectations(session));
+const otherExpectations = $derived(
+  session.shown.expectations.filter((one) => !unmet.includes(one)),
+);
+/** The subtitle. It has the same priorities as the header's button that opens this panel. */
+const about = $derived.by(() => {
+  if (failed.length === 0 && unmet.length > 0)
+    return `${formatCount(unmet.length, 'expectation')} not met`;
+  const result = failed.length > 0 ? `${failed.length} of ${all.length} failed` : 'all pass';
+  return alerts.length > 0 ? `${result}, ${formatCount(alerts.length, 'alert')}` : result;
+});
+let opened = $state<string>();
+
+/** The view Requests marks the requests that these checks have found to contradict each other. */
+const OF_REQUESTS = ['Linearizable', 'Replies are right'];
+
+function showRequests({ time, step }: ViolationView): void {
+  void session.playback.goTo(time, step);
+  views.show('requests');
+}
+</script>
+
+{#snippet details(rule: CheckResult)}
+  <div class="details small">
+    <p>{rule.info.description}</p>
+    <p class="soft">{sourceText(rule.info.source)} {comparedText(rule)}</p>
+  </div>
+{/snippet}
+
+{#snippet knownBugs()}
+  {#if rules.anyInRun}
+    <section class="note row" aria-label="Your rule">
+      <b class="grow">Your rule is on</b>
+      <button class="quiet" onclick={() => panel.open('rule')}>Show your rule</button>
+    </section>
+  {/if}
+  {#if bugs.length > 0}
+    <section class="note" aria-label="Known bug">
+      <div class="row">
+        <b class="grow">Known bug is on</b>
+        <button class="quiet" onclick={() => void session.setMutants([])}>Turn off</button>
+      </div>
+      {#each bugs as bug (bug.name)}
+        <p>{bug.description}</p>
+      {/each}
+    </section>
+  {/if}
+{/snippet}
+
+<PanelHeader title="Checks" {about} />
+<PanelBody label="Checks">
+  {#each failed as rule, place (rule.info.name)}
+    {@const first = rule.first}
+    <section class="note failed" data-rule={rule.info.name} data-standing={rule.standing}>
+      <div class="row">
+        <b class="grow">{rule.info.name}</b>
+        {#if first}
+          <button
+            class={place === 0 ? 'solid' : 'quiet'}
+            onclick={() => session.playback.goTo(first.time, first.step)}
+          >
+            Show
+          </button>
+        {/if}
+      </div>
+      <p>{first ? failureText(first) : rule.info.description}</p>
+      {#if first && OF_REQUESTS.includes(rule.info.name)}
+        <button class="quiet requests" onclick={() => showRequests(first)}>
+          Show the requests
+        </button>
+      {/if}
+      <details>
+        <summary class="small soft">What this check means</summary>
+        {@render details(rule)}
+      </details>
+    </section>
+    {#if place === 0}
+      {@render knownBugs()}
+    {/if}
+  {:else}
+    {@render knownBugs()}
+  {/each}
+  {#each unmet as one (one.what)}
+    <section class="note failed" data-met="false">
+      <b>Expectation not met</b>
+      <p>Expected: {one.what}</p>
+      <p>Found: {one.found}</p>
+    </section>
+  {/each}
+  {#if session.shown.isReplay && session.shown.connections?.hasRedisCommands}
+    <section class="note" aria-label="Not checked">
+      <b>The replies in a recording are not checked</b>
+      <p>
+        A recording can begin in the middle of the log, or lack a server. The other checks do cover
+        the log entries of its commands.
+      </p>
+    </section>
+  {/if}
+  {#if alerts.length > 0}
+    <section aria-label="Alerts">
+      <h3>{formatCount(alerts.length, 'alert')}</h3>
+      {#each alerts as alert (`${alert.node} ${alert.name} ${alert.follower ?? ''}`)}
+        <button
+          class="alert {alert.severity}"
+          data-alert={alert.name}
+          onclick={() => session.select({ node: alert.node })}
+        >
+          <b>{alert.caption}</b>
+          <span class="soft small">{alert.reason} Raised at {formatTime(alert.since)}.</span>
+        </button>
+      {/each}
+    </section>
+  {/if}
+  <section class="list">
+    {#if idle.length > 0}
+      <p class="soft small">{idle.length} of {all.length} have nothing to check yet</p>
+    {/if}
+    {#each [...passed, ...idle] as rule (rule.info.name)}
+      <button
+        class="check {rule.standing}"
+        aria-expanded={opened === rule.info.name}
+        aria-label="{rule.info.name}: {standingText(rule)}"
+        data-rule={rule.info.name}
+        data-standing={rule.standing}
+        onclick={() => (opened = opened === rule.info.name ? undefined : rule.info.name)}
+      >
+        {#if rule.standing === 'holds'}
+          <Check />
+        {:else}
+          <Minus />
+        {/if}
+        {rule.info.name}
+      </button>
+      {#if opened === rule.info.name}
+        {@render details(rule)}
+      {/if}
+    {/each}
+  </section>
+  {#if otherExpectations.length > 0}
+    <section class="list" aria-label="Expectations">
+      <p class="soft small">
+        This scenario expects at its end{session.changedByHand
+          ? ' (you have changed the run, so it may end differently)'
+          : ''}:
+      </p>
+      {#each otherExpectations as one (one.what)}
+        <p class="expected" class:bad={!one.met} data-met={one.met}>
+          {#if one.met}
+            <Check />
+          {:else}
+            <X />
+          {/if}
+          <span>{one.what}{one.met ? '' : `: ${one.found}`}</span>
+        </p>
+      {/each}
+    </section>
+  {/if}
+</PanelBody>
+
+<style>
+.note {
+  padding: 10px 10px 12px 14px;
+  border-radius: 12px;
+  background: color-mix(in srgb, var(--ink) 5%, var(--card));
+  font-size: 14px;
+}
+.note.failed {
+  background: color-mix(in srgb, var(--bad) 9%, var(--card));
+}
+.note b {
+  font-size: 15px;
+  font-weight: 600;
+}
+.failed b {
+  color: var(--bad);
+}
+.note button {
+  height: var(--small);
+}
+.note p {
+  margin-top: 4px;
+}
+.requests {
+  margin-top: 8px;
+}
+summary {
+  margin-top: 6px;
+  cursor: pointer;
+}
+.list {
+  margin: 0 -10px;
+}
+.list > p {
+  padding: 2px 10px 6px;
+}
+.check {
+  width: 100%;
+  height: var(--small);
+  padding: 0 10px;
+  font-size: 14px;
+  color: var(--soft);
+}
+.check :global(svg) {
+  width: 16px;
+}
+.holds :global(svg) {
+  color: var(--good);
+}
+.details {
+  display: grid;
+  gap: 6px;
+  padding: 4px 10px 10px 34px;
+}
+.note .details {
+  padding: 4px 0 0;
+}
+.expected {
+  display: flex;
+  gap: 8px;
+  font-size: 14px;
+}
+.expected :global(svg) {
+  width: 16px;
+  margin-top: 2px;
+}
+.expected:not(.bad) :global(svg) {
+  color: var(--good);
+}
+.alert {
+  display: grid;
+  gap: 2px;
+  width: calc(100% + 20px);
+  height: auto;
+  margin: 0 -10px;
+  padding: 8px 10px;
+  line-height: 1.4;
+  text-align: left;
+  white-space: normal;
+}
+.alert b {
+  font-size: 14px;
+  font-weight: 600;
+  color: var(--warn);
+}
+.alert.critical b {
+  color: var(--bad);
+}
+</style>

@@ -1,0 +1,162 @@
+<script lang="ts">
+/** The panel Find a failure, which chooses faults and known bugs, and searches random runs for a failed check. */
+import { SvelteSet } from 'svelte/reactivity';
+import type { FailureView } from '../../engine/core';
+import { getPage } from '../../state/context';
+import PanelBody from '../../ui/PanelBody.svelte';
+import PanelHeader from '../../views/PanelHeader.svelte';
+import SearchProgress, { FAULT_NAMES } from './SearchProgress.svelte';
+
+const { session, search } = getPage();
+const { modes, subjects, coverage, mutants } = $derived(session.catalogue);
+
+/** Faults whose checkbox was changed. */
+const toggled = new SvelteSet<string>();
+const bugs = new SvelteSet<string>(search.bug === undefined ? (search.options?.mutants ?? []) : []);
+let seed = $state('');
+let progress: HTMLElement | undefined = $state();
+
+// Tells whether a kind of fault is checked. Faults that Raft can't survive are off at first.
+const isOn = (name: string, survivable: boolean): boolean => survivable !== toggled.has(name);
+const selectedModes = $derived(
+  modes.filter((one) => isOn(one.name, one.survivable)).map((one) => one.name),
+);
+const seedError = $derived(
+  seed !== '' && !/^\d{1,15}$/.test(seed) ? 'A seed is a whole number of up to 15 digits.' : '',
+);
+
+function toggle(name: string): void {
+  if (!toggled.delete(name)) toggled.add(name);
+}
+const open = (found: FailureView): void => {
+  void session.open(found.toml, { time: found.time, step: found.step });
+};
+async function start(): Promise<void> {
+  const firstSeed = seed === '' ? await session.queue.library('freshSeed') : Number(seed);
+  search.start({ modes: selectedModes, mutants: [...bugs], firstSeed }, open);
+}
+$effect(() => {
+  if (search.phase !== 'idle' && search.bug === undefined) progress?.scrollIntoView();
+});
+</script>
+
+<PanelHeader title="Find a failure" />
+<PanelBody label="Find a failure">
+  <p class="soft">
+    Runs random clusters with random faults until a check fails. Then it shrinks that run and opens
+    it. Without a known bug, no check should fail.
+  </p>
+  <fieldset>
+    <legend>Faults</legend>
+    {#each modes as one (one.name)}
+      <label>
+        <input
+          type="checkbox"
+          checked={isOn(one.name, one.survivable)}
+          data-mode={one.name}
+          onchange={() => toggle(one.name)}
+        >
+        <span>
+          {FAULT_NAMES[one.name] ?? one.name}
+          <span class="soft small">{one.description}</span>
+        </span>
+      </label>
+    {/each}
+  </fieldset>
+  <fieldset>
+    <legend>Known bugs</legend>
+    {#each [...bugs] as name (name)}
+      <p class="row">
+        <span class="grow">{mutants.find((one) => one.name === name)?.description ?? name}</span>
+        <button class="quiet" aria-label="Without {name}" onclick={() => bugs.delete(name)}>
+          Remove
+        </button>
+      </p>
+    {/each}
+    <select
+      aria-label="Add a bug"
+      value=""
+      onchange={(event) => {
+        if (event.currentTarget.value !== '') bugs.add(event.currentTarget.value);
+        event.currentTarget.value = '';
+      }}
+    >
+      <option value="">{bugs.size === 0 ? 'None' : 'Add a bug…'}</option>
+      {#each subjects as subject (subject.name)}
+        <optgroup label={subject.name}>
+          {#each subject.mutants.filter((one) => !bugs.has(one.name)) as one (one.name)}
+            <option value={one.name}>{one.name.replaceAll('-', ' ')}</option>
+          {/each}
+        </optgroup>
+      {/each}
+    </select>
+  </fieldset>
+  <div bind:this={progress}>
+    {#if search.bug === undefined}
+      <SearchProgress {coverage} onopen={() => search.found && open(search.found)} />
+    {/if}
+  </div>
+  <div class="row start">
+    <label class="seed">
+      First seed
+      <input
+        inputmode="numeric"
+        placeholder="any"
+        aria-invalid={seedError !== ''}
+        bind:value={seed}
+      >
+    </label>
+    <span class="push"></span>
+    {#if search.busy}
+      <button class="solid" onclick={() => search.stop()}>Stop</button>
+    {:else}
+      <button
+        class="solid"
+        disabled={selectedModes.length === 0 || seedError !== ''}
+        onclick={() => void start()}
+      >
+        Start
+      </button>
+    {/if}
+    {#if seedError !== ''}
+      <p class="bad" role="alert">{seedError}</p>
+    {/if}
+  </div>
+</PanelBody>
+
+<style>
+fieldset {
+  display: grid;
+  gap: 8px;
+}
+legend {
+  margin-bottom: 8px;
+  font-weight: 600;
+}
+label {
+  display: flex;
+  gap: 10px;
+  min-height: var(--small);
+}
+label input[type="checkbox"] {
+  margin-top: 2px;
+}
+.small {
+  display: block;
+}
+/* The button Start stays in view while the rest scrolls. */
+.start {
+  position: sticky;
+  bottom: -20px;
+  margin: 0 -20px -20px;
+  padding: 12px 20px;
+  border-top: 1px solid var(--line);
+  background: var(--card);
+}
+.seed {
+  align-items: center;
+}
+.seed input {
+  width: 110px;
+}
+</style>

@@ -1,0 +1,151 @@
+<script lang="ts">
+/** The panel Known bugs, which switches deliberate mistakes (mutants) on, and finds a run that shows each. */
+import { onDestroy } from 'svelte';
+import { formatTime } from '../../drawing/words';
+import type { FailureView } from '../../engine/core';
+import { getPage } from '../../state/context';
+import { ScenarioTrial } from '../../state/search.svelte';
+import PanelBody from '../../ui/PanelBody.svelte';
+import SearchField from '../../ui/SearchField.svelte';
+import PanelHeader from '../../views/PanelHeader.svelte';
+import SearchProgress from './SearchProgress.svelte';
+
+const { session, search } = getPage();
+const { subjects, coverage } = $derived(session.catalogue);
+const on = $derived(session.shown.scenario?.mutants ?? []);
+const trial = new ScenarioTrial();
+let find = $state('');
+onDestroy(() => trial.stop());
+
+/** The run that the search found, while it is open. It shows the bug's harm, whereas the trial stops at the first check. */
+const opened: FailureView | undefined = $derived(
+  session.shown.scenario && search.found?.toml === session.toml() ? search.found : undefined,
+);
+const wanted = $derived(find.toLowerCase().split(/\s+/).filter(Boolean));
+// The bugs that match the search, and those that are on.
+const shown = $derived(
+  subjects
+    .map((subject) => ({
+      ...subject,
+      mutants: subject.mutants.filter((one) => {
+        const text = `${one.name} ${one.description} ${one.source}`.toLowerCase();
+        return on.includes(one.name) || wanted.every((word) => text.includes(word));
+      }),
+    }))
+    .filter((subject) => subject.mutants.length > 0),
+);
+
+// The open scenario is run to its end with the bugs that are on, whenever either changes.
+$effect(() => {
+  if (session.shown.scenario && !session.shown.recording && on.length > 0)
+    trial.start(session.toml());
+  else trial.stop();
+});
+
+async function toggle(name: string): Promise<void> {
+  await session.setMutants(on.includes(name) ? on.filter((one) => one !== name) : [...on, name]);
+}
+const open = (found: FailureView): void => {
+  void session.open(found.toml, { time: found.time, step: found.step });
+};
+const findRun = (name: string): void => search.start(session.catalogue.searchFor(name), open, name);
+</script>
+
+<PanelHeader title="Known bugs" about={on.length > 0 ? `${on.length} on` : ''} />
+<SearchField label="Find a bug" bind:value={find}>
+  {#if on.length > 0}
+    <button class="quiet" onclick={() => void session.setMutants([])}>Turn off</button>
+  {/if}
+</SearchField>
+<PanelBody label="Known bugs">
+  {#if on.length === 0}
+    <p class="soft">
+      Well-known mistakes in Raft and in caches. Switch one on to run this scenario with it, or find
+      a run that shows it.
+    </p>
+  {:else}
+    <div class="verdict" role="status">
+      {#if trial.error !== ''}
+        <p class="bad">This scenario didn't run: {trial.error}</p>
+      {:else if opened}
+        <p>{opened.description}</p>
+      {:else if trial.report?.broken}
+        {@const broken = trial.report.broken}
+        <p>
+          <b class="bad">{broken.check}</b> fails at {formatTime(broken.time)}: {broken.sentence}
+        </p>
+        <button class="quiet" onclick={() => void session.playback.goTo(broken.time, broken.step)}>
+          Show the failure
+        </button>
+      {:else if trial.report?.over}
+        <p>This scenario doesn't trigger the bug. Search for one that does.</p>
+      {:else}
+        <p class="soft">Running the scenario to its end…</p>
+      {/if}
+    </div>
+  {/if}
+  {#each shown as subject (subject.name)}
+    <section aria-label={subject.name}>
+      <h2>{subject.name}</h2>
+      {#each subject.mutants as one (one.name)}
+        <div class="bug" data-mutant={one.name}>
+          <label>
+            <input
+              type="checkbox"
+              checked={on.includes(one.name)}
+              onchange={() => void toggle(one.name)}
+            >
+            <span>{one.description}</span>
+          </label>
+          <p class="soft small">{one.source}</p>
+          <button
+            class="quiet"
+            aria-label="Find a run that shows {one.name}"
+            onclick={() =>
+              search.busy && search.bug === one.name ? search.stop() : findRun(one.name)}
+          >
+            {search.busy && search.bug === one.name ? 'Stop' : 'Find a run that shows it'}
+          </button>
+          {#if search.bug === one.name}
+            <SearchProgress {coverage} onopen={() => search.found && open(search.found)} />
+          {/if}
+        </div>
+      {/each}
+    </section>
+  {:else}
+    <p>No bug matches "{find}".</p>
+  {/each}
+</PanelBody>
+
+<style>
+.verdict {
+  display: grid;
+  gap: 8px;
+  justify-items: start;
+  padding: 10px 14px 12px;
+  border-radius: 12px;
+  background: color-mix(in srgb, var(--ink) 5%, var(--card));
+}
+.bug {
+  display: grid;
+  gap: 6px;
+  justify-items: start;
+  padding: 12px 0 14px;
+  border-bottom: 1px solid var(--line);
+}
+label {
+  display: flex;
+  gap: 10px;
+}
+label input {
+  margin-top: 2px;
+}
+.bug p,
+.bug button {
+  margin-left: 28px;
+}
+.bug button {
+  height: var(--small);
+  font-size: 14px;
+}
+</style>

@@ -1,0 +1,307 @@
+<script lang="ts">
+/** The panel "Why?": the reason for an event with its numbers, and the chain of its causes, newest first. */
+import Undo from '@lucide/svelte/icons/undo-2';
+import { onMount } from 'svelte';
+import { formatTime, ruleText } from '../../drawing/words';
+import type { CauseView, EventView, MarkerKind } from '../../engine/core';
+import { hasKind } from '../../engine/event-kinds';
+import { takeBackName } from '../../state/commands/command';
+import { getPage } from '../../state/context';
+import { ACTION_WAITS } from '../../state/session/actions.svelte';
+import { firstEventOf } from '../../state/session/focus.svelte';
+import EntryCell from '../../ui/EntryCell.svelte';
+import PanelBody from '../../ui/PanelBody.svelte';
+import { phone } from '../../ui/phone';
+import Words from '../../ui/Words.svelte';
+import PanelHeader from '../../views/PanelHeader.svelte';
+import ShowRule from '../../views/ShowRule.svelte';
+import Printed from '../../views/trace/Printed.svelte';
+
+const KEY_EVENTS = 3;
+/** The kinds of timeline markers that are not offered, because they are no events of the run or only follow from one. */
+const NOT_EXPLAINED: ReadonlySet<MarkerKind> = new Set(['request', 'violation', 'alert']);
+
+const { focus, session, panel } = getPage();
+const { shown } = session;
+onMount(() => focus.watch());
+/** Returns the most important event of a cause; a vote rather than the new term before it. */
+const first = ({ events }: CauseView): EventView | undefined =>
+  events.find((event) => event.weight === 'story') ??
+  events.find((event) => !hasKind(event, 'new-term')) ??
+  events[0];
+const answer = $derived(focus.answer);
+/** The cause that was clicked, while its moment is shown: then the panel explains it. */
+const chosen = $derived(
+  answer?.causes.find((cause) => cause.step === shown.step && first(cause)?.id === focus.event),
+);
+const event = $derived(chosen ? first(chosen) : answer?.event);
+const origin = $derived(chosen ? chosen.origin : answer?.origin);
+const commit = $derived(chosen ? undefined : answer?.commit);
+/** The scenario's action that this event stands for, if any. */
+const action = $derived.by(() => {
+  const { time, weight, kind, place } = event ?? {};
+  if (time === undefined || (weight !== 'story' && kind !== 'asks')) return undefined;
+  return shown.scenario?.actions.findLast((one) => {
+    const isNow = one.time <= time && one.time + ACTION_WAITS >= time;
+    return isNow && (place === 'world' || shown.actionFacts.get(one.id)?.place === place);
+  });
+});
+const question = $derived(answer ? (focus.question ?? answer.event.caption) : 'Why?');
+/** The caption, unless that is the title. */
+const detail = $derived(chosen || focus.question ? (event?.caption ?? '') : '');
+/** The last key events besides this one: the reader may mean one of them. */
+const others = $derived(
+  shown.markers
+    .filter(({ time, kind }) => time <= shown.time && !NOT_EXPLAINED.has(kind))
+    .slice(-KEY_EVENTS)
+    .flatMap(({ time, node, label }) => {
+      const found = shown.history.past.findLast(
+        (one) =>
+          one.time === time &&
+          one.weight === 'story' &&
+          (node === undefined || one.place === `n${node}`),
+      );
+      return found && found.id !== event?.id ? [{ id: found.id, label }] : [];
+    })
+    // List each event once, even if it has several markers.
+    .filter(({ id }, place, all) => all.findIndex((one) => one.id === id) === place),
+);
+
+/** Takes the action back and closes the panel, which then has nothing left to explain. */
+function takeBack(id: number): void {
+  panel.back();
+  void session.actions.removeAction(id);
+}
+</script>
+
+{#snippet rule()}
+  {#if event?.rule}
+    <span class="soft">{ruleText(event.rule)}</span>
+  {/if}
+{/snippet}
+
+<!-- The other key events stay in view, except on phones. -->
+{#snippet otherEvents()}
+  {#if others.length > 0}
+    <footer class="row" class:pinned={!phone.current} role="group" aria-label="Other key events">
+      <span class="soft small">Other key events</span>
+      {#each others as { id, label } (id)}
+        <button class="quiet small" onclick={() => focus.why(id)}>{label}</button>
+      {/each}
+    </footer>
+  {/if}
+{/snippet}
+
+<PanelHeader title={chosen?.short ?? question} />
+<PanelBody label="Why?">
+  {#if answer && event}
+    <div data-why={event.id} data-kind={event.kind}>
+      {#if event.step > shown.step}
+        <p class="soft">This happens later, at {formatTime(event.time)}.</p>
+      {/if}
+      {#if origin}
+        <p>{origin}</p>
+      {/if}
+      {#if commit}
+        {@const { index, term, voters } = commit}
+        <p>{detail} {@render rule()}</p>
+        {#if event.step < shown.step}
+          <p class="soft">At {formatTime(event.time)}:</p>
+        {/if}
+        <ul>
+          {#each voters as { id, stored } (id)}
+            <li class="voter">
+              <b>n{id}</b>
+              <EntryCell {index} {term} {stored} committed={stored} />
+              <span class="soft">{stored ? 'stored' : 'no answer yet'}</span>
+            </li>
+          {/each}
+        </ul>
+      {:else}
+        {#if detail !== ''}
+          <p class="detail"><Words text={detail} /></p>
+        {/if}
+        <p><Words text={event.reason ?? ''} /> {@render rule()}</p>
+      {/if}
+      <ShowRule {event} look="quiet" />
+      {#if shown.trace}
+        <div class="undo"><Printed step={event.step} /></div>
+      {/if}
+      {#if action}
+        {@const { id } = action}
+        <p class="undo">
+          <button class="quiet" onclick={() => takeBack(id)}>
+            <Undo /> {takeBackName(action)}
+          </button>
+        </p>
+      {/if}
+    </div>
+    {#if focus.faults.length > 0 && !chosen}
+      <h3>It started with</h3>
+      <ul class="faults" aria-label="Faults">
+        {#each focus.faults as { id, time, caption } (id)}
+          <li>
+            <button onclick={() => focus.select(id, time)}>
+              <span class="what origin"><Words text={caption} /></span>
+              <span class="soft small num">{formatTime(time)}</span>
+            </button>
+          </li>
+        {/each}
+      </ul>
+    {/if}
+    {#if answer.causes.length > 0}
+      <h3>
+        {#if chosen}
+          {@const { id, time } = answer.event}
+          <button class="link" onclick={() => focus.select(id, time)}>
+            {question}
+          </button>
+        {:else}
+          What led here
+        {/if}
+      </h3>
+    {/if}
+    <ol>
+      {#each focus.rows as { cause, times, since } (cause.step)}
+        <li>
+          <button
+            data-cause={cause.step}
+            aria-current={cause.step === shown.step ? 'step' : undefined}
+            onclick={() => focus.select(first(cause)?.id ?? firstEventOf(cause.step), cause.time)}
+          >
+            <span class="what" class:origin={cause.origin}>
+              {cause.short}
+              {#if times > 1}
+                <span class="soft small">{times} times since {formatTime(since)}</span>
+              {/if}
+              {#if cause.step === shown.step}
+                {#each cause.leadsTo as reason, place (place)}
+                  <span class="soft small" data-way={reason.kind}>{reason.sentence}</span>
+                {/each}
+              {/if}
+              {#if cause.origin && cause !== chosen}
+                <span class="soft small">{cause.origin}</span>
+              {/if}
+            </span>
+            <span class="soft small num">{formatTime(cause.time)}</span>
+          </button>
+        </li>
+      {/each}
+    </ol>
+    {#if focus.hasEarlier}
+      <p><button class="quiet" onclick={() => focus.showEarlier()}>Show earlier</button></p>
+    {:else if answer.more}
+      <p class="soft">Earlier causes are too far back to follow.</p>
+    {:else if answer.causes.length > 0}
+      <p class="soft">This is where it started.</p>
+    {/if}
+  {:else if focus.askedEvent === undefined}
+    <p class="soft">Press Play to start.</p>
+  {:else if focus.answered}
+    <p class="soft">This event belongs to another branch.</p>
+  {:else}
+    <p class="soft" role="status">Finding causes…</p>
+  {/if}
+  {#if phone.current}
+    {@render otherEvents()}
+  {/if}
+</PanelBody>
+{#if !phone.current}
+  {@render otherEvents()}
+{/if}
+
+<style>
+footer {
+  padding-top: 12px;
+  border-top: 1px solid var(--line);
+}
+.pinned {
+  padding: 12px 20px 16px;
+}
+footer span {
+  flex-basis: 100%;
+}
+.detail {
+  margin-bottom: 8px;
+  font-weight: 600;
+}
+.undo {
+  margin-top: 12px;
+}
+.voter b {
+  width: 22px;
+}
+.voter {
+  display: flex;
+  align-items: center;
+  gap: 12px;
+  height: 30px;
+}
+ul {
+  margin-top: 10px;
+}
+h3 {
+  margin-bottom: -8px;
+}
+h3 button {
+  text-align: left;
+  white-space: normal;
+}
+ol {
+  position: relative;
+  margin: 0 -8px;
+}
+ol::before {
+  content: "";
+  position: absolute;
+  top: 20px;
+  bottom: 24px;
+  left: 13px;
+  width: 1.5px;
+  background: var(--line);
+}
+.faults {
+  margin: 0 -8px;
+}
+ol button,
+.faults button {
+  display: flex;
+  align-items: baseline;
+  gap: 14px;
+  width: 100%;
+  height: auto;
+  min-height: var(--target);
+  padding: 7px 8px;
+  line-height: 1.4;
+  text-align: left;
+  white-space: normal;
+}
+ol button::before {
+  content: "";
+  z-index: 1;
+  flex: none;
+  width: 11px;
+  height: 11px;
+  border: 2px solid var(--soft);
+  border-radius: 50%;
+  background: var(--card);
+}
+ol:not(:has([aria-current])) li:first-child button::before,
+[aria-current]::before {
+  border-color: var(--ink) !important;
+  background: var(--ink) !important;
+}
+.what {
+  flex: 1;
+}
+.origin {
+  font-weight: 600;
+}
+.what .small {
+  display: block;
+  font-weight: 400;
+}
+.num {
+  white-space: nowrap;
+}
+</style>

@@ -1,0 +1,54 @@
+<script lang="ts">
+/** The question and the text of a story's current step, in the story's panel or in an embedded frame. */
+import { getPage } from '../../state/context';
+import Choices from '../../ui/Choices.svelte';
+import Prose from '../../ui/Prose.svelte';
+import TraceStep from './TraceStep.svelte';
+
+const { story, session } = getPage();
+const isChanged = $derived(story.view?.run === 'changed');
+</script>
+
+{#if story.neverComes}
+  <p class="warn" role="status">
+    {isChanged
+      ? 'After your change, this step never comes.'
+      : 'This step never comes. Check its event and its time in the file.'}
+  </p>
+{:else if story.current && session.shown.trace}
+  {#if story.isReached}
+    <TraceStep current={story.current} />
+  {/if}
+{:else if story.current}
+  {@const { ask, choices = [], right, text } = story.current.step}
+  {#if ask}
+    {@const answer = story.answers.get(ask)}
+    <p><strong>{ask}</strong></p>
+    {#if story.asks}
+      <Choices {choices} onchoose={(chosen) => story.answer(ask, choices[chosen] ?? '')} />
+    {:else if story.isReached}
+      <p class={answer === undefined ? '' : answer === right ? 'good' : 'warn'} data-answer>
+        {answer === undefined ? '' : `You said: ${answer}.`}
+        {answer === right ? 'That is right.' : `The answer is: ${right}.`}
+      </p>
+    {/if}
+  {/if}
+  {#if story.isReached && story.generated}
+    <!-- A generated text quotes commands, which must not be read as markup. -->
+    <p style:overflow-wrap="anywhere">{text}</p>
+  {:else if story.isReached}
+    <Prose {text} />
+  {/if}
+  {#if isChanged}
+    <p class="warn">You have changed the run, so it may differ from this text.</p>
+  {/if}
+{/if}
+
+<style>
+strong {
+  font-weight: 600;
+}
+.good {
+  color: var(--good);
+}
+</style>

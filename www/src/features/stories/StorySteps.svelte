@@ -1,0 +1,144 @@
+<script lang="ts">
+/** The panel with the steps of a story, of an incident or of what follows an action, and the buttons that lead on. */
+import { untrack } from 'svelte';
+import { getPage } from '../../state/context';
+import { TURNS } from '../../state/lessons/catalogue';
+import { copy } from '../../state/share/files';
+import { STORY_ORDER, storyAfter } from '../../state/stories/catalogue';
+import { flat, phone } from '../../ui/phone';
+import ShowRule from '../../views/ShowRule.svelte';
+import Steps from '../../views/Steps.svelte';
+import StepText from './StepText.svelte';
+
+const page = getPage();
+const { story, sequel, session, scenarios, lessons, panel, views } = page;
+/** Which run is shown: the story as written (`told`), its "What if", or one that the visitor has `changed`. */
+const run = $derived(story.view?.run);
+const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : undefined);
+/** The id of the story, if it comes with the page. It is found by its name, so that a link counts, too. */
+const own = $derived.by(() => {
+  if (story.generated || session.shown.trace) return undefined;
+  const found = scenarios.builtIn.find(({ name }) => name === session.shown.scenario?.name);
+  return STORY_ORDER.find((id) => id === found?.id);
+});
+const next = $derived(scenarios.builtIn.find(({ id }) => id === storyAfter(own)));
+/** The short lesson "Your turn" that is offered at the story's end. */
+const turn = $derived(story.isOver && !whatIf ? TURNS.find(({ id }) => id === own) : undefined);
+/** Small screens have one row for all buttons. */
+const isCrowded = $derived((phone.current || flat.current) && (run === 'changed' || turn));
+
+$effect(() => {
+  if (own && story.isOver && run === 'told') untrack(() => lessons.complete(own));
+});
+
+const hasEnded = $derived(sequel.isOpen && story.isOver);
+const repeat = $derived(session.shown.trace?.failure?.repeat);
+
+/** Copies a command, and shows it in the notice because it comes from an untrusted file. */
+async function copyCommand(command: string): Promise<void> {
+  session.feedback.notice = `${(await copy(command)) ? 'Copied' : 'Run'}: ${command}`;
+}
+
+function done(): void {
+  if (story.generated?.of === 'incident') views.show('summary');
+  panel.close();
+}
+</script>
+
+<Steps
+  title={story.generated?.title ??
+    session.shown.trace?.failure?.title ??
+    session.shown.scenario?.name ??
+    ''}
+  label={sequel.isOpen ? 'Steps after the action' : 'Steps of the story'}
+  list={story}
+  repeatsTitle={story.isTold}
+>
+  {#snippet step(place: number)}
+    {#if place === story.at}
+      <StepText />
+      {#if story.isReached && !story.asks}
+        <ShowRule event={story.current?.event ?? undefined} look="link" />
+      {/if}
+      {#if hasEnded && sequel.canContinue}
+        <button class="link" onclick={() => sequel.lookFurther()}>Look further ahead</button>
+      {/if}
+      {#if hasEnded && sequel.resting}
+        {@const id = sequel.resting}
+        <p class="soft">
+          c{id} rests, so you see only your own writes.
+          <button class="link" onclick={() => sequel.wake(id)}>Let c{id} write again</button>
+        </p>
+      {/if}
+      {#if hasEnded && sequel.needsRescue}
+        <p>
+          If their data is gone for good,
+          <a href="docs/operate/backup.html#rescue" target="_blank" rel="noopener">a rescue</a>
+          can make a new cluster from one remaining disk.
+        </p>
+      {/if}
+    {/if}
+  {/snippet}
+  {#snippet offer()}
+    {#if story.written?.run === 'changed'}
+      <button
+        class="wide {story.neverComes ? 'solid' : 'link'}"
+        onclick={() => story.returnToStory()}
+      >
+        Back to the story
+      </button>
+    {:else if turn}
+      <button class="wide solid" onclick={() => lessons.begin(turn.id)}>
+        {isCrowded ? 'Your turn' : turn.name}
+      </button>
+    {/if}
+  {/snippet}
+  {#snippet forward()}
+    {#if sequel.isOpen}
+      <span class="row">
+        <!-- "Send a write" doesn't take the place of Next, so that one click too many doesn't change the run. -->
+        {#if hasEnded && sequel.isIdle && !session.shown.exercise}
+          <button class={sequel.needsRescue ? 'quiet' : 'solid'} onclick={() => sequel.sendWrite()}>
+            Send a write
+          </button>
+        {/if}
+        <button class="quiet" onclick={() => sequel.playOn()}>Play on</button>
+        {#if !hasEnded}
+          <button class="solid" onclick={() => story.forward()}>Next</button>
+        {/if}
+      </span>
+    {:else if !story.isOver || whatIf}
+      {#if !story.neverComes}
+        <button class={story.asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>
+          {story.asks ? 'Skip' : 'Next'}
+        </button>
+      {/if}
+    {:else if repeat}
+      <button class="quiet" onclick={() => copyCommand(repeat)}>Copy command to repeat</button>
+    {:else if own === undefined}
+      <button class="quiet" onclick={done}>Done</button>
+    {:else if next === undefined}
+      <button class="solid" onclick={() => panel.open('home')}>All topics</button>
+    {:else}
+      <button
+        class="next {turn ? 'quiet' : 'solid'}"
+        class:wide={!isCrowded}
+        onclick={() => page.openScenario(next.id)}
+      >
+        {isCrowded ? 'Next story' : `Next story: ${next.name}`}
+      </button>
+    {/if}
+  {/snippet}
+</Steps>
+
+<style>
+.row {
+  flex: none;
+}
+/* It shares its line with Back. */
+button.next.wide {
+  flex: 1 1 0;
+  padding-block: 6px;
+  line-height: 1.2;
+}
+</style>

@@ -1,0 +1,159 @@
+<script lang="ts">
+import { timeOfDay } from '../../drawing/time-of-day';
+import { formatCount, formatTime } from '../../drawing/words';
+/** The view Summary: a chart of the slowest replies, and the run's incidents, such as crashes, with their effects. */
+import { getPage } from '../../state/context';
+import Progress from '../../views/Progress.svelte';
+import Phrases from './Phrases.svelte';
+import SlowestReplies from './SlowestReplies.svelte';
+
+const { session, incidents, compare } = getPage();
+incidents.follow(incidents.readSummary);
+const summary = $derived(incidents.summary);
+
+async function listAt(time: number): Promise<void> {
+  await session.playback.goTo(time);
+  incidents.list({});
+}
+</script>
+
+{#if summary === undefined || incidents.isLoading}
+  <Progress />
+{:else}
+  <section aria-label="Incidents">
+    <header>
+      <h2 class="title" data-picture>{summary.title}</h2>
+      <p class="soft">
+        {summary.about}
+        {#if summary.end < session.shown.endTime && !session.shown.recording?.isLive}
+          <button class="link" onclick={() => session.playback.goTo(session.shown.endTime)}>
+            Include the rest of the run
+          </button>
+        {/if}
+      </p>
+    </header>
+    <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+    <div class="body" role="group" aria-label="Chart and list" tabindex="0">
+      <SlowestReplies {summary} ontime={listAt} />
+      <ol>
+        {#each summary.incidents as incident, at (at)}
+          <li>
+            <div class="text">
+              <h3>
+                <span class="number">{at + 1}</span>
+                {incident.title}{incident.times > 1 ? ` ${incident.times} times, worst` : ','}
+                at&nbsp;<span class="time"
+                  >{timeOfDay(incident.time, 0) ?? formatTime(incident.time)}</span
+                >
+              </h3>
+              {#each incident.lines as line, row (row)}
+                <Phrases
+                  phrases={line}
+                  onlist={(how, text) => incidents.listAffected(at, how, text)}
+                />
+              {/each}
+            </div>
+            <div class="row">
+              <button
+                class={at === 0 ? 'solid' : 'quiet'}
+                onclick={() => incidents.showSteps(incident)}
+              >
+                Show the steps
+              </button>
+              {#if session.shown.recording}
+                <button class="quiet" onclick={() => compare.openIncident(at)}>What if…</button>
+              {/if}
+            </div>
+          </li>
+        {:else}
+          <li class="soft">
+            No server stopped, stood still or was cut off, no disk stayed slow, and no command
+            failed or waited long.
+          </li>
+        {/each}
+      </ol>
+      {#if summary.more > 0}
+        <p class="soft">
+          {formatCount(summary.more, 'smaller incident is', 'smaller incidents are')} left out.
+        </p>
+      {/if}
+      {#each summary.lacks as text (text)}
+        <p class="soft small">{text}</p>
+      {/each}
+    </div>
+  </section>
+{/if}
+
+<style>
+section {
+  --side: 44px;
+  display: flex;
+  flex-direction: column;
+  min-height: 0;
+}
+header {
+  display: grid;
+  gap: 4px;
+  padding: 30px var(--side) 12px;
+}
+h2 {
+  margin-right: calc(var(--switch, 0px) - var(--side));
+}
+.body {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 16px;
+  padding: 8px var(--side) 24px;
+  overflow: auto;
+  outline-offset: -2px;
+}
+ol {
+  display: grid;
+  gap: 14px;
+}
+li {
+  display: flex;
+  flex-wrap: wrap;
+  gap: 12px 24px;
+  align-items: center;
+  padding: 14px 20px 16px;
+  border: 1px solid var(--line);
+  border-radius: 12px;
+  background: var(--card);
+}
+.text {
+  flex: 1 1 320px;
+  min-width: 0;
+  overflow-wrap: anywhere;
+}
+h3 {
+  margin-bottom: 5px;
+  font-size: 17px;
+  line-height: 1.35;
+}
+.number {
+  margin-right: 5px;
+}
+.time {
+  white-space: nowrap;
+}
+@media (max-width: 699px), (max-height: 499px) {
+  section {
+    --side: 14px;
+  }
+  header {
+    padding: 16px var(--side) 4px;
+  }
+  h2.title {
+    font-size: 19px;
+  }
+  li {
+    padding: 12px 14px;
+  }
+}
+@media (max-width: 699px) {
+  h2 {
+    margin: 0;
+  }
+}
+</style>

@@ -1,0 +1,50 @@
+/** What a command and a result of Find anything consist of. `app` has the table of all commands. */
+
+import type { ActionView } from '../../engine/core';
+import type { Icon } from '../../ui/icon';
+import type { Page } from '../context';
+
+export interface Command {
+  id: string;
+  name: string;
+  icon: Icon;
+  tip?: string | undefined;
+  /** The shortcut, as `keyOf` writes it: `Shift G`. */
+  key?: string;
+  /** More words for Find anything. */
+  keywords?: string;
+  /** Its name in menus and in Find anything, if that depends on the run. */
+  nameNow?: (page: Page) => string | undefined;
+  run: (page: Page) => unknown;
+  isDisabled?: (page: Page) => boolean;
+}
+
+export interface CommandTable {
+  readonly all: readonly Command[];
+  get(id: string): Command;
+  /** Tells whether a command can work in this run. Menus and Find anything leave out the others. */
+  isOffered(id: string): boolean;
+  /** Tells whether a command's shortcut is active. In a recording all are, so that they can say what to do instead. */
+  hasKey(id: string): boolean;
+}
+
+export interface Searchable {
+  name: string;
+  /** The searches for which this result comes first. */
+  terms?: readonly string[];
+  /** More words that find it. */
+  keywords?: string;
+}
+
+export interface SearchResult extends Searchable {
+  icon: Icon;
+  key?: string | undefined;
+  /** A description beside the name, in a softer color. */
+  about?: string;
+  run: () => unknown;
+}
+
+export const CLUSTER_SIZES = [3, 5, 7] as const;
+
+/** Names the command that undoes an action, such as `Take back: n1 crashed`. */
+export const takeBackName = ({ label }: ActionView): string => `Take back: ${label}`;

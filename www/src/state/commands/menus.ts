@@ -1,0 +1,411 @@
+/** Builds the entries of each menu, mostly from the table in `commands.ts`. `Menu.svelte` draws them. */
+import Ellipsis from '@lucide/svelte/icons/ellipsis';
+import Plus from '@lucide/svelte/icons/plus';
+import type { Point } from '../../drawing/geometry';
+import { KIND_GROUPS } from '../../drawing/kinds';
+import { directionsOf, isBetweenSites, isCut, linkName } from '../../drawing/links';
+import type {
+  Action,
+  ClientView,
+  LinkEnds,
+  MessageView,
+  NodeView,
+  RecordingView,
+} from '../../engine/core';
+import type { Icon } from '../../ui/icon';
+import { flat, phone } from '../../ui/phone';
+import type { Page } from '../context';
+import { memberItems, setCut } from './cluster';
+import { CLUSTER_SIZES } from './command';
+import {
+  faultChoices,
+  faultName,
+  MESSAGE_FAULTS,
+  messageAction,
+  needsRunning,
+  SERVER_FAULTS,
+  type ServerFault,
+} from './faults';
+
+export interface Item {
+  name: string;
+  icon?: Icon;
+  key?: string | undefined;
+  tip?: string | undefined;
+  run?: () => unknown;
+  disabled?: boolean;
+  checked?: boolean;
+  /** A text in front of the item, which then looks like a button. */
+  before?: string;
+  /** Whether the item stands below both columns, in a menu that has them. */
+  wide?: boolean;
+  /** A submenu. */
+  entries?: readonly Item[];
+  /** A longer menu, which takes the place of this one. */
+  expandsTo?: readonly MenuEntry[];
+}
+export type MenuEntry = Item | { heading: string } | { text: string } | 'line' | 'column';
+
+/** A menu that is open at a button, or where the pointer was. */
+export interface OpenMenu {
+  label: string;
+  at: HTMLElement | Point;
+  entries: readonly MenuEntry[];
+}
+
+function item(page: Page, id: string): Item {
+  const { nameNow, icon, key, tip, run, isDisabled } = page.commands.get(id);
+  const name = nameNow?.(page) ?? page.commands.get(id).name;
+  return { name, icon, key, tip, run: () => run(page), disabled: isDisabled?.(page) ?? false };
+}
+const items = (page: Page, ...ids: readonly string[]): Item[] =>
+  ids.filter((id) => page.commands.isOffered(id)).map((id) => item(page, id));
+
+const aboutRecording = ({ began, release }: RecordingView): string =>
+  `Real servers of release ${release} did this on ${new Date(began / 1000).toLocaleDateString('en', { dateStyle: 'long' })}. The page runs the same code on their inputs, and compares what it does.`;
+
+/** Returns the items that a recording offers in place of faults. */
+const simulationItems = (page: Page): Item[] => items(page, 'what-if', 'simulate');
+
+/** Returns the menu of what can be done to the real servers of a live recording. */
+export const liveMenu = (page: Page): MenuEntry[] => [
+  { heading: 'Real servers' },
+  ...items(page, 'crash', 'pause'),
+  'line',
+  ...simulationItems(page),
+];
+
+export const runMenu = (page: Page): MenuEntry[] => [
+  ...(page.session.shown.recording
+    ? [{ text: aboutRecording(page.session.shown.recording) }]
+    : [
+        { text: page.session.shown.scenario?.about ?? '' },
+        ...items(page, 'reseed').map((one) => ({
+          ...one,
+          before: `Seed ${page.session.shown.scenario?.seed ?? ''}`,
+        })),
+      ]),
+  'line',
+  ...items(page, 'settings', 'compare-settings', 'branches', 'edit', 'open', 'save'),
+  'line',
+  ...(page.session.shown.isReplay ? [] : [...items(page, 'add-server', 'sites'), 'line' as const]),
+  ...(page.session.former ? items(page, 'reopen') : []),
+  item(page, 'home'),
+];
+
+export const newClusterMenu = (page: Page): Item[] =>
+  CLUSTER_SIZES.map((size) => ({ ...item(page, `cluster-${size}`), name: `${size} servers` }));
+
+export function moreMenu(page: Page): MenuEntry[] {
+  /** On phones, some things have no button of their own. */
+  const small = phone.current || flat.current;
+  return [
+    ...(small
+      ? [
+          ...items(page, 'find', 'share', 'logs'),
+          { heading: 'View' },
+          // As in a narrow window, a simulation has its summary in Find anything.
+          ...viewMenu(
+            page,
+            page.session.shown.recording !== undefined || page.views.shown === 'summary',
+          ),
+          'line' as const,
+        ]
+      : []),
+    ...items(page, 'home', 'failure', 'bugs'),
+    { name: 'New cluster', icon: Plus, entries: newClusterMenu(page) },
+    'line',
+    ...(small ? [] : items(page, 'present')),
+    { ...item(page, 'theme'), name: `Theme: ${page.theme.theme}` },
+    ...items(page, 'help', 'manual', 'source-code'),
+    ...(small && page.views.shown === 'sequence'
+      ? [{ heading: 'Sequence' }, ...sequenceItems(page)]
+      : []),
+  ];
+}
+
+/** The names of each fault's actions in a scenario file, where they differ from the fault's id. */
+const VERBS: Readonly<Record<string, readonly Action['do'][]>> = {
+  crash: ['crash', 'restart'],
+  pause: ['pause', 'resume'],
+  slow: ['slow_server'],
+  throttle: ['throttle', 'stop_throttling'],
+  hang: ['hang_disk', 'hang_disk_part', 'resume_disk'],
+  limit: ['limit_messages'],
+  link: ['set_link', 'set_connection'],
+  clock: ['drift_clock', 'jump_clock'],
+  disk: ['corrupt', 'fail_syncs', 'resize_disk', 'slow_disk'],
+  align: ['align_timers'],
+  spread: ['spread_timers'],
+  hold: ['hold_timers', 'release_timers'],
+  cut: ['cut', 'mend'],
+  foreign: ['add_foreign_snapshot'],
+};
+const SHORT_NAMES: Readonly<Record<string, string>> = {
+  align: 'Align timers',
+  spread: 'Spread timers',
+};
+
+/** Returns the menu of faults: the six most useful ones, or in an exercise those that it allows. */
+export function breakMenu(page: Page): MenuEntry[] {
+  const { exercise, cuts } = page.session.shown;
+  if (exercise) return allFaults(page);
+  return [
+    ...items(page, 'crash', 'pause', 'isolate', 'partition'),
+    { ...item(page, 'drop'), name: 'Drop a message' },
+    item(page, 'foreign'),
+    'line',
+    ...(cuts.length > 0 ? items(page, 'heal') : []),
+    { name: 'All faults', icon: Ellipsis, expandsTo: allFaults(page) },
+  ];
+}
+
+/** Lists the faults by group, and in an exercise only those that it allows. */
+function allFaults(page: Page): MenuEntry[] {
+  const task = page.session.shown.exercise?.file.exercise;
+  const isAllowed = (id: string): boolean =>
+    task === undefined || (VERBS[id] ?? [id]).some((verb) => task.allow?.includes(verb));
+  const group = (heading: string, ...ids: string[]): MenuEntry[] => {
+    const allowed = ids
+      .filter(isAllowed)
+      .map((id) => ({ ...item(page, id), name: SHORT_NAMES[id] ?? item(page, id).name }));
+    return allowed.length > 0 ? [{ heading }, ...allowed] : [];
+  };
+
+  const left = [
+    ...group(
+      'Servers',
+      'crash',
+      'kill',
+      'pause',
+      'slow',
+      'throttle',
+      'isolate',
+      'clock',
+      'disk',
+      'hang',
+    ),
+    ...group('Elections', 'time_out', 'hold', 'align', 'spread'),
+  ];
+  const right = [
+    ...group('Network', 'partition', 'cut', 'link', 'limit', 'heal'),
+    ...group('Messages', 'drop', 'delay', 'duplicate', 'deliver'),
+    ...(isAllowed('foreign') ? [{ ...item(page, 'foreign'), wide: true }] : []),
+  ];
+  if (left.length + right.length === 0) return [{ text: 'This exercise allows no faults.' }];
+  return left.length > 0 && right.length > 0 ? [...left, 'column', ...right] : [...left, ...right];
+}
+
+export const goMenu = (page: Page, forward: boolean): MenuEntry[] =>
+  forward
+    ? items(
+        page,
+        'forward',
+        'next-key',
+        'next-message',
+        'next-election',
+        'next-commit',
+        'next-fault',
+        'next-check',
+        'next-on-server',
+        'idle',
+        'end',
+      )
+    : items(
+        page,
+        'back',
+        'previous-key',
+        'previous-message',
+        'previous-election',
+        'previous-commit',
+        'previous-fault',
+        'previous-check',
+        'previous-on-server',
+        'start',
+      );
+
+export const viewMenu = (page: Page, offersSummary = true): MenuEntry[] =>
+  page.views.offered
+    .filter(({ id }) => offersSummary || id !== 'summary')
+    .map(({ id, name }) => ({
+      name,
+      checked: page.views.shown === id,
+      run: () => page.views.show(id),
+    }));
+
+export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
+  const { session, tool } = page;
+  const context = session.shown.placeOf(node);
+  const act = (action: Action) => () => session.actions.act(action);
+  const up = node.status === 'up';
+  const fault = (one: ServerFault): Item => {
+    const choices = faultChoices(one, context);
+    return {
+      name: faultName(one, context),
+      icon: one.icon,
+      key: one.key,
+      tip: up ? one.tip : undefined,
+      disabled: !up && needsRunning(one),
+      ...(choices
+        ? {
+            entries: choices.map(({ id, name }) => ({
+              name,
+              run: () => tool.useOnServer(one, node, id),
+            })),
+          }
+        : { run: () => tool.useOnServer(one, node, '') }),
+    };
+  };
+
+  const faults = SERVER_FAULTS.filter(
+    ({ id }) => page.commands.isOffered(id) && (up || id !== 'kill'),
+  );
+  const first = [{ heading: session.shown.nameOf(node.id) }, ...faults.map(fault)];
+  if (session.shown.trace)
+    return [...first, { name: 'Show its state', run: () => session.select({ node: node.id }) }];
+  if (session.shown.isReplay) return [...first, ...simulationItems(page)];
+  return [
+    ...first,
+    'line',
+    {
+      name: 'Make leader',
+      disabled: !up || node.role === 'leader' || node.standing !== 'voter',
+      run: act({ do: 'transfer_leadership', to: node.id }),
+    },
+    {
+      name: 'Shut down',
+      disabled: !up || node.shuttingDown,
+      run: act({ do: 'shut_down', node: node.id }),
+    },
+    ...memberItems(page, node),
+  ];
+}
+
+export function messageMenu(page: Page, message: MessageView): MenuEntry[] {
+  const { session } = page;
+  if (session.shown.trace)
+    return [{ name: 'Show its body', run: () => page.openMessage(message.id) }];
+  if (session.shown.isReplay) return simulationItems(page);
+  return MESSAGE_FAULTS.map((fault) => ({
+    name: fault.name,
+    icon: fault.icon,
+    key: fault.key,
+    ...(fault.choices
+      ? {
+          entries: fault.choices.map(({ id, name }) => ({
+            name,
+            run: () => session.actions.act(messageAction(fault, id, message)),
+          })),
+        }
+      : { run: () => session.actions.act(messageAction(fault, '', message)) }),
+  }));
+}
+
+export function linkMenu(page: Page, link: LinkEnds): MenuEntry[] {
+  const { session } = page;
+  const { cuts, stage, isReplay } = session.shown;
+  if (isReplay) return simulationItems(page);
+  const directions = directionsOf(link, stage?.network);
+  const cut = directions.filter((one) => isCut(cuts, one)).length;
+  return [
+    { heading: linkName(link) },
+    {
+      name: 'Cut both ways',
+      disabled: cut === directions.length,
+      run: () => setCut(session, link, true),
+    },
+    { name: 'Heal both ways', disabled: cut === 0, run: () => setCut(session, link, false) },
+    'line',
+    ...(isBetweenSites(link) ? [] : directions).map((one) => ({
+      name: `${isCut(cuts, one) ? 'Heal' : 'Cut'} n${one.from} to n${one.to}`,
+      run: () => session.actions.act({ do: isCut(cuts, one) ? 'mend' : 'cut', ...one }),
+    })),
+    { name: 'Delay, bandwidth and loss', run: () => session.select({ link }) },
+  ];
+}
+
+export function clientMenu(
+  { session, panel, keys, incidents }: Page,
+  { id }: ClientView,
+): MenuEntry[] {
+  if (session.shown.isReplay) return [{ name: 'Show the commands', run: () => incidents.list({}) }];
+  const key = session.shown.stage?.clients[id - 1]?.key;
+  const open = (tab: typeof panel.clientTab) => () => {
+    panel.clientTab = tab;
+    session.select({ client: id });
+  };
+  return [
+    { name: 'Send a request', run: open('request') },
+    { name: 'Type a command', run: open('command') },
+    { name: 'Start a workload', run: open('workload') },
+    ...(key ? [{ name: 'Follow its key', run: () => keys.follow(key) }] : []),
+  ];
+}
+
+/** Returns the items that choose what the sequence shows. */
+function sequenceItems({ diagram, session }: Page): Item[] {
+  const { trace } = session.shown;
+  const groups = KIND_GROUPS.filter(({ name }) => !trace || !['Clients', 'Model'].includes(name));
+  const { hiddenGroups, hiddenLanes, view, traces, table } = diagram;
+  return [
+    {
+      name: 'Messages',
+      entries: groups.map(({ name }) => ({
+        name,
+        checked: !hiddenGroups.has(name),
+        run: () => diagram.showGroup(name, hiddenGroups.has(name)),
+      })),
+    },
+    {
+      name: 'Rows',
+      entries: (view?.lanes ?? []).map((name, lane) => ({
+        name,
+        checked: !hiddenLanes.has(lane),
+        run: () => diagram.hideLane(name, !hiddenLanes.has(lane)),
+      })),
+    },
+    {
+      name: trace ? 'Idle steps' : 'Disk writes and applied entries',
+      checked: traces,
+      run: () => {
+        diagram.traces = !traces;
+      },
+    },
+    {
+      name: 'As a table',
+      checked: table,
+      run: () => {
+        diagram.table = !table;
+      },
+    },
+  ];
+}
+
+export const sequenceMenu = (page: Page): MenuEntry[] => {
+  const { diagram } = page;
+  return [
+    ...sequenceItems(page),
+    'line',
+    { name: 'Zoom in', key: '+', run: () => diagram.zoomStep(1 / 2) },
+    { name: 'Zoom out', key: '−', run: () => diagram.zoomStep(2) },
+    { name: 'Show all', key: '0', run: () => diagram.show(diagram.whole) },
+    { name: 'Back', key: '⌫', disabled: !diagram.canGoBack, run: () => diagram.back() },
+  ];
+};
+
+export const stageMenu = (page: Page): MenuEntry[] =>
+  page.session.shown.trace
+    ? items(page, 'events', 'messages')
+    : [
+        ...(page.session.shown.isReplay
+          ? simulationItems(page)
+          : [
+              ...items(page, 'partition', 'heal'),
+              'line' as const,
+              ...items(page, 'hold', 'align', 'spread'),
+              'line' as const,
+              ...items(page, 'add-server', 'sites'),
+            ]),
+        'line',
+        item(page, 'messages'),
+      ];

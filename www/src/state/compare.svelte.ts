@@ -1,0 +1,306 @@
+/**
+ * The state of the view Compare: its subject (a scenario or a recording's incident), the settings of the variants A
+ * and B, the runs that workers have made of them, and the core's report.
+ */
+import { untrack } from 'svelte';
+import type {
+  CompareReport,
+  CompareSetup,
+  CompareSubject,
+  LinkEnds,
+  RunDot,
+  RunOutcome,
+  SettingChange,
+} from '../engine/core';
+import { errorText } from '../engine/error-text';
+import type { Report } from '../engine/search/protocol';
+import { Workers, workerCount } from '../engine/search/workers';
+import type { Page } from './context';
+import { withoutProxies } from './session/command-queue.svelte';
+import { REPLACED } from './session/replaced';
+import { removeChangesFromAddress } from './share/link';
+
+/** The prefix of a setting's path that changes A, and B too unless that has a value of its own. */
+export const BOTH = 'both.';
+/** The path whose value is the scenario file of B. */
+export const TEXT = 'scenario';
+/** Matches the names of the branches that a click on a dot has opened. */
+const NAME_OF_RUN = /^[AB], seed \d+/;
+/** How many of the newest branches are offered for comparison. */
+const MAX_BRANCHES = 4;
+
+const isOfA = ({ path }: SettingChange): boolean => path.startsWith(BOTH);
+
+export class Compare {
+  subject: CompareSubject | undefined = $state.raw();
+  /** The index of the compared incident in a recording's summary. */
+  incident = $state(0);
+  /** The branch that is the subject. */
+  branch: number | undefined = $state();
+  /** The rows of the form. */
+  paths: string[] = $state([]);
+  /** The row that the form was opened for. */
+  focused: string | undefined = $state();
+  /** What was typed into the form, by the paths of its changes. */
+  drafts: Record<string, string | undefined> = $state({});
+  isEditing = $state(true);
+  /** Why the core refuses the subject or the settings. */
+  refusal = $state('');
+  setup: CompareSetup | undefined = $state.raw();
+  report: CompareReport | undefined = $state.raw();
+  isRunning = $state(false);
+  #outcomes: RunOutcome[] = $state.raw([]);
+  #changes: SettingChange[] = [];
+  /** The scenario files of the subject, and of its run that was opened last. With any other, the subject is outdated. */
+  #files: string[] = [];
+  /** Counts the requests for a subject, so that the answer to an outdated one is ignored. */
+  #asked = 0;
+  readonly #workers = new Workers((report) => this.#onReport(report));
+  /** The worker that repeats the run of a clicked dot, so that it can be opened. */
+  #opener: Workers | undefined;
+
+  /** The number of runs to make. B has no runs until it differs. */
+  readonly runs: number = $derived((this.setup?.seeds ?? 0) * (this.setup?.hasChange ? 2 : 1));
+  readonly done: number = $derived(this.#outcomes.length);
+  readonly branches = $derived.by(() =>
+    this.page.session.branches.list
+      .filter(({ id, name }) => id !== this.branch && !NAME_OF_RUN.test(name))
+      .slice(-MAX_BRANCHES),
+  );
+
+  constructor(private readonly page: Page) {
+    const { session, scenarios, views } = page;
+    $effect(() => {
+      void session.shown.opened;
+      untrack(() => {
+        this.#forget();
+        this.incident = 0;
+        // Clear the changes, because they may name servers and faults that the new scenario lacks.
+        this.#fillForm([], []);
+        this.#changes = [];
+        if (session.shown.opened > 1 && views.shown === 'compare') views.show('cluster');
+      });
+    });
+    $effect(() => {
+      const changes = scenarios.linkedChanges;
+      if (changes.length > 0) untrack(() => this.openWith(changes));
+    });
+    $effect(() => {
+      views.offersCompare = this.subject !== undefined;
+    });
+    $effect(() => {
+      const isShown = views.shown === 'compare' && session.shown.scenario !== undefined;
+      // A recording always counts as current, or each update of a live one would restart the comparison.
+      const isCurrent = this.#files.includes(session.toml()) || session.shown.recording;
+      if (isShown && (this.#files.length === 0 || !isCurrent)) untrack(() => void this.#read());
+    });
+    // Once the reader leaves the view, a reload continues their run instead of the link's comparison.
+    $effect(() => (views.shown === 'compare' ? removeChangesFromAddress : undefined));
+    scenarios.comparison = () => {
+      const toml = views.shown === 'compare' ? this.subject?.toml : undefined;
+      return toml == null ? undefined : { toml, changes: this.#changes };
+    };
+  }
+
+  /** Shows the comparison of the current run. The reader's changes stay until another scenario is opened. */
+  open(): void {
+    this.page.panel.close();
+    this.page.views.show('compare');
+  }
+
+  openIncident(at: number): void {
+    this.incident = at;
+    this.#openAnew([]);
+  }
+
+  openLink({ from, to }: LinkEnds): void {
+    const ends = [from, to].toSorted((a, b) => (a < b ? -1 : 1));
+    const route =
+      typeof from === 'number' ? `link.n${ends.join('-n')}` : `connection.${ends.join('-')}`;
+    const paths = ['delay', 'bandwidth', 'loss'].map((quality) => `${route}.${quality}`);
+    this.#openAnew([], paths);
+  }
+
+  /** Compares the current run with these changes. */
+  openWith(changes: readonly SettingChange[]): void {
+    this.#openAnew(changes);
+  }
+
+  /** Compares two branches, by default with the current one. The faults have their meaning on the older one, so that becomes A. */
+  async openBranch(id: number, other = this.#shownBranch() ?? id): Promise<void> {
+    const { branches, queue, feedback } = this.page.session;
+    const older = Math.min(id, other);
+    if (older !== this.#shownBranch()) await branches.show(older);
+    const changes = await queue.ask('changesToBranch', Math.max(id, other));
+    if (changes === REPLACED) return;
+    feedback.clear();
+    this.#openAnew(changes);
+  }
+
+  #shownBranch(): number | undefined {
+    return this.page.session.branches.list.find(({ shown }) => shown)?.id;
+  }
+
+  #openAnew(changes: readonly SettingChange[], paths: string[] = []): void {
+    this.#fillForm(changes, paths);
+    this.#changes = withoutProxies([...changes]);
+    this.focused = paths[0];
+    this.open();
+    void this.#read();
+  }
+
+  #fillForm(changes: readonly SettingChange[], paths: readonly string[]): void {
+    const changed = changes.map((it) => it.path.slice(isOfA(it) ? BOTH.length : 0));
+    this.paths = [...new Set([...paths, ...changed])];
+    this.drafts = Object.fromEntries(changes.map(({ path, value }) => [path, value]));
+  }
+
+  remove(path: string): void {
+    this.paths = this.paths.filter((other) => other !== path);
+    this.drafts[path] = undefined;
+    this.drafts[BOTH + path] = undefined;
+  }
+
+  #forget(): void {
+    this.stop();
+    this.#opener?.stop();
+    this.#asked += 1;
+    [this.subject, this.setup, this.report] = [undefined, undefined, undefined];
+    [this.#outcomes, this.#files, this.refusal] = [[], [], ''];
+  }
+
+  async #read(): Promise<void> {
+    const { session, incidents } = this.page;
+    this.#forget();
+    const asked = this.#asked;
+    this.#files = [session.toml()];
+    try {
+      // Pause, because Compare hides the run, and the indexes of a recording's incidents must not change.
+      if (session.playback.playing) session.playback.togglePlay();
+      if (session.shown.recording) await incidents.readSummary();
+      await session.branches.refresh();
+      const subject = await session.queue.ask('compareSubject', this.incident);
+      if (asked !== this.#asked) return;
+      if (subject === REPLACED) return this.#read();
+      const isKnown = (path: string): boolean => subject.fields.some((it) => it.path === path);
+      if (!this.paths.some(isKnown)) this.paths = [...subject.offered, ...this.paths];
+      if (subject.toml == null) this.focused = this.paths[0];
+      this.branch = this.#shownBranch();
+      this.subject = subject;
+      this.isEditing = this.#changes.length === 0;
+      this.#start();
+    } catch (error) {
+      this.refusal = errorText(error);
+    }
+  }
+
+  /** Starts a comparison with the values in the form. */
+  submit(): void {
+    const { fields = [], toml } = this.subject ?? {};
+    const changes = fields.flatMap(({ path, value }) => {
+      const a = this.drafts[BOTH + path]?.trim() ?? value;
+      const b = this.drafts[path]?.trim() ?? a;
+      return [
+        ...(a === value ? [] : [{ path: BOTH + path, value: a }]),
+        ...(b === a ? [] : [{ path, value: b }]),
+      ];
+    });
+    const text = this.drafts[TEXT];
+    if (text !== undefined && text !== toml) changes.push({ path: TEXT, value: text });
+    this.#compare(changes);
+    if (this.isEditing) this.refusal = 'Change a value of B, so that it differs from A.';
+  }
+
+  /** Runs a ready-made comparison, and puts its changes into the form so that the reader can go on from them. */
+  ask(changes: SettingChange[]): void {
+    this.#fillForm(changes, this.subject?.offered ?? []);
+    this.#compare(changes);
+  }
+
+  #compare(changes: SettingChange[]): void {
+    // A change of B can give A a workload, so only an incident keeps the runs of A.
+    const keepsA = this.subject?.toml == null;
+    this.#outcomes = this.#outcomes.filter(({ side }) => keepsA && side === 0);
+    [this.setup, this.report] = [undefined, undefined];
+    this.#changes = changes;
+    this.isEditing = changes.every(isOfA);
+    this.#start();
+  }
+
+  /** Makes the runs that are missing. */
+  resume(): void {
+    this.#start();
+  }
+
+  #start(): void {
+    this.stop();
+    if (this.subject === undefined) return;
+    [this.isRunning, this.refusal] = [true, ''];
+    const [subject, changes, count] = [this.subject.encoded, this.#changes, workerCount()];
+    const done = this.#outcomes;
+    for (let index = 0; index < count; index += 1)
+      this.#workers.start({ do: 'compare', subject, changes, done, index, count });
+  }
+
+  stop(): void {
+    this.#workers.stop();
+    this.isRunning = false;
+  }
+
+  #onReport(report: Report): void {
+    if ('error' in report) {
+      this.stop();
+      [this.refusal, this.isEditing, this.#changes] = [report.error, true, []];
+      this.report = undefined;
+      this.#offerNamedIn(report.error);
+      return;
+    }
+    if ('setup' in report) this.setup ??= report.setup;
+    if ('outcome' in report) this.#outcomes = [...this.#outcomes, report.outcome];
+    if (this.done >= this.runs) this.stop();
+    void this.#readReport();
+  }
+
+  /** Adds a row for each setting that a refusal names, because a value may be refused on account of another. */
+  #offerNamedIn(refusal: string): void {
+    const words = new Set(refusal.match(/\w+[._][\w.]+/g));
+    const table = refusal.split('.')[0];
+    for (const { path } of this.subject?.fields ?? []) {
+      const isNamed = words.has(path) || words.has(path.replace(`${table}.`, ''));
+      if (isNamed && !this.paths.includes(path)) this.paths.push(path);
+    }
+  }
+
+  async #readReport(): Promise<void> {
+    const { setup } = this;
+    if (setup === undefined) return;
+    const asked = this.page.session.queue.library('compareReport', setup, this.#outcomes);
+    // A failure is ignored here, because the page already reports a core that has stopped.
+    const report = await asked.catch(() => undefined);
+    if (setup === this.setup) this.report = report;
+  }
+
+  /** Opens a dot's run on a branch, at the moment at which its measurement begins. */
+  watch(side: number, { seed, moment }: RunDot): void {
+    const { session, views } = this.page;
+    const [name, subject] = [`${'AB'[side]}, seed ${seed}`, this.subject?.encoded ?? ''];
+    const show = async (report: Report): Promise<void> => {
+      this.#opener?.stop();
+      if (!('encodedRun' in report)) throw new Error('error' in report ? report.error : '');
+      // Add a history entry, so that Back leads to the comparison.
+      history.pushState(history.state, '');
+      views.show('cluster');
+      await session.openComparedRun(report.encodedRun, name);
+      this.#files = [this.#files[0] ?? '', session.toml()];
+      await session.playback.goTo(moment);
+      session.feedback.notice = `This is run ${name}, on a branch. The view Compare leads back.`;
+    };
+    this.#opener?.stop();
+    this.#opener = new Workers((report) =>
+      show(report).catch((error: unknown) => {
+        session.feedback.problem = { title: "Can't open this run", text: errorText(error) };
+      }),
+    );
+    this.#opener.start({ do: 'comparedRun', subject, changes: this.#changes, side, seed });
+  }
+}

@@ -1,0 +1,99 @@
+/** Shows the task of an exercise, and passes a student's answers to the core. */
+import { untrack } from 'svelte';
+import { SvelteMap } from 'svelte/reactivity';
+import type { StudentAnswer } from '../../engine/core';
+import type { Page } from '../context';
+import { RULES, type RuleName } from '../rule-texts';
+import { isSameRule } from '../rules.svelte';
+
+export class Exercises {
+  /** Answers that are not confirmed yet, by the place of their question. They outlast the panel. */
+  readonly chosen = new SvelteMap<number, string>();
+  readonly #page: Page;
+  /** The name of the last exercise, and the rule that it asks for. */
+  #last: { name: string; rule: RuleName | undefined } | undefined = $state.raw();
+
+  constructor(page: Page) {
+    this.#page = page;
+  }
+
+  /** Shows the task when an exercise opens, and when its questions hold the run. Call it once. */
+  follow(): void {
+    const { session, panel } = this.#page;
+    // The number of the run that has the exercise. `opened` is untracked, because it changes before the new run is
+    // shown, and would begin the previous run's exercise again.
+    const openedWith = $derived(session.shown.exercise && untrack(() => session.shown.opened));
+    $effect(() => {
+      if (openedWith !== undefined) untrack(() => this.#begin());
+    });
+    $effect(() => {
+      void session.playback.timesHeld;
+      if (openedWith !== undefined) untrack(() => this.#showTask());
+      else untrack(() => panel.drop('task'));
+    });
+  }
+
+  #begin(): void {
+    const { exercise, scenario } = this.#page.session.shown;
+    const rule = RULES.find(({ name }) => name === exercise?.file.exercise.rule)?.name;
+    this.#last = { name: scenario?.name ?? '', rule };
+    this.chosen.clear();
+  }
+
+  /** Whether an exercise is open, or the run in which its rule failed has replaced it for a while. */
+  get hasTask(): boolean {
+    const { session, rules } = this.#page;
+    return (
+      session.shown.exercise !== undefined ||
+      (this.#last !== undefined && rules.replaced === this.#last.name)
+    );
+  }
+
+  /** The rule that the exercise asks for. */
+  get rule(): RuleName | undefined {
+    return this.hasTask ? this.#last?.rule : undefined;
+  }
+
+  async toggleTask(): Promise<void> {
+    const { session, panel, rules } = this.#page;
+    if (session.shown.exercise !== undefined) return panel.toggle('task');
+    rules.shown = this.rule ?? rules.shown;
+    const [name, text] = [rules.shown, rules.drafts[rules.shown]];
+    await rules.use();
+    // Restore the student's text: reopening the exercise has filled the field with its rule from before the test.
+    rules.drafts[name] = text;
+  }
+
+  writeRule(): void {
+    const { rules, panel } = this.#page;
+    rules.shown = this.rule ?? rules.shown;
+    panel.open('rule');
+  }
+
+  /** Puts the typed rule into the run. Returns false if it is invalid; the page then says why. */
+  async useRule(): Promise<boolean> {
+    const { session, rules } = this.#page;
+    const { rule } = this;
+    if (rule === undefined || isSameRule(rules.drafts[rule], rules.inRun[rule])) return true;
+    session.feedback.problem = undefined;
+    await session.setRule(rule, rules.drafts[rule]);
+    return session.feedback.problem === undefined;
+  }
+
+  #showTask(): void {
+    const { panel, views } = this.#page;
+    if (panel.shown === 'home') views.show('cluster');
+    panel.close();
+    panel.open('task');
+  }
+
+  async answer(changes: StudentAnswer): Promise<void> {
+    const { session } = this.#page;
+    const file = session.shown.exercise?.file;
+    if (file === undefined) return;
+    await session.playback.go('answerExercise', {
+      ...file,
+      answer: { ...file.answer, ...changes },
+    });
+  }
+}

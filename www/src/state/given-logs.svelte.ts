@@ -1,0 +1,115 @@
+/** The table of logs that a visitor types, the core's answers about it, and the run from it. */
+import { untrack } from 'svelte';
+import type { Action, LogAnswers } from '../engine/core';
+import type { Page } from './context';
+import { EXAMPLES } from './example-logs';
+import { HEADER } from './share/newest-level';
+
+/** Makes a scenario for a table. With fixed delays, servers that do the same share a step. */
+const scenarioOf = (table: string): string => `${HEADER}
+name = "From your logs"
+about = "The servers start with given logs. Elections are as in the paper, and timers are held."
+end = "10s"
+logs = ${JSON.stringify(table)}
+
+[network]
+latency = "10ms"
+
+[disk]
+sync_latency = "2ms"
+`;
+
+export class GivenLogs {
+  text: string = $state(EXAMPLES[0].text);
+  answers: LogAnswers | undefined = $state.raw();
+  /** Resolves when the core has answered every edit so far. */
+  #turns: Promise<void> = Promise.resolve();
+
+  /** Whether the open run started from the typed table. An exercise gets no answers. */
+  readonly isOfRun: boolean = $derived.by(() => {
+    const { stage, exercise } = this.page.session.shown;
+    return !exercise && this.answers !== undefined && stage?.table?.text === this.answers.text;
+  });
+  /** The answers, for as long as they hold for the moment shown. */
+  readonly atRest: LogAnswers | undefined = $derived.by(() => {
+    const { session, story } = this.page;
+    const holds = this.isOfRun && session.shown.stage?.table?.isAtRest && !story.written;
+    return holds ? this.answers : undefined;
+  });
+  /** The table of the open run, unless that is an exercise. */
+  readonly #ofRun: string | undefined = $derived.by(() => {
+    const { stage, exercise } = this.page.session.shown;
+    return exercise ? undefined : stage?.table?.text;
+  });
+
+  constructor(private readonly page: Page) {
+    // A link, a file or a story can bring a table too.
+    $effect(() => {
+      const table = this.#ofRun;
+      untrack(() => {
+        if (table === undefined) page.panel.drop('table');
+        else if (!this.isOfRun) void this.#adopt(table);
+      });
+    });
+  }
+
+  async #adopt(table: string): Promise<void> {
+    const { panel, story } = this.page;
+    this.text = table.trim();
+    await this.#answer();
+    if ((await story.isMissing()) && this.atRest && !panel.shown) panel.open('table');
+  }
+
+  async #answer(): Promise<LogAnswers> {
+    this.answers = await this.page.session.queue.library('logAnswers', this.text);
+    return this.answers;
+  }
+
+  /** Opens the panel, with the run from its table. */
+  async open(): Promise<void> {
+    const { panel, story, views } = this.page;
+    const isPlayable = this.answers?.possible === true;
+    await this.type(isPlayable ? this.text : (this.#ofRun ?? EXAMPLES[0].text));
+    if (story.written) await this.startOver();
+    panel.close();
+    panel.open('table');
+    views.show('cluster');
+  }
+
+  /** Opens the panel with this text. If it can't be played, the run is that of another table. */
+  async openWith(text: string): Promise<void> {
+    await this.open();
+    await this.type(text);
+  }
+
+  /** Answers a text, and starts a run from it if Raft can produce its logs. */
+  type(text: string): Promise<void> {
+    this.text = text;
+    const update = async (): Promise<void> => {
+      if (text !== this.text) return;
+      const { possible } = await this.#answer();
+      if (possible && !this.isOfRun) await this.startOver();
+    };
+    const earlier = this.#turns;
+    this.#turns = this.page.session.queue.whileBusy(() => earlier.then(update).catch(reportError));
+    return this.#turns;
+  }
+
+  /** Opens a new run from the table. */
+  async startOver(): Promise<void> {
+    if (this.answers?.possible) await this.page.scenarios.openText(scenarioOf(this.answers.text));
+  }
+
+  /** Elects a server that lacks an entry. All servers run for that, so that every copy is lost. */
+  async watchLoss(): Promise<void> {
+    await this.#turns;
+    const { loss, rows = [] } = this.answers ?? {};
+    if (!loss) return;
+
+    // The open run may have actions, settings or bugs with which it would end differently.
+    await this.startOver();
+    const down = rows.filter(({ isDown }) => isDown);
+    const restarts = down.map(({ id }): Action => ({ do: 'restart', node: id }));
+    await this.page.sequel.actAndOpen(...restarts, { do: 'time_out', node: loss.winner });
+  }
+}

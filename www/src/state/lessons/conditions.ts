@@ -1,0 +1,323 @@
+/** Building blocks of lessons: which server is meant, what a goal waits for, and how it is met. */
+import type { Action, EventKind, Facts, MessageKind, NodeView, Operation } from '../../engine/core';
+import type { Condition, DemoStep, FindElement, FindServer, Note, RunState } from './lesson';
+
+// Servers.
+
+const up = (node: NodeView): boolean => node.status === 'up';
+
+export const server =
+  (id: number): FindServer =>
+  (run) =>
+    run.nodes.find((node) => node.id === id);
+
+/** The leader of the newest term. */
+export const leader: FindServer = (run) =>
+  run.nodes
+    .filter((node) => up(node) && node.role === 'leader')
+    .reduce<NodeView | undefined>(
+      (best, node) => (best && best.term >= node.term ? best : node),
+      undefined,
+    );
+
+/** A leader of an older term, which does not know that it was replaced. */
+export const oldLeader: FindServer = (run) => {
+  const newest = leader(run);
+  return run.nodes.find(
+    (node) => up(node) && node.role === 'leader' && newest && node.term < newest.term,
+  );
+};
+
+/** Returns the one of `nodes` that the learner has selected. */
+const chosen = ({ selected }: RunState, nodes: readonly NodeView[]): NodeView | undefined =>
+  nodes.find(({ id }) => selected !== undefined && 'node' in selected && selected.node === id);
+
+/** A voter that follows and is not isolated. */
+export const follower: FindServer = (run) => {
+  const all = run.nodes.filter(
+    (node) =>
+      up(node) &&
+      node.role === 'follower' &&
+      node.standing === 'voter' &&
+      !isIsolated(run, node.id),
+  );
+  return chosen(run, all) ?? all.at(-1);
+};
+
+export const downServer: FindServer = (run) => {
+  const all = run.nodes.filter((node) => !up(node));
+  return chosen(run, all) ?? all[0];
+};
+
+/** A server that asks for votes or pre-votes. */
+export const candidate: FindServer = (run) =>
+  run.nodes.find((node) => up(node) && (node.role === 'candidate' || node.role === 'preCandidate'));
+
+export const isolatedServer: FindServer = (run) =>
+  run.nodes.find((node) => up(node) && isIsolated(run, node.id));
+
+/** A follower that has received entries and not stored them yet. */
+export const storingFollower: FindServer = (run) =>
+  run.nodes.find((node) => up(node) && node.role === 'follower' && node.durable < node.last);
+
+export function isIsolated(run: RunState, id: number): boolean {
+  const isCut = (from: number, to: number): boolean =>
+    run.cuts.some((cut) => cut.from === from && cut.to === to);
+  const others = run.nodes.filter((node) => node.id !== id);
+  return others.length > 0 && others.every((node) => isCut(id, node.id) && isCut(node.id, id));
+}
+
+// Conditions. "Since" and "before" refer to the moment at which the goal was set.
+
+export const all =
+  (...conditions: readonly Condition[]): Condition =>
+  (context) =>
+    conditions.every((condition) => condition(context));
+
+export const any =
+  (...conditions: readonly Condition[]): Condition =>
+  (context) =>
+    conditions.some((condition) => condition(context));
+
+export const not =
+  (condition: Condition): Condition =>
+  (context) =>
+    !condition(context);
+
+/** Holds if an event of this kind has happened, at this server if one is given. */
+export const happened =
+  (kind: EventKind, at?: FindServer): Condition =>
+  (context) => {
+    const place = at && `n${at(context)?.id ?? 0}`;
+    return context.since.some(
+      (event) => event.kind === kind && (place === undefined || event.place === place),
+    );
+  };
+
+/** Holds if at least `times` events with matching facts have happened. */
+export const happenedWhere =
+  (matches: (facts: Facts) => boolean, times = 1): Condition =>
+  (context) =>
+    context.since.filter((event) => event.facts !== undefined && matches(event.facts)).length >=
+    times;
+
+/** Holds if there is such a server, and it matches. */
+export const exists =
+  (find: FindServer, matches: (node: NodeView, run: RunState) => boolean = () => true): Condition =>
+  (context) => {
+    const node = find(context);
+    return node !== undefined && matches(node, context);
+  };
+
+/** Holds if at least `count` running servers match. */
+export const atLeast =
+  (count: number, matches: (node: NodeView, run: RunState) => boolean): Condition =>
+  (context) =>
+    context.nodes.filter((node) => up(node) && matches(node, context)).length >= count;
+
+/** Holds if the leader is running and not isolated. */
+export const leaderConnected: Condition = (context) =>
+  exists(leader, (node) => !isIsolated(context, node.id))(context);
+
+/** Holds if at least `count` servers are down or isolated. */
+export const downOrIsolated =
+  (count: number): Condition =>
+  (context) =>
+    context.nodes.filter((node) => !up(node) || isIsolated(context, node.id)).length >= count;
+
+/** Holds if at least `count` servers lead at this moment, each its own term. */
+export const leadersAtOnce =
+  (count: number): Condition =>
+  (context) =>
+    new Set(
+      context.nodes.filter((node) => up(node) && node.role === 'leader').map((node) => node.term),
+    ).size >= count;
+
+/** Holds if a server leads a later term than any server knew before. */
+export const newLeaderElected: Condition = (context) =>
+  (leader(context)?.term ?? 0) > Math.max(0, ...context.before.nodes.map((node) => node.term));
+
+/** Holds if another server leads than before. */
+export const leaderChanged: Condition = (context) => {
+  const [now, before] = [leader(context), leader(context.before)];
+  return (
+    now !== undefined && before !== undefined && now.id !== before.id && now.term > before.term
+  );
+};
+
+/** Holds if the server that led before is down or isolated. */
+export const leaderDownOrIsolated: Condition = (context) => {
+  const before = leader(context.before);
+  const now = before && context.nodes.find((node) => node.id === before.id);
+  return now !== undefined && (!up(now) || isIsolated(context, now.id));
+};
+
+/** Holds if all servers run, and no link is cut. */
+export const allConnected: Condition = (context) =>
+  context.cuts.length === 0 && context.nodes.every(up);
+
+/** Holds if all servers run, and have stored and applied the same entries. */
+export const allCaughtUp: Condition = ({ nodes }) => {
+  const [first] = nodes;
+  return (
+    first !== undefined &&
+    nodes.every(
+      (node) =>
+        up(node) &&
+        node.last === first.last &&
+        node.lastTerm === first.lastTerm &&
+        node.durable === first.last &&
+        node.applied === first.last,
+    )
+  );
+};
+
+const isWritten = (facts: Facts): boolean => facts.is === 'written' || facts.is === 'counted';
+export const writeAcknowledged: Condition = happenedWhere(isWritten);
+/** Holds if a client has asked for a value. */
+export const readSent: Condition = happenedWhere((facts) => facts.is === 'read');
+/** Holds if a client has read a value. */
+export const valueRead: Condition = happenedWhere(
+  (facts) => facts.is === 'found' && facts.value !== undefined,
+);
+/** Holds if a client has incremented a number and got the new one. */
+export const incremented: Condition = happenedWhere((facts) => facts.is === 'counted');
+
+export const checkFailed =
+  (name: string): Condition =>
+  (context) =>
+    context.violations.length > context.before.violations.length &&
+    context.violations.some((one) => one.check === name);
+
+export const inFlight =
+  (...kinds: readonly MessageKind[]): Condition =>
+  (context) =>
+    context.messages.some((message) => kinds.includes(message.kind));
+/** Holds if such a message is on its way, and far enough from its sender to be seen. */
+export const halfway =
+  (wanted: MessageKind): Condition =>
+  ({ messages, time }) =>
+    messages.some(
+      ({ kind, sentAt, arrivesAt }) => kind === wanted && time - sentAt >= (arrivesAt - sentAt) / 3,
+    );
+
+/** Holds if the learner has selected this server. */
+export const selected =
+  (find: FindServer): Condition =>
+  (context) =>
+    context.selected !== undefined &&
+    'node' in context.selected &&
+    context.selected.node === find(context)?.id;
+
+/** Holds if the learner went back in time. */
+export const wentBack: Condition = (context) => context.wentBack;
+
+// Steps of "Show me".
+
+export const act = (action: (run: RunState) => Action | undefined, until?: Condition): DemoStep =>
+  until ? { act: action, until } : { act: action };
+
+/** Applies an action to a server, or does nothing if there is no such server. */
+export const onServer = (
+  find: FindServer,
+  action: 'crash' | 'restart' | 'isolate' | 'take_snapshot',
+  until?: Condition,
+): DemoStep =>
+  act((run) => {
+    const node = find(run);
+    return node && { do: action, node: node.id };
+  }, until);
+
+export const request = (client: number, operation: Operation, until?: Condition): DemoStep =>
+  act(() => ({ ...operation, client }), until);
+
+export const put = (client: number, key: string, value: string, until?: Condition): DemoStep =>
+  request(client, { do: 'put', key, value }, until);
+
+export const restart: DemoStep = onServer(downServer, 'restart');
+export const heal: DemoStep = act(() => ({ do: 'heal' }));
+
+export const playUntil = (until: Condition): DemoStep => ({ until });
+
+/** Advances event by event, for moments that are over soon. */
+export const stepUntil = (until: Condition): DemoStep => ({ until, byEvent: true });
+
+/** Drops the first message of this kind whose receiver's address starts with `to`. */
+export const dropMessage = (kind: MessageKind, to: string): DemoStep =>
+  act((run) => {
+    const message = run.messages.find((one) => one.kind === kind && one.to.startsWith(to));
+    return message && { do: 'drop', message: message.id };
+  });
+
+// Elements to highlight.
+
+const element =
+  (selector: string): FindElement =>
+  () =>
+    selector;
+
+export const serverElement =
+  (find: FindServer): FindElement =>
+  (run) => {
+    const node = find(run);
+    return node && `[data-node="${node.id}"]`;
+  };
+
+export const logElement =
+  (find: FindServer): FindElement =>
+  (run) => {
+    const node = find(run);
+    return node && `[data-log="${node.id}"]`;
+  };
+
+/** An entry in all logs that have it. */
+export function entryElement(findIndex: (run: RunState) => number | undefined): FindElement {
+  const find = (run: RunState): string | undefined => {
+    const index = findIndex(run);
+    return index === undefined ? undefined : `[data-log] [data-entry="${index}"]`;
+  };
+  return Object.assign(find, { findIndex });
+}
+
+/** The leader's last entry, while it is not committed. */
+export const OPEN_ENTRY = entryElement((run) => {
+  const node = leader(run);
+  return node && node.last > node.commit ? node.last : undefined;
+});
+
+export const messageElement =
+  (...kinds: readonly MessageKind[]): FindElement =>
+  (run) => {
+    const message = run.messages.find((one) => kinds.includes(one.kind));
+    return message && `[data-message="${message.id}"]`;
+  };
+
+export const PLAY: FindElement = (run) => (run.playing ? undefined : '[aria-label="Time"] .play');
+export const BACK = element('[aria-label="One event back"]');
+/** A client. While its card is open: the button that sends its request, and then Play. */
+const clientElement =
+  (id: number): FindElement =>
+  (run) => {
+    const { selected } = run;
+    if (selected === undefined || !('client' in selected) || selected.client !== id) {
+      return `[data-client="${id}"]`;
+    }
+    const waits = run.clients.some((one) => one.id === id && one.current != null);
+    return waits ? PLAY(run) : '[data-send]';
+  };
+export const CLIENT = clientElement(1);
+export const SECOND_CLIENT = clientElement(2);
+export const THIRD_CLIENT = clientElement(3);
+export const LOGS = element('[aria-label="Logs"]');
+export const STATUS = element('[data-status]');
+export const MODEL = element('[data-model]');
+/** The button Break something, whose menu has Partition and Heal. */
+export const BREAK = element('[data-break]');
+
+// Notes below servers.
+
+/** Says whom a server voted for. For a crashed one it adds the stored term, which has no badge then. */
+export function voteNote(node: NodeView): Note {
+  const vote = node.votedFor == null ? 'no vote' : `voted for n${node.votedFor}`;
+  return { text: up(node) ? vote : `term ${node.term}, ${vote}` };
+}

@@ -1,0 +1,59 @@
+/** "Show me": does what a goal waits for, step by step, so that the learner can watch. */
+import type { Action } from '../../engine/core';
+import type { DemoStep, GoalContext } from './lesson';
+
+/** What a demo can do with the run. */
+export interface DemoControls {
+  act: (action: Action) => void;
+  select: (what: { node: number } | { model: true }) => void;
+  stepBack: () => void;
+  stepForward: () => void;
+  play: () => void;
+}
+
+export class Demo {
+  readonly #steps: readonly DemoStep[];
+  readonly #controls: DemoControls;
+  #at = 0;
+  /** Whether the current step has acted, and waits until its condition is true. */
+  #acted = false;
+
+  constructor(steps: readonly DemoStep[], controls: DemoControls) {
+    this.#steps = steps;
+    this.#controls = controls;
+  }
+
+  /** Advances the demo. Call it for each moment shown, until the goal is met. */
+  update(context: GoalContext): void {
+    for (let step = this.#steps[this.#at]; step !== undefined; step = this.#steps[this.#at]) {
+      if (!this.#acted) {
+        this.#acted = true;
+        if (this.#act(step, context)) return;
+      }
+      if (step.until !== undefined && !step.until(context)) {
+        if (step.byEvent) this.#controls.stepForward();
+        else this.#controls.play();
+        return;
+      }
+      this.#at += 1;
+      this.#acted = false;
+    }
+    this.#controls.play();
+  }
+
+  /** Carries out a step. Returns whether that has changed the run, so that `context` is outdated. */
+  #act(step: DemoStep, context: GoalContext): boolean {
+    const node = step.select?.(context);
+    if (node !== undefined) this.#controls.select({ node: node.id });
+    if (step.selectModel) this.#controls.select({ model: true });
+    for (let back = 0; back < (step.back ?? 0); back += 1) this.#controls.stepBack();
+    const action = step.act?.(context);
+    if (action !== undefined) this.#controls.act(action);
+    return (
+      node !== undefined ||
+      step.selectModel === true ||
+      action !== undefined ||
+      (step.back ?? 0) > 0
+    );
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * The parts of a lesson: texts, what each step waits for, and how "Show me" does it. A lesson only
+ * describes; `lesson-state.ts` keeps track of it, and `lessons.svelte.ts` shows it.
+ */
+
+import type { Majority } from '../../drawing/notes';
+import type {
+  Action,
+  ClientView,
+  CutView,
+  EventKind,
+  EventView,
+  MessageView,
+  NodeDetail,
+  NodeView,
+  ServiceView,
+  StageView,
+  ViolationView,
+} from '../../engine/core';
+import type { Selected } from '../session/shown-run.svelte';
+
+/** The run at the moment shown. */
+export interface RunState {
+  readonly time: number;
+  readonly step: number;
+  readonly nodes: readonly NodeView[];
+  readonly clients: readonly ClientView[];
+  readonly messages: readonly MessageView[];
+  readonly cuts: readonly CutView[];
+  readonly violations: readonly ViolationView[];
+  readonly service: ServiceView | undefined;
+  readonly details: readonly NodeDetail[];
+  readonly stage: StageView | undefined;
+  /** The last events, oldest first. */
+  readonly past: readonly EventView[];
+  readonly selected: Selected;
+  readonly playing: boolean;
+}
+
+/** The run, and what has changed since the goal was set. */
+export interface GoalContext extends RunState {
+  /** The last events since the goal was set, oldest first. */
+  readonly since: readonly EventView[];
+  /** The run when the goal was set. */
+  readonly before: RunState;
+  /** Whether the learner has gone back in time since. */
+  readonly wentBack: boolean;
+}
+
+export type Condition = (context: GoalContext) => boolean;
+export type FindServer = (run: RunState) => NodeView | undefined;
+/** A function that returns the CSS selector of an element to highlight or mark. */
+export interface FindElement {
+  (run: RunState): string | undefined;
+  /** Finds the element's index, if it is an entry. The logs must give that one a cell. */
+  findIndex?: (run: RunState) => number | undefined;
+}
+
+/** A step of "Show me": first it does something, then time runs. */
+export interface DemoStep {
+  /** Returns the action to carry out, or undefined for none. */
+  readonly act?: (run: RunState) => Action | undefined;
+  readonly select?: FindServer;
+  readonly selectModel?: boolean;
+  /** Goes back by this many events. */
+  readonly back?: number;
+  /** Time runs until this is true, or until the goal is met. */
+  readonly until?: Condition;
+  /** Whether to advance event by event, because the moment is short. */
+  readonly byEvent?: boolean;
+}
+
+/** What a step waits for. */
+export interface Goal {
+  /** What the learner has to do or see. */
+  readonly says: string;
+  readonly when: Condition;
+  /** How "Show me" does it; without steps, time only has to run. */
+  readonly show?: readonly DemoStep[];
+  readonly highlight?: readonly FindElement[];
+  /** A near miss, in which chance was against the learner, and what to say then beside "Try again". */
+  readonly missed?: { readonly when: Condition; readonly says: string };
+}
+
+/** A goal that is met by the right answer. */
+export interface Question {
+  readonly asks: string;
+  readonly choices: readonly Choice[];
+}
+
+export interface Choice {
+  readonly text: string;
+  readonly right: boolean | Condition;
+  /** Why it is right or wrong. */
+  readonly because: string;
+}
+
+/** A few words at a server. */
+export interface Note {
+  readonly text: string;
+  /** What is left of a time, from 0 to 1: drawn as a bar. */
+  readonly left?: number;
+}
+
+export interface Step {
+  readonly title: string;
+  /** Paragraphs; `**strong**` and `` `code` `` are marked. */
+  readonly text: readonly string[];
+  readonly goals: readonly (Goal | Question)[];
+  readonly hint?: string;
+  /** A citation, such as `Raft paper, section 5.2`. */
+  readonly source?: string;
+  /** Simulated time per real time. */
+  readonly speed?: number;
+  /** Whether the text is about logs, entries or snapshots, so that even phones show the logs. */
+  readonly logs?: boolean;
+  /** Whether the leader's shadow caches stand below the text. */
+  readonly shadows?: boolean;
+  /** The key that the caches on the stage show first. */
+  readonly key?: string;
+  /** Returns the note to draw below a server. */
+  readonly note?: (node: NodeView, run: RunState) => Note | undefined;
+  readonly majorities?: (run: RunState) => readonly Majority[];
+  /** What the text talks about. Unlike what a goal highlights, it stays marked when the step is done. */
+  readonly marks?: readonly FindElement[];
+  /** Kinds of events. When the step is done, the caption tells the last of them, whatever else has happened. */
+  readonly endsOn?: readonly EventKind[];
+  /** A scenario to open for this step. */
+  readonly open?: Opening;
+}
+
+/** A built-in scenario and where it begins. */
+export interface Opening {
+  readonly scenario: string;
+  /** The moment to open at, in microseconds. The default is the start. */
+  readonly at?: number;
+}
+
+export interface Lesson {
+  readonly id: string;
+  readonly title: string;
+  readonly opening: Opening;
+  /** Whether a client's card opens on Request, as lessons about its server, its retries or its answers need. */
+  readonly needsRequests?: boolean;
+  /** Whether the stage leaves out the clients until one has a request. */
+  readonly hidesClients?: boolean;
+  readonly steps: readonly Step[];
+  /** What the learner should remember, shown at the end. */
+  readonly close: string;
+}
+
+/** A lesson in the list, before it is loaded. */
+export interface LessonEntry {
+  readonly id: string;
+  readonly name: string;
+  readonly about: string;
+  readonly load: () => Promise<{ lesson: Lesson }>;
+}
+
+export const isQuestion = (goal: Goal | Question): goal is Question => 'choices' in goal;

@@ -1,0 +1,528 @@
+/** The lesson that is open on the page: connects its state with the run. */
+import { untrack } from 'svelte';
+import { on } from 'svelte/events';
+import { formatTime } from '../../drawing/words';
+import type { Action, EventView } from '../../engine/core';
+import { errorText } from '../../engine/error-text';
+import { RUN_PARAMETERS } from '../parameters';
+import { RUN_CLOSED, type Session } from '../session/session.svelte';
+import type { StepList } from '../steps';
+import { LESSONS, lessonEntry } from './catalogue';
+import { Demo } from './demo';
+import { StepEnding } from './ending.svelte';
+import { highlightsOf } from './highlights';
+import { isQuestion, type Lesson, type LessonEntry, type RunState, type Step } from './lesson';
+import { LessonRuns, openerOf, scenarioText } from './lesson-runs';
+import { goalKey, LessonState, type Progress } from './lesson-state';
+import { type LessonMemory, loadMemory, mergeMemory, saveMemory } from './memory';
+import { LessonPicture } from './picture.svelte';
+import type { LessonPlace, Moment } from './place';
+import { storyOfLesson } from './released';
+
+const DEFAULT_SPEED = 1 / 50;
+/** A step that begins this far from the moment shown says so, in microseconds. */
+const FAR = 5_000;
+const FIRST_KEY = 'color';
+
+const speedOf = (step: Step): number => step.speed ?? DEFAULT_SPEED;
+
+interface DoneGoal {
+  step: number;
+  goal: number;
+  actions: readonly string[];
+}
+
+export class Lessons implements StepList {
+  lesson: Lesson | undefined = $state.raw();
+  progress: Progress | undefined = $state.raw();
+  /** Whether "Show me" is running. */
+  showing = $state(false);
+  /** CSS selectors of elements to highlight. */
+  highlights: readonly string[] = $state.raw([]);
+  /** The message for a near miss of the current goal. */
+  missed: string | undefined = $state();
+  /** The last answer, if it was wrong. */
+  wrong: number | undefined = $state();
+  memory: LessonMemory = $state.raw(loadMemory());
+  /** Whether the first lesson is offered. */
+  offered = $state(false);
+  /** Whether a link has opened the lesson where someone left it. */
+  isResumed = false;
+
+  readonly titles: readonly string[] = $derived(this.lesson?.steps.map(({ title }) => title) ?? []);
+  readonly at: number = $derived(this.progress?.at ?? 0);
+  readonly canGoBack: boolean = $derived(this.at > 0);
+  readonly step = $derived(this.lesson?.steps[this.at]);
+  /** The key that the caches show first. */
+  readonly key: string | undefined = $derived(
+    this.offered ? FIRST_KEY : this.progress?.over ? undefined : this.step?.key,
+  );
+  /** The speed that the step has set. */
+  readonly speed = $derived(this.step && speedOf(this.step));
+  /** How many goals of the current step are met. */
+  readonly met = $derived(this.progress?.met[this.progress.at] ?? 0);
+  readonly goal = $derived(this.step?.goals[this.met]);
+  readonly stepDone = $derived(this.step !== undefined && this.goal === undefined);
+  /** Whether the last step is open, and done. */
+  readonly isOver: boolean = $derived(
+    this.progress?.over === true && this.step === this.lesson?.steps.at(-1),
+  );
+  readonly title: string | undefined = $derived(this.lesson && lessonEntry(this.lesson.id)?.name);
+  /** Whether the learner has to find the bug that is on. */
+  readonly hidesBug = $derived(this.lesson?.id === 'mistake' && this.progress?.over !== true);
+
+  readonly picture: LessonPicture;
+  readonly #session: Session;
+  readonly #ending: StepEnding;
+  #state: LessonState | undefined;
+  #runs: LessonRuns | undefined;
+  #demo: Demo | undefined;
+  /** The lesson that was asked for last. */
+  #wanted: LessonEntry | undefined;
+  /** `session.shown.opened` of the run beside which the first lesson is offered. */
+  #offeredWith: number | undefined;
+  /** The visitor's own speed, which returns when the lesson closes. */
+  #ownSpeed: number | undefined;
+  /** The run when the current goal was set. */
+  #goalStart: (Moment & { key: string; toml: string; actions: readonly string[] }) | undefined;
+  /** When each goal was set, by `goalKey`. */
+  #begins = new Map<string, Moment>();
+  /** What the learner did for each met goal. */
+  #done: readonly DoneGoal[] = [];
+  /** Where the learner was when the run had other actions: on the branches that were left. */
+  #places = new Map<string, { progress: Progress; done: readonly DoneGoal[] }>();
+  /** Whether the learner has switched branches since the last update. */
+  #switched = false;
+  /** The run's actions at the last update. */
+  #actions: readonly string[] = [];
+
+  constructor(session: Session) {
+    this.#session = session;
+    $effect(() => {
+      const run = this.#run();
+      void session.branches.switching;
+      untrack(() => this.#update(run));
+    });
+    $effect(() =>
+      on(window, 'storage', () => {
+        this.memory = mergeMemory(this.memory);
+      }),
+    );
+    this.#ending = new StepEnding(session.shown, this);
+    this.picture = new LessonPicture(session, this, () => this.#run());
+  }
+
+  /** The event that the caption tells. */
+  get present(): EventView | undefined {
+    return this.#ending.event ?? this.#session.shown.present;
+  }
+
+  /** Starts the lesson in the address, or offers the first one unless there was a visit before. */
+  async startPage(visitedBefore: boolean): Promise<void> {
+    // A link has already opened a lesson.
+    if (this.lesson !== undefined) return;
+    const id = new URLSearchParams(location.search).get('lesson');
+    if (id === null) {
+      if (!visitedBefore && this.isFirstVisit) this.offerFirst();
+    } else if (lessonEntry(id) === undefined) {
+      const known = LESSONS.map((entry) => entry.id).join(', ');
+      this.#session.feedback.problem = {
+        title: 'This lesson does not exist',
+        text: `The address asks for the lesson "${id}"; there are ${known}.`,
+      };
+    } else await this.begin(id);
+  }
+
+  get isFirstVisit(): boolean {
+    const address = new URLSearchParams(location.search);
+    const asks =
+      location.hash !== '' || ['embed', ...RUN_PARAMETERS].some((name) => address.has(name));
+    return !asks && !this.memory.greeted && this.memory.done.length === 0;
+  }
+
+  /** Starts to download the first visit's scenario while the core loads. Returns a function that opens it. */
+  prepareFirst(): () => Promise<boolean> {
+    const text = scenarioText('lesson-crash');
+    // `open` reports a failure.
+    text.catch(() => undefined);
+    return () => this.#session.open(text, { time: 650_000, isNear: true });
+  }
+
+  offerFirst(): void {
+    this.offered = true;
+    this.#offeredWith = this.#session.shown.opened;
+    const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
+    if (!reducedMotion && !this.#session.playback.playing) this.#session.playback.togglePlay();
+  }
+
+  decline(): void {
+    this.offered = false;
+    this.#remember({ ...this.memory, greeted: true });
+  }
+
+  async begin(id: string): Promise<void> {
+    const lesson = await this.#load(id);
+    if (lesson === undefined) return;
+    this.isResumed = false;
+    const runs = this.#start(new LessonState(lesson));
+    await runs.show(0, undefined);
+    if (this.#runs !== runs) return;
+    // Going to the lesson's first moment has cleared this notice.
+    if (this.#session.former) this.#session.feedback.notice = RUN_CLOSED;
+  }
+
+  /** Where the learner is, for a link; undefined outside a lesson and while its run is opened. */
+  get place(): LessonPlace | undefined {
+    const [state, runs, start] = [this.#state, this.#runs, this.#goalStart];
+    if (state === undefined || runs === undefined || start === undefined) return undefined;
+    const { at, met, answers } = state.progress;
+    return {
+      id: state.lesson.id,
+      at,
+      met,
+      answers,
+      begins: Object.fromEntries(this.#begins),
+      runs: Object.fromEntries(runs.left),
+      goalStart: { time: start.time, step: start.step, toml: start.toml },
+    };
+  }
+
+  /** Continues a lesson with the run and at the moment of a link. Returns whether that opens. */
+  async resume(place: LessonPlace, toml: string, moment: Moment): Promise<boolean> {
+    const lesson = await this.#load(place.id);
+    if (lesson === undefined) return false;
+    const state = LessonState.resumed(lesson, place);
+    const { at } = state.progress;
+    this.isResumed = true;
+    const runs = this.#start(state);
+    this.#begins = new Map(Object.entries(place.begins));
+    for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);
+    this.#goalStart = { ...place.goalStart, key: state.goalKey, actions: [] };
+    void runs.show(at, place.goalStart, toml);
+    // A goal compares the run with what it was when the goal was set.
+    void runs.request(async () => {
+      state.contextOf(this.#runNow());
+      return true;
+    });
+    await runs.show(at, moment);
+    return this.#runs === runs;
+  }
+
+  /** Loads a lesson. Returns undefined if that fails, or if another lesson is asked for meanwhile. */
+  async #load(id: string): Promise<Lesson | undefined> {
+    const entry = lessonEntry(id);
+    if (entry === undefined) return undefined;
+    this.#wanted = entry;
+    this.decline();
+    try {
+      const { lesson } = await entry.load();
+      return this.#wanted === entry ? lesson : undefined;
+    } catch (error) {
+      this.#session.feedback.problem = { title: "This lesson didn't load", text: errorText(error) };
+      return undefined;
+    }
+  }
+
+  #start(state: LessonState): LessonRuns {
+    this.#ownSpeed ??= this.#session.playback.speed;
+    this.#runs?.close();
+    this.#runs = new LessonRuns(this.#session, state.lesson, (failed) =>
+      failed ? this.leave() : this.#updateNow(),
+    );
+    this.#state = state;
+    this.lesson = state.lesson;
+    this.highlights = [];
+    this.missed = undefined;
+    this.#goalStart = undefined;
+    this.#begins.clear();
+    this.#forgetActions();
+    this.#enterStep();
+    return this.#runs;
+  }
+
+  leave(): void {
+    this.#session.playback.speed = this.#ownSpeed ?? this.#session.playback.speed;
+    this.#ownSpeed = undefined;
+
+    this.#stopShowing();
+    this.#runs?.close();
+    this.#runs = undefined;
+    this.#state = undefined;
+    this.lesson = undefined;
+    this.progress = undefined;
+    this.highlights = [];
+  }
+
+  /**
+   * Opens the next step for 1, the previous one for -1, in its run and at the moment at which it begins: if time
+   * has run on meanwhile, what the step waits for may have passed.
+   */
+  async go(by: number): Promise<void> {
+    const [session, state, runs] = [this.#session, this.#state, this.#runs];
+    if (state === undefined || runs === undefined) return;
+    const from = { at: state.progress.at, time: session.shown.time };
+    state.openStep(from.at + by);
+    const { at } = state.progress;
+    const sameRun = openerOf(state.lesson, at) === openerOf(state.lesson, from.at);
+    if (!sameRun) this.#forgetActions();
+    this.#goalStart = undefined;
+    this.#enterStep();
+    const begin = this.#begins.get(state.goalKey) ?? this.#begins.get(goalKey(at, 0));
+    await runs.show(at, begin);
+    if (sameRun && begin?.step === session.shown.step && Math.abs(from.time - begin.time) > FAR)
+      session.feedback.notice = `This step begins at ${formatTime(begin.time)}.`;
+  }
+
+  goTo(place: number): Promise<void> {
+    return this.go(place - this.at);
+  }
+
+  isLocked(place: number): boolean {
+    const earlier = this.lesson?.steps.slice(0, place) ?? [];
+    return earlier.some(({ goals }, at) => (this.progress?.met[at] ?? 0) < goals.length);
+  }
+
+  /** Goes to the next step if this one is done, and otherwise runs "Show me". */
+  async forward(): Promise<void> {
+    if (this.isOver || this.showing) return;
+    await (this.stepDone ? this.go(1) : this.show());
+  }
+
+  async back(): Promise<void> {
+    if (this.canGoBack) await this.go(-1);
+  }
+
+  result(place: number): 'passed' | undefined {
+    return place < this.at || (place === this.at && this.stepDone) ? 'passed' : undefined;
+  }
+
+  /** Returns the request to a client that the current goal waits for. */
+  requestTo(client: number): Action | undefined {
+    const { goal } = this;
+    if (goal === undefined || isQuestion(goal)) return undefined;
+    const run = this.#runNow();
+    return goal.show
+      ?.map((step) => step.act?.(run))
+      .find((action) => action !== undefined && 'client' in action && action.client === client);
+  }
+
+  async answer(choice: number): Promise<void> {
+    const state = await this.#stateOnArrival();
+    if (state === undefined) return;
+    if (state.answer(choice, this.#runNow())) this.#onAnswered();
+    else this.wrong = choice;
+  }
+
+  /** Waits until the run is the one that the current goal is about. Undefined if the goal is another by then. */
+  async #stateOnArrival(): Promise<LessonState | undefined> {
+    const { goal } = this;
+    await this.#runs?.arrived;
+    return goal === this.goal ? this.#state : undefined;
+  }
+
+  #onAnswered(): void {
+    this.#onGoalMet();
+    this.#updateNow();
+  }
+
+  /** Returns to the moment at which the current goal was set, and takes back what was done since. */
+  tryAgain(): void {
+    this.#stopShowing();
+    const [state, start] = [this.#state, this.#goalStart];
+    if (state === undefined || start === undefined) return;
+    state.restartGoal();
+    void this.#runs?.show(state.progress.at, start, start.toml);
+  }
+
+  /** Runs "Show me", which meets the current goal for the learner. */
+  async show(): Promise<void> {
+    const { goal } = this;
+    if (goal === undefined) return;
+    const session = this.#session;
+    if (session.shown.step !== this.#goalStart?.step) this.tryAgain();
+    if (isQuestion(goal)) {
+      if ((await this.#stateOnArrival())?.reveal(this.#runNow())) this.#onAnswered();
+      return;
+    }
+    // The demo begins with the first update, and none comes before the run has reached its moment.
+    this.#demo = new Demo(goal.show ?? [], {
+      act: (action) => {
+        if (session.playback.playing) session.playback.togglePlay();
+        void session.actions.act(action);
+      },
+      select: (what) => session.select(what),
+      stepBack: () => void session.playback.stepBack(),
+      stepForward: () => void session.playback.stepForward(),
+      play: () => {
+        if (!session.playback.playing && session.playback.target === undefined)
+          session.playback.togglePlay();
+      },
+    });
+    this.showing = true;
+    this.#updateNow();
+  }
+
+  /** Sets the goal at the moment shown, before the learner can do anything. */
+  #updateNow(): void {
+    this.#update(this.#runNow());
+  }
+
+  #enterStep(): void {
+    this.#stopShowing();
+    const state = this.#state;
+    if (state === undefined) return;
+    this.progress = state.progress;
+    if (!state.stepDone) this.#session.playback.speed = speedOf(state.step);
+  }
+
+  /** Forgets the learner's actions, which belong to one run. */
+  #forgetActions(): void {
+    this.#places.clear();
+    this.#done = [];
+  }
+
+  #stopShowing(): void {
+    this.#demo = undefined;
+    this.showing = false;
+    this.wrong = undefined;
+  }
+
+  #runNow(): RunState {
+    return untrack(() => this.#run());
+  }
+
+  /** Returns the state of the run. An effect that reads this runs for each moment shown. */
+  #run(): RunState {
+    const { time, step, nodes, clients, messages, cuts, violations } = this.#session.shown;
+    const { service, details, history, selected, stage } = this.#session.shown;
+    const { playing } = this.#session.playback;
+    const { past } = history;
+    return {
+      time,
+      step,
+      nodes,
+      clients,
+      messages,
+      cuts,
+      violations,
+      service,
+      details,
+      past,
+      stage,
+      selected,
+      playing,
+    };
+  }
+
+  /** Checks the goals against the moment shown, and updates the demo and the highlights. */
+  #update(run: RunState): void {
+    const [state, runs] = [this.#state, this.#runs];
+    const acted = this.#session.actions.lastByHand !== undefined;
+    if (this.offered && (acted || this.#session.shown.opened !== this.#offeredWith)) this.decline();
+    if (state === undefined || runs === undefined || runs.moving) return;
+    if (runs.replaced) {
+      this.leave();
+      return;
+    }
+    if (this.#session.branches.switching) {
+      this.#switched = true;
+      return;
+    }
+
+    const actions = (this.#session.shown.scenario?.actions ?? []).map(
+      ({ time, label }) => `${time} ${label}`,
+    );
+    this.#followActions(state, actions);
+
+    let met = false;
+    while (!state.stepDone) {
+      const { at } = state.progress;
+      const goal = state.progress.met[at] ?? 0;
+      if (!state.update(run)) break;
+      const before = this.#goalStart?.actions ?? actions;
+      const done = actions.filter((one) => !before.includes(one));
+      this.#done = [...this.#done, { step: at, goal, actions: done }];
+      met = true;
+    }
+
+    const { goal, goalKey: key } = state;
+    const { time, step } = run;
+    if (this.#goalStart?.key !== key) {
+      this.#goalStart = { key, toml: this.#session.toml(), time, step, actions };
+      if (goal !== undefined) this.#begins.set(key, { time, step });
+    }
+    if (met) this.#onGoalMet();
+    else if (!state.stepDone) this.#demo?.update(state.contextOf(run));
+
+    const missed = goal === undefined || isQuestion(goal) ? undefined : goal.missed;
+    this.missed = missed?.when(state.contextOf(run)) ? missed.says : undefined;
+    const highlights = highlightsOf(goal, run);
+    if (highlights.join() !== this.highlights.join()) this.highlights = highlights;
+  }
+
+  /**
+   * Returns to a goal if the learner has taken back the action that met it. After a switch of branches, restores
+   * the progress that the learner had on that branch.
+   */
+  #followActions(state: LessonState, actions: readonly string[]): void {
+    const before = this.#actions;
+    this.#actions = actions;
+    if (actions.join() !== before.join())
+      this.#places.set(before.join(), { progress: state.progress, done: this.#done });
+    const place = this.#switched ? this.#places.get(actions.join()) : undefined;
+    this.#switched = false;
+    if (place) {
+      this.#done = place.done;
+      state.restore(place.progress);
+      this.#enterStep();
+      return;
+    }
+    // After a change in the past, actions are missing and there is a new one: then the lesson goes on.
+    if (actions.length >= before.length || !actions.every((one) => before.includes(one))) return;
+    const at = this.#done.findIndex((one) =>
+      one.actions.some((action) => !actions.includes(action)),
+    );
+    const undone = this.#done[at];
+    if (undone === undefined) return;
+    this.#done = this.#done.slice(0, at);
+    state.reopen(undone.step, undone.goal);
+    this.#enterStep();
+  }
+
+  #onGoalMet(): void {
+    const state = this.#state;
+    if (state === undefined) return;
+    this.#stopShowing();
+    this.progress = state.progress;
+    if (!state.stepDone) return;
+    this.#setBeginOf(state.progress.at + 1);
+    if (this.#session.playback.playing) this.#session.playback.togglePlay();
+    if (state.progress.over) this.complete(state.lesson.id);
+  }
+
+  /** Records that step `at` begins where the one before ended. A question takes no time, so it ends where it was asked. */
+  #setBeginOf(at: number): void {
+    const next = this.lesson?.steps[at];
+    if (next === undefined || next.open !== undefined || this.#goalStart === undefined) return;
+    const { time, step } = this.#goalStart;
+    this.#begins.set(goalKey(at, 0), { time, step });
+  }
+
+  /** Whether a lesson or a story is completed. A lesson counts for the story that has replaced it. */
+  isDone(id: string): boolean {
+    return this.memory.done.some((done) => (storyOfLesson(done) ?? done) === id);
+  }
+
+  /** Remembers that the visitor has completed this lesson or story. */
+  complete(id: string): void {
+    if (!this.memory.done.includes(id))
+      this.#remember({ done: [...this.memory.done, id], greeted: true });
+  }
+
+  #remember(memory: LessonMemory): void {
+    this.memory = mergeMemory(memory);
+    if (!saveMemory(this.memory) && memory.done.length > 0)
+      this.#session.feedback.notice =
+        "Your progress isn't saved: the browser's storage is full or turned off.";
+  }
+}

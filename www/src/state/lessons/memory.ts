@@ -1,0 +1,42 @@
+/** What the browser remembers of the visitor's progress. All tabs share it, and it only grows. */
+import { readSetting, writeSetting } from '../stored-setting';
+
+const KEY = 'flotilla.lessons';
+
+/** The stored progress. Its form must stay, because browsers have it from earlier versions of the page. */
+export interface LessonMemory {
+  /** Ids of completed lessons. */
+  readonly done: readonly string[];
+  /** Whether the first lesson was offered, and taken or declined. */
+  readonly greeted: boolean;
+}
+
+const NOTHING: LessonMemory = { done: [], greeted: false };
+
+export function loadMemory(): LessonMemory {
+  try {
+    const known: unknown = JSON.parse(readSetting(KEY) ?? '{}');
+    if (typeof known !== 'object' || known === null) return NOTHING;
+    const done = 'done' in known && Array.isArray(known.done) ? known.done : [];
+    return {
+      done: done.filter((id): id is string => typeof id === 'string'),
+      greeted: 'greeted' in known && known.greeted === true,
+    };
+  } catch {
+    return NOTHING;
+  }
+}
+
+/** Adds what other tabs have stored meanwhile. */
+export function mergeMemory(memory: LessonMemory): LessonMemory {
+  const stored = loadMemory();
+  return {
+    done: [...new Set([...stored.done, ...memory.done])],
+    greeted: stored.greeted || memory.greeted,
+  };
+}
+
+/** Stores the progress. Returns false if the browser doesn't store it. */
+export function saveMemory(memory: LessonMemory): boolean {
+  return writeSetting(KEY, JSON.stringify(memory));
+}

@@ -1,0 +1,139 @@
+/** The short lesson "Your turn" after the story "A follower catches up". */
+
+import type { NodeView } from '../../engine/core';
+import { hasKind } from '../../engine/event-kinds';
+import {
+  act,
+  allCaughtUp,
+  downServer,
+  exists,
+  follower,
+  happenedWhere,
+  LOGS,
+  leader,
+  onServer,
+  playUntil,
+  put,
+  restart,
+  SECOND_CLIENT,
+  serverElement,
+  stepUntil,
+  storingFollower,
+  voteNote,
+  writeAcknowledged,
+} from './conditions';
+import type { DemoStep, FindServer, Lesson, Note, RunState } from './lesson';
+
+const writes = (count: number): DemoStep =>
+  act(() => ({
+    do: 'workload',
+    client: 2,
+    for: `${count * 20}ms`,
+    rate: 50,
+    keys: 400,
+    distribution: 'uniform',
+    reads_percent: 0,
+  }));
+
+/** A server that has received a part of a snapshot. */
+const receiver: FindServer = (run) => {
+  const part = leader(run)?.progress.find(
+    (known) => known.state === 'snapshot' && (known.snapshot?.acknowledged ?? 0) > 0,
+  );
+  return run.nodes.find((node) => node.id === part?.node && node.status === 'up');
+};
+
+/** Tells whether the leader `node` has dropped the next entry that the crashed server needs. */
+const entryDropped = (node: NodeView, run: RunState): boolean => {
+  const down = downServer(run);
+  const known = node.progress.find((progress) => progress.node === down?.id);
+  return known !== undefined && node.first > known.matched + 1;
+};
+
+/** Says where the leader's log begins, and the next entry of a server that is down or needs an earlier one. */
+function gapNote(node: NodeView, run: RunState): Note | undefined {
+  const leads = leader(run);
+  if (node.id === leads?.id) return { text: `log starts at ${node.first}` };
+  const behind = node.status !== 'up' || node.last + 1 < (leads?.first ?? 0);
+  return behind ? { text: `needs entry ${node.last + 1}` } : undefined;
+}
+
+export const lesson: Lesson = {
+  id: 'story-catch-up',
+  title: 'Your turn',
+  opening: { scenario: 'lesson-three', at: 400_000 },
+  steps: [
+    {
+      title: 'Lose an entry, lose no write',
+      text: [
+        'A crash leaves only what the disk has stored: the term, the vote and the log. Crash a server while its newest entry is still dashed, which means not stored. Then bring it back.',
+      ],
+      source: 'Raft paper, figure 2',
+      logs: true,
+      endsOn: ['applied'],
+      note: voteNote,
+      goals: [
+        {
+          says: 'Crash a server before its disk has stored an entry',
+          when: happenedWhere((facts) => facts.is === 'lost' && facts.bytes > 0),
+          show: [
+            put(1, 'd', '4'),
+            stepUntil(exists(storingFollower)),
+            onServer(storingFollower, 'crash'),
+          ],
+          highlight: [LOGS],
+        },
+        {
+          says: 'Get all three servers running and equal',
+          when: allCaughtUp,
+          show: [playUntil(writeAcknowledged), restart],
+          highlight: [serverElement(downServer)],
+        },
+      ],
+      hint: 'Write a key, then step forward until a cell is dashed. Crash that server.',
+    },
+    {
+      title: 'Half a snapshot',
+      text: [
+        'These servers take a snapshot after 20 entries, and send it in pieces. A follower uses it only when it is complete and its checksum matches. Crash one before that.',
+      ],
+      open: { scenario: 'lesson-compaction', at: 900_000 },
+      source: 'Raft paper, figure 13',
+      logs: true,
+      endsOn: ['snapshot-installed'],
+      note: gapNote,
+      goals: [
+        {
+          says: 'Crash a follower, and write until the leader drops the entry that it needs',
+          when: exists(leader, entryDropped),
+          show: [onServer(follower, 'crash'), writes(40)],
+          highlight: [(run) => (downServer(run) ? SECOND_CLIENT : serverElement(follower))(run)],
+        },
+        {
+          says: 'Restart it, and crash it when it has a part of the snapshot',
+          when: (context) => {
+            const was = receiver(context.before);
+            const half = context.since.some((event) => hasKind(event, 'snapshot-received'));
+            const whole = context.since.some((event) => hasKind(event, 'snapshot-installed'));
+            const down = downServer(context);
+            return (
+              down !== undefined && ((was !== undefined && was.id === down.id) || half) && !whole
+            );
+          },
+          show: [restart, stepUntil(exists(receiver)), onServer(receiver, 'crash')],
+          highlight: [serverElement(receiver)],
+        },
+        {
+          says: 'Get all three servers running and equal',
+          when: allCaughtUp,
+          show: [restart],
+          highlight: [serverElement(downServer)],
+        },
+      ],
+      hint: 'A workload of c2 writes 30 keys in a moment. After the restart, step forward until a piece has arrived.',
+      speed: 1 / 20,
+    },
+  ],
+  close:
+    'A crash takes everything that the disk had not stored. That is safe: a server reports an entry or a snapshot only after its disk has it.',
+};

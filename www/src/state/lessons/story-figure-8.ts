@@ -1,0 +1,69 @@
+/** The short lesson "Your turn" after the story "Figure 8 of the paper". */
+
+import type { NodeView } from '../../engine/core';
+import { hasKind } from '../../engine/event-kinds';
+import {
+  downServer,
+  entryElement,
+  happened,
+  leader,
+  newLeaderElected,
+  onServer,
+  PLAY,
+  playUntil,
+  restart,
+  serverElement,
+} from './conditions';
+import type { Lesson, Note } from './lesson';
+
+const oldEntry = entryElement(() => 4);
+/** Shows the term of a server's last entry, which elections compare first. */
+const lastTermNote = ({ lastTerm }: NodeView): Note => ({ text: `last entry: term ${lastTerm}` });
+
+export const lesson: Lesson = {
+  id: 'story-figure-8',
+  title: 'Your turn',
+  opening: { scenario: 'figure-8', at: 1_592_000 },
+  steps: [
+    {
+      title: 'An old entry spreads',
+      text: [
+        'In this run, n1 leads term 3, and is copying entry 4 of term 1 to a third server. n5 is down, and has another entry 4, from term 2.',
+      ],
+      source: 'Raft paper, figure 8 (c)',
+      logs: true,
+      marks: [oldEntry],
+      note: lastTermNote,
+      goals: [
+        {
+          says: 'Play until three of five servers have stored the old entry',
+          when: happened('commit-withheld'),
+          highlight: [PLAY],
+        },
+      ],
+      speed: 1 / 80,
+    },
+    {
+      title: 'Overwrite it',
+      text: ['A majority has entry 4, but n1 does not commit it. Show that n1 is right to wait.'],
+      source: 'Raft paper, figure 8 (d)',
+      logs: true,
+      marks: [oldEntry],
+      note: lastTermNote,
+      goals: [
+        {
+          says: 'Make n5 the leader, so that it overwrites that entry',
+          // n5 is the only server with another entry at that index.
+          when: (context) =>
+            context.since.some((event) => hasKind(event, 'truncated') && event.place !== 'n5'),
+          show: [onServer(leader, 'isolate'), restart, playUntil(newLeaderElected)],
+          highlight: [serverElement(leader), serverElement(downServer)],
+        },
+      ],
+      hint: 'Isolate n1 before its own entry from term 3 spreads. Then restart n5. Too late? Step back.',
+      speed: 1 / 20,
+    },
+  ],
+  close:
+    'A leader counts copies only for entries of its own term. Older entries are committed along with them. So a committed entry is never overwritten.',
+};

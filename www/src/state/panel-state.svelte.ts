@@ -1,0 +1,181 @@
+/** The stack of panels that are open at the right of the stage. Only the top one is shown. */
+import type { Session } from './session/session.svelte';
+
+export type PanelId =
+  /** The card of what is selected: a server, a message, a client or the model. */
+  | 'card'
+  /** The description of a scenario that was just opened. */
+  | 'about'
+  /** The steps of a scenario's story. */
+  | 'story'
+  /** The history of the key that is followed. */
+  | 'key'
+  /** What a student has to do in an exercise. */
+  | 'task'
+  | 'make-exercise'
+  | 'why'
+  /** The Rust of a rule. */
+  | 'source'
+  /** The steps of a recovery. */
+  | 'recovery'
+  | 'events'
+  | 'checks'
+  | 'messages'
+  | 'settings'
+  | 'branches'
+  /** The scenario as text. */
+  | 'edit'
+  /** The table of logs from which the run starts. */
+  | 'table'
+  | 'share'
+  | 'bugs'
+  | 'failure'
+  /** The reader's own version of one of Raft's rules. */
+  | 'rule'
+  /** The servers' logs, for phones, which have no space for them below the cluster. */
+  | 'logs'
+  /** The list of all topics. It takes the whole stage. */
+  | 'home';
+
+/** Sections of a server's card. */
+export const SECTIONS = [
+  'others',
+  'log',
+  'cache',
+  'disk',
+  'recovery',
+  'members',
+  'clock',
+  'metrics',
+] as const;
+export type Section = (typeof SECTIONS)[number];
+
+/** Sections of a server's card. */
+export const SECTION_NAMES: Record<Section, { name: string; keywords: string }> = {
+  others: { name: 'Other servers', keywords: 'followers match next in flight links cut heal' },
+  log: { name: 'Log', keywords: 'entries snapshot older index' },
+  cache: { name: 'Cache', keywords: 'keys values evictions sessions map size' },
+  disk: {
+    name: 'Disk',
+    keywords:
+      'files unstored data damage flip a bit cut off remove wipe copy restore new cluster crash',
+  },
+  recovery: { name: 'Recovery', keywords: 'report of the last start set aside' },
+  members: { name: 'Members', keywords: 'voter learner remove membership change' },
+  clock: { name: 'Clock', keywords: 'speed offset drift set forward back' },
+  metrics: { name: 'Metrics', keywords: 'numbers explanations' },
+};
+
+/** The panels that close when another run opens. */
+const OF_ONE_RUN: readonly PanelId[] = [
+  'why',
+  'source',
+  'about',
+  'story',
+  'key',
+  'events',
+  'messages',
+];
+
+/** The panels that work for a trace, which is the record of a run of a user's own Raft. */
+const OF_TRACES: readonly PanelId[] = [
+  'card',
+  'about',
+  'story',
+  'why',
+  'events',
+  'checks',
+  'messages',
+  'share',
+  'logs',
+  'home',
+];
+const WIDE: readonly (PanelId | undefined)[] = [
+  'branches',
+  'edit',
+  'failure',
+  'rule',
+  'source',
+  'table',
+];
+
+export class Panel {
+  #open: readonly PanelId[] = $state.raw([]);
+  /** The open section of a server's card. It stays when another server is selected, so that the two can be compared. */
+  section: Section | undefined = $state();
+  /** The entry that was clicked in the logs; the section Log shows it. */
+  entry: number | undefined = $state();
+  /** What a client's card shows, once the reader has chosen. */
+  clientTab: 'request' | 'command' | 'workload' | undefined = $state();
+  /** The open panels that can be shown. Those that need a simulation are hidden while a trace is open. */
+  readonly #usable = $derived.by(() =>
+    this.#session.shown.trace ? this.#open.filter((id) => OF_TRACES.includes(id)) : this.#open,
+  );
+  readonly shown = $derived(this.#usable.at(-1));
+  readonly isWide = $derived(this.section !== undefined || WIDE.includes(this.shown));
+  readonly hasEarlier = $derived(this.#usable.length > 1 || this.section !== undefined);
+  /** Whether the last input was a key. If so, a panel that opens gets the focus. */
+  byKey = false;
+  readonly #session: Session;
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  open(id: PanelId): void {
+    if (id !== 'card') this.section = undefined;
+    this.#open = [...this.#open.filter((known) => known !== id), id];
+  }
+
+  /** Tells whether a panel is open, even below another. */
+  has(id: PanelId): boolean {
+    return this.#open.includes(id);
+  }
+
+  /** Closes all panels except that of a story. */
+  clear = (): void => {
+    const hasStory = this.has('story');
+    this.close();
+    if (hasStory) this.open('story');
+  };
+
+  /** Handles Esc and the button Close. A story closes only if it is on top. */
+  dismiss = (): void => (this.shown === 'story' ? this.close() : this.clear());
+
+  toggle(id: PanelId): void {
+    if (this.shown === id) this.close();
+    else this.open(id);
+  }
+
+  /** Returns to the previous panel, or from a section to its card. */
+  back = (): void => {
+    if (this.shown === 'card' && this.section !== undefined) this.section = undefined;
+    else this.drop(this.shown);
+  };
+
+  close = (): void => {
+    this.#open = [];
+    this.section = undefined;
+    this.#session.select(undefined);
+  };
+
+  /** Closes the panels that belong to one run, even below another panel. */
+  closeOfRun(): void {
+    this.#open = this.#open.filter((id) => !OF_ONE_RUN.includes(id));
+  }
+
+  /** Opens the card if something is selected, and closes it otherwise. */
+  updateCard(): void {
+    const { selected } = this.#session.shown;
+    if (selected === undefined || !('node' in selected)) this.section = undefined;
+    if (selected !== undefined) this.open('card');
+    else this.drop('card');
+  }
+
+  /** Closes one panel, also below another. */
+  drop(id: PanelId | undefined): void {
+    this.#open = this.#open.filter((known) => known !== id);
+    if (id === 'card' && this.#session.shown.selected !== undefined)
+      this.#session.select(undefined);
+  }
+}

@@ -1,0 +1,146 @@
+/** The reader's own versions of Raft's rules: the drafts, those in the open run, and the test of one in random runs. */
+
+import { untrack } from 'svelte';
+import type { RuleDifference, RuleReport } from '../engine/core';
+import type { Report } from '../engine/search/protocol';
+import { Workers } from '../engine/search/workers';
+import type { Panel } from './panel-state.svelte';
+import { RULES, type RuleName } from './rule-texts';
+import { REPLACED } from './session/replaced';
+import type { Session } from './session/session.svelte';
+
+export const TEST_RUNS = 1_000;
+
+type Texts = Record<RuleName, string>;
+const NONE: Texts = { vote: '', append: '', commit: '' };
+
+interface Test {
+  name: RuleName;
+  text: string;
+  /** The number of runs so far. */
+  runs: number;
+  /** Whether a run has failed and is being shrunk. */
+  shrinks?: boolean;
+  report?: RuleReport;
+  difference?: RuleDifference | undefined;
+  error?: string;
+}
+
+/** Compares two rules without their white space, because the core writes a rule with its own spacing. */
+export const isSameRule = (one: string, other: string): boolean =>
+  one.replace(/\s/g, '') === other.replace(/\s/g, '');
+
+export class OwnRules {
+  shown: RuleName = $state('vote');
+  /** What the fields hold. */
+  drafts: Texts = $state({ ...NONE });
+  /** The rules of the open run. A text is empty where Raft's own rule applies. */
+  inRun: Texts = $state.raw(NONE);
+  readonly anyInRun = $derived(Object.values(this.inRun).some((text) => text !== ''));
+  /** The latest test. It goes on while the panel is closed. */
+  test: Test | undefined = $state.raw();
+  readonly busy = $derived(
+    this.test !== undefined && this.test.report === undefined && this.test.error === undefined,
+  );
+  /** The run that was open before a failure, and the number under which the failure was opened. */
+  #before:
+    | { name: string; toml: string; changed: boolean; origin: string | undefined; opened: number }
+    | undefined = $state.raw();
+
+  readonly #session: Session;
+  readonly #panel: Panel;
+  readonly #workers = new Workers((report) => this.#onReport(report));
+
+  constructor(session: Session, panel: Panel) {
+    this.#panel = panel;
+    this.#session = session;
+    $effect(() => {
+      void session.shown.scenario;
+      untrack(() => {
+        // Most runs have no rules, and need not wait for an answer of the core.
+        if (!session.toml().includes('[rules]')) this.inRun = NONE;
+        else
+          void session.queue.ask('rules').then((texts) => texts !== REPLACED && this.#adopt(texts));
+      });
+    });
+  }
+
+  /** The name of the run that an opened failure has replaced. */
+  get replaced(): string | undefined {
+    return this.#before?.opened === this.#session.shown.opened ? this.#before.name : undefined;
+  }
+
+  /** Takes over the rules of the open run, and fills the fields with those that are new. */
+  #adopt(texts: readonly string[]): void {
+    const inRun = { ...NONE };
+    RULES.forEach(({ name }, place) => {
+      const text = texts[place] ?? '';
+      inRun[name] = text;
+      if (text === '' || text === this.inRun[name] || isSameRule(text, this.drafts[name])) return;
+      // Keep the field if a failure has opened with the tested rule, because the reader may have edited it since.
+      if (this.test?.name === name && isSameRule(text, this.test.text)) return;
+      this.drafts[name] = text;
+      this.shown = name;
+    });
+    this.inRun = inRun;
+  }
+
+  start(): void {
+    this.stop();
+    const [name, text] = [this.shown, this.drafts[this.shown]];
+    this.test = { name, text, runs: 0 };
+    this.#workers.start({ do: 'rule', name, text, maxRuns: TEST_RUNS });
+  }
+
+  stop(): void {
+    this.#workers.stop();
+    this.test = undefined;
+  }
+
+  #onReport(report: Report): void {
+    const { test } = this;
+    if (test === undefined) return;
+    if ('ruleRuns' in report) {
+      this.test = { ...test, runs: report.ruleRuns, shrinks: report.shrinks };
+      return;
+    }
+    this.#workers.stop();
+    if ('error' in report) this.test = { ...test, error: report.error };
+    if (!('ruleTested' in report)) return;
+    this.test = { ...test, report: report.ruleTested, difference: report.difference };
+    const { failure } = report.ruleTested;
+    if (failure) void this.show(failure, failure.decision ?? failure);
+    else if (this.replaced !== undefined) void this.#leaveFailure(test);
+  }
+
+  /** Returns to the reader's own run, so that an earlier rule's failure is not shown beside a rule that has survived. */
+  async #leaveFailure({ name, text }: Test): Promise<void> {
+    const [draft, wasShown] = [this.drafts[name], this.#panel.shown === 'rule'];
+    await this.use(name, text);
+    // Restore the field and the panel, because reopening an exercise shows its task and its earlier rule.
+    this.drafts[name] = draft;
+    if (wasShown) this.#panel.open('rule');
+  }
+
+  /** Opens a run that the test has found, at one of its steps. */
+  async show({ toml }: { toml: string }, at: { time: number; step: number }): Promise<void> {
+    const session = this.#session;
+    const open = {
+      name: session.shown.scenario?.name ?? '',
+      toml: session.toml(),
+      changed: session.isEdited,
+      origin: session.origin,
+    };
+    const before = this.replaced === undefined ? open : this.#before;
+    const opened = session.shown.opened + 1;
+    const done = await session.open(toml, { time: at.time, step: at.step });
+    if (done) this.#before = before && { ...before, opened };
+  }
+
+  /** Runs the reader's own scenario with the rule in the field, even if a failure has replaced it. */
+  async use(name: RuleName = this.shown, text: string = this.drafts[name]): Promise<void> {
+    const before = this.replaced === undefined ? undefined : this.#before;
+    if (before && !(await this.#session.open(before.toml, before, before.origin))) return;
+    await this.#session.setRule(name, text);
+  }
+}

@@ -1,0 +1,71 @@
+/** The text in the editor. It outlasts the panel, and follows the run until the reader changes it. */
+import { errorText } from '../engine/error-text';
+import { forgetDraft, saveDraft, savedDraft } from './scenario-draft';
+import { STARTED_AT } from './session/playback.svelte';
+import { REPLACED } from './session/replaced';
+import type { Session } from './session/session.svelte';
+
+export class ScenarioText {
+  /** What was typed and not run yet. */
+  #draft: string | undefined = $state(savedDraft());
+  /** The run as the core writes it, and as the reader has written it, if that was run. */
+  #ofRun: { written: string; typed: string } | undefined = $state.raw();
+  /** What the core had written when the draft began. */
+  #draftOf: string | undefined = $state();
+  /** Why the last button did nothing. */
+  refusal = $state('');
+  isStored = $state(true);
+
+  readonly text: string | undefined = $derived(this.#draft ?? this.#ofRun?.typed);
+  readonly isChanged: boolean = $derived(this.#draft !== undefined);
+  /** Whether the draft began as another run, or before something was done by hand. */
+  readonly isOfOtherRun: boolean = $derived(
+    this.isChanged && this.#draftOf !== this.#ofRun?.written,
+  );
+
+  constructor(private readonly session: Session) {}
+
+  /** Reads the run's text from the core. `typed` is the text that has just been run. */
+  async read(typed?: string): Promise<void> {
+    const written = await this.session.queue.ask('text');
+    if (written === REPLACED) return;
+    if (typed !== undefined || written !== this.#ofRun?.written)
+      this.#ofRun = { written, typed: typed ?? written };
+  }
+
+  change(text: string): void {
+    if (text === this.text) return;
+    this.refusal = '';
+    if (text === this.#ofRun?.typed) {
+      this.discard();
+      return;
+    }
+    if (!this.isChanged) this.#draftOf = this.#ofRun?.written;
+    this.#draft = text;
+    this.isStored = saveDraft(text);
+  }
+
+  discard(): void {
+    if (this.#draft !== undefined) forgetDraft(this.#draft);
+    this.#draft = undefined;
+  }
+
+  /** Opens the text as a branch, at the moment shown. If that is the start, the run plays. */
+  async run(): Promise<void> {
+    const { session, text } = this;
+    if (text === undefined) return;
+    const time = session.playback.target ?? session.shown.time;
+    try {
+      await session.openAsBranch(text, 'Edited');
+    } catch (error) {
+      this.refusal = `Can't run this text: ${errorText(error)}`;
+      return;
+    }
+    await this.read(text);
+    // Keep the draft if the reader has changed it meanwhile.
+    if (this.#draft === text) this.discard();
+    this.#draftOf = this.#ofRun?.written;
+    if (time > STARTED_AT) await session.playback.goTo(time);
+    else if (!session.playback.playing) session.playback.togglePlay();
+  }
+}

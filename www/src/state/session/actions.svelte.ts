@@ -1,0 +1,164 @@
+/** Changes the run by hand: adds the visitor's actions, such as a crash or a request, moves them and takes them back. */
+
+import type { Action, ActionView } from '../../engine/core';
+import { type Args, NOT_OF_TRACES } from '../../engine/protocol';
+import type { Branches } from './branches.svelte';
+import { type CommandQueue, withoutProxies } from './command-queue.svelte';
+import type { Feedback } from './feedback.svelte';
+import type { Playback } from './playback.svelte';
+import type { ShownRun } from './shown-run.svelte';
+
+/** The longest that a visitor's action is delayed by other events of the same instant, in microseconds. */
+export const ACTION_WAITS = 10;
+
+/** An observer of the visitor's actions, which opens the steps that explain their consequences. */
+export interface ActionListener {
+  /** Returns further actions that must come first. */
+  actionsBefore(actions: readonly Action[]): Action[];
+  onActed(ids: readonly number[], actions: readonly Action[]): Promise<void>;
+  /** Returns the moment to show once an action is taken back, if not the present one. */
+  momentWithout(action: ActionView): number | undefined;
+  close(): void;
+}
+
+export class Actions {
+  listener: ActionListener | undefined;
+  /** Carries out an action on the real cluster, or says why it can't. Only a live recording sets this. */
+  actOnCluster: ((action: Action) => Promise<boolean>) | undefined = $state.raw();
+  /** Actions that the scenario file lacks, because the core has not answered them yet. */
+  pending: readonly Action[] = [];
+  /** The pending action that the core is working on. */
+  current: Action | undefined;
+
+  constructor(
+    private readonly shown: ShownRun,
+    private readonly queue: CommandQueue,
+    private readonly playback: Playback,
+    private readonly branches: Branches,
+    private readonly feedback: Feedback,
+  ) {}
+
+  /**
+   * Carries out the visitor's actions, and then opens or offers the steps that explain them. Returns whether all
+   * worked.
+   */
+  async act(...actions: Action[]): Promise<boolean> {
+    const first = this.listener?.actionsBefore(actions) ?? [];
+    const { isReplay } = this.shown;
+    if (!(await this.#actAll([...first, ...actions]))) return false;
+
+    const ids = this.#byHand.map(({ id }) => id).sort((a, b) => a - b);
+    if (!isReplay && actions.length > 0)
+      await this.listener?.onActed(ids.slice(-actions.length), actions);
+    return true;
+  }
+
+  /** Like `act`, but opens no steps. It closes any open ones, because they would no longer be true. */
+  carryOut(...actions: Action[]): Promise<boolean> {
+    this.listener?.close();
+    return this.#actAll(actions);
+  }
+
+  /** Carries out several actions as one change. Stops at the first one that fails. */
+  async #actAll(actions: readonly Action[]): Promise<boolean> {
+    if (this.playback.isHeld()) return false;
+    this.feedback.clear();
+    for (const action of actions) if (!(await this.#actOnce(action))) return false;
+    return true;
+  }
+
+  async #actOnce(action: Action): Promise<boolean> {
+    if (this.shown.isReplay && action.do !== 'simulate') {
+      if (this.actOnCluster) return this.actOnCluster(action);
+      this.feedback.notice = this.shown.trace
+        ? NOT_OF_TRACES
+        : 'This is a recording. Continue as a simulation to change something.';
+      return false;
+    }
+
+    const copy = withoutProxies(action);
+    this.pending = [...this.pending, copy];
+    this.shown.atStep = !this.playback.playing;
+    const done = await this.queue
+      .runCommand("That isn't possible", async () => {
+        this.current = copy;
+        const update = await this.queue.engine
+          .go(this.playback.updateOptions(), 'act', copy)
+          .finally(() => {
+            this.current = undefined;
+          });
+        this.feedback.problem = undefined;
+        const left = update.result;
+        const before = this.#byHand;
+        this.playback.show(update);
+        if (left !== undefined) {
+          this.feedback.left = left;
+          const dropped = before.filter(({ id }) => this.#byHand.every((one) => one.id !== id));
+          this.feedback.notice = branchNotice(left, dropped);
+          void this.branches.refresh();
+        }
+        return true;
+      })
+      .finally(() => {
+        this.pending = this.pending.filter((one) => one !== copy);
+      });
+    return done ?? false;
+  }
+
+  /** Takes an action back. The run continues without it, and the old run stays as a branch. */
+  removeAction(id: number): Promise<void> {
+    const removed = this.shown.scenario?.actions.find((action) => action.id === id);
+    const moment = removed && this.listener?.momentWithout(removed);
+    return this.#changeActions(`Taken back: "${removed?.label}".`, moment, 'removeAction', id);
+  }
+
+  moveAction(id: number, time: number): Promise<void> {
+    return this.#changeActions('', undefined, 'moveAction', id, time);
+  }
+
+  readonly #byHand = $derived.by(
+    () => this.shown.scenario?.actions.filter((action) => action.byHand) ?? [],
+  );
+  /** The action that the visitor added last. */
+  readonly lastByHand = $derived(this.#byHand.toSorted((a, b) => a.id - b.id).at(-1));
+  /** The visitor's next action after the moment shown. It happens again on Play, unless the run is changed. */
+  readonly comesAgain = $derived.by(() =>
+    this.#byHand.find(({ time }) => time > this.shown.time && time <= this.shown.headTime),
+  );
+
+  async undo(): Promise<void> {
+    const last = this.lastByHand;
+    if (last === undefined) this.feedback.notice = 'There is nothing to take back.';
+    else await this.removeAction(last.id);
+  }
+
+  async #changeActions<M extends 'removeAction' | 'moveAction'>(
+    says: string,
+    moment: number | undefined,
+    method: M,
+    ...args: Args<M>
+  ): Promise<void> {
+    const wanted = moment ?? this.playback.target ?? this.shown.time;
+    const [{ playing }, { opened }] = [this.playback, this.shown];
+    const changed = this.playback.go(method, ...args);
+    // Both commands are queued at once, so that no query reaches the run before it has come this far again.
+    const shown = this.playback.goTo(wanted);
+    const left = await changed;
+    await shown;
+    if (opened !== this.shown.opened) return;
+    this.feedback.left = left;
+    // Keep a notice that a later action of the visitor has set meanwhile.
+    if (this.feedback.notice === '') this.feedback.notice = says || branchNotice(left);
+    if (left !== undefined) void this.branches.refresh();
+    if (playing && !this.playback.playing) this.playback.togglePlay();
+  }
+}
+
+/** Returns the notice that the old run is now the branch `left`, which alone keeps the `dropped` later actions. */
+function branchNotice(left: string | undefined, dropped: readonly ActionView[] = []): string {
+  if (left === undefined) return '';
+  const [first, ...others] = dropped;
+  if (first === undefined) return `The old run is now branch "${left}".`;
+  const what = `"${first.label}"${others.length > 0 ? ` and ${others.length} more` : ''}`;
+  return `${what} now happen${others.length > 0 ? '' : 's'} only in branch "${left}".`;
+}

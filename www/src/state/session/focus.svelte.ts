@@ -1,0 +1,128 @@
+/** The selected event, in the list and in the diagram, and why it happened. */
+
+import {
+  foldRepetitions,
+  isFault,
+  recentCauses,
+  silencesBeyond,
+  sinceFault,
+} from '../../drawing/causes';
+import type { EventView, ReasonView, WhyView } from '../../engine/core';
+import { REPLACED } from './replaced';
+import type { Session } from './session.svelte';
+
+/** An event's number is its step times this, plus its place in the step. */
+const EVENTS_PER_STEP = 1_000;
+/** The most causes that the core returns. Repetitions are folded, so a few rows can stand for many causes. */
+const MAX_CAUSES = 400;
+/** How many rows are shown at first. */
+const CHAIN_LENGTH = 12;
+const MAX_FAULTS = 3;
+
+export const stepOf = (event: number): number => Math.floor(event / EVENTS_PER_STEP);
+/** Returns the first event of a step: for a message that arrives, its arrival. */
+export const firstEventOf = (step: number): number => step * EVENTS_PER_STEP;
+
+export class Focus {
+  /** The selected event, while its step is shown. */
+  readonly event = $derived.by(() => {
+    const selected = this.#selected;
+    return selected !== undefined && stepOf(selected) === this.session.shown.step
+      ? selected
+      : undefined;
+  });
+  /** The event whose causes are shown. */
+  askedEvent: number | undefined = $state();
+  answer: WhyView | undefined = $state.raw();
+  /** The question that `answer` answers. Not every event has one. */
+  question: string | undefined = $state();
+  /** Whether the core has replied. If the current branch has no such event, `answer` is still undefined. */
+  answered = $state(false);
+
+  /** The faults that led to the event, newest first. */
+  faults: readonly EventView[] = $state.raw([]);
+  readonly #allRows = $derived(foldRepetitions(this.answer?.causes ?? []));
+  #maxRows = $state(CHAIN_LENGTH);
+  readonly rows = $derived(this.#allRows.slice(0, this.#maxRows));
+  readonly hasEarlier = $derived(this.#allRows.length > this.#maxRows);
+  /** How the causes of the rows lead to each other, while the answer is on the screen. */
+  readonly chain: readonly ReasonView[] = $derived.by(() => {
+    if (this.#panels === 0 || this.answer === undefined) return [];
+    const oldest = Math.min(...this.rows.map((row) => row.since));
+    const causes = this.answer.causes.filter((cause) => cause.time >= oldest);
+    return [...this.answer.reasons, ...causes.flatMap((cause) => cause.leadsTo)];
+  });
+
+  #selected: number | undefined = $state();
+  /** The number of panels that show the answer. One may open while another still closes. */
+  #panels = $state(0);
+
+  constructor(private readonly session: Session) {}
+
+  /** Selects an event and shows its moment. */
+  select(event: number, time: number): void {
+    this.#selected = event;
+    void this.session.playback.goTo(time, stepOf(event));
+  }
+
+  /** Reads what led to an event. */
+  why(event: number | undefined): void {
+    if (event === undefined) return;
+    this.#maxRows = CHAIN_LENGTH;
+    if (this.askedEvent !== event) {
+      this.answer = undefined;
+      this.answered = false;
+    }
+    this.askedEvent = event;
+    this.refresh();
+  }
+
+  showEarlier(): void {
+    this.#maxRows += 2 * CHAIN_LENGTH;
+  }
+
+  /** Keeps the answer up to date until the returned function is called. An answer that no one watches is not read. */
+  watch(): () => void {
+    this.#panels += 1;
+    this.refresh();
+    return () => {
+      this.#panels -= 1;
+    };
+  }
+
+  /** Reads the answer again, after the run has changed. */
+  refresh(): void {
+    if (this.#panels > 0) void this.#read();
+  }
+
+  close(): void {
+    this.askedEvent = undefined;
+    this.answer = undefined;
+  }
+
+  async #read(): Promise<void> {
+    const askedEvent = this.askedEvent;
+    if (askedEvent === undefined) return;
+    const answer = await this.session.queue.ask('why', askedEvent, MAX_CAUSES);
+    if (answer === REPLACED) return;
+    const faults = answer ? await this.#faultsOf(answer) : [];
+    const hasQuestion = answer && !this.session.shown.trace;
+    const question = hasQuestion ? await this.session.queue.ask('question', askedEvent) : undefined;
+    if (question === REPLACED || this.askedEvent !== askedEvent) return;
+    this.question = question;
+    this.answer = answer && this.session.shown.recording ? sinceFault(answer, faults) : answer;
+    this.faults = faults;
+    this.answered = true;
+  }
+
+  async #faultsOf(answer: WhyView): Promise<EventView[]> {
+    const faults = recentCauses(answer).flatMap(({ events }) => events.find(isFault) ?? []);
+    for (const step of silencesBeyond(answer).slice(0, MAX_FAULTS)) {
+      const cause = await this.session.queue.ask('why', firstEventOf(step), 0);
+      if (cause === REPLACED) break;
+      const event = cause?.event;
+      if (event && isFault(event)) faults.push(event);
+    }
+    return faults.slice(0, MAX_FAULTS);
+  }
+}

@@ -1,0 +1,27 @@
+/** Runs to the next or previous event of a kind, or until the cluster is idle. */
+
+import type { EventFilter } from '../../engine/core';
+import { REPLACED } from './replaced';
+import type { Session } from './session.svelte';
+
+const SEARCHING = 'Looking …';
+
+export const seekNext = (session: Session, filter: EventFilter): Promise<void> =>
+  showResult(session, session.playback.way('seekNext', filter));
+
+export const seekPrevious = (session: Session, filter: EventFilter): Promise<void> =>
+  showResult(session, session.playback.way('seekPrevious', filter));
+
+/** Runs until no message is in flight and no client waits. */
+export const runUntilIdle = (session: Session): Promise<void> =>
+  showResult(session, session.playback.way('runUntilIdle'));
+
+/** Shows the result as a notice, unless the caption says it or another command has halted the search. */
+async function showResult(session: Session, search: Promise<boolean>): Promise<void> {
+  session.feedback.notice = SEARCHING;
+  const result = (await search) ? await session.queue.ask('searchResult') : undefined;
+  const sentence = result === REPLACED ? undefined : result?.sentence;
+  if (sentence !== undefined && sentence !== session.shown.present?.caption)
+    session.feedback.notice = sentence;
+  else if (session.feedback.notice === SEARCHING) session.feedback.notice = '';
+}

@@ -1,0 +1,383 @@
+/**
+ * `Session` is the run that the page shows. This file opens runs and restarts them, also after the core has
+ * stopped.
+ *
+ * Its first fields have the other jobs: `shown` holds the data on the screen, `queue` talks to the core, `playback`
+ * moves through time, and `actions` changes the run. Each depends only on the fields declared before it.
+ */
+
+import { formatTime } from '../../drawing/words';
+import type { KeyName, SettingChange, SettingRefusal } from '../../engine/core';
+import type { CoreStopped } from '../../engine/engine';
+import type { RunSource, Update } from '../../engine/protocol';
+import { Actions } from './actions.svelte';
+import { Branches } from './branches.svelte';
+import { Catalogue } from './catalogue.svelte';
+import { CommandQueue, withoutProxies } from './command-queue.svelte';
+import { Feedback, type Problem } from './feedback.svelte';
+import { Playback, STARTED_AT } from './playback.svelte';
+import { publish } from './released';
+import { REPLACED } from './replaced';
+import { ALL_SERVERS, type Selected, ShownRun } from './shown-run.svelte';
+
+interface FormerRun {
+  toml: string;
+  time: number;
+  step: number;
+  changed: boolean;
+  origin: string | undefined;
+}
+
+/** Where and how a run opens. */
+interface Opening {
+  time?: number | undefined;
+  step?: number | undefined;
+  /** Whether its file has changes by the visitor. */
+  changed?: boolean;
+  /** Whether the moment is so near that nothing needs to be drawn before it. */
+  isNear?: boolean;
+}
+
+/** More steps than the servers need to start. */
+const MAX_START_STEPS = 10_000;
+
+/** The notice after another run has replaced one that was changed by hand. */
+export const RUN_CLOSED = 'Your last run is closed.';
+
+export class Session {
+  readonly shown = new ShownRun();
+  readonly feedback = new Feedback();
+  readonly queue: CommandQueue = new CommandQueue(
+    this.shown,
+    (problem) => this.playback.onCommandFailed(problem),
+    (reason) => this.#onCoreStopped(reason),
+  );
+  readonly playback = new Playback(this.shown, this.queue, this.feedback);
+  readonly branches: Branches = new Branches(
+    this.shown,
+    this.queue,
+    this.playback,
+    this.feedback,
+    (first) => this.#showNewRun(first, this.shown.selected),
+  );
+  readonly actions = new Actions(
+    this.shown,
+    this.queue,
+    this.playback,
+    this.branches,
+    this.feedback,
+  );
+  readonly catalogue = new Catalogue(this.queue, this.feedback);
+
+  /** Why the core has stopped. */
+  panic: Problem | undefined = $state.raw();
+  /** What was opened, before anything was done by hand: a built-in scenario or exercise by its name, or a text. */
+  origin: string | undefined = $state();
+  /** The run that this one has replaced, if that was changed by hand. */
+  former: FormerRun | undefined = $state.raw();
+
+  /** Whether the run is no longer the one that its scenario describes. */
+  get changedByHand(): boolean {
+    if (this.shown.exercise !== undefined) return true;
+    return (
+      this.#openedChanged || this.actions.lastByHand !== undefined || this.branches.list.length > 1
+    );
+  }
+  /** Whether the file already had changes by the visitor when it was opened. */
+  #openedChanged = $state(false);
+
+  /** Whether the file has work of the visitor: an action, an answer, a setting, a seed or a rule. */
+  get isEdited(): boolean {
+    return !this.#givenFiles.includes(this.shown.toml);
+  }
+  /** The file as it was opened, and those of its story's other runs. */
+  #givenFiles: (string | undefined)[] = [];
+
+  /** Whether the run was opened at a given moment, such as that of a link. */
+  hasOwnMoment = false;
+  /** The recording or the trace that was opened. */
+  recordingOrTrace: RunSource | undefined;
+  /** The scenario file with the action that made the core panic. */
+  #crashedToml: string | undefined;
+  /** Resolves when that action is in the file. */
+  #crashSaved: Promise<void> | undefined;
+
+  constructor() {
+    publish(this);
+  }
+
+  /** Starts another core, which also adds the fatal action to the scenario file. */
+  #onCoreStopped(reason: CoreStopped): void {
+    const { scenario, toml, time } = this.shown;
+    if (scenario === undefined || this.panic !== undefined) return;
+    this.playback.halt();
+    this.panic = { title: reason.title, text: reason.message };
+    this.#crashedToml = toml;
+    this.queue.replaceStoppedCore();
+    const action = this.actions.current;
+    if (action === undefined) return;
+    this.#crashSaved = this.queue.library('withAction', toml, time, action).then(
+      (withAction) => {
+        this.#crashedToml = withAction;
+      },
+      // The file without the action is kept.
+      () => undefined,
+    );
+  }
+
+  /** Returns the run as a scenario file. After a panic, it contains the fatal action. */
+  toml(): string {
+    return this.#crashedToml ?? this.shown.toml;
+  }
+
+  /** Like `toml`, but first waits for the changes that the core has not answered yet. */
+  async finalToml(): Promise<string> {
+    await this.queue.drained();
+    const toml = this.panic
+      ? undefined
+      : await this.queue.engine.ask('toml').catch(() => undefined);
+    await this.#crashSaved;
+    return toml ?? this.toml();
+  }
+
+  select(selected: Selected): void {
+    const { shown } = this;
+    shown.selected = selected;
+    shown.message = undefined;
+    if (selected === undefined || !('message' in selected)) return;
+    this.queue.ask('message', selected.message).then(
+      (message) => {
+        if (message !== REPLACED && shown.selected === selected) shown.message = message;
+      },
+      (error: unknown) => {
+        this.feedback.problem = { title: "Can't open this", text: String(error) };
+      },
+    );
+  }
+
+  /** Continues from the last moment before the core panicked. */
+  async startAgain(): Promise<void> {
+    const { time, step, toml } = this.shown;
+    this.panic = undefined;
+    this.queue.replaceStoppedCore();
+    const at: Opening = { time, step, changed: this.isEdited };
+    if (await this.open(this.recordingOrTrace ?? toml, at, this.origin)) {
+      this.feedback.notice = `This is ${formatTime(time)}, the last moment that was shown.`;
+    }
+  }
+
+  /** Opens a scenario. Returns false if it is invalid; then the current run stays open. */
+  async open(
+    text: RunSource | Promise<RunSource>,
+    at?: Opening,
+    origin?: string,
+    title = "Can't open this scenario",
+  ): Promise<boolean> {
+    const { time, step, selected } = this.shown;
+    const former =
+      this.changedByHand && this.isEdited && !this.shown.recording
+        ? { toml: this.toml(), time, step, changed: true, origin: this.origin }
+        : undefined;
+
+    const loading = Promise.resolve(text);
+    // If it fails, the command below handles that: until then, the error must not count as unhandled.
+    loading.catch(() => undefined);
+    const opened = await this.queue.runInTurn(title, async () => {
+      const content = await loading;
+      // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have started.
+      const first = await this.queue.engine.open(content, { servers: 0 });
+      this.origin = origin ?? (typeof content === 'string' ? content : undefined);
+      this.recordingOrTrace = typeof content === 'string' ? undefined : content;
+      this.actions.actOnCluster = undefined;
+      this.shown.opened += 1;
+      this.#openedChanged = at?.changed ?? false;
+      this.#givenFiles = at?.changed ? [] : [first.scenarioFile?.toml];
+      this.hasOwnMoment = at?.time !== undefined;
+      this.#crashedToml = undefined;
+
+      await this.#showNewRun(first, selected, at?.isNear ? at.time : undefined);
+      this.playback.playing = false;
+      this.feedback.problem = undefined;
+      return this.shown.opened;
+    });
+    if (opened === undefined) return false;
+
+    this.former = former;
+    if (at?.time !== undefined && !at.isNear)
+      await this.playback.goTo(Math.min(at.time, this.playback.heldAt ?? at.time), at.step);
+    else if (this.shown.exercise && this.shown.exercise.start > this.shown.time)
+      await this.playback.goTo(this.shown.exercise.start);
+    // The notice is set last, because `goTo` clears it.
+    if (opened === this.shown.opened)
+      this.feedback.notice = this.shown.scenario?.notice || (former ? RUN_CLOSED : '');
+    return true;
+  }
+
+  /** Adds frames to a live recording, without interrupting the current command. */
+  extendRecording(frames: Uint8Array): Promise<void> {
+    return this.queue.engine.ask('extendRecording', frames);
+  }
+
+  /** Keeps these keys on the stage, without interrupting the current command. */
+  async showKeys(followed: KeyName | undefined, ofLesson: string): Promise<void> {
+    const stage = await this.queue.ask('showKeys', followed, ofLesson);
+    if (stage !== REPLACED) this.shown.showStage(stage);
+  }
+
+  /** Continues with another run of the story. Its settings may differ, and with them the number of clients. */
+  async switchRun(method: 'openWhatIf' | 'returnToStory'): Promise<void> {
+    this.playback.halt();
+    await this.queue.runCommand("Can't open this branch", async () => {
+      const update = await this.queue.engine.go(this.playback.updateOptions(), method);
+      this.#givenFiles.push(update.scenarioFile?.toml);
+      if (update.result) this.shown.clients = [];
+      this.playback.show(update);
+    });
+    await this.branches.refresh();
+  }
+
+  /** @throws Error if no scenario file or link can describe this run. */
+  checkIsScenario(): void {
+    if (this.shown.trace) throw new Error('This run is a trace. Pass on its file instead.');
+    if (this.shown.recording)
+      throw new Error('This run needs its recording. Pass on that file instead.');
+  }
+
+  /** Opens the run again that this one has replaced. */
+  async reopen(): Promise<void> {
+    const { former } = this;
+    if (former !== undefined) await this.open(former.toml, former, former.origin);
+  }
+
+  async reseed(seed?: number): Promise<void> {
+    const { selected } = this.shown;
+    await this.queue.runCommand("Can't use this seed", async () => {
+      const chosen = seed ?? (await this.queue.engine.library('freshSeed'));
+      await this.#showNewRun(
+        await this.queue.engine.go({ servers: 0 }, 'reseed', chosen),
+        selected,
+      );
+    });
+  }
+
+  /**
+   * Runs the same scenario with other settings up to the moment shown, and keeps the former run as a branch. If the
+   * core refuses a setting, returns why, and the current run stays.
+   */
+  async configure(changes: SettingChange[]): Promise<SettingRefusal | undefined> {
+    const copy = withoutProxies(changes);
+    const wanted = this.playback.target ?? this.shown.time;
+    const done = await this.queue.runCommand("Can't use these settings", async () => {
+      const former = (await this.queue.engine.ask('branches')).find(({ shown }) => shown);
+      const first = await this.queue.engine.go({ servers: 0 }, 'configure', copy);
+      if (first.result !== undefined) return { refusal: first.result };
+      const [{ playing }, { selected }] = [this.playback, this.shown];
+      await this.#showNewRun(first, selected && 'node' in selected ? undefined : selected);
+      void this.playback.goTo(wanted);
+      this.playback.playing = playing;
+      this.feedback.notice = 'The scenario ran again with the new settings.';
+      await this.#offerWayBack(former?.name);
+      return { refusal: undefined };
+    });
+    if (done) return done.refusal;
+    return {
+      path: changes[0]?.path ?? '',
+      sentence: (this.panic ?? this.feedback.problem)?.text ?? '',
+    };
+  }
+
+  /**
+   * Shows another scenario from its start, on a branch with this name.
+   * @throws Error with what is wrong in the text. The current run then stays.
+   */
+  openAsBranch(text: string, name: string): Promise<void> {
+    return this.#openBranch('openAsBranch', text, name);
+  }
+
+  /** Like `openAsBranch`, for an encoded run of a comparison. */
+  openComparedRun(encoded: string, name: string): Promise<void> {
+    return this.#openBranch('openComparedRun', encoded, name);
+  }
+
+  #openBranch(
+    method: 'openAsBranch' | 'openComparedRun',
+    text: string,
+    name: string,
+  ): Promise<void> {
+    this.playback.halt();
+    return this.queue.enqueue(async () => {
+      const first = await this.queue.engine.go({ servers: 0 }, method, text, name);
+      await this.#showNewRun(first, this.shown.selected);
+      await this.#offerWayBack(first.result);
+      if (this.feedback.left) this.feedback.notice = `The old run is now branch "${first.result}".`;
+    });
+  }
+
+  /** Offers to return to the branch `name`, unless it is still shown. Call this inside a queued command. */
+  async #offerWayBack(name: string | undefined): Promise<void> {
+    this.branches.list = await this.queue.engine.ask('branches');
+    if (this.branches.list.some((branch) => branch.name === name && !branch.shown))
+      this.feedback.left = name;
+  }
+
+  /** Runs the same scenario with these known bugs, up to the moment shown. */
+  async setMutants(names: readonly string[]): Promise<void> {
+    const wanted = this.playback.target ?? this.shown.time;
+    const copy = [...names];
+    const { selected } = this.shown;
+    await this.queue.runCommand("Can't switch this on", async () => {
+      await this.#showNewRun(
+        await this.queue.engine.go({ servers: 0 }, 'setMutants', copy),
+        selected,
+      );
+      void this.playback.goTo(wanted);
+      this.feedback.notice =
+        copy.length === 0
+          ? 'The known bug is off, and the scenario ran again.'
+          : 'The scenario ran again with the known bug.';
+    });
+  }
+
+  /** Runs the scenario again with the reader's expression for a rule. An empty one restores Raft's rule. */
+  async setRule(name: string, text: string): Promise<void> {
+    const wanted = this.playback.target ?? this.shown.time;
+    const { selected } = this.shown;
+    await this.queue.runCommand("Can't use this rule", async () => {
+      await this.#showNewRun(
+        await this.queue.engine.go({ servers: 0 }, 'setRule', name, text),
+        selected,
+      );
+      void this.playback.goTo(wanted);
+      this.feedback.notice = `The scenario ran again with ${text === '' ? "Raft's" : 'your'} rule.`;
+    });
+  }
+
+  /**
+   * Shows a new run at `time`, given its `first` update at time 0. The card of `toClose` closes; one that was
+   * opened while the run loaded stays, if the run has its server or client.
+   */
+  async #showNewRun(first: Update, toClose: Selected, time: number = STARTED_AT): Promise<void> {
+    this.shown.run += 1;
+    this.queue.onRunRequested?.();
+    const started = await this.queue.engine.go(
+      { servers: ALL_SERVERS },
+      'runUntil',
+      time,
+      MAX_START_STEPS,
+    );
+    this.queue.onRunShown();
+    this.playback.target = undefined;
+    this.shown.clear();
+    this.feedback.clear();
+    this.branches.reset();
+    this.playback.show(first);
+    this.playback.show(started);
+    const { selected } = this.shown;
+    const isClient =
+      selected &&
+      'client' in selected &&
+      this.shown.clients.some(({ id }) => id === selected.client);
+    if (selected === toClose || !(isClient || this.shown.selectedNode))
+      this.shown.selected = undefined;
+  }
+}

@@ -1,0 +1,138 @@
+/** Saves the open run while it changes, and chooses the saved run that a visit continues. */
+import { untrack } from 'svelte';
+import { RUN_PARAMETERS } from '../parameters';
+import { STARTED_AT } from '../session/playback.svelte';
+import type { Session } from '../session/session.svelte';
+import { RunDatabase, readRunOfTab, type SavedRun, workOn, writeRunOfTab } from './saved-run';
+import { tooLargeToSave } from './size';
+
+/** How often the moment shown is saved, in milliseconds. A change is saved at once. */
+const SAVE_EVERY = 400;
+
+export class Autosave {
+  /** The serial number (`session.shown.opened`) of a changed run that the browser has refused to store. */
+  refused: number | undefined = $state();
+
+  readonly #database = new RunDatabase();
+  /** The time of the last change of each run that can be opened again, by its file. */
+  readonly #changedAt = new Map<string, number>();
+  /** The run as it was seen last, with its serial number. */
+  #last: { run: SavedRun; opened: number } | undefined;
+  /** The run that was written last, as JSON. */
+  #written = '';
+  /** Whether saving has begun. It stays false in an article's frame, which neither saves nor continues runs. */
+  #isOn = false;
+
+  constructor(
+    private readonly session: Session,
+    private readonly context: () => { steps: string | undefined; isInLesson: boolean },
+  ) {
+    $effect(() => {
+      void session.shown.scenario;
+      untrack(() => this.#save());
+    });
+  }
+
+  async #read(): Promise<SavedRun[]> {
+    const runs = await this.#database.read();
+    for (const { toml, at } of runs) this.#changedAt.set(toml, at);
+    return runs;
+  }
+
+  /** Lists the changed runs except the open one, the newest first. */
+  async recent(): Promise<SavedRun[]> {
+    return (await this.#read()).filter((run) => run.changed && run.toml !== this.session.toml());
+  }
+
+  /** Finds the newest work on the exercise with this name or text. */
+  async workOn(origin: string): Promise<SavedRun | undefined> {
+    if (!this.#isOn) return undefined;
+    return workOn(origin, await this.session.queue.whileBusy(() => this.#read()));
+  }
+
+  /** Begins to save. Returns the run to continue, unless the address asks for another. */
+  async begin(): Promise<SavedRun | undefined> {
+    this.#isOn = true;
+    window.setInterval(() => this.#save(), SAVE_EVERY);
+    document.addEventListener('visibilitychange', () => this.#saveBeforeClosing());
+    addEventListener('pagehide', () => this.#saveBeforeClosing());
+
+    const runs = await this.#read();
+    const ofTab = readRunOfTab();
+    if (ofTab) this.#changedAt.set(ofTab.toml, ofTab.at);
+
+    // `Address` gives a state to each entry of the history that the page has shown.
+    const isReload = history.state !== null;
+    // This tab's run gives way to the newest work on the same exercise, unless it was changed and is reloaded.
+    const own = isReload && ofTab?.changed ? ofTab : (workOn(ofTab?.origin, runs) ?? ofTab);
+    if (location.hash !== '') return ofTab?.fragment === location.hash ? own : undefined;
+    if (isReload && own) return own;
+
+    const query = new URLSearchParams(location.search);
+    if (RUN_PARAMETERS.some((name) => query.has(name))) return undefined;
+    // Prefer this tab's run if it is changed, then the newest changed run, then this tab's, then the newest.
+    return [own, ...runs].find((run) => run?.changed) ?? own ?? runs[0];
+  }
+
+  /** Describes the open run. It is undefined if the run would not open again. */
+  #current(): Omit<SavedRun, 'at'> | undefined {
+    const { session } = this;
+    const { scenario, toml, time, step } = session.shown;
+    if (scenario === undefined || session.queue.isOpening) return undefined;
+    if (session.panic || session.recordingOrTrace || tooLargeToSave(toml)) return undefined;
+
+    const { steps, isInLesson } = this.context();
+    return {
+      name: scenario.name,
+      toml,
+      time,
+      step,
+      // Each try of a lesson's goal would count as a run, and push the visitor's own out.
+      changed: session.isEdited && !isInLesson,
+      pending: [],
+      origin: session.origin,
+      fragment: location.hash,
+      view: new URLSearchParams(location.search).get('view') ?? undefined,
+      steps,
+    };
+  }
+
+  #save(): void {
+    const current = this.#isOn ? this.#current() : undefined;
+    if (current === undefined) return;
+    const { opened } = this.session.shown;
+    const before = this.#last?.opened === opened ? this.#last.run : undefined;
+    const isEdit = before !== undefined && before.toml !== current.toml;
+    const knownAt = isEdit ? undefined : (before?.at ?? this.#changedAt.get(current.toml));
+    const run: SavedRun = { ...current, at: knownAt ?? Date.now() };
+    this.#last = { run, opened };
+    if (run.changed) this.#changedAt.set(run.toml, run.at);
+
+    // While a run opens or seeks, save only edits: its passing moment would replace the one at which it was left.
+    const isOnItsWay = before === undefined || this.session.playback.target !== undefined;
+    const text = JSON.stringify(run);
+    if (text === this.#written || (isOnItsWay && !isEdit)) return;
+    this.#written = text;
+    writeRunOfTab(run);
+    // The next visit need not continue a run that was only opened.
+    if (!run.changed && run.time <= STARTED_AT) return;
+
+    // Another name means that the editor has put another scenario in its place.
+    const earlier = run.changed && before?.changed && before.name === run.name ? before : undefined;
+    if (earlier && isEdit) this.#changedAt.delete(earlier.toml);
+    void this.#database.write(run, earlier).then((isStored) => {
+      this.refused = run.changed && !isStored ? opened : undefined;
+    });
+  }
+
+  /** Also saves the actions that the core has not answered yet. */
+  #saveBeforeClosing(): void {
+    this.#save();
+    const { pending } = this.session.actions;
+    const run = pending.length > 0 && this.#current() && this.#last?.run;
+    // The actions join the file when the run is opened again, where they take about as much room as in JSON.
+    if (!run || tooLargeToSave(run.toml + JSON.stringify(pending))) return;
+    writeRunOfTab({ ...run, pending });
+    this.#written = '';
+  }
+}

@@ -1,0 +1,226 @@
+/**
+ * A run as the fragment of a link: `#s1=<scenario, deflated, base64url>&t=<µs>&n=<step>`. In a lesson,
+ * `&l=<its place as JSON, deflated with the scenario as dictionary, base64url>` follows. In a comparison,
+ * `&c=<the changes of A and B as JSON, deflated, base64url>` does.
+ * `&p=<place>` names the steps that are open, in the form of `Steps.place`.
+ * The trace of a user's own Raft is `#r1=<trace, deflated, base64url>&t=<µs>`.
+ * The number after `s` or `r` is the version of this format; the scenario has a version of its own.
+ */
+import {
+  type DeflateOptions,
+  deflateSync,
+  Inflate,
+  type InflateStreamOptions,
+  strFromU8,
+  strToU8,
+} from 'fflate';
+import type { SettingChange } from '../../engine/core';
+import { type LessonPlace, parsePlace } from '../lessons/place';
+import { checkSavable, kib, MAX_SCENARIO_BYTES, MAX_TRACE_BYTES } from './size';
+
+/** A scenario file and the moment to open it at. */
+interface SharedRun {
+  toml: string;
+  /** If undefined, the run opens at its start. */
+  time: number | undefined;
+  step: number | undefined;
+  lesson: LessonPlace | undefined;
+  /** The settings of the variants A and B, if the link opens a comparison. */
+  changes?: SettingChange[];
+  steps?: string | undefined;
+}
+
+/** The greatest length of the fragment, in characters. */
+const MAX_LINK_LENGTH = 64 << 10;
+
+/** The longest trace that is tried, in characters. A longer one never fits, and deflating it would take seconds. */
+const MAX_LINKED_TRACE = 8 << 20;
+const VERSION = 1;
+const DAMAGED = 'The link is damaged. Copy it again, up to its end.';
+
+/** Encodes a run. Throws if it is too long for `fromFragment` to read. */
+export function toFragment(shared: SharedRun): string {
+  const text = deflate(shared.toml);
+  const dictionary = strToU8(shared.toml);
+  const lesson = shared.lesson
+    ? `&l=${deflate(JSON.stringify(shared.lesson), { dictionary })}`
+    : '';
+  const step = shared.step === undefined ? '' : `&n=${shared.step}`;
+  const time = shared.time === undefined ? '' : `&t=${Math.floor(shared.time)}`;
+  const changes = shared.changes?.length ? `&c=${deflate(JSON.stringify(shared.changes))}` : '';
+  const steps = shared.steps ? `&p=${shared.steps}` : '';
+  const fragment = `#s${VERSION}=${text}${time}${step}${steps}${lesson}${changes}`;
+  if (fragment.length > MAX_LINK_LENGTH) {
+    throw new Error(
+      `this session is too long for a link (${kib(fragment.length)}, at most ${kib(MAX_LINK_LENGTH)}); save it as a file instead`,
+    );
+  }
+  return fragment;
+}
+
+export const isOfTrace = (fragment: string): boolean => /^#r\d+=/.test(fragment);
+
+/** Encodes a trace. Throws if it is too long for `fromTraceFragment` to read. */
+export function toTraceFragment(trace: string, time: number | undefined): string {
+  const tooLong = new Error('This trace is too long for a link. Pass on its file instead.');
+  if (trace.length > MAX_LINKED_TRACE) throw tooLong;
+  const fragment = `#r${VERSION}=${pack(trace)}${time === undefined ? '' : `&t=${time}`}`;
+  if (fragment.length > MAX_LINK_LENGTH) throw tooLong;
+  return fragment;
+}
+
+/** Decodes a trace. Throws an error that says what is wrong with the link. */
+export function fromTraceFragment(fragment: string): { trace: string; time: number | undefined } {
+  const [text, parameters] = split(fragment);
+  return {
+    trace: inflate(decodeBase64(text), {}, [MAX_TRACE_BYTES, 'a trace']),
+    time: parseWholeNumber('t', parameters.get('t')),
+  };
+}
+
+/** Checks a fragment's length and version, and splits it into its packed text and its parameters. */
+function split(fragment: string): [string, URLSearchParams] {
+  if (fragment.length > MAX_LINK_LENGTH) {
+    throw new Error(
+      `the link is too long: ${kib(fragment.length)} where at most ${kib(MAX_LINK_LENGTH)} are read`,
+    );
+  }
+  const found = /^#[sr](\d{1,9})=([^&]*)((?:&.*)?)$/s.exec(fragment);
+  if (found === null) {
+    throw new Error(
+      `the link holds no session: it must begin with #s${VERSION}=, but begins with ${fragment.slice(0, 24)}`,
+    );
+  }
+  const [, version = '', text = '', rest = ''] = found;
+  if (Number(version) !== VERSION) {
+    throw new Error(
+      `the link is of version ${version}; this page reads version ${VERSION}. A newer Flotilla may have made it: reload the page, or open the link where it was made`,
+    );
+  }
+  return [text, new URLSearchParams(rest)];
+}
+
+/** Decodes a run. Returns undefined for an empty fragment. Throws an error that says what is wrong with the link. */
+export function fromFragment(fragment: string): SharedRun | undefined {
+  if (fragment.length < 2) return undefined;
+  const [text, parameters] = split(fragment);
+  const toml = inflate(decodeBase64(text));
+  return {
+    toml,
+    time: parseWholeNumber('t', parameters.get('t')),
+    step: parseWholeNumber('n', parameters.get('n')),
+    lesson: parseLesson(parameters.get('l'), toml),
+    changes: parseChanges(parameters.get('c')),
+    steps: parameters.get('p') ?? undefined,
+  };
+}
+
+function parseChanges(text: string | null): SettingChange[] {
+  if (text === null) return [];
+  const json = inflate(decodeBase64(text));
+  try {
+    return (JSON.parse(json) as SettingChange[]).map(({ path, value }) => ({
+      path: path.trim(),
+      value: value.trim(),
+    }));
+  } catch {
+    throw new Error(DAMAGED);
+  }
+}
+
+export const isOfComparison = (fragment: string): boolean => fragment.includes('&c=');
+
+export function removeChangesFromAddress(): void {
+  if (isOfComparison(location.hash))
+    history.replaceState(history.state, '', location.hash.replace(/&c=[^&]*/, ''));
+}
+
+export const isInLesson = (fragment: string): boolean => fragment.includes('&l=');
+
+function parseLesson(text: string | null, toml: string): LessonPlace | undefined {
+  if (text === null) return undefined;
+  const json = inflate(decodeBase64(text), { dictionary: strToU8(toml) });
+  try {
+    return parsePlace(json);
+  } catch {
+    throw new Error(DAMAGED);
+  }
+}
+
+function parseWholeNumber(name: string, text: string | null): number | undefined {
+  if (text === null) return undefined;
+  if (!/^\d{1,15}$/.test(text)) {
+    throw new Error(`the link's ${name} must be a whole number of up to 15 digits, but is ${text}`);
+  }
+  return Number(text);
+}
+
+function deflate(text: string, options: DeflateOptions = {}): string {
+  checkSavable(text);
+  return pack(text, options);
+}
+
+function pack(text: string, options: DeflateOptions = {}): string {
+  const bytes = deflateSync(strToU8(text), { level: 9, ...options });
+  let binary = '';
+  for (const byte of bytes) binary += String.fromCharCode(byte);
+  return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}
+
+function decodeBase64(text: string): Uint8Array {
+  const bad = /[^A-Za-z0-9_-]/.exec(text);
+  if (bad !== null) {
+    throw new Error(
+      `the link is damaged: character ${bad.index + 1} of the session is ${JSON.stringify(bad[0])}, which no link contains`,
+    );
+  }
+  try {
+    const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'));
+    return Uint8Array.from(binary, (letter) => letter.charCodeAt(0));
+  } catch {
+    throw new Error('the link is damaged: part of it is missing');
+  }
+}
+
+/** Inflates piece by piece, so that a small link cannot become a huge text. */
+function inflate(
+  packed: Uint8Array,
+  options: InflateStreamOptions = {},
+  [maxBytes, what] = [MAX_SCENARIO_BYTES, 'a scenario'],
+): string {
+  const parts: Uint8Array[] = [];
+  let size = 0;
+  let complete = false;
+  const stream = new Inflate(options, (part, last) => {
+    size += part.length;
+    if (size > maxBytes) throw new TooLarge();
+    parts.push(part.slice());
+    complete = last;
+  });
+  try {
+    const piece = 256;
+    for (let at = 0; at < packed.length; at += piece) {
+      stream.push(packed.subarray(at, at + piece), at + piece >= packed.length);
+    }
+  } catch (error) {
+    if (error instanceof TooLarge) {
+      throw new Error(
+        `the link unfolds to more than ${kib(maxBytes)}, the most that ${what} may have`,
+      );
+    }
+    throw new Error(DAMAGED);
+  }
+  if (!complete || size === 0) {
+    throw new Error('the link is damaged: it ends too early. Was it copied to its end?');
+  }
+
+  const all = new Uint8Array(size);
+  let at = 0;
+  for (const part of parts) {
+    all.set(part, at);
+    at += part.length;
+  }
+  return strFromU8(all);
+}
+
+class TooLarge extends Error {}

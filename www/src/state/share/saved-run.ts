@@ -1,0 +1,132 @@
+/**
+ * The runs that the browser stores. The session storage has the run of this tab, for a reload. A
+ * database, which all tabs share, has the changed runs and the last untouched one.
+ *
+ * The key of a changed run is its content. So no run can overwrite another, and two tabs that
+ * change the same run leave two runs.
+ */
+import { createStore, delMany, entries, promisifyRequest, type UseStore } from 'idb-keyval';
+import type { Action } from '../../engine/core';
+
+export interface SavedRun {
+  name: string;
+  toml: string;
+  time: number;
+  step: number;
+  /** Whether the visitor has changed it. */
+  changed: boolean;
+  /** Actions that the core had not answered when the page closed. */
+  pending: readonly Action[];
+  /** What the run began as: a built-in scenario or exercise by its name, or a text. */
+  origin: string | undefined;
+  /** The fragment of the address: a reload continues the run, another link opens its own. */
+  fragment: string;
+  /** The view in the address; undefined for the usual one. */
+  view: string | undefined;
+  /** The steps that were open, as a link names them. */
+  steps?: string | undefined;
+  /** When it was changed last, or else opened. Watching a run doesn't make it newer. */
+  at: number;
+}
+
+/** A run as it may be found in the storage. Releases up to 0.5.0 stored one run for each tab, without a name. */
+type StoredRun = Omit<SavedRun, 'name'> & { name?: string };
+
+/** The number of runs that are kept. The newest one of each exercise stays beyond that. */
+const MAX_RUNS = 30;
+const TAB_KEY = 'flotilla.left';
+
+const hasTable = (toml: string, name: string): boolean => toml.includes(`\n[${name}]`);
+export const isUnansweredExercise = (toml: string): boolean =>
+  hasTable(toml, 'exercise') && !hasTable(toml, 'answer');
+
+/** Finds the newest work on the exercise with this name or text. */
+export const workOn = (
+  origin: string | undefined,
+  runs: readonly SavedRun[],
+): SavedRun | undefined =>
+  runs.find((run) => run.changed && run.origin === origin && hasTable(run.toml, 'exercise'));
+
+const keyOf = ({ changed, origin, toml }: SavedRun): string =>
+  changed ? `${origin}\n${toml}` : 'untouched';
+
+function upgrade(run: StoredRun): SavedRun {
+  if (run.name !== undefined) return { ...run, name: run.name };
+  // Releases up to 0.5.0 marked every exercise as changed. A written rule counts as an answer.
+  const isUntouched = isUnansweredExercise(run.toml) && !hasTable(run.toml, 'rules');
+  const name = /^name = ["'](.*)["']$/m.exec(run.toml)?.[1] ?? 'A run';
+  return { ...run, name, changed: run.changed && !isUntouched };
+}
+
+export class RunDatabase {
+  /** Pages under other paths of the same origin have their own databases. */
+  readonly #store: UseStore = createStore(
+    `flotilla ${location.pathname.replace(/[^/]*$/, '')}`,
+    'sessions',
+  );
+
+  /**
+   * Reads all runs, the newest first. There are none if the storage is forbidden. It also deletes surplus runs and
+   * duplicates, and moves those of older releases to their present keys.
+   */
+  async read(): Promise<SavedRun[]> {
+    try {
+      const stored = await entries<string, StoredRun>(this.#store);
+      stored.sort(([, one], [, other]) => other.at - one.at);
+
+      const kept = new Map<string, SavedRun>();
+      const dropped: string[] = [];
+      for (const [key, found] of stored) {
+        const run = upgrade(found);
+        const isWanted =
+          kept.size < MAX_RUNS || workOn(run.origin, [...kept.values(), run]) === run;
+        if (isWanted && !kept.has(keyOf(run))) {
+          kept.set(keyOf(run), run);
+          if (key !== keyOf(run)) void this.#put(run, key);
+        } else if (!isWanted || key !== keyOf(run)) dropped.push(key);
+      }
+      delMany(dropped, this.#store).catch(() => undefined);
+      return [...kept.values()];
+    } catch {
+      return [];
+    }
+  }
+
+  /** Stores a run in the place of its `earlier` form. Returns false if the browser refuses. */
+  write(run: SavedRun, earlier: SavedRun | undefined): Promise<boolean> {
+    return this.#put(run, keyOf(earlier ?? run));
+  }
+
+  async #put(run: SavedRun, formerKey: string): Promise<boolean> {
+    try {
+      // It is one transaction, so a full storage keeps the earlier form.
+      await this.#store('readwrite', (store) => {
+        store.put(run, keyOf(run));
+        if (formerKey !== keyOf(run)) store.delete(formerKey);
+        return promisifyRequest(store.transaction);
+      });
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}
+
+export function readRunOfTab(): SavedRun | undefined {
+  try {
+    const text = sessionStorage.getItem(TAB_KEY);
+    return text === null ? undefined : upgrade(JSON.parse(text));
+  } catch {
+    return undefined;
+  }
+}
+
+export function writeRunOfTab(run: SavedRun): void {
+  try {
+    // Remove the old run first, so that a reload doesn't open it if the new one doesn't fit.
+    sessionStorage.removeItem(TAB_KEY);
+    sessionStorage.setItem(TAB_KEY, JSON.stringify(run));
+  } catch {
+    // A reload then finds the run in the database.
+  }
+}

@@ -1,0 +1,241 @@
+<script lang="ts">
+/** The panel of a story, an action, a recovery or a lesson: its numbered steps, and the buttons that go through them. */
+import Check from '@lucide/svelte/icons/check';
+import X from '@lucide/svelte/icons/x';
+import type { Snippet } from 'svelte';
+import type { StepList } from '../state/steps';
+import PanelBody from '../ui/PanelBody.svelte';
+import PanelHeader from './PanelHeader.svelte';
+
+interface Props {
+  title: string;
+  /** Closes the steps if they are not in the stack of panels, as a lesson's are not. */
+  onclose?: () => void;
+  label: string;
+  list: StepList;
+  /** Whether the page has the same title, so that a small screen can leave this one out. */
+  repeatsTitle?: boolean;
+  step: Snippet<[number]>;
+  /** A button with the class `wide`, which has a line of its own. */
+  offer?: Snippet;
+  /** The buttons after Back. */
+  forward: Snippet;
+}
+let { title, onclose, label, list, repeatsTitle = false, step, offer, forward }: Props = $props();
+const { titles, at } = $derived(list);
+
+/** Scrolls the current step into view, and again when its text arrives and changes its size. */
+function reveal(item: HTMLElement): () => void {
+  const observer = new ResizeObserver(() => {
+    item.scrollIntoView({ block: 'nearest' });
+  });
+  observer.observe(item);
+  return () => observer.disconnect();
+}
+</script>
+
+<div class="steps" class:repeats={repeatsTitle}>
+  <PanelHeader {title} {onclose} />
+  <PanelBody {label}>
+    <ol aria-live="polite">
+      {#each titles as name, place (place)}
+        {@const outcome = list.result?.(place)}
+        <li
+          class={outcome}
+          class:now={place === at}
+          class:later={place > at}
+          aria-current={place === at ? 'step' : undefined}
+          data-phase={place + 1}
+          {@attach place === at && reveal}
+        >
+          <span class="mark" aria-hidden="true">
+            {#if outcome === 'failed'}
+              <X />
+            {:else if outcome === 'passed'}
+              <Check />
+            {:else}
+              {place + 1}
+            {/if}
+          </span>
+          <h3>
+            {#if place !== at && !list.isLocked?.(place)}
+              <button onclick={() => list.goTo(place)}>{name}</button>
+            {:else}
+              {name}
+            {/if}
+            <span class="of soft">step {place + 1} of {titles.length}</span>
+          </h3>
+          {@render step(place)}
+        </li>
+      {:else}
+        <li class="now"><p class="soft" role="status">The run starts again…</p></li>
+      {/each}
+    </ol>
+  </PanelBody>
+  <footer>
+    {@render offer?.()}
+    <button class="quiet" disabled={!list.canGoBack} onclick={() => list.back()}>Back</button>
+    {@render forward()}
+  </footer>
+</div>
+
+<style>
+.steps {
+  display: contents;
+}
+.steps > :global(header .title) {
+  font-size: 21px;
+}
+ol {
+  display: grid;
+  gap: 12px;
+}
+li {
+  position: relative;
+  display: grid;
+  grid-template-columns: 22px minmax(0, 1fr);
+  gap: 6px 12px;
+  overflow-wrap: anywhere;
+  scroll-margin: 10px;
+}
+li > :global(:not(.mark)) {
+  grid-column: 2;
+}
+h3 {
+  font-weight: 400;
+}
+h3 button,
+h3 button:hover:not(:disabled) {
+  display: block;
+  height: auto;
+  min-height: 0;
+  padding: 0;
+  background: none;
+  color: inherit;
+  font: inherit;
+  text-align: left;
+  white-space: normal;
+}
+h3 button:hover {
+  text-decoration: underline;
+  text-underline-offset: 3px;
+}
+/* The whole row can be clicked, with its number. */
+h3 button::after {
+  content: "";
+  position: absolute;
+  inset: -6px 0;
+}
+.now h3 {
+  font-weight: 600;
+}
+.of {
+  display: none;
+  margin-left: 4px;
+  font-size: 13px;
+  font-weight: 400;
+  white-space: nowrap;
+}
+.later {
+  color: var(--soft);
+}
+.mark {
+  display: grid;
+  place-content: center;
+  height: 22px;
+  border-radius: 50%;
+  box-shadow: inset 0 0 0 1.5px var(--wire);
+  font-size: 13px;
+  font-weight: 600;
+}
+.mark :global(svg) {
+  width: 14px;
+  stroke-width: 3;
+}
+:is(.now, .passed, .failed) .mark {
+  background: var(--ink);
+  box-shadow: none;
+  color: var(--card);
+}
+.passed .mark {
+  background: var(--good);
+}
+.failed .mark {
+  background: var(--bad);
+}
+li :global(p) {
+  font-size: 14px;
+  line-height: 1.4;
+}
+footer {
+  display: flex;
+  flex-wrap: wrap;
+  justify-content: space-between;
+  gap: 8px;
+  padding: 4px 20px 20px;
+}
+footer :global(.wide) {
+  flex-basis: 100%;
+  justify-content: center;
+  height: auto;
+  white-space: normal;
+  min-height: var(--target);
+  font-size: 14px;
+  font-weight: 500;
+}
+footer :global(.link:hover:not(:disabled)) {
+  background: none;
+}
+/* A small screen has room for one step, and one row of buttons. */
+@media (max-width: 699px), (max-height: 499px) {
+  .steps > :global(header) {
+    padding-block: 12px 0;
+    align-items: center;
+  }
+  .steps > :global(header .title) {
+    color: var(--soft);
+    font-size: 13px;
+    font-weight: 400;
+  }
+  .steps > :global(.body) {
+    padding-block: 0 8px;
+  }
+  .repeats > :global(header) {
+    position: absolute;
+    right: 0;
+    z-index: 1;
+    padding-left: 0;
+  }
+  .repeats > :global(header :is(.title, .back)) {
+    display: none;
+  }
+  .repeats > :global(.body) {
+    margin-top: 20px;
+  }
+  .repeats h3 {
+    padding-right: 26px;
+  }
+  li > :global(:not(.mark, h3)) {
+    grid-column: 1 / 3;
+  }
+  li:not(.now) {
+    display: none;
+  }
+  .of {
+    display: inline;
+  }
+  footer {
+    flex-wrap: nowrap;
+    padding-block: 0 8px;
+  }
+  footer :global(.wide) {
+    flex: 1;
+    order: 1;
+    padding-inline: 6px;
+    line-height: 1.2;
+  }
+  footer > :global(:last-child) {
+    order: 2;
+  }
+}
+</style>

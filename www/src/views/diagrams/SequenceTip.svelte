@@ -1,0 +1,116 @@
+<script lang="ts">
+import type { Hit, Point } from '../../drawing/sequence';
+import { formatCount, formatDuration, formatTime, KIND_NAMES } from '../../drawing/words';
+/** The tooltip in the view Sequence for the message or event under the pointer. */
+import type { EventView, WindowView } from '../../engine/core';
+import { stepOf } from '../../state/session/focus.svelte';
+import { REPLACED } from '../../state/session/replaced';
+import type { Session } from '../../state/session/session.svelte';
+
+interface Props {
+  session: Session;
+  view: WindowView;
+  hovered: Hit;
+  at: Point;
+  width: number;
+  height: number;
+}
+let { session, view, hovered, at, width, height }: Props = $props();
+
+let event: EventView | undefined = $state.raw();
+
+interface Tip {
+  title: string;
+  lines: string[];
+  event: number | undefined;
+  /** The kind of a mark's event. */
+  mark?: string | undefined;
+}
+
+const tip: Tip = $derived('arrow' in hovered ? arrowTip(hovered.arrow) : markTip(hovered.mark));
+
+/** Describes the message at index `place`. `arrows` has an array for each field, and `fate` is 0, 1 or 2. */
+function arrowTip(place: number): Tip {
+  const { arrows } = view;
+  const kind = view.kinds[arrows.kind[place] ?? 0] ?? 'other';
+  const [from, to] = [view.lanes[arrows.from[place] ?? 0], view.lanes[arrows.to[place] ?? 0]];
+  const [sentAt, endedAt] = [arrows.sentAt[place] ?? 0, arrows.endedAt[place] ?? 0];
+  const count = arrows.count[place] ?? 1;
+  const end = ['arrived', 'lost', 'expected'][arrows.fate[place] ?? 0];
+  const title = `${KIND_NAMES[kind]}, ${from} to ${to}`;
+  const lines = [
+    `sent ${formatTime(sentAt)}`,
+    `${end} ${formatTime(endedAt)}, after ${formatDuration(endedAt - sentAt)}`,
+    count > 1 ? `and ${formatCount(count - 1, 'more', 'more')} drawn as one` : '',
+  ];
+  return { title, lines: lines.filter((one) => one !== ''), event: undefined };
+}
+
+function markTip(place: number): Tip {
+  const { marks } = view;
+  const count = marks.count[place] ?? 1;
+  const lane = marks.lane[place] ?? -1;
+  const where = lane < 0 ? 'the network' : view.lanes[lane];
+  return {
+    title: `${where}, ${formatTime(marks.time[place] ?? 0)}`,
+    lines: count > 1 ? [`and ${formatCount(count - 1, 'more event')}`] : [],
+    event: marks.id[place],
+    mark: marks.kind[place],
+  };
+}
+
+// Reads the event when the pointer rests.
+$effect(() => {
+  const id = tip.event;
+  event = undefined;
+  if (id === undefined) return;
+  let wanted = true;
+  const timer = setTimeout(async () => {
+    const events = await session.queue.ask('stepEvents', stepOf(id));
+    if (wanted && events !== REPLACED) event = events.find((one) => one.id === id);
+  }, 80);
+  return () => {
+    wanted = false;
+    clearTimeout(timer);
+  };
+});
+
+const left = $derived(Math.min(at.x + 14, Math.max(4, width - 300)));
+const below = $derived(at.y < height / 2);
+</script>
+
+<div
+  class="tip"
+  role="presentation"
+  style:left="{left}px"
+  style:top={below ? `${at.y + 16}px` : undefined}
+  style:bottom={below ? undefined : `${height - at.y + 12}px`}
+>
+  <p class="title" data-mark={tip.mark}>{tip.title}</p>
+  {#if event}
+    <p data-kind={event.kind}>{event.caption}</p>
+  {/if}
+  {#each tip.lines as text (text)}
+    <p class="soft">{text}</p>
+  {/each}
+</div>
+
+<style>
+.tip {
+  position: absolute;
+  z-index: 4;
+  max-width: 18rem;
+  padding: 4px 8px;
+  pointer-events: none;
+  background: var(--stage);
+  border: 1px solid var(--faint);
+  border-radius: 8px;
+  color: var(--ink);
+  box-shadow: 0 2px 8px rgb(0 0 0 / 0.15);
+  font-size: 13px;
+  line-height: 1.35;
+}
+.title {
+  font-weight: 600;
+}
+</style>

@@ -1,0 +1,346 @@
+<script lang="ts">
+import {
+  formatTime,
+  lastCommitted,
+  leadersText,
+  shorten,
+  withoutPadding,
+} from '../../drawing/words';
+import type { EventView } from '../../engine/core';
+import { hasKind } from '../../engine/event-kinds';
+/**
+ * The caption, which is one line of text on the stage. It shows a problem, the chosen fault, progress, a message of
+ * the view, or the current event. A notice stands beside it, so that both can be read.
+ */
+import { getPage } from '../../state/context';
+import { promptCaption } from '../../state/prompt/caption';
+import { isOutdated } from '../../state/session/history';
+import { STARTED_AT } from '../../state/session/playback.svelte';
+import { RUN_CLOSED } from '../../state/session/session.svelte';
+import { phone, touch } from '../../ui/phone';
+import Words from '../../ui/Words.svelte';
+import TraceWarning from '../trace/TraceWarning.svelte';
+import Problem from './Problem.svelte';
+
+const page = getPage();
+const { session, tool, scenarios, offline, panel, focus, lessons, recovery, story } = page;
+const { shown, feedback } = session;
+
+/** How long a notice stays, in milliseconds. Its buttons need time to be read and reached. */
+const HIDE_NOTICE_AFTER = 12_000;
+/** How long an event stays while time runs, and how long a reader needs to react to one, in milliseconds. */
+const MIN_EVENT_TIME = 1_500;
+const REACTION_TIME = 600;
+/** From this speed on, events pass faster than they can be read. */
+const FAST = 1 / 10;
+
+const fault = $derived(tool.fault);
+const instruction = $derived(
+  fault?.id === 'partition'
+    ? 'Partition: choose the servers of one side.'
+    : fault?.id === 'cut'
+      ? 'Draw across links to cut them, or across cut ones to heal them.'
+      : fault?.on === 'message'
+        ? 'Click a message.'
+        : touch.current
+          ? 'Click a server.'
+          : 'Click a server or press its number.',
+);
+/** The branch that the visitor has just left by changing the past. The notice offers to return to it. */
+const left = $derived(session.branches.left);
+/** Whether the notice's button replaces "Why?", because a phone has room for only one. */
+const replacesWhy = $derived(
+  phone.current && feedback.notice !== '' && (left !== undefined || feedback.notice === RUN_CLOSED),
+);
+
+$effect(() => {
+  if (feedback.notice === '') return undefined;
+  const timer = setTimeout(() => {
+    feedback.notice = '';
+    feedback.left = undefined;
+  }, HIDE_NOTICE_AFTER);
+  return () => clearTimeout(timer);
+});
+
+/** The event that is told. While time runs, each stays long enough to be read, unless the drawing contradicts it. */
+let event: EventView | undefined = $state.raw();
+let former: EventView | undefined;
+let shownAt = 0;
+$effect(() => {
+  const isAlert = (one: EventView | undefined): boolean => hasKind(one, 'alert', 'alert-cleared');
+  const present =
+    story.isTold && isAlert(lessons.present)
+      ? shown.history.past.findLast((one) => one.weight !== 'trace' && !isAlert(one))
+      : lessons.present;
+  const next = story.event ?? present;
+  const show = (): void => {
+    if (next?.id !== event?.id) [former, shownAt] = [event, performance.now()];
+    event = next;
+  };
+  const wait = shownAt + MIN_EVENT_TIME - performance.now();
+  const stays = event && next && next.id > event.id && !isOutdated(event, shown.history);
+  if (session.playback.moving && wait > 0 && stays) {
+    const timer = setTimeout(show, wait);
+    return () => clearTimeout(timer);
+  }
+  show();
+  return undefined;
+});
+/** Returns the event that "Why?" is about. A click just after the sentence has changed means the one before. */
+const asked = (): EventView | undefined =>
+  session.playback.moving && performance.now() - shownAt < REACTION_TIME
+    ? (former ?? event)
+    : event;
+/** The state of the cluster, which is shown at high speeds instead of an event that has long passed. */
+const summary = $derived.by(() => {
+  if (
+    !session.playback.playing ||
+    session.playback.speed < FAST ||
+    shown.time < session.playback.slowUntil ||
+    recovery.view
+  )
+    return undefined;
+  // "Play slowly" replays a write of a real cluster at its own low speed, so its events can be read.
+  if (session.actions.actOnCluster && session.playback.playsTo !== undefined) return undefined;
+  const catchUp = shown.stage?.servers.find((server) => server.catchUp)?.catchUp;
+  if (catchUp) return catchUp.sentence;
+  const commit = lastCommitted(shown.nodes);
+  const committed = commit > 0 ? ` Entry ${commit} is committed.` : '';
+  return `${leadersText(shown.nodes, shown.nameOf)}${committed}`;
+});
+/**
+ * The server whose recovery from its disk gets a button that explains it step by step. That is the one that recovered
+ * in the current event, or else one that may have lost data and so can't vote yet.
+ */
+const offered = $derived.by(() => {
+  if (recovery.view) return undefined;
+  const all = shown.nodes.flatMap((node) => {
+    const steps = recovery.of(node.id);
+    return steps ? [{ node, steps }] : [];
+  });
+  const told = all.find(({ steps }) => steps.step === event?.step);
+  return told ?? all.find(({ node }) => node.standing === 'voteOnHold');
+});
+/** The text to show. A notable recovery wins over the usual events of a restart, which would hide it. */
+const sentence = $derived.by(() => {
+  const isUsual = hasKind(event, 'recovered', 'restarted');
+  const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
+  // A recovery's phases are read, compare, decide and catch up. The second says what was wrong with the disk.
+  const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
+  const ofPrompt = event && promptCaption(shown.connections?.prompts ?? [], event);
+  return (
+    page.incidents.caption ?? phase?.caption ?? story.ending ?? ofPrompt ?? event?.caption ?? ''
+  );
+});
+/** The client's command that the event is about, which is shown after the sentence. */
+const subject = $derived(
+  sentence === event?.caption && !phone.current
+    ? shown.stage?.subjects.find(({ time, kind }) => time === event?.time && kind === event.kind)
+    : undefined,
+);
+/** The server or client that begins the sentence and is shown in bold, or an empty string. */
+const actor = $derived.by(() => {
+  const name = shown.trace ? shown.nameOf(event?.place ?? '') : /^[nc]\d+/.exec(sentence)?.[0];
+  return name && sentence.startsWith(name) ? name : '';
+});
+const rest = $derived(withoutPadding(sentence.slice(actor.length)));
+
+function compare(id: number): void {
+  panel.open('branches');
+  void session.branches.compare(id);
+}
+</script>
+
+{#snippet notice()}
+  {#if feedback.notice !== ''}
+    {@const Text = shown.trace && feedback.notice === shown.scenario?.notice ? TraceWarning : Words}
+    <div class="notice">
+      <p role="status" data-notice><Text text={feedback.notice} /></p>
+      {#if left}
+        <button class="quiet" onclick={() => void session.branches.show(left.id)}>Go back</button>
+        {#if !phone.current}
+          <button class="quiet" onclick={() => compare(left.id)}>Compare</button>
+        {/if}
+      {:else if feedback.notice === RUN_CLOSED}
+        <button
+          class="quiet"
+          data-tip="Opens the last run again"
+          onclick={() => void session.reopen()}
+        >
+          Go back
+        </button>
+      {/if}
+    </div>
+  {/if}
+{/snippet}
+
+{#if feedback.problem}
+  <Problem problem={feedback.problem} onclose={() => (feedback.problem = undefined)} />
+{:else if fault}
+  <p role="status" class:alone={fault.choices || fault.id === 'partition'}>
+    <Words text={instruction} />
+  </p>
+  {#if fault.choices}
+    <select aria-label={fault.name} bind:value={tool.choice}>
+      {#each fault.choices as choice (choice.id)}
+        <option value={choice.id}>{choice.name}</option>
+      {/each}
+    </select>
+  {/if}
+  {#if fault.id === 'partition'}
+    <button class="solid" disabled={!tool.canPartition} onclick={() => tool.partition()}>
+      Partition
+    </button>
+  {/if}
+  <button class="quiet" onclick={tool.cancel}>Cancel</button>
+{:else if session.playback.target !== undefined || session.playback.underway}
+  <p role="status">
+    {session.playback.target === undefined
+      ? `Searching… ${session.playback.reached === undefined ? '' : formatTime(session.playback.reached)}`
+      : `Going to ${formatTime(session.playback.target)}…`}
+    {#if session.playback.progress !== undefined}
+      <span class="num">{Math.floor(session.playback.progress * 100)}%</span>
+    {/if}
+  </p>
+  <button class="quiet" onclick={() => session.playback.cancel()}>Cancel</button>
+{:else if offline.newer}
+  <p role="status">New version available</p>
+  <button class="quiet" onclick={() => location.reload()}>Reload</button>
+{:else if scenarios.continued}
+  <p role="status">Welcome back. Your last run is open.</p>
+  <button class="quiet" onclick={() => void scenarios.startOver()}>Start over</button>
+{:else if page.notice}
+  <p role="status" data-tip={page.notice.tip}>{page.notice.text}</p>
+  <button class="quiet" onclick={page.notice.run}>{page.notice.button}</button>
+  {@render notice()}
+{:else if event && (shown.time > STARTED_AT || shown.trace)}
+  <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
+  <!-- biome-ignore lint/a11y/useKeyWithClickEvents: the key E does the same -->
+  <p
+    class="sentence"
+    data-tip="Events (E)"
+    data-tip-side="bottom"
+    onclick={() => panel.toggle('events')}
+  >
+    {#if summary}
+      <span class="num" data-present="summary">{summary}</span>
+    {:else}
+      <span data-present={event.kind}><b>{actor}</b><Words text={rest} /></span>
+      {#if subject}
+        <span class="subject" translate="no" data-subject
+          >{shorten(withoutPadding(subject.command), 24)}</span
+        >
+      {/if}
+    {/if}
+  </p>
+  {#if offered && !replacesWhy}
+    {@const { node, steps } = offered}
+    <button
+      class="quiet"
+      data-tip="What n{node.id} found on its disk, and what it did"
+      data-tip-side="bottom"
+      onclick={() => recovery.show(node.id, steps.time)}
+    >
+      {steps.step === event.step ? 'Show the steps' : `Recovery of n${node.id}`}
+    </button>
+  {/if}
+  {#if !summary &&
+    !story.ending &&
+    !replacesWhy &&
+    !(offered && phone.current) &&
+    (panel.shown !== 'why' || event.id !== focus.askedEvent)}
+    <button
+      class="quiet"
+      data-tip="What led to this (W)"
+      data-tip-side="bottom"
+      onclick={() => page.why(asked()?.id)}
+    >
+      Why?
+    </button>
+  {/if}
+  {@render notice()}
+{:else}
+  <p data-present="none">
+    {shown.stage?.areTimersHeld ? 'Timers are held. Choose who times out.' : 'Press Play to start.'}
+  </p>
+  {@render notice()}
+{/if}
+
+<style>
+p {
+  font-size: 17px;
+  line-height: 1.4;
+  letter-spacing: -0.005em;
+  text-align: center;
+  text-wrap: balance;
+}
+.sentence {
+  padding: 4px 8px;
+  margin: 0 -8px;
+  border-radius: 10px;
+  cursor: pointer;
+}
+.sentence:hover {
+  background: var(--hover);
+}
+.subject {
+  padding: 2px 7px;
+  border-radius: 5px;
+  background: var(--hover);
+  font-size: 14px;
+  white-space: nowrap;
+}
+b {
+  font-weight: 650;
+}
+button {
+  height: 32px;
+}
+select {
+  height: 32px;
+}
+/* The notice is above the event, which keeps its place. On phones, its text is below and its button beside the event. */
+.notice {
+  position: absolute;
+  bottom: calc(100% + 4px);
+  display: flex;
+  align-items: center;
+  gap: 8px;
+}
+.notice :is(p, button) {
+  font-size: 14px;
+}
+@media (max-width: 699px) {
+  p {
+    flex: 1;
+    font-size: 16px;
+    text-align: left;
+  }
+  button {
+    height: 44px;
+  }
+}
+@media (max-width: 699px) and (min-height: 500px) {
+  .alone {
+    flex: 0 0 100%;
+  }
+  .notice {
+    display: contents;
+  }
+  .notice p {
+    order: 1;
+    flex: 0 0 100%;
+    font-size: 13px;
+  }
+}
+@media (max-height: 499px) {
+  p {
+    flex: 0 1 auto;
+    font-size: 14px;
+    line-height: 1.25;
+  }
+  button {
+    height: 36px;
+  }
+}
+</style>

@@ -1,0 +1,152 @@
+<script lang="ts">
+import { STRIP_ROWS } from '../../drawing/figure';
+import { termClass } from '../../drawing/geometry';
+import { formatTime } from '../../drawing/words';
+/** A card on the stage, for a story's step or "Why?": what a server asked itself, compared and decided. */
+import type { Evidence } from '../../engine/core';
+
+interface Props {
+  evidence: Evidence;
+  /** When the server decided, unless that is the moment shown. */
+  time: number | undefined;
+  isStrip: boolean;
+}
+let { evidence, time, isStrip }: Props = $props();
+const isCrowded = $derived(isStrip && evidence.rows.length > STRIP_ROWS);
+</script>
+
+<figure class:strip={isStrip} data-evidence={evidence.server}>
+  <figcaption>
+    <b>n{evidence.server}:</b>
+    {evidence.question}
+    {#if time !== undefined}
+      <small>at {formatTime(time)}</small>
+    {/if}
+  </figcaption>
+  <ul style:--rows={Math.min(STRIP_ROWS, evidence.rows.length)} class:crowded={isCrowded}>
+    {#each evidence.rows as { name, cells, note } (name)}
+      <li>
+        <b>{name}</b>
+        {#each cells as { index, term, look }, at (index)}
+          {#if at > 0 && cells[at - 1]?.index !== index - 1}
+            <span class={look === 'absent' ? look : ''}>…</span>
+          {/if}
+          <span class="cell {look} {termClass(term)}">{look === 'awaited' ? '?' : index}</span>
+        {/each}
+        {#if cells.length === 0}
+          <span>{note}</span>
+        {:else}
+          <span class={isCrowded ? 'visually-hidden' : 'note'}>{note}</span>
+        {/if}
+      </li>
+    {/each}
+  </ul>
+  <p>{evidence.verdict}</p>
+</figure>
+
+<style>
+figure {
+  display: grid;
+  align-content: space-between;
+  height: 100%;
+  margin: 0;
+  padding: 9px 12px;
+  font-size: 13px;
+  line-height: 16px;
+}
+figcaption,
+.note {
+  color: var(--soft);
+  font-size: 12px;
+}
+small {
+  position: absolute;
+  top: -8px;
+  right: 12px;
+  padding: 0 4px;
+  border-radius: 4px;
+  background: var(--card);
+  font-size: 12px;
+}
+b {
+  color: var(--ink);
+  font-weight: 600;
+}
+p {
+  color: var(--tone);
+  font-weight: 600;
+}
+ul {
+  display: grid;
+  gap: 4px 12px;
+}
+li {
+  display: flex;
+  align-items: center;
+  gap: 3px;
+  line-height: 19px;
+  white-space: nowrap;
+}
+li b {
+  min-width: 34px;
+}
+.crowded b {
+  min-width: 20px;
+}
+.note {
+  margin-left: auto;
+  padding-left: 4px;
+}
+.cell {
+  min-width: 24px;
+  padding: 0 4px;
+  border-radius: 5px;
+  outline-offset: -1.5px;
+  background: var(--term);
+  color: var(--on-term);
+  font-size: 12px;
+  font-weight: 600;
+  font-variant-numeric: tabular-nums;
+  text-align: center;
+}
+.compared {
+  outline: 1.5px solid var(--ink);
+}
+.removed {
+  outline: 1.5px solid var(--bad);
+  background-image: linear-gradient(
+    to top left,
+    transparent 46%,
+    var(--bad) 47% 53%,
+    transparent 54%
+  );
+}
+.awaited {
+  outline: 1.5px dashed var(--soft);
+  background: none;
+  color: var(--soft);
+}
+.absent {
+  visibility: hidden;
+}
+.strip {
+  grid-template-columns: minmax(0, 1fr) auto;
+  align-content: center;
+  align-items: center;
+  column-gap: 8px;
+  padding: 2px 10px;
+  line-height: 14px;
+}
+.strip ul {
+  grid-area: 1 / 2 / 3;
+  grid-auto-flow: column;
+  grid-template-rows: repeat(var(--rows), auto);
+  row-gap: 2px;
+}
+.strip .cell {
+  min-width: 19px;
+}
+.strip li {
+  line-height: 17px;
+}
+</style>

@@ -1,0 +1,90 @@
+<script lang="ts">
+/** The buttons on the stage that suggest what to do next, such as Step by step. They stay in place while events pass. */
+import X from '@lucide/svelte/icons/x';
+import { getPage } from '../../state/context';
+
+const { session, story, sequel } = getPage();
+/** The moment of the cut whose offer was closed. */
+let closed: number | undefined = $state();
+
+const last = (kind: 'network' | 'request'): number =>
+  session.shown.markers.findLast((one) => one.kind === kind && one.time <= session.shown.time)
+    ?.time ?? 0;
+const cutAt = $derived(last('network'));
+/** The client to write with, if no request has shown yet what a cut means for clients. */
+const client = $derived(
+  session.shown.cuts.length > 0 &&
+    !story.isShown &&
+    session.shown.exercise === undefined &&
+    closed !== cutAt &&
+    last('request') < cutAt &&
+    sequel.isIdle
+    ? session.shown.clients[0]
+    : undefined,
+);
+
+async function write(id: number): Promise<void> {
+  await session.actions.act({ do: 'put', client: id, key: 'color', value: 'blue' });
+  if (!session.playback.playing && !sequel.isOpen) session.playback.togglePlay();
+}
+</script>
+
+<div class="offers">
+  {#if sequel.offered}
+    {@const action = sequel.offered}
+    <div class="offer">
+      <button
+        class="quiet"
+        data-tip="Shows what follows: {action.label}"
+        onclick={() => sequel.show(action)}
+      >
+        Step by step
+      </button>
+    </div>
+  {/if}
+  {#if sequel.resting && !story.isShown}
+    {@const id = sequel.resting}
+    <div class="offer">
+      <button
+        class="quiet"
+        data-tip="It rests, so that you see only your own commands"
+        onclick={() => sequel.wake(id)}
+      >
+        Let c{id} write again
+      </button>
+    </div>
+  {/if}
+  {#if client}
+    {@const { id } = client}
+    <div class="offer">
+      <button class="quiet" data-tip="Shows what clients get now" onclick={() => write(id)}>
+        Send a write
+      </button>
+      <button class="bare" aria-label="Close" onclick={() => (closed = cutAt)}><X /></button>
+    </div>
+  {/if}
+</div>
+
+<style>
+.offers {
+  position: absolute;
+  bottom: 12px;
+  left: calc(var(--left) + 16px);
+  z-index: 1;
+  display: grid;
+  gap: 6px;
+}
+.offer {
+  display: flex;
+  align-items: center;
+}
+/* On phones, the buttons keep to the left, because a client may stand in the middle. */
+@media (max-width: 699px) {
+  .offers {
+    left: calc(var(--left) + 6px);
+  }
+  .quiet {
+    padding-inline: 8px;
+  }
+}
+</style>

@@ -1,0 +1,157 @@
+<script lang="ts">
+import { CACHE, cacheBox, cacheHeight } from '../../drawing/arrangement';
+import { cutTo, widthOf } from '../../drawing/fit';
+import type { Box, Point } from '../../drawing/geometry';
+import { withoutPadding } from '../../drawing/words';
+/** The small cache beside a server on the stage: a few keys, with the values that this server has applied. */
+import type { KeyName, StageCache, StageKey } from '../../engine/core';
+import { keyText } from '../../state/keys.svelte';
+import { press } from '../../ui/press';
+
+interface Props {
+  cache: StageCache;
+  keys: readonly StageKey[];
+  room: Box;
+  maxRows: number;
+  server: Point;
+  onfollow: (key: KeyName) => void;
+}
+let { cache, keys, room, maxRows, server, onfollow }: Props = $props();
+
+const width = $derived(Math.round(room.right - room.left));
+const hasTitle = $derived(room.bottom - room.top > cacheHeight(maxRows, false) + 1);
+const [size, inset] = $derived(hasTitle ? [14, 10] : [12, 7]);
+const rows = $derived(
+  keys.flatMap(({ key, rank }, at) => {
+    const value = cache.values[at];
+    if (value === undefined || rank >= maxRows) return [];
+    const text = withoutPadding(value.text);
+    const [name, free] = [keyText(key), width - 2 * inset - 6];
+    const short = cutTo(name, Math.max(free * 0.55, free - widthOf(text, size)), size);
+    const shown = cutTo(text, free - widthOf(short, size) + 1, size);
+    const ttlAt = inset + widthOf(short, size) + 6;
+    const ttlRoom = width - inset - widthOf(shown, size) - 4 - ttlAt;
+    const ttl =
+      value.timeLeft &&
+      value.state !== 'uncommitted' &&
+      [`TTL ${value.timeLeft}`, 'TTL'].find((one) => widthOf(one, 12) <= ttlRoom);
+    return [{ ...value, key, name, short, shown, ttl, ttlAt }];
+  }),
+);
+/** Whether the server has applied a value that is not committed. */
+const isEarly = $derived(rows.some(({ state }) => state === 'uncommitted'));
+const height = $derived(cacheHeight(Math.max(1, rows.length), hasTitle));
+const { top } = $derived(cacheBox(room, height, server));
+const first = $derived(CACHE.padding + (hasTitle ? CACHE.title : 0));
+const cell = $derived({
+  x: CACHE.padding,
+  width: width - 2 * CACHE.padding,
+  height: CACHE.row - 1,
+  rx: 6,
+});
+</script>
+
+<g transform="translate({room.left} {top})" font-size={size} data-cache={cache.server}>
+  <rect class="frame" {width} {height} rx="9" />
+  {#if hasTitle}
+    <text class:early={isEarly} x={inset} y="17" font-size="12">{cache.title}</text>
+  {/if}
+  {#each rows as row, at (at)}
+    <g
+      class="key {row.state}"
+      transform="translate(0 {first + at * CACHE.row})"
+      role="button"
+      tabindex="-1"
+      aria-label="{row.name} on n{cache.server}: {row.text}, {row.state}"
+      data-tip="{row.name}: {row.text}{row.timeLeft ? `, expires in ${row.timeLeft}` : ''}"
+      data-cached={row.name}
+      data-value={row.state}
+      onclick={() => onfollow(row.key)}
+      onkeydown={press(() => onfollow(row.key))}
+    >
+      {#key row.text}
+        <rect class="ground" {...cell} />
+      {/key}
+      <text x={inset} y="16.5">{row.short}</text>
+      <text class="value" class:exists={row.exists} x={width - inset} y="16.5">{row.shown}</text>
+      {#if row.ttl && row.percentLeft != null}
+        <text x={row.ttlAt} y="16.5" font-size="12" data-ttl>{row.ttl}</text>
+        <path d="M{inset} 21.5h{((width - 2 * inset) * row.percentLeft) / 100}" />
+      {/if}
+    </g>
+  {:else}
+    <text x={inset} y={first + 16.5}>no writes yet</text>
+  {/each}
+  {#if isEarly && !hasTitle}
+    <text class="early over" x={inset} y={height + 5}>not committed</text>
+  {/if}
+</g>
+
+<style>
+.frame {
+  fill: var(--card);
+  stroke: var(--wire);
+}
+text {
+  fill: var(--soft);
+}
+.key {
+  --new: color-mix(in srgb, var(--good) 18%, transparent);
+  cursor: pointer;
+  outline: none;
+}
+.ground {
+  fill: transparent;
+  transition: fill 500ms;
+}
+.new .ground {
+  fill: var(--new);
+}
+.behind .ground {
+  stroke: var(--soft);
+  stroke-dasharray: 3 3;
+}
+.uncommitted .ground {
+  stroke: var(--warn);
+  stroke-width: 1.5;
+  stroke-dasharray: 3 3;
+}
+.early {
+  fill: var(--warn);
+}
+.wrong .ground {
+  stroke: var(--bad);
+  stroke-width: 1.5;
+}
+/* A changed value flashes, because at a high speed no frame shows the moment in which it is new. */
+.current .ground:has(~ .exists) {
+  animation: flash 500ms;
+}
+.key:hover .ground {
+  fill: var(--hover);
+  transition: none;
+}
+.value {
+  text-anchor: end;
+}
+.exists {
+  font-weight: 600;
+  fill: var(--ink);
+}
+.behind .value {
+  font-weight: 400;
+}
+.wrong .value {
+  fill: var(--bad);
+}
+path {
+  stroke: var(--soft);
+  stroke-width: 2;
+  stroke-linecap: round;
+}
+@keyframes flash {
+  from {
+    fill: var(--new);
+  }
+}
+</style>

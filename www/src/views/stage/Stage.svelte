@@ -1,0 +1,653 @@
+<script lang="ts">
+/**
+ * The stage: the drawing of servers, clients, links and messages in the middle of the page. `drawing/` computes the
+ * positions, and this file stacks the layers. `inset` is how much panels cover; the servers move into the rest.
+ */
+import { untrack } from 'svelte';
+import { cubicInOut } from 'svelte/easing';
+import { prefersReducedMotion, Tween } from 'svelte/motion';
+import { arrangeWith } from '../../drawing/figure';
+import { around, layoutStage, type Point, type Route, routePath } from '../../drawing/geometry';
+import { HIT_RADIUS } from '../../drawing/kinds';
+import { hasLabel, readableLabels } from '../../drawing/labels';
+import {
+  isBetweenSites,
+  isSameLink,
+  onePerPipe,
+  pipeFontSize,
+  placePipes,
+  siteOf,
+} from '../../drawing/links';
+import { nearestMessage, placeMessages } from '../../drawing/message-positions';
+import { noteBoxes, placeMajorities } from '../../drawing/notes';
+import { dividingLine, placeGroupLabels } from '../../drawing/partition';
+import { routesIn } from '../../drawing/routes';
+import { type Group, groupsOf, siteLines } from '../../drawing/sites';
+import type {
+  ClientView,
+  EventView,
+  MessageView,
+  PromptState,
+  StageClient,
+} from '../../engine/core';
+import { offersTimeout } from '../../state/commands/elections';
+import type { Page } from '../../state/context';
+import { Gesture } from '../../state/session/gesture.svelte';
+import PrintedOnStage from '../trace/PrintedOnStage.svelte';
+import CatchUp from './CatchUp.svelte';
+import Client from './Client.svelte';
+import ClientLines from './ClientLines.svelte';
+import GesturePreview from './GesturePreview.svelte';
+import Holders from './Holders.svelte';
+import KeyLine from './KeyLine.svelte';
+import Links from './Links.svelte';
+import Majorities from './Majorities.svelte';
+import ManyMessages from './ManyMessages.svelte';
+import Message from './Message.svelte';
+import Model from './Model.svelte';
+import Note from './Note.svelte';
+import PartitionLabels from './PartitionLabels.svelte';
+import Partitions from './Partitions.svelte';
+import Pipe from './Pipe.svelte';
+import { pointerHandlers } from './pointer.svelte';
+import RecoveryDisk from './RecoveryDisk.svelte';
+import Server from './Server.svelte';
+import ServerCache from './ServerCache.svelte';
+import Sites from './Sites.svelte';
+import StageFigure from './StageFigure.svelte';
+import TimeOutButton from './TimeOutButton.svelte';
+
+interface Props {
+  page: Page;
+  inset: { left: number; right: number; top: number; bottom: number };
+  narrow: boolean;
+  /** Whether one election timer is labeled, for first visitors. */
+  explains?: boolean;
+}
+let { page, inset, narrow, explains = false }: Props = $props();
+const { session, tool, lessons, recovery, story, keys, figure } = untrack(() => page);
+const { shown } = session;
+const bends = (from: number, to: number): readonly Point[] | undefined =>
+  betweenSites.bends(from, to);
+const gesture = new Gesture(session, bends);
+
+/** With more messages than this, each is only a shape. */
+const MAX_MESSAGES = 48;
+/** With more than this, only the one under the pointer has a label. Phones have room for a few. */
+const MAX_LABELS = 12;
+const MAX_LABELS_ON_PHONES = 4;
+const MAX_CLIENTS = 64;
+/** The caption's height with its margin, in pixels. It is at the bottom, or on phones at the top. */
+const CAPTION_HEIGHT = 64;
+/** The height of the view switch at the top right of a wide stage. */
+const VIEW_SWITCH_HEIGHT = 56;
+/** The height of a notice above the caption. */
+const NOTICE_HEIGHT = 34;
+
+let width = $state(0);
+let height = $state(0);
+let drawing = $state<SVGSVGElement>();
+
+const showsRecovery = $derived(recovery.view !== undefined);
+/** Whether the run began from logs that were typed in, and no client has written yet. Its caches are then hidden. */
+const isAboutLogs = $derived(Boolean(shown.stage?.table) && shown.stage?.keys.length === 0);
+let hadRequest = false;
+/** The clients to draw. Steps that are not about clients leave them out, until one has a request. */
+const clients = $derived.by(() => {
+  const explainsLogs = isAboutLogs && (page.panel.has('table') || story.isShown);
+  const hides = explainsLogs || showsRecovery || lessons.lesson?.hidesClients === true;
+  const asks =
+    shown.clients.some(({ current }) => current != null) ||
+    Boolean(shown.connections?.prompts.some(({ open }) => open));
+  hadRequest = hides && (hadRequest || asks);
+  return hides && !hadRequest ? [] : shown.clients.slice(0, MAX_CLIENTS);
+});
+const clientCount = $derived(clients.length);
+const serverCount = $derived(shown.nodes.length);
+/** The buttons that choose who times out take the room of a lesson's notes. */
+const hasTimeoutButtons = $derived(
+  shown.stage?.areTimersHeld === true &&
+    !lessons.picture.hasNotes &&
+    !(story.isShown && !story.generated),
+);
+const hasNotes = $derived(lessons.picture.hasNotes || hasTimeoutButtons);
+/** The model is drawn once a server asks it, or if it does not work. */
+const service = $derived(
+  shown.service && (shown.service.used || shown.service.mode !== 'works')
+    ? shown.service
+    : undefined,
+);
+const hasModel = $derived(service !== undefined);
+const area = $derived({ width, height, narrow, large: page.presenting.isOn, ...inset });
+const network = $derived(shown.stage?.network);
+/** The sites as JSON, so that only a real change causes a new layout. */
+const groupsText = $derived(JSON.stringify(groupsOf(network, serverCount)));
+const groups: readonly Group[] = $derived(JSON.parse(groupsText));
+const hasSites = $derived(groups.length > 0);
+const fitted = $derived(
+  shown.trace
+    ? { layout: layoutStage(area, serverCount, 0), place: undefined, clientLines: 0 }
+    : arrangeWith(
+        figure.additions,
+        { ...area, notes: hasNotes, withoutCaches: isAboutLogs, model: hasModel },
+        serverCount,
+        clientCount,
+        groups,
+      ),
+);
+const arranged = $derived(fitted.layout);
+const partition = $derived(network?.sides ?? []);
+/**
+ * The sides as JSON. They are new objects in each frame, and placing their labels is slow, so the layout below
+ * depends on this text instead.
+ */
+const partitionText = $derived(JSON.stringify(partition));
+const { layout, groupLabels } = $derived.by(() => {
+  if (hasSites) return { layout: arranged, groupLabels: [] };
+  void partitionText;
+  const sides = untrack(() => partition);
+  const room = {
+    left: 8 + inset.left,
+    right: width - inset.right - 8,
+    top: inset.top + (!narrow ? VIEW_SWITCH_HEIGHT : inset.bottom === 0 ? CAPTION_HEIGHT : 8),
+    bottom: height - inset.bottom - (narrow ? 8 : CAPTION_HEIGHT + NOTICE_HEIGHT),
+  };
+  const caches = fitted.place ? [...arranged.caches, fitted.place.box] : arranged.caches;
+  const labels = placeGroupLabels(sides, { ...arranged, caches }, room, narrow);
+  // If a label has no room, drop the caches for it, except in a story or a lesson, whose text says the same.
+  const isFixed = story.isShown || lessons.lesson || fitted.place;
+  if (isFixed || sides.every(({ isDown }, at) => isDown || labels[at]))
+    return { layout: arranged, groupLabels: labels };
+  const plain = layoutStage(area, serverCount, clientCount);
+  return { layout: plain, groupLabels: placeGroupLabels(sides, plain, room, narrow) };
+});
+// The servers make room for a panel at the same pace as it opens.
+const moving = new Tween(
+  untrack(() => layout),
+  { easing: cubicInOut },
+);
+let drawnFor = '';
+$effect.pre(() => {
+  const before = drawnFor;
+  drawnFor = [width, height, serverCount, clientCount, layout.caches.length, groupsText].join();
+  const jumps = drawnFor !== before || prefersReducedMotion.current;
+  void moving.set(layout, { duration: jumps ? 0 : 240 });
+});
+const stage = $derived(moving.current);
+const notes = $derived(lessons.picture.notes);
+const showsNotes = $derived(notes.some((note) => note !== undefined));
+const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 30, 60)] : []));
+const majorities = $derived(placeMajorities(lessons.picture.majorities, stage));
+/** What the clients were told. An answer at which a check has failed is marked as bad. */
+const told = $derived(
+  shown.stage?.clients.map((one): StageClient => {
+    const isAnswer = ({ kind, place }: EventView): boolean =>
+      kind === 'answered' && place === `c${one.id}`;
+    const isWrong = shown.violations.some(
+      ({ time }) => time === shown.history.past.findLast(isAnswer)?.time,
+    );
+    return isWrong ? { ...one, tone: 'bad' } : one;
+  }) ?? [],
+);
+const holders = $derived(shown.stage?.clients.filter(({ lock }) => lock).map(({ id }) => id) ?? []);
+/** The color of clients that hold the same lock. It is red only once a check has failed. */
+const conflict = $derived(
+  holders.length < 2 ? undefined : `var(--${shown.violations.length > 0 ? 'bad' : 'warn'})`,
+);
+/** The name of an election timer stands above the rightmost one. */
+const explanation = $derived.by(() => {
+  if (!explains) return undefined;
+  const followers = stage.nodes.filter((_, at) => {
+    const node = shown.nodes[at];
+    return node?.status === 'up' && node.role === 'follower';
+  });
+  const [here] = followers.toSorted((a, b) => b.x - a.x);
+  if (here === undefined) return undefined;
+  const [x, y] = [here.x + stage.radius * 0.45, here.y - stage.radius * 0.98];
+  return { x: Math.min(x + 4, width - 98), y: y - 15, pointer: `M${x} ${y}l6-10` };
+});
+const cutNames = $derived(shown.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
+const cutLinks = $derived(new Set(cutNames.split(',')));
+const betweenSites = $derived(siteLines(groups, stage, (a, b) => cutLinks.has(`n${a}>n${b}`)));
+const divider = $derived(hasSites ? undefined : dividingLine(partition, stage));
+
+const routeBetween = $derived(
+  routesIn({ stage, narrow, showsNotes, cutLinks, divider, betweenSites }),
+);
+
+/** The real ends of the messages that a server exchanges on a client's behalf, by message id. */
+const forwarded = $derived(new Map(shown.connections?.forwarded.map((one) => [one.id, one])));
+const routeOf = (message: MessageView): Route | undefined =>
+  routeBetween(forwarded.get(message.id) ?? message);
+const promptOf = (id: number): PromptState | undefined =>
+  shown.connections?.prompts.find(({ client }) => client === id);
+/** Returns the route from a client to the server of its connection, or else the route of its request. */
+function clientRoute({ id, current, lastAnswer, target }: ClientView): Route | undefined {
+  const [name, prompt] = [`c${id}`, promptOf(id)];
+  if (prompt?.server) return routeBetween({ from: name, to: `n${prompt.server}` });
+  if (!(current ?? (!prompt && lastAnswer))) return undefined;
+  const sent = shown.messages.find(({ from, to }) => from === name || to === name);
+  return routeBetween(sent ?? { from: name, to: `n${target}` });
+}
+
+const selected = $derived(shown.selected);
+const selectedMessage = $derived(selected && 'message' in selected ? selected.message : undefined);
+const selectedLink = $derived(selected && 'link' in selected ? selected.link : undefined);
+const pipes = $derived(placePipes(network, shown.cuts, groups, stage, selectedLink));
+function isPipeCut(one: number, other: number): boolean {
+  const [from = '', to = ''] = [one, other].map((id) => siteOf(network, id));
+  return pipes.some(({ link, isCut }) => isCut && isSameLink(link.ends, { from, to }));
+}
+const manyMessages = $derived(shown.messages.length > MAX_MESSAGES);
+const placedMessages = $derived(
+  manyMessages ? placeMessages(shown.messages, routeOf, shown.time) : [],
+);
+const labels = $derived.by((): ReturnType<typeof readableLabels> => {
+  const labelable = placeMessages(shown.messages, routeOf, shown.time)
+    .map(({ message }) => message)
+    .filter(hasLabel)
+    // A snapshot's pieces need no labels while a full pipe and the receiver already say the same.
+    .filter(
+      ({ kind }) =>
+        !kind.startsWith('snapshot') || pipes.every(({ link }) => link.filledBy == null),
+    );
+  if (labelable.length > (narrow ? MAX_LABELS_ON_PHONES : MAX_LABELS)) return new Map();
+  const others = [
+    ...(fitted.place ? [fitted.place.box] : []),
+    ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
+    ...noteRooms.filter((_, at) => hasTimeoutButtons || notes[at]),
+    ...pipes.flatMap(({ boxes }) => boxes),
+    ...stage.nodes
+      .filter((_, at) => shown.stage?.servers[at]?.catchUp)
+      .map((at) => around(at, 80, stage.radius + 32, 0)),
+  ];
+  return readableLabels(onePerPipe(labelable, network), routeOf, shown.time, stage, others);
+});
+/** Where the mouse is. Of many messages, the one under it has a label. */
+let pointer: Point | undefined = $state.raw();
+const hovered = $derived(pointer && nearestMessage(placedMessages, pointer, HIT_RADIUS));
+const fault = $derived(tool.fault);
+/** Where a text stands that says what the gesture does. */
+const gestureText = $derived.by(() => {
+  const at = gesture.drag?.to ?? gesture.stroke?.path.at(-1);
+  if (at === undefined) return undefined;
+  const half = Math.min(120, width / 2);
+  return { x: Math.max(half, Math.min(width - half, at.x)), y: Math.max(52, at.y) };
+});
+
+const handlers = pointerHandlers(
+  untrack(() => page),
+  gesture,
+  {
+    element: () => drawing,
+    servers: () => stage.nodes,
+    pipes: () => pipes,
+    manyMessages: () => placedMessages,
+    routeOf,
+  },
+  (at) => {
+    pointer = at;
+  },
+);
+
+function onEscape(event: KeyboardEvent): void {
+  if (event.key !== 'Escape' || !gesture.active) return;
+  event.preventDefault();
+  gesture.cancel();
+}
+
+// The selectors of what the arrow keys move between. The whole stage is one stop for the Tab key.
+const stops = $derived([
+  ...session.shown.nodes.map(({ id }) => `[data-node="${id}"]`),
+  ...clients.map(({ id }) => `[data-client="${id}"]`),
+  ...pipes.map((_, at) => `[data-pipe="${at}"]`),
+  ...(service ? ['[data-model]'] : []),
+]);
+let stop = $state('[data-node="1"]');
+const tabindex = (selector: string): 0 | -1 =>
+  selector === (stops.includes(stop) ? stop : stops[0]) ? 0 : -1;
+
+function onkeydown(event: KeyboardEvent): void {
+  const by = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
+  if (by === undefined || event.shiftKey) return;
+  event.preventDefault();
+  event.stopPropagation();
+  const next = stops[(stops.indexOf(stop) + by + stops.length) % stops.length];
+  if (next === undefined) return;
+  stop = next;
+  drawing?.querySelector<SVGGElement>(next)?.focus();
+}
+</script>
+
+<svelte:window onkeydowncapture={onEscape} />
+
+<div class="stage" bind:clientWidth={width} bind:clientHeight={height}>
+  {#if width > 0 && height > 0}
+    <!-- Every gesture is a command in a card, too. -->
+    <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
+    <svg
+      bind:this={drawing}
+      {width}
+      {height}
+      role="group"
+      aria-label="The cluster"
+      data-picture
+      data-arrows
+      class:aiming={fault !== undefined}
+      class:dragging={gesture.drag !== undefined}
+      class:pointing={hovered !== undefined}
+      {onkeydown}
+      {...handlers}
+    >
+      <defs>
+        {#each [0, 1, 2, 3, 4, 5, 6, 7] as term (term)}
+          <linearGradient id="tail-term-{term}" class="term-{term}">
+            <stop offset="0" class="thin" />
+            <stop offset="1" />
+          </linearGradient>
+          <radialGradient id="glow-term-{term}" class="term-{term}">
+            <stop offset="0.5" class="glow" />
+            <stop offset="1" class="thin" />
+          </radialGradient>
+        {/each}
+      </defs>
+      {#if hasSites}
+        <Sites {groups} {stage} lines={betweenSites.lines} {network} {narrow} />
+      {:else if partition.length > 0}
+        <Partitions groups={partition} {stage} line={divider} />
+      {/if}
+      <Majorities {majorities} radius={stage.radius} part="areas" />
+      <Links
+        servers={stage.nodes}
+        radius={stage.radius}
+        divided={divider !== undefined}
+        crossed={gesture.stroke?.effect.crossed ?? []}
+        heals={gesture.stroke?.effect.heals ?? false}
+        {bends}
+        {isPipeCut}
+        selected={selectedLink && !isBetweenSites(selectedLink)
+          ? [selectedLink.from, selectedLink.to].sort().join('-')
+          : undefined}
+      />
+      {#each pipes as pipe, at (at)}
+        <Pipe
+          {pipe}
+          place={at}
+          fontSize={pipeFontSize(stage)}
+          selected={selectedLink !== undefined && isSameLink(selectedLink, pipe.link.ends)}
+          tabindex={tabindex(`[data-pipe="${at}"]`)}
+          onclick={() => session.select({ link: pipe.link.ends })}
+        />
+      {/each}
+      {#if stage.clientSize === 'full' || stage.clientSize === 'card'}
+        {#each clients as client (client.id)}
+          {@const route = clientRoute(client)}
+          {#if route}
+            <path class="route" d={routePath(route)} />
+          {/if}
+        {/each}
+      {/if}
+      <PartitionLabels groups={partition} labels={groupLabels} {narrow} />
+      {#each shown.nodes as node, at (node.id)}
+        {@const here = stage.nodes[at]}
+        {@const note = notes[at]}
+        {@const room = noteRooms[at]}
+        {#if here}
+          <Server
+            {node}
+            name={shown.nameOf(node.id)}
+            reported={shown.trace?.fields}
+            disk={shown.details.find(({ id }) => id === node.id)?.disk}
+            machine={shown.stage?.servers[at]}
+            note={note?.text}
+            at={here}
+            radius={node.status === 'up' && node.standing === 'nonMember'
+              ? stage.radius * 0.8
+              : stage.radius}
+            time={shown.time}
+            stage={shown.stage}
+            selected={selected !== undefined && 'node' in selected && selected.node === node.id}
+            marked={fault?.id === 'partition'
+              ? tool.side.includes(node.id)
+              : story.marks.includes(`n${node.id}`) ||
+                (figure.evidence?.server === node.id && !fitted.place?.pointer)}
+            recovering={recovery.checks(node)}
+            showsAlerts={!showsRecovery && !story.isShown}
+            tabindex={tabindex(`[data-node="${node.id}"]`)}
+            onclick={() => page.clickServer(node)}
+          />
+          {#if note && room}
+            <Note {note} server={node.id} {room} />
+          {/if}
+        {/if}
+      {/each}
+      <ClientLines clients={told.slice(0, fitted.clientLines)} {stage} />
+      {#if stage.caches.length === 0 &&
+        !shown.trace &&
+        !figure.lag &&
+        (story.isShown || lessons.key)}
+        <KeyLine keys={keys.shown} caches={shown.stage?.caches ?? []} {stage} />
+      {/if}
+      {#if conflict && stage.clientSize === 'card'}
+        {@const [one, other] = holders.map((id) => stage.clients[id - 1])}
+        {#if one && other}
+          <Holders {one} {other} color={conflict} />
+        {/if}
+      {/if}
+      {#each clients as client, at (client.id)}
+        {@const here = stage.clients[at]}
+        {#if here}
+          <Client
+            {client}
+            prompt={promptOf(client.id)}
+            at={here}
+            size={stage.clientSize}
+            showsReply={hasSites}
+            says={told[at]}
+            conflict={holders.includes(client.id) ? conflict : undefined}
+            marked={story.marks.includes(`c${client.id}`)}
+            selected={selected !== undefined &&
+              'client' in selected &&
+              selected.client === client.id}
+            asks={clients.length === 1 &&
+              inset.right === 0 &&
+              inset.left === 0 &&
+              !narrow &&
+              (!hasSites || stage.clientSize === 'card') &&
+              !page.presenting.isOn}
+            requestAt={!narrow
+              ? 'above'
+              : inset.bottom > 0 || hasSites
+                ? 'stacked'
+                : clients.length < 3
+                  ? 'beside'
+                  : 'below'}
+            tabindex={tabindex(`[data-client="${client.id}"]`)}
+            onclick={() => session.select({ client: client.id })}
+          />
+        {/if}
+      {/each}
+      {#if service}
+        <Model
+          {service}
+          found={shown.found}
+          {narrow}
+          at={stage.model}
+          selected={selected !== undefined && 'model' in selected}
+          tabindex={tabindex('[data-model]')}
+          onclick={() => session.select({ model: true })}
+        />
+      {/if}
+      {#each manyMessages ? [] : shown.messages as message (message.id)}
+        {@const route = routeOf(message)}
+        <!-- Stories hide the leader's status requests, which none of them explains. -->
+        {#if route && !(story.isTold && message.kind.startsWith('status'))}
+          <Message
+            {message}
+            nameOf={shown.nameOf}
+            {route}
+            time={shown.time}
+            selected={message.id === selectedMessage}
+            readable={labels.get(message.id)}
+            {stage}
+          />
+        {/if}
+      {/each}
+      <!-- The caches are drawn after the messages, so that none covers a value. -->
+      {#each shown.stage?.caches ?? [] as cache (cache.server)}
+        {@const at = cache.server - 1}
+        {@const [node, server, room] = [shown.nodes[at], stage.nodes[at], stage.caches[at]]}
+        {#if node && server && room && !recovery.checks(node)}
+          <ServerCache
+            {cache}
+            keys={keys.shown}
+            {room}
+            maxRows={layout.cacheRows}
+            {server}
+            onfollow={keys.follow}
+          />
+        {/if}
+      {/each}
+      {#each shown.stage?.servers ?? [] as { id, catchUp } (id)}
+        {@const here = stage.nodes[id - 1]}
+        {#if catchUp && here && shown.leader?.id !== id}
+          <CatchUp {catchUp} server={id} at={here} {stage} />
+        {/if}
+      {/each}
+      <Majorities {majorities} radius={stage.radius} part="names" />
+      {#each narrow ? [] : shown.nodes.filter((node) => recovery.checks(node)) as node (node.id)}
+        {@const here = stage.nodes[node.id - 1]}
+        {@const room = stage.caches[node.id - 1]}
+        {#if here && room}
+          <RecoveryDisk at={here} {room} rows={recovery.rowsOf(node) ?? []} />
+        {/if}
+      {/each}
+      {#if explanation}
+        <path class="pointer" d={explanation.pointer} />
+        <text class="explains over" x={explanation.x} y={explanation.y}>election timer</text>
+      {/if}
+      {#if gesture.active}
+        <GesturePreview {gesture} time={shown.time} />
+      {/if}
+    </svg>
+    {#if manyMessages}
+      <ManyMessages
+        {width}
+        {height}
+        messages={placedMessages}
+        marked={[selectedMessage, hovered?.id]}
+      />
+    {/if}
+    {#each hasTimeoutButtons ? shown.nodes : [] as node, at (node.id)}
+      {@const room = noteRooms[at]}
+      {#if room && offersTimeout(session, node)}
+        <TimeOutButton server={node.id} {room} />
+      {/if}
+    {/each}
+    {#if fitted.place && (figure.evidence || figure.lag)}
+      <StageFigure place={fitted.place} />
+    {/if}
+    {#if shown.trace && !session.playback.moving}
+      <PrintedOnStage {stage} hasRoomBelow={narrow && inset.bottom === 0} />
+    {/if}
+    {#if gestureText}
+      <p class="told" role="status" style:left="{gestureText.x}px" style:top="{gestureText.y}px">
+        {gesture.text}
+      </p>
+    {/if}
+  {/if}
+</div>
+
+<style>
+.stage {
+  position: absolute;
+  inset: 0;
+  overflow: hidden;
+}
+svg {
+  position: absolute;
+  inset: 0;
+  display: block;
+  touch-action: none;
+  user-select: none;
+  font-family: var(--sans);
+}
+stop {
+  stop-color: var(--term);
+  stop-opacity: 0.8;
+}
+.glow {
+  stop-color: light-dark(transparent, color-mix(in srgb, var(--term) 30%, transparent));
+}
+.thin {
+  stop-opacity: 0;
+}
+/* For `Message`. */
+svg :global(.shape) {
+  fill: var(--term);
+  stroke: var(--ink);
+  stroke-width: 1.6;
+  stroke-linejoin: round;
+}
+svg :global(.shape.plain) {
+  fill: var(--soft);
+}
+svg :global(.shape.answer) {
+  fill: var(--stage);
+  stroke: var(--edge);
+  stroke-width: 3;
+}
+/* For `Sites`, `Partitions` and `PartitionLabels`. */
+svg :global(.group) {
+  --area: color-mix(in srgb, var(--ink) 4%, var(--stage));
+}
+svg :global(.group.majority) {
+  --area: color-mix(in srgb, var(--good) 9%, var(--stage));
+}
+/* An outline behind a label keeps lines from crossing it. */
+svg :global(.over) {
+  paint-order: stroke;
+  stroke: var(--stage);
+  stroke-width: 7px;
+  stroke-linejoin: round;
+}
+.route {
+  fill: none;
+  stroke: var(--wire);
+  stroke-width: 2;
+  stroke-linecap: round;
+  stroke-dasharray: 1 7;
+  pointer-events: none;
+}
+.pointer {
+  fill: none;
+  stroke: var(--soft);
+  stroke-width: 1.2;
+}
+.explains {
+  font-size: 13px;
+  fill: var(--soft);
+}
+.aiming :global(:is(.server, .message)) {
+  cursor: crosshair;
+}
+.pointing {
+  cursor: pointer;
+}
+.dragging,
+.dragging :global(*) {
+  cursor: grabbing;
+}
+.told {
+  position: absolute;
+  translate: -50% calc(-100% - 18px);
+  padding: 4px 10px;
+  border-radius: 8px;
+  background: var(--ink);
+  color: var(--stage);
+  font-size: 13px;
+  font-weight: 600;
+  white-space: nowrap;
+  pointer-events: none;
+}
+</style>

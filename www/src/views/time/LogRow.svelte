@@ -1,0 +1,312 @@
+<script lang="ts">
+import { cutTo } from '../../drawing/fit';
+import { termClass } from '../../drawing/geometry';
+import {
+  fitting,
+  GAP,
+  INDEX_WIDTH,
+  isNarrow,
+  type LogAxis,
+  placeBars,
+  placeCells,
+  textWidth,
+} from '../../drawing/log-axis';
+import { withoutPadding } from '../../drawing/words';
+/** One row of the log strip: cells for entries, and bars for snapshots and other files. It is drawn from y = 0. */
+import type { BarView, LogRow, StageEntry, StageTable } from '../../engine/core';
+import CommandText from '../CommandText.svelte';
+
+interface Props {
+  row: LogRow;
+  axis: LogAxis;
+  height: number;
+  /** The given logs of the run. A cell then shows its term, and whether it is safe. */
+  table: StageTable | undefined;
+  /** Whether the row is faded, because no running server uses it. */
+  pale: boolean;
+  /** The id of the pattern for data of another owner. */
+  hatch: string;
+  /** The index under the pointer, highlighted in all rows. */
+  hovered: number | undefined;
+  entryText: (index: number) => string;
+  /** Returns the command and the key that an entry carries, if they are known. */
+  carried: ((index: number, term: number) => StageEntry | undefined) | undefined;
+  /** Returns descriptions of a snapshot's content, the longest first. */
+  holds: (bar: BarView) => readonly string[];
+  /** Whether the text beside the logs is about an entry. */
+  isMarked: (index: number, term: number) => boolean;
+}
+let {
+  row,
+  axis,
+  height,
+  table,
+  pale,
+  hatch,
+  hovered = $bindable(),
+  entryText,
+  carried,
+  holds,
+  isMarked,
+}: Props = $props();
+
+const cells = $derived(placeCells(row, axis));
+const bars = $derived(placeBars(row, cells, axis, holds));
+const baseline = $derived(height / 2 + 4.3);
+const radius = $derived(height < 16 ? 4 : 5);
+</script>
+
+{#snippet label(x: number, width: number, text: string)}
+  <rect class="label" {x} y="3" {width} height={height - 6} rx="3" />
+  <text x={x + width / 2} y={baseline}>{text}</text>
+{/snippet}
+
+<g class="{row.kind} {row.tone}" class:pale class:terms={table}>
+  {#each bars as bar (bar.first)}
+    {@const { x, width, free, text, percent } = bar}
+    {@const middle = free - Math.min(free - x, textWidth(text) + 20) / 2}
+    <!-- A bar with entries on it is a little larger, so that it shows around them. -->
+    {@const around = free < x + width ? 2 : 0}
+    <g
+      class="bar {bar.look}"
+      class:differs={bar.differs}
+      class:arrives={percent != null}
+      data-snapshot={bar.look === 'file' ? undefined : bar.last}
+      data-look={bar.look}
+      data-tip={bar.look === 'foreign' ? `${bar.label}, to entry ${bar.last}` : bar.label}
+    >
+      <rect
+        class="shape"
+        {x}
+        y={-around}
+        width={width + around}
+        height={height + 2 * around}
+        rx={radius + around / 2}
+        style:fill={bar.look === 'foreign' ? `url(#${hatch})` : undefined}
+      />
+      {#if bar.look === 'foreign'}
+        {#if text}
+          {@render label(x + 6, textWidth(text) + 6, text)}
+        {/if}
+        {@const index = Math.min(INDEX_WIDTH - 6, width - 6)}
+        {@render label(x + width - index - Math.min(6, (width - index) / 2), index, `${bar.last}`)}
+      {:else}
+        <text x={middle} y={baseline}>{text}</text>
+      {/if}
+      {#if percent != null}
+        <!-- This nested SVG clips the bar to what has arrived, so the label changes its color there. -->
+        <svg class="arrived" {x} width={(width * percent) / 100} {height} aria-hidden="true">
+          <rect {width} {height} rx={radius} />
+          <text x={middle - x} y={baseline}>{text}</text>
+        </svg>
+      {/if}
+    </g>
+  {/each}
+  <!-- A folded cell stands for many entries. Its key is negative, to differ from that of a single entry's cell. -->
+  {#each cells as cell (cell.folded ? -cell.first : cell.first)}
+    {@const { x, width, last, folded } = cell}
+    {@const entry = folded ? undefined : carried?.(last, cell.term)}
+    {@const over = !folded && hovered === last}
+    <!-- svelte-ignore a11y_no_static_element_interactions -->
+    <g
+      class="entry {cell.look} {termClass(cell.term)}"
+      class:folded
+      class:committed={!folded && last <= (row.commit ?? 0)}
+      class:differs={cell.differs}
+      class:marked={entry?.isFollowed || (!folded && isMarked(last, cell.term))}
+      class:over
+      data-entry={last}
+      data-tip={over ? entryText(last) : ''}
+      onpointerenter={() => (hovered = folded ? undefined : last)}
+    >
+      <rect class="shape" {x} {width} {height} rx={radius} />
+      {#if entry && axis.hasCommands && !isNarrow(cell)}
+        {@const indent = 11 + 8 * cell.text.length}
+        <text class="index" x={x + 6} y={baseline}>{cell.text}</text>
+        <text class="command" x={x + indent} y={baseline}>
+          <CommandText
+            text={cutTo(withoutPadding(entry.text), width - indent, 11.6)}
+            key={entry.key}
+          />
+        </text>
+      {:else if table && cell.term > 0}
+        <text x={x + width / 2} y={baseline}>
+          {fitting(width, `term ${cell.term}`) || cell.term}
+        </text>
+      {:else}
+        <text x={x + width / 2} y={baseline}>{cell.text}</text>
+      {/if}
+      {#if table?.safe && (table.safe[last - 1] === cell.term || last <= (row.commit ?? 0))}
+        <path class="safe" d="M{x + 3} {height - 0.5}h{width - 6}" />
+      {/if}
+      {#if cell.look === 'skipped' && !folded}
+        <path class="struck" d="M{x + 4} {height / 2}h{width - 8}" />
+      {/if}
+    </g>
+  {/each}
+  {#if row.applied != null}
+    {@const x = Math.max(axis.left, axis.end(row.applied) - GAP - 6)}
+    {@const after = x - axis.left < 90}
+    <g class="applied" data-applied={row.applied}>
+      <path d="M{x} {height + 2}l5 7h-10z" />
+      <text x={x + (after ? 10 : -10)} y={height + 13} style:text-anchor={after ? 'start' : 'end'}>
+        applied {row.applied}
+      </text>
+    </g>
+  {/if}
+</g>
+
+<style>
+/* Each look sets some of these variables, and a later rule wins. */
+.bar,
+.entry {
+  --outline: none;
+  --thick: 1.2;
+  --dashes: none;
+  --text: var(--ink);
+}
+.shape {
+  fill: var(--fill);
+  stroke: var(--outline);
+  stroke-width: var(--thick);
+  stroke-dasharray: var(--dashes);
+}
+text {
+  fill: var(--text);
+  font-size: 12px;
+  font-weight: 500;
+  text-anchor: middle;
+  font-variant-numeric: tabular-nums;
+  pointer-events: none;
+}
+
+.index {
+  font-weight: 700;
+  text-anchor: start;
+}
+.command {
+  font-weight: 400;
+  font-variant-numeric: normal;
+  text-anchor: start;
+}
+
+.intact {
+  --fill: var(--snapshot);
+  --text: var(--on-snapshot);
+}
+.intact:where(.pale *) {
+  --fill: color-mix(in srgb, var(--snapshot) 28%, var(--ground));
+  --text: var(--ink);
+}
+.foreign {
+  --outline: var(--soft);
+}
+.foreign:where(.pale *) {
+  fill-opacity: 0.65;
+}
+.unusable,
+.file,
+.arrives {
+  --fill: var(--ground);
+  --text: var(--ink);
+}
+.unusable,
+.file,
+.arrives,
+.bar:where(.setAside *) {
+  --outline: var(--soft);
+  --dashes: 4 3;
+}
+.bar:where(.cache *) {
+  --outline: var(--bad);
+  --thick: 1.8;
+}
+.arrived {
+  --text: var(--on-snapshot);
+  overflow: hidden;
+  fill: var(--snapshot);
+}
+.label {
+  fill: var(--ground);
+}
+.label,
+.label + text {
+  fill-opacity: 1;
+}
+
+.stored {
+  --fill: color-mix(in srgb, var(--term) 36%, var(--ground));
+}
+.stored:where(.committed) {
+  --fill: var(--term);
+  --text: var(--on-term);
+}
+.stored:where(.pale *) {
+  --fill: color-mix(in srgb, var(--term) 20%, var(--ground));
+  --outline: var(--wire);
+  --text: var(--soft);
+}
+.stored:where(.terms :not(.committed), .terms.pale *) {
+  --fill: color-mix(in srgb, var(--term) 45%, var(--ground));
+  --text: var(--ink);
+}
+.skipped {
+  --fill: color-mix(in srgb, var(--term) 22%, var(--ground));
+  --outline: var(--bad);
+}
+.folded {
+  --fill: var(--ground);
+  --outline: var(--wire);
+  --text: var(--soft);
+}
+.folded:where(.skipped) {
+  --text: var(--bad);
+}
+.unstored,
+.missing,
+.unreadable {
+  --fill: var(--ground);
+  --outline: var(--warn);
+  --thick: 1.5;
+  --dashes: 3 3;
+  --text: var(--soft);
+}
+.unstored {
+  --outline: var(--soft);
+}
+.safe {
+  stroke: var(--good);
+  stroke-width: 2;
+  stroke-linecap: round;
+}
+.struck {
+  stroke: var(--bad);
+  stroke-width: 1.3;
+}
+
+.marked {
+  --outline: var(--ink);
+  --thick: 1.8;
+}
+.differs {
+  --outline: var(--bad);
+  --thick: 1.8;
+}
+.differs:where(.warn *) {
+  --outline: var(--warn);
+  --thick: 2.4;
+}
+.over {
+  --outline: var(--ink);
+  --thick: 1.5;
+  --dashes: none;
+}
+
+.applied {
+  --text: var(--ink);
+  fill: var(--text);
+}
+.applied:where(.bad *) {
+  --text: var(--bad);
+}
+</style>

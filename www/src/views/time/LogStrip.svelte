@@ -1,0 +1,522 @@
+<script lang="ts">
+/**
+ * The log strip below the stage: the logs and snapshots of all servers, aligned by index. With `explains`, it has a
+ * legend for dashed entries, for first visitors.
+ */
+import { prefersReducedMotion } from 'svelte/motion';
+import { fly } from 'svelte/transition';
+import { cutName, widthOf } from '../../drawing/fit';
+import { USUAL_SERVERS } from '../../drawing/geometry';
+import {
+  commandAxis,
+  type Extent,
+  GAP,
+  type LogAxis,
+  lastOf,
+  logAxis,
+  textWidth,
+  wholeAxis,
+} from '../../drawing/log-axis';
+import { formatCount, roleText, withoutPadding } from '../../drawing/words';
+import type { BarView, LogRowKind, NodeView, LogRow as Row, StageEntry } from '../../engine/core';
+import { getPage } from '../../state/context';
+import Hatch from '../../ui/Hatch.svelte';
+import IndexRuler from './IndexRuler.svelte';
+import LogRow from './LogRow.svelte';
+
+let { explains = false }: { explains?: boolean } = $props();
+const page = getPage();
+const { session, panel, tool, recovery, story, keys, lessons, givenLogs } = page;
+const hatch = $props.id();
+
+const ROW_NAMES: Record<LogRowKind, string> = {
+  own: '',
+  log: 'its log',
+  disk: 'its disk',
+  setAside: 'set aside',
+  cache: 'its cache',
+};
+/** The heights in pixels of the ruler above the rows, and of a line of text below a row. */
+const RULER = 18;
+const TEXT_LINE = 15;
+const NAME_SIZE = 14;
+/** The width of the column of notes, beside cells with and without commands. */
+const NOTES = { short: 290, long: 394 };
+/** A conflict stays in view until the logs have grown by so many entries. */
+const RECENT = 8;
+
+let width = $state(0);
+/** Names, and the notes at the right, have columns only where there is room. */
+const narrow = $derived(width < 660);
+const hasNotes = $derived(width > 1000);
+/** The width of the names. The servers of a trace can have long names. */
+const nameWidth = $derived(
+  Math.min(
+    narrow ? 60 : 72,
+    Math.max(18, ...(session.shown.trace?.names ?? []).map((name) => widthOf(name, NAME_SIZE))),
+  ),
+);
+/** Where the cells begin. On wide screens, they line up with the timeline. */
+const left = $derived(narrow ? nameWidth + 10 : 140);
+let hovered: number | undefined = $state();
+
+const count = $derived(session.shown.nodes.length);
+const pitch = $derived(count > 5 ? 16 : count > 4 ? 22 : 26);
+const cell = $derived(pitch - (count > 5 ? 2 : 5));
+const compact = $derived(count > 5);
+/** In a run from given logs, the cells show their terms, as the paper's figures do. */
+const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
+
+/** Returns the word for a server's state, and its tone. An ordinary follower gets no word. */
+function stateOf(node: NodeView): { text: string; tone: string } {
+  if (recovery.checks(node)) return { text: 'recovering', tone: 'warn' };
+  const text = roleText(node, session.shown.time, session.shown.stage);
+  if (node.status !== 'up') return { text, tone: session.shown.time > 0 ? 'bad' : 'plain' };
+  if (node.standing === 'voteOnHold') return { text, tone: 'warn' };
+  return { text: node.role === 'leader' ? text : '', tone: 'plain' };
+}
+
+/** Adds the term of a row's last entry to its note if the leader's differs, since the ruler has only the leader's terms. */
+function withTerm(row: Row): Row {
+  const { logs, leader } = session.shown;
+  const end = row.entries.at(-1);
+  const theirs = logs?.servers.find(({ id }) => id === leader?.id)?.rows[0]?.entries ?? [];
+  const differs =
+    end?.term &&
+    theirs.some(
+      ({ first, last, term }) => first <= end.last && end.last <= last && term !== end.term,
+    );
+  return differs ? { ...row, note: `${row.note}, ${end.last} is from term ${end.term}` } : row;
+}
+
+/**
+ * Fits a row to a run from given logs. Without a leader, no log is the right one, so no entry is marked as differing,
+ * and the note says whether the server can win an election.
+ */
+function ofTable(row: Row, node: NodeView): Row {
+  if (session.shown.leader) return row;
+  const entries = row.entries.map((one) => ({ ...one, differs: false }));
+  return { ...row, entries, note: givenLogs.atRest?.rows[node.id - 1]?.election ?? '' };
+}
+
+function isMarked(index: number, term: number): boolean {
+  const loss = givenLogs.atRest?.loss;
+  return story.markedEntries.includes(index) || (loss?.index === index && loss.term === term);
+}
+
+const servers = $derived.by(() => {
+  let y = RULER;
+  return session.shown.nodes.map((node, at) => {
+    const state = stateOf(node);
+    const top = y;
+    const all = recovery.rowsOf(node) ?? session.shown.logs?.servers[at]?.rows ?? [];
+    const rows = all.map((given) => {
+      const namesTerm = story.isTold && node.status !== 'up';
+      const row = table ? ofTable(given, node) : namesTerm ? withTerm(given) : given;
+      const isOwn = row.kind === 'own';
+      const name = isOwn ? state.text : ROW_NAMES[row.kind];
+      // Without a column for notes, those that matter stand below their row.
+      const differs = story.isTold && row.entries.some((one) => one.differs);
+      const matters = differs || all.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
+      const below =
+        hasNotes || table || !matters ? [] : [narrow ? name : '', row.note].filter(Boolean);
+      const placed = { row, name, y, below: below.join(': ') };
+      y += pitch + (below.length > 0 || row.applied != null ? TEXT_LINE : 0);
+      return placed;
+    });
+    return { node, state, rows, top, height: y - top };
+  });
+});
+/** While time runs, rows come and go. The strip doesn't shrink then, so that the cluster stands still. */
+let tallest = 0;
+const height = $derived.by(() => {
+  if (count === 0) return RULER + USUAL_SERVERS * pitch;
+  const needed = servers.reduce((sum, server) => sum + server.height, RULER);
+  tallest = session.playback.playing ? Math.max(tallest, needed) : needed;
+  return tallest;
+});
+
+const isForeign = (row: Row): boolean => row.bars.some(({ look }) => look === 'foreign');
+const isInUse = (row: Row): boolean => !isForeign(row) && row.kind !== 'setAside';
+const allRows = $derived(servers.flatMap(({ rows }) => rows.map(({ row }) => row)));
+/** The own rows of running servers; if there are none, those of all. */
+const current = $derived.by(() => {
+  const running = servers.filter(({ node }) => node.status === 'up' && !recovery.checks(node));
+  const own = (running.length > 0 ? running : servers).flatMap(({ rows }) => rows[0]?.row ?? []);
+  return own.filter((row) => !isForeign(row));
+});
+/** The indexes at which the bars of snapshots and files end. `last || []` skips those without an index. */
+const barEnds = $derived(allRows.flatMap(({ bars }) => bars.flatMap(({ last }) => last || [])));
+const extent: Extent = $derived({
+  head: Math.max(0, ...current.map(lastOf)),
+  far: Math.max(0, ...allRows.map(lastOf)),
+  focus: recovery.focus,
+  shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
+});
+/** The indexes that get narrow cells in a story, because all logs have only unmarked internal entries there. */
+const housekeeping = $derived.by(() => {
+  const entries = story.isTold ? (session.shown.stage?.entries ?? []) : [];
+  return [...new Set(entries.map(({ index }) => index))].filter(
+    (index) =>
+      !story.markedEntries.includes(index) &&
+      entries.every((one) => one.index !== index || one.isHousekeeping),
+  );
+});
+/** The entries that need a cell: those of the step, or else the start of a recent conflict. */
+const marked = $derived.by((): number[] => {
+  const ofStep = [...story.markedEntries, ...lessons.picture.markedEntries];
+  if (ofStep.length > 0) return ofStep;
+  const conflicts = current.flatMap(({ entries }) => entries.find((one) => one.differs) ?? []);
+  return conflicts.map(({ first }) => first).filter((first) => first > extent.head - RECENT);
+});
+/** The axis whose cells show commands. It is not used for given logs or compared files, whose commands are unknown. */
+const wideAxis = $derived.by((): LogAxis | undefined => {
+  const hasForeignLog = allRows.some((row) => isForeign(row) && row.entries.length > 0);
+  if (table || recovery.view || hasForeignLog) return undefined;
+
+  const own = allRows.filter(isInUse);
+  const ends = own.flatMap(({ bars }) => bars.flatMap(({ last }) => last || []));
+  const ofOwn: Extent = {
+    ...extent,
+    head: Math.max(0, ...own.map(lastOf)),
+    shortestBar: ends.length > 0 ? Math.min(...ends) : undefined,
+  };
+  const room = width - left - (hasNotes ? NOTES.short : 0);
+  return commandAxis(left, room, ofOwn, marked, housekeeping);
+});
+const notesWidth = $derived(!hasNotes ? 0 : wideAxis ? NOTES.short : NOTES.long);
+const hasSafe = $derived(
+  table?.safe != null && (table.safe.length > 0 || allRows.some((row) => row.commit)),
+);
+const cellsWidth = $derived(width - left - notesWidth);
+const termAxis = $derived(table && wholeAxis(left, cellsWidth, extent));
+const axis = $derived(
+  wideAxis ??
+    termAxis ??
+    logAxis(left, cellsWidth, { ...extent, focus: extent.focus ?? (table && marked[0]) }),
+);
+/** The notes follow a short table closely. */
+const notesLeft = $derived(
+  Math.min(width - notesWidth, termAxis?.end(extent.far + 1) ?? width) + 24,
+);
+const carried = (index: number, term: number): StageEntry | undefined =>
+  session.shown.stage?.entries.find((one) => one.index === index && one.term === term);
+
+/** Breaks a note that is too long for its column into two lines. */
+function linesOf(note: string): string[] {
+  if (!wideAxis || compact || textWidth(note) < notesWidth - 30) return [note];
+  const middle = note.indexOf(' ', note.length / 2) + 1;
+  return [note.slice(0, middle), note.slice(middle)];
+}
+
+/** Describes the keys in a snapshot's bar, the longest text first. */
+function heldIn(server: number, { isSnapshot, last, look }: BarView): string[] {
+  const snapshot = session.shown.stage?.snapshots.find(
+    (one) =>
+      (one.server === server || !one.isForeign) &&
+      one.last === last &&
+      one.isForeign === (look === 'foreign'),
+  );
+  const held = keys.shown.flatMap(({ key, rank }, at) => {
+    const value = snapshot?.values[at];
+    return value == null ? [] : [{ rank, text: `${key.name} = ${withoutPadding(value)}` }];
+  });
+  if (snapshot === undefined || !isSnapshot || look === 'unusable') return [];
+  const [one] = held.toSorted((a, b) => a.rank - b.rank);
+  const all = formatCount(snapshot.keys, 'key');
+  if (one === undefined) return [all];
+  return [snapshot.keys > 1 ? `${all}, among them ${one.text}` : one.text, all];
+}
+
+/** The known leaders, by term. */
+const leaders = $derived(
+  new Map(
+    session.shown.markers.flatMap(({ term, node, time }) =>
+      term == null || time > session.shown.time ? [] : [[term, node] as const],
+    ),
+  ),
+);
+/**
+ * The labels above the rows: the terms of the leader's log, or else of the longest. The cluster is named too if a
+ * disk has data of another one, or the run is about recovery.
+ */
+const ruler = $derived.by(() => {
+  const leader = servers.find(({ node }) => node.id === session.shown.leader?.id)?.rows[0]?.row;
+  const log = leader ?? current.toSorted((a, b) => lastOf(b) - lastOf(a))[0];
+  const shown = (log?.entries ?? []).filter(
+    ({ first, last, term }) => term > 0 && last > axis.older && first <= axis.newest,
+  );
+  const terms = shown
+    .filter(({ term }, at) => term !== shown[at - 1]?.term)
+    .map(({ first, term }) => ({
+      x: axis.end(Math.max(first - 1, axis.older)),
+      text: `term ${term}${leaders.has(term) ? `, ${session.shown.nameOf(leaders.get(term) ?? 0)} ${term === session.shown.leader?.term ? 'leads' : 'led'}` : ''}`,
+    }));
+  const cluster = `this cluster: ${session.shown.logs?.cluster}`;
+  const [first, ...later] = terms;
+  const named =
+    first && first.x < left + textWidth(cluster) + 8
+      ? [{ x: left, text: `${cluster}, ${first.text}` }, ...later]
+      : [{ x: left, text: cluster }, ...terms];
+  const all = allRows.some(isForeign) || page.isAboutRecovery ? named : terms;
+  return all.filter(({ x, text }, at) => x + textWidth(text) < (all[at + 1]?.x ?? width));
+});
+
+const LEGEND = 'Narrow entries are housekeeping.';
+/** The x of the legend at the end of the ruler, if it is needed and has room. */
+const legendAt = $derived.by(() => {
+  const at = width - (hasNotes ? notesWidth - 24 : textWidth(LEGEND));
+  const isNeeded = wideAxis && housekeeping.some((index) => index > axis.older);
+  return isNeeded && ruler.every(({ x, text }) => x + textWidth(text) < at) ? at : undefined;
+});
+
+/** The SVG path of the line that marks each row's commit index. */
+const line = $derived.by(() => {
+  let path = '';
+  let bottom: number | undefined;
+  for (const { row, y } of servers.flatMap(({ rows }) => rows)) {
+    if (row.commit == null || lastOf(row) === 0 || (table && row.commit === 0)) continue;
+    const x = axis.end(row.commit) - GAP / 2;
+    path += `${bottom === y ? `H${x}` : `M${x} ${y - 2.5}`}V${y + pitch - 2.5}`;
+    bottom = y + pitch;
+  }
+  return path;
+});
+
+/** Clicks the server, or opens its log at an entry. */
+function open(node: NodeView, entry: number | undefined): void {
+  const aims = tool.fault !== undefined;
+  page.clickServer(node);
+  if (aims || entry === undefined) return;
+  panel.entry = entry;
+  panel.section = 'log';
+}
+function entryAt({ target }: Event): number | undefined {
+  const cell = target instanceof Element ? target.closest<SVGElement>('[data-entry]') : null;
+  return cell === null ? undefined : Number(cell.dataset.entry);
+}
+function label({ node, rows }: (typeof servers)[number]): string {
+  const texts = rows.map(({ row }) =>
+    [ROW_NAMES[row.kind], ...row.bars.map((bar) => bar.label), row.note].filter(Boolean).join(', '),
+  );
+  return `Log of ${session.shown.nameOf(node.id)}: ${texts.join('; ')}`;
+}
+function entryText(id: number, index: number): string {
+  const entry = session.shown.details
+    .find((detail) => detail.id === id)
+    ?.log.find((known) => known.index === index);
+  return entry ? `Entry ${index}, term ${entry.term}: ${entry.text}` : `Entry ${index}`;
+}
+function onkeydown(event: KeyboardEvent): void {
+  const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  if (by === undefined || !(event.currentTarget instanceof Element)) return;
+  event.preventDefault();
+  const all: (Element | null)[] = [...event.currentTarget.querySelectorAll('[data-log]')];
+  const next = all[(all.indexOf(document.activeElement) + by + all.length) % all.length];
+  if (next instanceof SVGElement) next.focus();
+}
+/** What is set aside slides down from the row above. */
+const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number } => ({
+  y: -pitch,
+  opacity: 1,
+  duration: kind === 'setAside' && !prefersReducedMotion.current ? 500 : 0,
+});
+</script>
+
+<div class="logs" bind:clientWidth={width}>
+  <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
+  <svg
+    {width}
+    {height}
+    role="list"
+    aria-label="Logs"
+    data-arrows
+    {onkeydown}
+    onpointerleave={() => (hovered = undefined)}
+  >
+    <defs>
+      <Hatch id={hatch} />
+    </defs>
+    {#if table}
+      <IndexRuler {axis} {hasSafe} />
+    {/if}
+    {#each table ? [] : ruler as { x, text } (x)}
+      <text class="soft small" {x} y="11">{text}</text>
+    {/each}
+    {#if explains && hasNotes}
+      <g transform="translate({width - notesWidth + 24} 1)">
+        <rect class="unstored" width="22" height="11" rx="3" />
+        <text class="soft small explains" x="29" y="10">not stored yet</text>
+      </g>
+    {:else if legendAt !== undefined}
+      <text class="soft small" x={legendAt} y="11">{LEGEND}</text>
+    {/if}
+    {#each width > 0 ? servers : [] as server, at (server.node.id)}
+      {@const { node, state, top } = server}
+      {@const baseline = cell / 2 + 4.5}
+      <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
+      <!-- biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: Enter opens the log -->
+      <g
+        role="listitem"
+        tabindex={at === 0 ? 0 : -1}
+        aria-label={label(server)}
+        class:marked={tool.fault?.id === 'partition' && tool.side.includes(node.id)}
+        data-log={node.id}
+        onclick={(event) => open(node, entryAt(event))}
+        onkeydown={(event) => {
+          if (event.key === 'Enter') open(node, node.last);
+        }}
+      >
+        <rect class="row" x="-8" y={top - 2} width={width + 16} height={server.height - 1} rx="6" />
+        {#each server.rows as { row, name, y, below }, place (`${row.kind} ${place}`)}
+          <g transform="translate(0 {y})" data-row={row.kind}>
+            {#if place === 0}
+              <text class="name" class:small={compact} y={baseline}>
+                {cutName(session.shown.nameOf(node.id), Math.max(28, nameWidth), NAME_SIZE)}
+                {#if name && !narrow}
+                  <tspan class="soft {state.tone}" dx="3">{name}</tspan>
+                {/if}
+              </text>
+            {:else}
+              <path class="belongs" d="M7 -3V{cell / 2}h10" />
+              {#if !narrow}
+                <text class="soft note" class:small={compact} x="24" y={baseline}>{name}</text>
+              {/if}
+            {/if}
+            <g in:fly={slide(row.kind)}>
+              <LogRow
+                {row}
+                {axis}
+                {table}
+                {hatch}
+                carried={isInUse(row) ? carried : undefined}
+                holds={(bar) => heldIn(node.id, bar)}
+                {isMarked}
+                height={cell}
+                pale={node.status !== 'up' || row.kind === 'setAside'}
+                entryText={(index) => entryText(node.id, index)}
+                bind:hovered
+              />
+            </g>
+            {#if hasNotes}
+              {@const lines = linesOf(row.note)}
+              {#each lines as text, number (number)}
+                <text
+                  class="soft note {row.tone}"
+                  class:small={lines.length > 1}
+                  x={notesLeft}
+                  y={baseline + (number - (lines.length - 1) / 2) * (pitch / 2 - 0.5)}
+                >
+                  {text}
+                </text>
+              {/each}
+            {:else if below && row.applied == null}
+              <text class="soft small {row.tone}" x={left} y={cell + 13}>{below}</text>
+            {:else if below}
+              {@const { tone } = place === 0 ? state : row}
+              <text class="soft small {tone}" x={left} y={cell + 13}>{name}</text>
+            {/if}
+          </g>
+        {/each}
+      </g>
+    {/each}
+    {#if axis.breakAt !== undefined}
+      {#each servers.flatMap(({ rows }) => rows) as { y, row } (y)}
+        {@const [x, from, long] = [axis.breakAt, y - 2.5, pitch]}
+        {#if (hasNotes && !wideAxis) || lastOf(row) > axis.newest}
+          <g data-axis-break>
+            <path class="gap" d="M{x} {from}v{long}h6v{-long}z" />
+            <path
+              class="edges"
+              d="M{x} {from}l2 {long / 4}l-4 {long / 2}l2 {long / 4}m6 0l-2 {-long / 4}l4 {-long /
+                2}l-2 {-long / 4}"
+            />
+          </g>
+        {/if}
+      {/each}
+    {/if}
+    <path class="line" d={line} />
+  </svg>
+</div>
+
+<style>
+.logs {
+  min-width: 0;
+}
+svg {
+  display: block;
+  overflow: visible;
+  user-select: none;
+}
+text {
+  fill: var(--ink);
+  font-size: 14px;
+}
+.name {
+  font-weight: 600;
+}
+tspan {
+  font-weight: 400;
+}
+.note {
+  font-size: 13px;
+  font-variant-numeric: tabular-nums;
+}
+.small {
+  font-size: 12px;
+}
+.soft {
+  fill: var(--soft);
+}
+.warn {
+  fill: var(--warn);
+}
+.bad {
+  fill: var(--bad);
+}
+text:is(.warn, .bad) {
+  font-weight: 500;
+}
+[data-log] {
+  cursor: pointer;
+  outline: none;
+}
+.row {
+  fill: transparent;
+}
+[data-log]:hover .row {
+  fill: color-mix(in srgb, var(--ink) 3%, transparent);
+}
+[data-log]:is(.marked, :focus-visible) .row {
+  stroke: var(--ink);
+  stroke-width: 2;
+}
+.unstored,
+.belongs,
+.edges {
+  fill: none;
+  stroke: var(--soft);
+  stroke-width: 1.2;
+}
+.unstored {
+  stroke-width: 1.5;
+  stroke-dasharray: 3 3;
+}
+.gap {
+  fill: var(--ground);
+}
+.edges {
+  stroke-width: 1;
+}
+.line {
+  fill: none;
+  stroke: var(--ink);
+  stroke-width: 2.2;
+  stroke-linecap: round;
+  stroke-linejoin: round;
+}
+.line,
+[data-axis-break] {
+  pointer-events: none;
+}
+</style>

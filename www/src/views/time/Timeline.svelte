@@ -1,0 +1,569 @@
+<script lang="ts">
+/**
+ * The timeline in the time bar. A click goes to a moment, a drag of the position moves through time, and a drag
+ * from anywhere else chooses the part to show. Marks of actions can be dragged to another moment.
+ */
+import { untrack } from 'svelte';
+import type { Span } from '../../drawing/time-axis';
+import { formatTime } from '../../drawing/words';
+import type { ActionView, Marker } from '../../engine/core';
+import { getPage } from '../../state/context';
+import { ACTION_WAITS } from '../../state/session/actions.svelte';
+
+const page = getPage();
+const { session, zoom, views, diagram, incidents } = page;
+
+/** How near to the position or a mark the pointer must be, in pixels. */
+const POSITION_HIT_DISTANCE = 14;
+const MARK_HIT_DISTANCE = 7;
+/** The distance for a finger, which is less exact. */
+const TOUCH_DISTANCE = 22;
+/** A shorter drag is a click. */
+const CLICK_DISTANCE = 5;
+/** Marks closer than this become one; a name needs as much room as it has letters. */
+const MIN_DISTANCE = 6;
+const LETTER_WIDTH = 6.6;
+/** How far a name may stand out at the ends. */
+const NAME_OVERHANG = 12;
+const NAME_GAP = 10;
+const NAME_HEIGHT = 14;
+const SHOW_ALL_WIDTH = 76;
+/** The least width of the bracket for the sequence diagram's span. A shorter one looks like part of the position. */
+const MIN_BRACKET = 40;
+
+/** Where marks are close, the one with the highest weight is named. */
+const WEIGHT = { request: 0, event: 1, action: 2, crashOrOwn: 3, failure: 4, recovery: 5 } as const;
+
+interface Mark {
+  time: number;
+  name: string;
+  failed: boolean;
+  weight: number;
+  actions: readonly ActionView[];
+  /** How many further marks were merged into this one. */
+  more: number;
+}
+
+let width = $state(0);
+const length = $derived(zoom.span.to - zoom.span.from);
+const share = (time: number): number => Math.min(1, Math.max(0, (time - zoom.span.from) / length));
+const percent = (time: number): string => `${(share(time) * 100).toFixed(3)}%`;
+const within = (time: number): boolean => time >= zoom.span.from && time <= zoom.span.to;
+
+/** The marks depend on this count and not on the logs, which are new objects in most frames. */
+const recoveryCount = $derived(session.shown.logs?.keyRecoveries.length);
+const recoveries = $derived.by(() => {
+  void [recoveryCount, session.shown.markers];
+  return untrack(() => session.shown.logs?.keyRecoveries ?? []);
+});
+const isRecovery = ({ kind, node, time }: Marker): boolean =>
+  kind === 'disk' && recoveries.some((one) => one.server === node && one.time === time);
+
+/** Tells whether an action caused a marker: it has the same kind and place, and came at most a moment earlier. */
+function leadsTo(
+  action: ActionView,
+  { kind, node, time }: Pick<Marker, 'kind' | 'node' | 'time'>,
+): boolean {
+  if (time < action.time || time > action.time + ACTION_WAITS) return false;
+  const facts = session.shown.actionFacts.get(action.id);
+  return facts?.marker === kind && facts.place === (node == null ? 'world' : `n${node}`);
+}
+
+function weightOf(marker: Marker, actions: readonly ActionView[]): number {
+  if (isRecovery(marker)) return WEIGHT.recovery;
+  if (marker.kind === 'violation') return WEIGHT.failure;
+  if (marker.kind === 'crash' || actions.some(({ byHand }) => byHand)) return WEIGHT.crashOrOwn;
+  return actions.length > 0 ? WEIGHT.action : WEIGHT.event;
+}
+
+const marks = $derived.by((): Mark[] => {
+  const actions = session.shown.scenario?.actions ?? [];
+  const events = session.shown.markers.flatMap((marker): Omit<Mark, 'more'>[] => {
+    if (marker.kind === 'request' || (marker.kind === 'alert' && !session.shown.recording))
+      return [];
+    const own = actions.filter((action) => leadsTo(action, marker));
+    const failed = marker.kind === 'violation';
+    const name = failed ? 'check failed' : marker.label;
+    return [{ time: marker.time, name, failed, weight: weightOf(marker, own), actions: own }];
+  });
+
+  const known = new Set(events.flatMap(({ actions }) => actions));
+  const others = actions
+    .filter((action) => !known.has(action))
+    .map((action) => ({
+      time: action.time,
+      name: action.label,
+      failed: false,
+      weight: WEIGHT.request,
+      actions: [action],
+    }));
+
+  const failures = incidents.failures.map(({ from, label }) => {
+    // If a crash began these failures, the mark names both.
+    const stop = session.shown.markers.find(({ kind, time }) => kind === 'crash' && time === from);
+    const name = stop ? `${stop.label}: ${label}` : label;
+    return { time: from, name, failed: true, weight: WEIGHT.failure, actions: [] };
+  });
+
+  const seen: Mark[] = [];
+  for (const mark of [...events, ...others, ...failures].sort((a, b) => a.time - b.time)) {
+    if (!within(mark.time)) continue;
+    const before = seen.at(-1);
+    if (before && (share(mark.time) - share(before.time)) * width < MIN_DISTANCE) {
+      const { name, weight, time } = mark;
+      const isOwn = weight === before.weight && mark.actions.some(({ byHand }) => byHand);
+      if (weight > before.weight || isOwn) Object.assign(before, { name, weight, time });
+      before.failed ||= mark.failed;
+      before.actions = [...new Set([...before.actions, ...mark.actions])];
+      before.more += 1;
+    } else seen.push({ ...mark, more: 0 });
+  }
+  return seen;
+});
+/** The visitor's next action after the moment shown. Its name and a button stand above its mark. */
+const again = $derived(
+  session.actions.comesAgain && within(session.actions.comesAgain.time)
+    ? session.actions.comesAgain
+    : undefined,
+);
+let againWidth = $state(0);
+const againRoom = $derived(zoom.zoomed ? width - SHOW_ALL_WIDTH : width);
+const againFrom = $derived.by(() => {
+  const middle = again ? pixelAt(again.time) : 0;
+  return Math.max(0, Math.min(middle - againWidth / 2, againRoom - againWidth));
+});
+/** The marks whose names have room, each with its name's offset. The most important go first, then the newest. */
+const names = $derived.by(() => {
+  const shown = new Map<Mark, number>();
+  const end = zoom.zoomed ? width - SHOW_ALL_WIDTH : width + NAME_OVERHANG;
+  const placed: { at: number; from: number; to: number }[] = again
+    ? [{ at: pixelAt(again.time), from: againFrom, to: againFrom + againWidth }]
+    : [];
+  const newest = marks.filter(({ actions }) => !again || !actions.includes(again)).toReversed();
+  for (const mark of newest.sort((a, b) => b.weight - a.weight)) {
+    const [at, half] = [pixelAt(mark.time), halfWidth(mark)];
+    const before = placed.filter((one) => one.at <= at).map(({ to }) => to + NAME_GAP);
+    const after = placed.filter((one) => one.at > at).map(({ from }) => from - NAME_GAP);
+    const [first, last] = [Math.max(0, ...before), Math.min(end, ...after)];
+    const from = Math.max(first, Math.min(at - half, last - 2 * half));
+    const moved = from - (at - half);
+    // The mark stays below the middle of its name, except at the ends.
+    const farthest = from === 0 || from + 2 * half === end ? half - 4 : half / 2;
+    if (Math.abs(moved) > farthest || from + 2 * half > last) continue;
+    placed.push({ at, from, to: from + 2 * half });
+    shown.set(mark, moved);
+  }
+  return shown;
+});
+
+/** The part that the sequence diagram shows. */
+const visible = $derived.by(() => {
+  const { from, to } = diagram.span;
+  const isLong = pixelAt(to) - pixelAt(from) >= MIN_BRACKET;
+  return views.shown === 'sequence' && isLong ? { from, to } : undefined;
+});
+
+let pressedAt = 0;
+let clickedActions: readonly ActionView[] = [];
+/** What the pressed pointer drags: the position, a new selection or an action. */
+let drag: 'position' | { from: number } | { action: ActionView; to: number } | undefined =
+  $state.raw();
+let selection: Span | undefined = $state.raw();
+let tip: { at: number; text: string } | undefined = $state.raw();
+
+const timeAt = (at: number): number =>
+  Math.round(zoom.span.from + (Math.min(Math.max(at, 0), width) / Math.max(1, width)) * length);
+const pointerX = (event: PointerEvent): number =>
+  event.clientX - (zoom.timeline?.getBoundingClientRect().left ?? 0);
+const pixelAt = (time: number): number => share(time) * width;
+const halfWidth = ({ name }: Mark): number => (name.length * LETTER_WIDTH) / 2;
+/** Returns the marks at the pointer, or whose names are there, the nearest first. */
+function marksAt(event: PointerEvent, reach = MARK_HIT_DISTANCE): Mark[] {
+  const [at, rail] = [pointerX(event), zoom.timeline?.getBoundingClientRect()];
+  const onNames = event.clientY < (rail?.top ?? 0) + NAME_HEIGHT;
+  const distance = (mark: Mark): number => {
+    const moved = names.get(mark);
+    const named = onNames && moved !== undefined;
+    const off = Math.abs(pixelAt(mark.time) + (named ? moved : 0) - at);
+    return named ? Math.max(0, off - halfWidth(mark)) : off;
+  };
+  const near = marks.filter((mark) => distance(mark) <= reach);
+  return near.sort((a, b) => distance(a) - distance(b));
+}
+
+function onpointerdown(event: PointerEvent & { currentTarget: HTMLElement }): void {
+  if (event.button !== 0) return;
+  event.preventDefault();
+  event.currentTarget.setPointerCapture(event.pointerId);
+  const at = pointerX(event);
+  pressedAt = at;
+  const distanceTo = (time: number): number =>
+    within(time) ? Math.abs(at - pixelAt(time)) : Number.POSITIVE_INFINITY;
+  const action = marksAt(event)[0]?.actions[0];
+  if (action && distanceTo(action.time) < distanceTo(session.shown.time)) drag = { action, to: at };
+  else drag = distanceTo(session.shown.time) <= POSITION_HIT_DISTANCE ? 'position' : { from: at };
+}
+
+function onpointermove(event: PointerEvent): void {
+  const at = pointerX(event);
+  if (drag === 'position') void session.playback.goTo(timeAt(at));
+  else if (drag !== undefined && 'action' in drag) drag = { ...drag, to: at };
+  else if (drag !== undefined) {
+    const [from, to] = [Math.min(drag.from, at), Math.max(drag.from, at)];
+    selection = to - from < CLICK_DISTANCE ? undefined : { from: timeAt(from), to: timeAt(to) };
+  }
+  tip = { at: share(timeAt(at)), text: tipText(event) };
+}
+
+function onpointerup(event: PointerEvent): void {
+  const at = pointerX(event);
+  const clicked = Math.abs(at - pressedAt) < CLICK_DISTANCE;
+  const touched = event.pointerType === 'touch' && marksAt(event, TOUCH_DISTANCE);
+  const near = touched || marksAt(event).slice(0, 1);
+  const actions = near.flatMap((mark) => mark.actions);
+  clickedActions = clicked ? actions.sort((a, b) => a.time - b.time) : [];
+  if (selection !== undefined) zoom.show(selection);
+  else if (clickedActions.length === 0 && drag !== undefined) {
+    if (typeof drag === 'object' && 'action' in drag) {
+      void session.actions.moveAction(drag.action.id, timeAt(at));
+    } else {
+      const mark = clicked ? marksAt(event)[0] : undefined;
+      void session.playback.goTo(mark?.time ?? timeAt(at));
+    }
+  }
+  release();
+}
+
+/** Opens the menu of the clicked actions. If it opened on `pointerup`, it would lie under the finger and get the click. */
+function onclick(event: MouseEvent): void {
+  if (clickedActions.length === 0) return;
+  page.menu = {
+    label: 'Actions',
+    at: { x: event.clientX, y: event.clientY },
+    entries: clickedActions.flatMap((action) => [
+      { heading: `${action.label}, ${formatTime(action.time)}` },
+      { name: 'Show the steps', run: () => showSteps(action) },
+      { name: 'Go to just before it', run: () => session.playback.goTo(action.time - 1) },
+      { name: 'Take it back', run: () => session.actions.removeAction(action.id) },
+    ]),
+  };
+}
+
+/** Opens an action's steps. For a restart that finds a damaged or foreign disk, these are the steps of its recovery. */
+function showSteps(action: ActionView): Promise<void> {
+  const found = recoveries.find(({ server, time }) =>
+    leadsTo(action, { kind: 'restart', node: server, time }),
+  );
+  return found ? page.recovery.show(found.server, found.time) : page.sequel.show(action);
+}
+
+function release(): void {
+  drag = undefined;
+  selection = undefined;
+  tip = undefined;
+}
+
+function tipText(event: PointerEvent): string {
+  const at = pointerX(event);
+  if (selection !== undefined)
+    return `Show ${formatTime(selection.from)} to ${formatTime(selection.to)}`;
+  if (drag !== undefined && typeof drag === 'object' && 'action' in drag) {
+    return `${drag.action.label}: move to ${formatTime(timeAt(at))}`;
+  }
+  const [mark] = marksAt(event);
+  if (mark === undefined) {
+    const time = timeAt(at);
+    const far = time < (session.shown.thinnedBefore ?? 0);
+    return `${formatTime(time)}${far ? ': takes longer, because less is kept to save memory' : ''}`;
+  }
+  return `${formatTime(mark.time)}: ${mark.name}${mark.more > 0 ? `, and ${mark.more} more` : ''}`;
+}
+
+// Handles Page Up and Page Down. Arrow keys step by event, as everywhere on the page.
+function onkeydown(event: KeyboardEvent): void {
+  if (event.key === 'PageUp') void session.playback.goTo(session.shown.time + length / 20);
+  else if (event.key === 'PageDown') void session.playback.goTo(session.shown.time - length / 20);
+  else return;
+  event.preventDefault();
+}
+$effect(() => {
+  void session.shown.time;
+  untrack(() => zoom.follow());
+});
+</script>
+
+<div class="timeline" bind:clientWidth={width}>
+  <div class="rail" aria-hidden="true" bind:this={zoom.timeline}>
+    <i class="all"></i>
+    <i class="known" style:width={percent(session.shown.headTime)}></i>
+    <i class="done" style:width={percent(session.shown.time)}></i>
+    {#each incidents.failures as { from, until }, at (at)}
+      <i class="failures" style:left={percent(from)} style:right="{100 - share(until) * 100}%"></i>
+    {/each}
+    {#each marks as mark (`${mark.time} ${mark.name}`)}
+      <span
+        class="mark"
+        class:failed={mark.failed}
+        class:recovery={mark.weight === WEIGHT.recovery}
+        class:movable={mark.actions.length > 0}
+        style:left={percent(mark.time)}
+        data-mark={mark.name}
+        data-action={mark.actions[0]?.id}
+      >
+        <span style:translate="{names.get(mark) ?? 0}px">{names.has(mark) ? mark.name : ''}</span>
+      </span>
+    {/each}
+    {#if visible}
+      <i
+        class="visible"
+        style:left={percent(visible.from)}
+        style:right="{100 - share(visible.to) * 100}%"
+      ></i>
+    {/if}
+    {#if selection}
+      <i
+        class="selection"
+        style:left={percent(selection.from)}
+        style:right="{100 - share(selection.to) * 100}%"
+      ></i>
+    {/if}
+    {#if zoom.dropTime !== undefined}
+      <i class="aim" data-aim style:left={percent(zoom.dropTime)}></i>
+    {/if}
+    {#if within(session.shown.time)}
+      <i class="knob" style:left={percent(session.shown.time)}></i>
+    {/if}
+  </div>
+  <input
+    type="range"
+    data-timeline
+    min={zoom.span.from}
+    max={zoom.span.to}
+    step="1"
+    value={session.shown.time}
+    aria-label="Timeline"
+    aria-valuetext="{formatTime(session.shown.time)} of {formatTime(zoom.whole.to)}"
+    oninput={(event) => session.playback.goTo(Number(event.currentTarget.value))}
+    {onkeydown}
+  >
+  <div
+    class="pointer-area"
+    aria-hidden="true"
+    data-rail
+    {onpointerdown}
+    {onpointermove}
+    {onpointerup}
+    {onclick}
+    onpointercancel={release}
+    onpointerenter={zoom.hold}
+    onpointerleave={() => {
+      zoom.release();
+      if (drag === undefined) tip = undefined;
+    }}
+  ></div>
+  {#if again}
+    {@const { id, label } = again}
+    <p
+      class="again"
+      style:left="{againFrom}px"
+      style:max-width="{againRoom}px"
+      bind:clientWidth={againWidth}
+    >
+      <span class="wide">If you change nothing:</span>
+      <span class="name">{label}</span>
+      <button class="quiet" onclick={() => session.actions.removeAction(id)}>Take it back</button>
+    </p>
+  {/if}
+  {#if zoom.zoomed}
+    <button class="quiet show-all" onclick={() => zoom.reset()}>Show all</button>
+  {/if}
+  {#if tip}
+    <div class="tip" aria-hidden="true" style:--at={tip.at}>{tip.text}</div>
+  {/if}
+</div>
+
+<style>
+.timeline {
+  position: relative;
+  height: 32px;
+}
+input {
+  position: absolute;
+  inset: 0;
+  width: 100%;
+  height: 100% !important;
+  margin: 0;
+  opacity: 0;
+}
+/* A finger that moves along the timeline must not scroll the page. */
+.pointer-area {
+  position: absolute;
+  inset: -6px 0;
+  cursor: pointer;
+  touch-action: none;
+}
+.rail:has(+ input:focus-visible) {
+  border-radius: 6px;
+  outline: 2px solid var(--ink);
+  outline-offset: 4px;
+}
+.rail {
+  position: absolute;
+  inset: 0;
+}
+i {
+  position: absolute;
+  top: 17px;
+  left: 0;
+  height: 4px;
+  border-radius: 2px;
+  background: color-mix(in srgb, var(--ink) 18%, var(--ground));
+}
+.all {
+  right: 0;
+  opacity: 0.4;
+}
+.done {
+  background: var(--ink);
+}
+.failures {
+  background: var(--bad);
+}
+.knob {
+  top: 12px;
+  width: 14px;
+  height: 14px;
+  margin-left: -7px;
+  border-radius: 50%;
+  background: var(--ink);
+  box-shadow: 0 0 0 3px var(--ground);
+}
+.mark {
+  position: absolute;
+  top: -4px;
+  height: 27px;
+  translate: -50%;
+  font-size: 12px;
+  line-height: 18px;
+  white-space: nowrap;
+  color: var(--soft);
+}
+.mark span {
+  display: block;
+  min-height: 1px;
+}
+.mark::after {
+  content: "";
+  position: absolute;
+  left: 50%;
+  top: 19px;
+  width: 2px;
+  height: 8px;
+  margin-left: -1px;
+  border-radius: 1px;
+  background: var(--ink);
+}
+.mark.movable::after {
+  top: 18px;
+  width: 4px;
+  height: 10px;
+  margin-left: -2px;
+  border-radius: 2px;
+  box-shadow: 0 0 0 2px var(--ground);
+}
+.mark.failed {
+  color: var(--bad);
+}
+.mark.failed::after {
+  background: var(--bad);
+}
+.selection {
+  top: 6px;
+  height: 26px;
+  left: auto;
+  border-inline: 2px solid var(--ink);
+  background: var(--hover);
+}
+.visible {
+  top: 25px;
+  height: 6px;
+  border: 1.5px solid var(--faint);
+  border-top: 0;
+  border-radius: 0 0 3px 3px;
+}
+.aim {
+  top: 4px;
+  width: 2px;
+  height: 28px;
+  margin-left: -1px;
+  background: var(--ink);
+}
+.again {
+  position: absolute;
+  top: -7px;
+  display: flex;
+  gap: 4px;
+  font-size: 12px;
+  line-height: 22px;
+  white-space: nowrap;
+  pointer-events: none;
+}
+.again .name {
+  overflow: hidden;
+  text-overflow: ellipsis;
+}
+.again button {
+  flex: none;
+  position: relative;
+  pointer-events: auto;
+}
+.show-all {
+  position: absolute;
+  top: -7px;
+  right: 0;
+}
+:is(.again button, .show-all) {
+  height: 22px;
+  padding: 0 8px;
+  border-radius: 8px;
+  font-size: 12px;
+}
+/* These low buttons get a larger area for clicks. */
+:is(.again button, .show-all)::after {
+  content: "";
+  position: absolute;
+  inset: -12px -4px -2px;
+}
+.tip {
+  position: absolute;
+  bottom: calc(100% + 2px);
+  left: calc(var(--at) * 100%);
+  translate: calc(var(--at) * -100%);
+  z-index: 4;
+  padding: 3px 8px;
+  border-radius: 8px;
+  background: var(--ink);
+  color: var(--stage);
+  font-size: 12px;
+  white-space: nowrap;
+  pointer-events: none;
+}
+@media (max-width: 699px) {
+  .timeline {
+    order: -1;
+    grid-column: 1 / 3;
+  }
+  .mark:where(:not(.recovery)) {
+    color: transparent;
+  }
+  .again .wide {
+    display: none;
+  }
+}
+@media (max-height: 499px) {
+  .timeline {
+    order: 0;
+    grid-column: auto;
+  }
+}
+</style>
