@@ -84,6 +84,7 @@ export type EventKind =
   | "quorum-lost"
   | "read"
   | "read-confirmed"
+  | "read-declined"
   | "read-held"
   | "recording-begins"
   | "recording-ends"
