@@ -271,6 +271,26 @@ impl Playground {
         Ok(self.0.carry_out(action)?)
     }
 
+    /// Tells whether the open exercise forbids this action.
+    pub fn forbids(
+        &self,
+        #[wasm_bindgen(unchecked_param_type = "Action")] action: JsValue,
+    ) -> Result<bool, JsError> {
+        Ok(self.0.forbids(&serde_wasm_bindgen::from_value(action)?))
+    }
+
+    /// Marks actions of a run that was just opened as the visitor's, by their numbers from 1.
+    #[wasm_bindgen(js_name = restoreByHand)]
+    pub fn restore_by_hand(&mut self, numbers: &[usize]) -> Result<(), JsError> {
+        Ok(self.0.restore_by_hand(numbers)?)
+    }
+
+    #[wasm_bindgen(js_name = hasStory)]
+    #[must_use]
+    pub fn has_story(&self) -> bool {
+        self.0.has_story()
+    }
+
     #[wasm_bindgen(js_name = removeAction)]
     pub fn remove_action(&mut self, id: u32) -> Result<String, JsError> {
         Ok(self.0.remove_action(id)?)

@@ -1,6 +1,7 @@
 //! Bindings that list the steps which follow from an action, and move the run from step to step.
 
 use crate::{Playground, to_js};
+use flotilla_core::types::Instant;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]
@@ -8,6 +9,13 @@ impl Playground {
     #[wasm_bindgen(js_name = followActions)]
     pub fn follow_actions(&mut self, ids: &[u32], are_own: bool) {
         self.0.follow_actions(ids, are_own);
+    }
+
+    /// Like `followActions`, but the steps begin at the recovery at `from`, if that is given.
+    #[wasm_bindgen(js_name = followFrom)]
+    pub fn follow_from(&mut self, from: Option<f64>, ids: &[u32], are_own: bool) {
+        let from = from.map(|time| Instant(time as u64));
+        self.0.follow_from(from, ids, are_own);
     }
 
     /// Simulates what follows from the actions of `followActions`. Returns whether it is done.

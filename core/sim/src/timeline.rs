@@ -462,6 +462,35 @@ impl<O: Observer> Timeline<O> {
         id.is_some_and(|id| *id > self.last_opened)
     }
 
+    /// Makes these actions of the opened scenario count as done by hand, in the given order. They are
+    /// numbered from 1. All ids change, so call this before any is used.
+    ///
+    /// # Errors
+    /// A number is repeated, or names no action.
+    #[doc(hidden)]
+    pub fn restore_by_hand(&mut self, numbers: &[usize]) -> Result<(), ConfigError> {
+        let count = self.ids.len();
+        let scripted = count.saturating_sub(numbers.len()) as u32;
+        let mut ids = vec![None; count];
+        for (number, id) in numbers.iter().zip(scripted + 1..) {
+            match number.checked_sub(1).and_then(|place| ids.get_mut(place)) {
+                Some(slot @ None) => *slot = Some(id),
+                _ => {
+                    let accepted = format!("a number from 1 to {count} that is not repeated");
+                    return Err(ConfigError::new("the visitor's action", number, accepted));
+                }
+            }
+        }
+
+        let mut unused = 1..=scripted;
+        let all = ids
+            .into_iter()
+            .filter_map(|id| id.or_else(|| unused.next()));
+        self.ids = all.collect();
+        self.last_opened = scripted;
+        Ok(())
+    }
+
     #[must_use]
     pub fn branch(&self) -> Branch {
         Branch {

@@ -92,7 +92,7 @@ pub use stage::{
     StageClient, StageCommit, StageEntry, StageKey, StageSnapshot, StageTable, StageValue,
     StageView, ValueState,
 };
-pub use steps::{SequelView, StepSubject};
+pub use steps::{RecoveryStage, SequelView, StepSubject};
 pub use story::{LagPoint, LagView, StoryRun, StoryStepView, StoryView};
 pub use summary::{
     Affected, EstimatePlan, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList,

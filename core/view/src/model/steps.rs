@@ -31,5 +31,13 @@ border! {
         /// The indexes of log entries.
         pub entries: Vec<u64>,
         pub keys: Vec<KeyName>,
+        pub recovery: Option<RecoveryStage>,
+    }
+
+    /// A stage of a server's latest recovery, as an index into [`RecoveryView::phases`](super::RecoveryView::phases).
+    #[non_exhaustive]
+    pub struct RecoveryStage {
+        pub server: u32,
+        pub stage: usize,
     }
 }

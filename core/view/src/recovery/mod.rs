@@ -100,6 +100,11 @@ impl Recovery {
         })
     }
 
+    /// Returns the phases that have the moment of the start: read, compare, decide.
+    pub(crate) fn into_stages(self) -> [RecoveryPhase; 3] {
+        self.found.phases
+    }
+
     pub(crate) fn cluster(&self) -> ClusterId {
         self.found.identity.cluster
     }

@@ -7,6 +7,18 @@ use flotilla_sim::internal::{Branch, TimedAction};
 use flotilla_types::{ConfigError, Instant};
 
 impl Session {
+    /// Marks actions of a run that was just opened as the visitor's, so that they can be taken back.
+    /// `numbers` count the scenario's actions from 1, in the order in which the visitor did them.
+    ///
+    /// # Errors
+    /// A number is repeated, or names no action.
+    #[doc(hidden)]
+    pub fn restore_by_hand(&mut self, numbers: &[usize]) -> Result<(), ConfigError> {
+        self.timeline.restore_by_hand(numbers)?;
+        self.changes += 1;
+        Ok(())
+    }
+
     pub(super) fn actions(&self) -> Vec<ActionView> {
         let branch = self.timeline.branch();
         let views = branch

@@ -150,6 +150,17 @@ impl Session {
         }
     }
 
+    pub(super) fn hides_bug(&self) -> bool {
+        self.exercise.as_ref().is_some_and(OpenExercise::hides_bug)
+    }
+
+    /// Tells whether the open exercise forbids this action, whenever it is done.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn forbids(&self, action: &Action) -> bool {
+        self.check_allowed(Instant(u64::MAX), action).is_err()
+    }
+
     pub(super) fn check_allowed(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
         let open = self.exercise.as_ref();
         open.map_or(Ok(()), |open| open.file.exercise.check_allowed(at, action))

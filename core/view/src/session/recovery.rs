@@ -29,10 +29,16 @@ pub struct Stops {
 impl Session {
     /// Returns the rows of the log strip and the recoveries, at the moment shown.
     pub fn logs(&mut self) -> LogsView {
-        LogsView {
-            key_recoveries: self.log.key_recoveries.clone(),
-            ..self.logs.view(self.timeline.world())
+        let mut view = self.logs.view(self.timeline.world());
+        // A recovery says which checks an injected bug has skipped, which a student must find out.
+        if self.hides_bug() {
+            view.servers
+                .iter_mut()
+                .for_each(|server| server.recovery = None);
+        } else {
+            view.key_recoveries.clone_from(&self.log.key_recoveries);
         }
+        view
     }
 
     /// Like [`Session::run_until`], but also stops, and returns true, once one of `stops` is met.

@@ -65,23 +65,40 @@ impl Session {
     /// has none of the actions, or while they would answer the questions of an exercise.
     #[doc(hidden)]
     pub fn follow_actions(&mut self, ids: &[u32], are_own: bool) {
+        self.follow_from(None, ids, are_own);
+    }
+
+    /// Like `follow_actions`, but the steps may begin earlier: at the moment of a recovery, which
+    /// need not be that of an action.
+    #[doc(hidden)]
+    pub fn follow_from(&mut self, from: Option<Instant>, ids: &[u32], are_own: bool) {
         let branch = self.timeline.branch();
         let all = branch.actions().zip(1..);
         let followed = Vec::from_iter(all.filter(|((id, _), _)| ids.contains(id)));
-        let first = followed.first().filter(|_| !self.has_open_questions());
-        self.sequel = first.map(|((_, timed), _)| {
-            let before = match timed.at.0.checked_sub(1) {
-                Some(time) => self.timeline.step_at(Instant(time)),
-                None => 0,
-            };
-            let followed = Followed {
-                actions: followed.iter().map(|it| it.1).collect(),
-                are_own,
-                by_hand: self.actions_by_hand(),
-                other_writes: false,
-            };
-            Sequel::new(self.chooser(before, followed))
-        });
+        let first_action = followed.first().map(|((_, timed), _)| timed.at);
+
+        self.sequel = None;
+        let Some(beginning) = from.or(first_action) else {
+            return;
+        };
+        if self.has_open_questions() {
+            return;
+        }
+
+        let before = match beginning.0.checked_sub(1) {
+            Some(time) => self.timeline.step_at(Instant(time)),
+            None => 0,
+        };
+        let followed = Followed {
+            actions: followed.iter().map(|(_, number)| *number).collect(),
+            from,
+            are_own,
+            by_hand: self.actions_by_hand(),
+            marks_script: are_own,
+            other_writes: false,
+            has_stages: !self.hides_bug(),
+        };
+        self.sequel = Some(Sequel::new(self.chooser(before, followed)));
     }
 
     /// Looks further, for at most `max_steps` steps of the simulator. Returns true when it is done.
@@ -146,9 +163,12 @@ impl Session {
     fn steps_after(&mut self, from: u64, with_writes: bool) -> KnownSteps {
         let followed = Followed {
             actions: self.actions_by_hand(),
+            from: None,
             are_own: true,
             by_hand: Vec::new(),
+            marks_script: false,
             other_writes: with_writes,
+            has_stages: !self.hides_bug(),
         };
         let chooser = self.chooser(from, followed);
         KnownSteps {

@@ -47,6 +47,13 @@ impl OpenStory {
 }
 
 impl Session {
+    /// Tells whether the scenario has a story, without simulating it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_story(&self) -> bool {
+        self.story.is_some()
+    }
+
     /// Returns the story with the moment of each step, or `None` if the scenario has none. It
     /// simulates a separate copy of the run up to the last step.
     #[must_use]

@@ -9,7 +9,7 @@ use super::fact::{Entries, Fact};
 use super::note::{Note, Rank};
 use crate::explain::{actions, weight};
 use crate::model::Weight;
-use crate::recovery;
+use crate::recovery::{self, Recovery};
 use flotilla_replica::RoleKind;
 use flotilla_replica::internal::Event;
 use flotilla_sim::Place;
@@ -130,23 +130,42 @@ fn crash(moment: &Moment, server: NodeId) -> Fact {
 /// Describes what a server has found on its disk. Returns `None` if it has not started.
 fn start(moment: &Moment, server: NodeId) -> Option<Fact> {
     let raft = moment.replica(server)?.raft();
-    let last = raft.log().last().index;
+    Some(Fact::Restarts {
+        server,
+        term: raft.term(),
+        last: raft.log().last().index,
+    })
+}
+
+/// Returns a note for each stage of a recovery, if a server starts with an unusual disk at this
+/// moment.
+pub(super) fn recovery_stages(moment: &Moment) -> Vec<Note> {
+    let recovery = moment.world.nodes().iter().find_map(|node| {
+        let start = node
+            .last_start()
+            .filter(|start| start.step == moment.step.number)?;
+        Some((node.id(), Recovery::of(start)?))
+    });
+    let Some((server, recovery)) = recovery else {
+        return Vec::new();
+    };
+
     let finding = recovery::key_event(moment.step);
-    Some(
-        match finding.filter(|event| event.place == Place::Node(server)) {
-            Some(finding) => Fact::Recovers {
-                server,
-                finding: finding.clone().into(),
-                last,
-                is_vote_on_hold: raft.is_vote_on_hold(),
-            },
-            None => Fact::Restarts {
-                server,
-                term: raft.term(),
-                last,
-            },
-        },
-    )
+    let place = moment
+        .step
+        .events
+        .iter()
+        .position(|event| Some(event) == finding);
+    let stages = recovery.into_stages().into_iter().enumerate();
+    let notes = stages.map(|(stage, phase)| {
+        let fact = Fact::Recovers {
+            server,
+            stage,
+            phase: phase.into(),
+        };
+        Note::new(fact).ranked(Rank::Action).alone().at(place)
+    });
+    notes.collect()
 }
 
 /// Finds the event that says why a server doesn't run after its start.

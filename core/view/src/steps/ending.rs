@@ -68,6 +68,16 @@ pub(super) fn is_settled(world: &World, entry: Index) -> bool {
 
 impl Ending {
     pub fn of(world: &World) -> Ending {
+        // A recording may lack servers, and the reader can't act on those that it has.
+        if world.is_replay() {
+            return Ending {
+                cluster: vec![Fact::Rule(
+                    "These are all steps of this part of the recording",
+                )],
+                caches: Vec::new(),
+                needs_rescue: false,
+            };
+        }
         let Some(foremost) = leader(world).or_else(|| newest(world)) else {
             let failed = world.nodes().iter().filter_map(|node| {
                 let why = Absence::of(node).filter(|why| *why != Absence::Down)?;
@@ -110,18 +120,17 @@ impl Ending {
         Ending {
             cluster,
             caches: caches::compare(world, &running, nodes.len()),
-            needs_rescue: !world.is_replay() && !members.quorum().is_quorum(may_vote),
+            needs_rescue: !members.quorum().is_quorum(may_vote),
         }
     }
 }
 
 impl Absence {
-    /// Returns `None` for a server that works, whatever its links do, and for one that a recording
-    /// lacks.
+    /// Returns `None` for a server that works, whatever its links do.
     fn of(node: &Node) -> Option<Absence> {
         let has_limit = node.device().disk().capacity().bytes().is_some();
         match node.status() {
-            _ if node.is_unrecorded() || working(node).is_some() => None,
+            _ if working(node).is_some() => None,
             Status::Up(_) if node.input_queue().is_paused() => Some(Absence::Paused),
             Status::Up(_) => Some(Absence::DiskHangs),
             Status::Failed(failure) if !is_out_of_space(failure) => Some(Absence::Failed),
@@ -161,7 +170,7 @@ fn grouped(absent: impl Iterator<Item = (NodeId, Absence)>) -> impl Iterator<Ite
 /// Says why no election can succeed, if that is certain.
 fn no_winner(world: &World, members: &Membership) -> Option<Fact> {
     // An injected bug can elect a server that Raft's rules would not.
-    if world.is_replay() || world.current_scenario().mutants.any() {
+    if world.current_scenario().mutants.any() {
         return world.are_timers_held().then_some(Fact::TimersAreHeld);
     }
 

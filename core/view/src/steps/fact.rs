@@ -4,7 +4,7 @@
 //! about, and `tests/oracle.rs` checks it against the simulator. No other code writes a number, a
 //! server or a state into a step.
 
-use crate::model::KeyName;
+use crate::model::{KeyName, RecoveryPhase};
 use crate::reach::NoWinner;
 use flotilla_cache::internal::RemovalReason;
 use flotilla_check::internal::Check;
@@ -26,6 +26,8 @@ pub enum Fact {
     Happens(Box<SimEvent>),
     /// An action that has no event of its own.
     Acts(Box<Action>),
+    /// This moment's action is the scenario's, and not the reader's.
+    IsScripted,
     CheckFails {
         check: Check,
         servers: Vec<NodeId>,
@@ -53,12 +55,12 @@ pub enum Fact {
         term: Term,
         last: Index,
     },
-    /// A server restarts, and its recovery has found something wrong.
+    /// One of the three stages in which a starting server deals with an unusual disk: it reads,
+    /// compares and decides. `recovery/` words them from the disk and the recovery's report.
     Recovers {
         server: NodeId,
-        finding: Box<SimEvent>,
-        last: Index,
-        is_vote_on_hold: bool,
+        stage: usize,
+        phase: Box<RecoveryPhase>,
     },
 
     // Elections.

@@ -71,11 +71,15 @@ impl StepList {
         self.steps.clear();
     }
 
-    /// Adds the notes of one moment. Those that stand alone follow the step that joins the others.
+    /// Adds the notes of one moment. Of those that stand alone, an action's stages come before the
+    /// step that joins the others, and the rest after it.
     pub fn add(&mut self, moment: &Moment, notes: Vec<Note>) {
         let (alone, others): (Vec<_>, Vec<_>) =
             notes.into_iter().partition(|note| note.stands_alone);
-        for note in joined(others).into_iter().chain(alone) {
+        let (stages, later): (Vec<_>, Vec<_>) = alone
+            .into_iter()
+            .partition(|note| note.rank == Rank::Action);
+        for note in stages.into_iter().chain(joined(others)).chain(later) {
             self.add_step(moment, note);
         }
     }
@@ -263,7 +267,9 @@ impl Chosen {
                 .is_some_and(|other| other.verb == own.verb && other.actor != own.actor)
         };
         let says_more = |step: &Chosen| {
-            !step.note.mentions.is_empty() || step.note.details.iter().any(events::is_deviation)
+            !step.note.mentions.is_empty()
+                || step.note.details.contains(&Fact::IsScripted)
+                || step.note.details.iter().any(events::is_deviation)
         };
         self.note.rank == earlier.note.rank
             && !says_more(self)
@@ -313,7 +319,10 @@ impl Chosen {
         let Note {
             details, mentions, ..
         } = &self.note;
-        let Words { title, text } = self.words();
+        let Words { mut title, text } = self.words();
+        if details.contains(&Fact::IsScripted) {
+            title += " (scripted)";
+        }
         let repeats = match self.repetitions.len() {
             0 => "",
             1 => "This happens again later.",

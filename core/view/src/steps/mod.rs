@@ -65,12 +65,19 @@ pub(crate) fn reaction_time(world: &World) -> Duration {
 pub(crate) struct Followed {
     /// The numbers of actions in the scenario, from 1.
     pub actions: Vec<usize>,
+    /// The moment at which a walkthrough begins, if not at the first of these actions.
+    pub from: Option<Instant>,
     /// Whether the reader did these, and is addressed as "you".
     pub are_own: bool,
     /// The numbers of all actions that the reader did. Their keys are watched too.
     pub by_hand: Vec<usize>,
+    /// Whether the other actions are marked as the scenario's, so that they don't seem to follow
+    /// from the reader's.
+    pub marks_script: bool,
     /// Whether other clients' writes are followed too, one at a time.
     pub other_writes: bool,
+    /// Whether a recovery is told in stages. They would give away an exercise's bug.
+    pub has_stages: bool,
 }
 
 /// Reads a copy of the run, moment by moment, and collects its steps.
@@ -153,6 +160,9 @@ impl Chooser {
             notes.push(note);
         }
         notes.extend(events::notes(&moment));
+        if self.followed.has_stages {
+            replace_start(&mut notes, actions::recovery_stages(&moment));
+        }
         self.threads.follow(&moment, &mut notes);
         self.steps.add(&moment, notes);
 
@@ -217,7 +227,12 @@ impl Threads {
         }
 
         let message = self.messages.on_action(moment);
-        let note = actions::note(moment, action).and_all(message.and_then(messages::introduction));
+        let mut note =
+            actions::note(moment, action).and_all(message.and_then(messages::introduction));
+        let number = moment.world.actions_done();
+        if followed.marks_script && !is_followed && !followed.by_hand.contains(&number) {
+            note = note.and(Fact::IsScripted);
+        }
         if !self.requests.iter().any(Request::is_open_write)
             && let Some(write) = Request::adopt(moment, message)
         {
@@ -244,6 +259,19 @@ impl Threads {
         self.requests
             .retain(|request| !request.is_over(moment.world));
     }
+}
+
+/// Puts a recovery's stages, if any, in the place of the notes about the start and its findings. The
+/// first stage keeps what the action's note has added.
+fn replace_start(notes: &mut Vec<Note>, mut stages: Vec<Note>) {
+    let Some(first) = stages.first_mut() else {
+        return;
+    };
+    let is_about_start = |note: &mut Note| note.rank <= Rank::Usual || note.rank == Rank::Action;
+    for note in notes.extract_if(.., is_about_start) {
+        first.details.extend(note.details);
+    }
+    notes.extend(stages);
 }
 
 fn failed_checks(checker: &mut Checker, moment: &Moment) -> Vec<Note> {

@@ -8,7 +8,7 @@ use super::list::{Chosen, StepId};
 use super::moment::running;
 use super::note::{Note, Rank};
 use super::requests::Request;
-use super::{Chooser, actions, reaction_time};
+use super::{Chooser, Followed, actions, reaction_time};
 use crate::explain::actions::label;
 use crate::explain::sentence;
 use crate::model::SequelView;
@@ -90,7 +90,7 @@ fn has_slow_fault(world: &World) -> bool {
 }
 
 impl Sequel {
-    /// Starts a sequel. `chooser` must stand before the first of its followed actions.
+    /// Starts a sequel. `chooser` must stand before its beginning, and reads up to there as context.
     pub fn new(chooser: Chooser) -> Sequel {
         Sequel {
             start: Start::at(&chooser),
@@ -123,10 +123,13 @@ impl Sequel {
     /// Reads one moment, or says why it stops.
     fn read(&mut self) -> Option<Stop> {
         let done = self.chooser.world().actions_done();
-        let actions = &self.chooser.followed.actions;
-        let awaits_action = actions.iter().any(|number| *number > done);
-        // The moments before the first followed action are read only as context.
-        if actions.iter().all(|number| *number > done) {
+        let Followed { actions, from, .. } = &self.chooser.followed;
+        let is_context = match from {
+            Some(from) => self.chooser.world().now() < *from,
+            None => actions.iter().all(|number| *number > done),
+        };
+        let awaits_action = is_context || actions.iter().any(|number| *number > done);
+        if is_context {
             self.chooser.steps.clear();
         }
 
@@ -264,6 +267,7 @@ impl Sequel {
 
     /// Puts the facts of an ending in order, the gravest first.
     fn ending_facts(&self, end: &End, stop: Stop, steps: &[Chosen]) -> Vec<Fact> {
+        let world = self.chooser.world();
         let mut facts = end.failed_checks.clone();
         let caches = end.ending.caches.iter().cloned();
         let (wrong, caches): (Vec<_>, Vec<_>) =
@@ -280,7 +284,7 @@ impl Sequel {
         if end.is_settled && has_absent && has_only_actions {
             let rule = "The cluster carries on, because a leader and a majority are enough";
             facts.push(Fact::Rule(rule));
-        } else if !end.is_settled && end.time < self.chooser.world().now() {
+        } else if !end.is_settled && end.time < world.now() && !world.is_replay() {
             facts.push(Fact::Lasts(read_until.since(end.time)));
         }
 
@@ -304,7 +308,9 @@ impl Sequel {
 
         let mut requests = self.chooser.threads.requests.iter();
         Some(SequelView {
-            title: self.title()?,
+            title: self
+                .title()
+                .or_else(|| title_of_recovery(&walkthrough.steps))?,
             steps,
             key: self.first_key.clone(),
             needs_rescue: walkthrough.needs_rescue,
@@ -326,6 +332,13 @@ impl Sequel {
             [Some(first), _] if followed.are_own => format!("You {first}"),
             _ => sentence(label(first)).trim_end_matches('.').into(),
         })
+    }
+}
+
+fn title_of_recovery(steps: &[Chosen]) -> Option<String> {
+    match steps.first()?.note.headline {
+        Fact::Recovers { server, .. } => Some(format!("{server} starts from its disk")),
+        _ => None,
     }
 }
 

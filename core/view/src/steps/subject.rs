@@ -4,7 +4,7 @@ use super::fact::{
     Asked, CommitCause, Content, ElectionCause, Entries, Fact, Message, Progress, StepDownCause,
 };
 use crate::explain::actions::place_and_marker;
-use crate::model::{KeyName, StepSubject};
+use crate::model::{KeyName, RecoveryStage, StepSubject};
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::ClientId;
 use flotilla_replica::internal::Event;
@@ -35,6 +35,7 @@ impl StepSubject {
     fn add(&mut self, fact: &Fact) -> &mut StepSubject {
         match fact {
             Fact::Rule(_)
+            | Fact::IsScripted
             | Fact::HasNoLeader
             | Fact::AllAreDown
             | Fact::NoneCanWin(_)
@@ -81,8 +82,13 @@ impl StepSubject {
                 working: servers, ..
             } => self.servers(servers),
 
-            Fact::Restarts { server, last, .. } | Fact::Recovers { server, last, .. } => {
-                self.server(*server).entry(*last)
+            Fact::Restarts { server, last, .. } => self.server(*server).entry(*last),
+            Fact::Recovers { server, stage, .. } => {
+                self.recovery = Some(RecoveryStage {
+                    server: server.0,
+                    stage: *stage,
+                });
+                self.server(*server)
             }
             Fact::CommitsFirst { leader, index, .. } => self.server(*leader).entry(*index),
             Fact::HasCaughtUp { server, applied } => self.server(*server).entry(*applied),

@@ -196,3 +196,37 @@ fn a_recording_has_the_same_kinds_of_steps() {
     "#]]
     .assert_eq(&(titles(&writes) + &titles(&others)));
 }
+
+#[test]
+fn the_steps_of_a_recovery_need_no_action_of_the_visitor() {
+    let text = include_str!("../../../../tests/scenarios/log-lost.toml");
+    let mut session = Session::parse(text).expect("a scenario");
+    session.seek(Instant(4_000_000), u64::MAX);
+
+    session.follow_from(Some(Instant(4_000_000)), &[], false);
+    while !session.look_ahead(1_000) {}
+
+    let view = session.sequel().expect("steps");
+    let stage = |step: &StoryStepView| Some(step.subject.as_ref()?.recovery.as_ref()?.stage);
+    let stages = Vec::from_iter(view.steps.iter().take(4).map(stage));
+    assert_eq!(view.title, "n3 starts from its disk");
+    assert_eq!(stages, [Some(0), Some(1), Some(2), None]);
+}
+
+#[test]
+fn the_visitors_actions_are_restored_in_their_order() {
+    let mut visitor = idle();
+    visitor
+        .act("'crash', node = 3")
+        .wait(10)
+        .act("'restart', node = 3");
+    let mut session = Session::parse(&visitor.session.toml()).expect("a scenario");
+
+    assert!(session.restore_by_hand(&[3, 3]).is_err());
+    assert!(session.restore_by_hand(&[5]).is_err());
+    session.restore_by_hand(&[4, 3]).expect("two actions");
+
+    let actions = session.scenario().actions.into_iter();
+    let marks = Vec::from_iter(actions.map(|action| (action.id, action.by_hand)));
+    assert_eq!(marks, [(1, false), (2, false), (4, true), (3, true)]);
+}

@@ -15,6 +15,7 @@ use strum::VariantNames;
 const FIRST_SCREEN: &str =
     include_str!("../../../../../www/src/state/lessons/stages/lesson-crash.toml");
 const STORY_WRITE: &str = include_str!("../../../../../tests/scenarios/story-write.toml");
+const STORY_CATCH_UP: &str = include_str!("../../../../../tests/scenarios/story-catch-up.toml");
 const EXPIRY: &str = include_str!("../../../../../tests/scenarios/expiry.toml");
 
 const SET: &str = "'send', client = 2, lines = ['SET pet cat']";
@@ -152,6 +153,12 @@ cases! {
     };
     a_wiped_server_gets_its_vote_back(run = idle()) =>
         run.act("'crash', node = 3").act("'wipe_disk', node = 3").act("'restart', node = 3");
+    the_stages_of_a_recovery_stand_among_the_steps_of_an_election(run = idle()) => {
+        run.act("'crash', node = 1").also("'add_foreign_snapshot', node = 1");
+        run.also("'restart', node = 1")
+    };
+    the_actions_of_a_story_are_marked_as_scripted(run = Visitor::at(STORY_CATCH_UP, 900)) =>
+        run.act("'crash', node = 2");
     a_trusted_snapshot_makes_a_cache_wrong(run = first_screen()) => {
         run.session.trust_snapshots(true).expect("the bug");
         run.go_to(Instant(650_000));

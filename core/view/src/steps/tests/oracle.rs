@@ -14,7 +14,8 @@ use flotilla_raft::{AppendRefusal, CampaignReason, FollowReason, Role};
 use flotilla_replica::internal::Event;
 use flotilla_replica::{Outcome, RequestBody};
 use flotilla_sim::internal::{Cause, Observer, Scenario, SimEventKind};
-use flotilla_sim::{Address, ClientEvent, MessageKind, Payload, Place, Status, Traffic, World};
+use flotilla_sim::{Address, ClientEvent, MessageKind, Payload, Status, Traffic, World};
+use flotilla_storage::cases::Outcome as DiskOutcome;
 use flotilla_types::{Duration, Index, Instant, NodeId, Position};
 use scene::{Past, Scene, contents, value};
 use std::sync::Arc;
@@ -92,6 +93,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
         Fact::Rule(sentence) => !sentence.contains(|letter: char| letter.is_ascii_digit()),
         Fact::Happens(event) => scene.step.events.contains(event),
         Fact::Acts(action) => scene.step.cause == Cause::Action(action.clone()),
+        Fact::IsScripted => matches!(scene.step.cause, Cause::Action(_)),
         Fact::CheckFails {
             check,
             servers,
@@ -124,18 +126,14 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 && raft.log().last().index == *last
                 && matches!(raft.role(), Role::Follower(_))
         }
-        Fact::Recovers {
-            server,
-            finding,
-            last,
-            is_vote_on_hold,
-        } => {
-            let raft = scene.raft(*server)?;
-            scene.has_started(*server)
-                && scene.step.events.contains(finding)
-                && finding.place == Place::Node(*server)
-                && raft.log().last().index == *last
-                && raft.is_vote_on_hold() == *is_vote_on_hold
+        Fact::Recovers { server, stage, .. } => {
+            let start = world.node(*server).last_start()?;
+            let findings = world.node(*server).recovery().iter();
+            let gravest = findings.map(|finding| finding.case().outcome()).max();
+            let is_unusual = gravest > Some(DiskOutcome::Used)
+                || start.error.is_some()
+                || start.trusted.is_some();
+            start.at == world.now() && is_unusual && *stage < 3
         }
 
         Fact::TimesOut {

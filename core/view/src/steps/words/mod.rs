@@ -135,6 +135,9 @@ impl Fact {
             Fact::Rule(rule) => Words::title(*rule),
             Fact::Happens(event) => events::words(event),
             Fact::Acts(action) => Words::of_explanation(&explain::actions::explain(action)),
+            Fact::IsScripted => Words::title(
+                "The scenario has planned this, so it doesn't follow from what you did",
+            ),
             Fact::CheckFails { check, seen, .. } => {
                 Words::new(format!("A check fails: {}", check.name()), sentence(seen))
             }
@@ -158,10 +161,9 @@ impl Fact {
             ),
             Fact::Recovers {
                 server,
-                finding,
-                last,
-                is_vote_on_hold,
-            } => servers::recovery(*server, finding, *last, *is_vote_on_hold),
+                stage,
+                phase,
+            } => servers::recovery(*server, *stage, phase),
 
             Fact::TimesOut {
                 server,

@@ -1,9 +1,9 @@
 //! Renders the facts about servers, elections and logs whose words depend on their fields.
 
-use super::{Plural, Words, agree};
-use crate::explain::{ends_at, explain, list, span};
+use super::{Plural, Words, agree, paragraph};
+use crate::explain::{list, span};
+use crate::model::RecoveryPhase;
 use crate::steps::fact::{Count, ElectionCause, Entries, Fact, ServerState, StepDownCause};
-use flotilla_sim::internal::SimEvent;
 use flotilla_types::{Duration, Index, NodeId, Term};
 
 pub(super) const VOTING: &str =
@@ -37,19 +37,12 @@ pub(super) fn crash(server: NodeId, was_leader: bool, unstored: Option<Entries>)
     words
 }
 
-pub(super) fn recovery(
-    server: NodeId,
-    finding: &SimEvent,
-    last: Index,
-    is_vote_on_hold: bool,
-) -> Words {
-    let vote = if is_vote_on_hold {
-        ", and its vote is on hold"
-    } else {
-        ""
-    };
-    let title = format!("{server} restarts, and reads its disk");
-    Words::new(title, explain(finding).caption).and(format!("Now its log {}{vote}.", ends_at(last)))
+pub(super) fn recovery(server: NodeId, stage: usize, phase: &RecoveryPhase) -> Words {
+    let text = paragraph(phase.text.iter().cloned());
+    match stage {
+        0 => Words::new(format!("{server} restarts, and reads its disk"), text),
+        _ => Words::new(phase.caption.trim_end_matches('.'), text),
+    }
 }
 
 /// Completes "So n2 …" for a server that has timed out.
