@@ -153,7 +153,7 @@ impl Series {
     /// Halves the number of spans by merging neighbors.
     fn merge_pairs(&mut self) {
         let rows: Vec<Arc<[Span]>> = self.rows.iter().cloned().collect();
-        let pairs = rows.chunks_exact(2).map(|pair| {
+        let pairs = rows.as_chunks::<2>().0.iter().map(|pair| {
             let later = pair[1].iter().enumerate();
             later
                 .map(|(place, second)| Span::at(&pair[0], place).merge(second))
